@@ -1,1 +1,1 @@
-"""Pacemaker's configuration as XML: `load` reads it, `schema` checks it, `text` and `canonical` print it."""
+"""Pacemaker's configuration as XML: `load` reads it, `schema` validates it, and `text` prints it."""

@@ -1,5 +1,6 @@
-"""Finds the configuration in CIB XML, with the schemas of each release and the reasons why Pacemaker
-would reject it."""
+"""Finds the `<configuration>` in CIB XML, and the reasons why Pacemaker would reject it.
+
+This module also knows which schemas and feature sets each release of Pacemaker has."""
 
 from __future__ import annotations
 
@@ -12,8 +13,6 @@ from hadoctor.syntax.element import Budget, Element
 from hadoctor.syntax.xml import XmlProblem, parse
 from hadoctor.target import DEFAULTS, Release, Target, Targets, release
 
-# Finds the `<configuration>` in CIB XML, and the reasons why Pacemaker would reject it.
-
 ROOTS = ("cib", "configuration")
 _REQUIRED = ("crm_config", "nodes", "resources", "constraints")
 _SECTIONS = {
@@ -22,10 +21,13 @@ _SECTIONS = {
     **dict.fromkeys(("rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"), "constraints"),
     "cluster_property_set": "crm_config",
 }
-"""What `cibadmin --scope` prints or takes, with the section that it belongs to."""
+"""The top-level tags of a CIB fragment, as `cibadmin --scope` prints or accepts it, each with the section
+that it belongs to."""
 
 
 class LoadedCib(NamedTuple):
+    """The result of reading CIB XML. `refusals` are the errors in it."""
+
     root: Element | None
     cib: Element | None
     """None if the text begins with `<configuration>`."""
@@ -34,7 +36,7 @@ class LoadedCib(NamedTuple):
     complete: bool
     """Whether the text was read to the end."""
     foreign: str = ""
-    """What the text is if it is not a CIB."""
+    """A description of the text if it is not a CIB; otherwise empty."""
     fragment: bool = False
     """Whether the text is only one section or object."""
 
@@ -44,6 +46,7 @@ class LoadedCib(NamedTuple):
 
 
 def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCib:
+    """Parses CIB XML and validates its configuration against the schema."""
     document = parse(source, Budget(source))
     root = document.root
     refusals = [_problem(problem) for problem in document.problems]
@@ -67,16 +70,18 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCib:
     )
 
 
-def _configuration_around(part: Element) -> Element:
-    def made(tag: str, children: list[Element]) -> Element:
-        element = Element(tag, part.source, part.start, part.start)
+def _configuration_around(fragment: Element) -> Element:
+    """Returns a `<configuration>` that contains only `fragment`, which is one section or object."""
+
+    def new_element(tag: str, children: list[Element]) -> Element:
+        element = Element(tag, fragment.source, fragment.start, fragment.start)
         element.children = children
         return element
 
-    name = _SECTIONS[part.tag]
-    sections = {tag: made(tag, []) for tag in _REQUIRED}
-    sections[name] = part if part.tag == name else made(name, [part])
-    return made("configuration", list(sections.values()))
+    name = _SECTIONS[fragment.tag]
+    sections = {tag: new_element(tag, []) for tag in _REQUIRED}
+    sections[name] = fragment if fragment.tag == name else new_element(name, [fragment])
+    return new_element("configuration", list(sections.values()))
 
 
 def _problem(problem: XmlProblem) -> Refusal:
@@ -88,19 +93,20 @@ def _problem(problem: XmlProblem) -> Refusal:
 
 
 def schema_name(cib: Element | None, targets: Targets) -> str | None:
-    """The number of the schema that the CIB names (`3.9`), or that of the target if it names none.
-    None for an unknown schema."""
-    named = None if cib is None else cib.get("validate-with")
-    if named is None:
-        named = newest(targets.pacemaker)
-    return named.removeprefix("pacemaker-") if named in NAMES else None
+    """Returns the version of the schema that the CIB names, such as `3.9`; None if that schema is unknown.
+
+    If the CIB names no schema, the newest one of the target release applies."""
+    name = None if cib is None else cib.get("validate-with")
+    if name is None:
+        name = newest(targets.pacemaker)
+    return name.removeprefix("pacemaker-") if name in NAMES else None
 
 
 def _schema(cib: Element | None, configuration: Element, targets: Targets) -> list[Refusal]:
     from hadoctor.model.cib.schema import validate
 
-    name = schema_name(cib, targets)
-    return [] if name is None else list(islice(validate(configuration, name), MOST_REFUSALS))
+    version = schema_name(cib, targets)
+    return [] if version is None else list(islice(validate(configuration, version), MOST_REFUSALS))
 
 
 # The schemas and feature sets of the CIB, by release. Source: xml/ and include/crm/crm.h of
@@ -122,9 +128,9 @@ _SINCE = (
     ("pacemaker-3.2", "2.0.1"),
     ("pacemaker-3.1", "2.0"),
 )
-"""The newest schemas, with the first release that has them."""
+"""Each schema that was the newest of a release, with the first release that has it."""
 SHIPPED = tuple(name for name, _ in _SINCE)
-"""Each schema that was the newest of a release, newest first."""
+"""The names of the schemas that were the newest of a release, newest first."""
 _FEATURE_SETS = (
     ("3.20.5", "3.0.2"),
     ("3.20.1", "3.0.1"),
@@ -143,18 +149,18 @@ _FEATURE_SETS = (
     ("3.2.0", "2.0.3"),
     ("3.1.0", "2.0.0"),
 )
-"""Each with the first release that has it."""
+"""Each value of `crm_feature_set`, with the first release that has it."""
 NEWEST_FEATURES = _FEATURE_SETS[0][0]
 
 
 def number(name: str) -> tuple[int, int]:
-    """The version in the name of a schema, for comparing."""
+    """Returns the version in the name of a schema as numbers, for comparisons."""
     major, _, minor = name.removeprefix("pacemaker-").partition(".")
     return int(major), int(minor)
 
 
 def number_of(name: str) -> str:
-    """`3.9` for `pacemaker-3.9`."""
+    """Returns the version in the name of a schema as text: `3.9` for `pacemaker-3.9`."""
     return name.removeprefix("pacemaker-")
 
 
@@ -164,7 +170,7 @@ def translated(name: str | None) -> bool:
 
 
 def newest(target: Target) -> str:
-    """The newest schema that a release of Pacemaker has."""
+    """Returns the name of the newest schema that a release of Pacemaker has."""
     return next((name for name, since in _SINCE if target.since(since)), SHIPPED[-1])
 
 
@@ -173,22 +179,28 @@ def feature_set(target: Target) -> str:
 
 
 def first_with_schema(name: str) -> Release:
-    """The first release that has one of the known schemas."""
-    return min(release(since) for own, since in _SINCE if number(own) >= number(name))
+    """Returns the first release that has the schema `name`, which must be in `SCHEMA_NAMES`."""
+    return min(release(since) for schema, since in _SINCE if number(schema) >= number(name))
 
 
 def first_with_features(features: Release) -> Release:
-    """The first release that writes this feature set, or the closest one below it; empty for those
-    before 2.0."""
-    return next((release(since) for own, since in _FEATURE_SETS if release(own) <= features), ())
+    """Returns the first release that writes this feature set, or else the closest known one below it.
+
+    The result is empty for the feature sets of releases before 2.0."""
+    return next(
+        (release(since) for known, since in _FEATURE_SETS if release(known) <= features), ()
+    )
 
 
 def may_have(target: Target, since: Release) -> bool:
-    """Returns whether the target may have the schema or feature set of that release. Distributions backport
-    both within a series, so the minor release counts only if the user asked for it."""
+    """Returns whether the target may have a schema or feature set that was added in the release `since`.
+
+    Distributions backport both within a series, so the third number of the release counts only if the user
+    specified it."""
     return since <= target.release if target.pinned else since[:2] <= target.release[:2]
 
 
 def outdated(name: str, target: Target) -> bool:
-    """Returns whether a schema has an older major version than the newest, so that it is converted."""
+    """Returns whether a schema has an older major version than the target's newest schema. Pacemaker
+    converts such a CIB."""
     return number(name)[0] < number(newest(target))[0]

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from hadoctor.syntax.element import Element
 
-# Formats an element as readable XML.
-
 VALUE_ESCAPES = str.maketrans(
     {
         "&": "&amp;",
@@ -20,26 +18,25 @@ VALUE_ESCAPES = str.maketrans(
 
 
 def render(element: Element, indent: int = 2) -> str:
-    """The element with its content, one element per line, indented by `indent` blanks per level;
-    ends in a newline.
+    """Returns the element and its content as XML, one element per line, with a newline at the end.
 
-    Attributes keep their order, except that the id comes first.
-    """
+    `indent` is the number of spaces per level. Attributes keep their order, except that the id comes
+    first."""
     lines: list[str] = []
     todo: list[tuple[int, Element | str]] = [(0, element)]
     while todo:
-        level, each = todo.pop()
+        level, item = todo.pop()
         margin = " " * (indent * level)
-        if isinstance(each, str):
-            lines.append(f"{margin}{each}")
+        if isinstance(item, str):
+            lines.append(f"{margin}{item}")
             continue
-        head = f"{margin}<{each.tag}{_attributes(each)}"
-        if not each.children and not each.comments:
+        head = f"{margin}<{item.tag}{_attributes(item)}"
+        if not item.children and not item.comments:
             lines.append(f"{head}/>")
             continue
         lines.append(f"{head}>")
-        todo.append((level, f"</{each.tag}>"))
-        todo.extend((level + 1, inside) for inside in reversed(_inside(each)))
+        todo.append((level, f"</{item.tag}>"))
+        todo.extend((level + 1, part) for part in reversed(_inside(item)))
     return "\n".join(lines) + "\n"
 
 
@@ -51,23 +48,23 @@ def _attributes(element: Element) -> str:
 
 
 def _inside(element: Element) -> list[Element | str]:
-    """The children, with comments as text before the child they belong to."""
+    """Returns the children, and each comment as text before the child that it belongs to."""
     if not element.comments:
         return list(element.children)
-    inside: list[Element | str] = []
+    content: list[Element | str] = []
     comments = sorted(element.comments, key=lambda comment: comment.before)
     used = 0
-    for at, child in enumerate(element.children):
-        while used < len(comments) and comments[used].before <= at:
-            inside.append(_comment(comments[used].text))
+    for index, child in enumerate(element.children):
+        while used < len(comments) and comments[used].before <= index:
+            content.append(_comment(comments[used].text))
             used += 1
-        inside.append(child)
-    inside.extend(_comment(comment.text) for comment in comments[used:])
-    return inside
+        content.append(child)
+    content.extend(_comment(comment.text) for comment in comments[used:])
+    return content
 
 
 def _comment(text: str) -> str:
-    """A comment; XML cannot have two hyphens in a row in one."""
+    """Returns the text as an XML comment, which must not contain two hyphens in a row."""
     while "--" in text:
         text = text.replace("--", "- -")
     return f"<!--{text}{' ' if text.endswith('-') else ''}-->"
@@ -81,37 +78,36 @@ _VALUE = str.maketrans(
 
 
 def canonical(configuration: Element) -> str:
-    """The element as Canonical XML: attributes sorted, no white space, comments kept.
+    """Returns the element as Canonical XML: with sorted attributes, without white space, with comments.
 
-    Two configurations with the same elements in the same order give the same text. Positions and
-    the order of attributes make no difference.
-    """
+    Two configurations with the same elements in the same order give the same text. Positions and the order
+    of attributes make no difference."""
     parts: list[str] = []
     todo: list[Element | str] = [configuration]
     while todo:
-        each = todo.pop()
-        if isinstance(each, str):
-            parts.append(each)
+        item = todo.pop()
+        if isinstance(item, str):
+            parts.append(item)
             continue
         attributes = "".join(
             f' {name}="{value.text.translate(_VALUE)}"'
-            for name, value in sorted(each.attributes.items())
+            for name, value in sorted(item.attributes.items())
         )
-        parts.append(f"<{each.tag}{attributes}>")
-        todo.append(f"</{each.tag}>")
-        if not each.comments:
-            todo.extend(reversed(each.children))
+        parts.append(f"<{item.tag}{attributes}>")
+        todo.append(f"</{item.tag}>")
+        if not item.comments:
+            todo.extend(reversed(item.children))
             continue
-        inside: list[Element | str] = []
-        comments = iter(sorted(each.comments, key=lambda comment: comment.before))
+        content: list[Element | str] = []
+        comments = iter(sorted(item.comments, key=lambda comment: comment.before))
         comment = next(comments, None)
-        for at, child in enumerate(each.children):
-            while comment is not None and comment.before <= at:
-                inside.append(f"<!--{comment.text}-->")
+        for index, child in enumerate(item.children):
+            while comment is not None and comment.before <= index:
+                content.append(f"<!--{comment.text}-->")
                 comment = next(comments, None)
-            inside.append(child)
+            content.append(child)
         while comment is not None:
-            inside.append(f"<!--{comment.text}-->")
+            content.append(f"<!--{comment.text}-->")
             comment = next(comments, None)
-        todo.extend(reversed(inside))
+        todo.extend(reversed(content))
     return "".join(parts)

@@ -1,7 +1,10 @@
-"""What Pacemaker makes of a configuration.
+"""The model of a Pacemaker configuration, as Pacemaker itself reads it.
 
-`pacemaker` has the configuration with its `resources`, `operations`, `constraints`, `settings` and `nodes`.
-`values` reads values as Pacemaker does. `options`, `agents` and `metadata` are data; `python -m
-tests.agents` generates the metadata. `edits` changes both crm text and CIB XML. The other modules help
-rules.
-"""
+* The configuration: `pacemaker`, with its `resources`, `constraints` and `settings` (name-value pairs,
+  nodes and operations). `values` parses booleans, scores and times. `cib_release` finds the release that
+  wrote the configuration.
+* Reference data: `option` and `options` describe Pacemaker's options, `agents` and `agent_history` the
+  agents. `python -m tests.agents` generates the tables in `metadata/`.
+* Analyses for rules: `agent_info`, `fencing`, `meta_attributes`, `node_names`, `placement`, `relations`,
+  `services` and `timing`.
+* Fixes: `edits` changes crm text, pcs commands and CIB XML."""

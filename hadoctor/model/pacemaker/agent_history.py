@@ -1,5 +1,8 @@
-"""What has changed between releases: parameters of agents, retired agents, and what distributions have
-dropped."""
+"""How agents differ between releases: their parameters, retired agents, and agents that distributions have
+dropped.
+
+This module also suggests the right name for a misspelt agent or parameter, if no release has the given
+name."""
 
 from __future__ import annotations
 
@@ -84,10 +87,11 @@ _PARAMETERS = """
     pacemaker:controld allow_fencing_disabled configdir sctp
     pacemaker:ping interval section set state
 """
-"""A line per agent: provider and type, then the parameters. Deeper indented lines continue it."""
+"""One line per agent: its provider and type, then its parameters. Lines with a deeper indent continue the
+line above."""
 
 NAMES = frozenset("ganesha-nfs ibmmq mediationzone fence_pcmk fence_vxfence fence_xcat".split())
-"""Types of agents in other releases and packages."""
+"""The types of agents that exist only in other releases and packages."""
 
 _LOOSENED = {("awseip", "allocation_id")}
 """Parameters that only some releases require."""
@@ -103,78 +107,82 @@ def takes(agent: Agent, parameter: str) -> bool:
 
 @lru_cache(maxsize=1000)
 def required(cls: str, provider: str, type: str) -> tuple[str, ...]:
-    """The parameters that every release of an agent requires."""
+    """Returns the parameters that every release of an agent requires."""
     agent = agents.agent(cls, provider, type)
     return (
         ()
         if agent is None
         else tuple(
-            p.name
-            for p in agent.parameters.values()
-            if p.required and not p.default and (type, p.name) not in _LOOSENED
+            parameter.name
+            for parameter in agent.parameters.values()
+            if parameter.required
+            and not parameter.default
+            and (type, parameter.name) not in _LOOSENED
         )
     )
 
 
 def complete(agent: Agent) -> bool:
-    """Returns whether the parameters of all releases are known."""
+    """Returns whether the parameters of all releases of the agent are known."""
     return not agent.original and agent.package.startswith(("resource-agents ", "pacemaker"))
 
 
 @cache
 def _table() -> dict[str, frozenset[str]]:
-    found: dict[str, frozenset[str]] = {}
+    """Returns the parameters of other releases by the full name of their agent."""
+    by_agent: dict[str, frozenset[str]] = {}
     for row in _PARAMETERS.replace("\n        ", " ").split("\n"):
         name, *parameters = row.split() or [""]
-        found[f"ocf:{name}"] = frozenset(parameters)
-    return found
+        by_agent[f"ocf:{name}"] = frozenset(parameters)
+    return by_agent
 
 
 def misspelt(cls: str, provider: str, type: str) -> str | None:
-    """The full name of the agent that is certainly meant by an unknown one. A name that only adds a number
-    or a word to a known one is probably your own agent."""
-    found = agents.agent(cls, provider, type)
-    if found is not None:
-        wrong = found.presumed and _alike(provider.lower(), found.original.split(":")[1])
-        return found.original if wrong else None
+    """Returns the full name of the intended agent if this name is certainly misspelt; otherwise None.
+
+    A name that only adds a number or a word to a known name is probably the user's own agent."""
+    agent = agents.agent(cls, provider, type)
+    if agent is not None:
+        is_typo = agent.presumed and _alike(provider.lower(), agent.original.split(":")[1])
+        return agent.original if is_typo else None
     if type in NAMES or (cls == "ocf" and provider not in ("heartbeat", "pacemaker", "suse")):
         return None
     if cls == "ocf" and agents.agent("stonith", "", type) is not None:
         return f"stonith:{type}"
     if cls == "stonith" and not type.lower().startswith("fence"):
         return None
-    meant = agents.near(cls, provider, type)
-    if meant is None:
+    suggestion = agents.near(cls, provider, type)
+    if suggestion is None:
         return None
     if (
         cls == "ocf"
-        and not meant.startswith(f"ocf:{provider}:")
-        and not agents.packaged(*meant.split(":"))
+        and not suggestion.startswith(f"ocf:{provider}:")
+        and not agents.packaged(*suggestion.split(":"))
     ):
         return None  # People install the agents of third parties in any folder.
-    other = meant.rpartition(":")[2]
-    if other.lower() == type.lower():
-        return meant
-    longer, shorter = sorted((other, type), key=len, reverse=True)
-    added = longer.removeprefix(shorter)
-    digits = {char for char in other if char.isdigit()}
+    known_type = suggestion.rpartition(":")[2]
+    if known_type.lower() == type.lower():
+        return suggestion
+    longer, shorter = sorted((known_type, type), key=len, reverse=True)
+    suffix = longer.removeprefix(shorter)
+    digits = {char for char in known_type if char.isdigit()}
     if digits != {char for char in type if char.isdigit()}:
         return None
-    if len(type) < 5 or (longer != added and not added.isalpha()):
+    if len(type) < 5 or (longer != suffix and not suffix.isalpha()):
         return None
-    return meant if _alike(type, other) else None
+    return suggestion if _alike(type, known_type) else None
 
 
-def _alike(one: str, other: str) -> bool:
+def _alike(name: str, other: str) -> bool:
     """Returns whether two names differ by one typo: one letter added, missing or replaced, or two
     neighbours swapped."""
     from hadoctor.source import suggest
 
-    return one == other or suggest(one, [other], distance=1) is not None
+    return name == other or suggest(name, [other], distance=1) is not None
 
 
 def near_parameter(agent: Agent, name: str) -> str | None:
-    """The parameter that is probably meant by one that the agent does not have."""
+    """Returns the parameter that was probably meant by `name`, which the agent does not have."""
     from hadoctor.source import suggest
 
     names = list(agent.parameters)
@@ -183,17 +191,17 @@ def near_parameter(agent: Agent, name: str) -> str | None:
         from hadoctor.model.pacemaker.options import names as options
 
         names = list(options(Place.FENCE))
-    plain = _plain(name)
-    same = next((name for name in names if _plain(name) == plain), None)
-    far = 3 if len(name) >= 9 else 2
+    normalized = _plain(name)
+    equivalent = next((known for known in names if _plain(known) == normalized), None)
+    distance = 3 if len(name) >= 9 else 2
     if not complete(agent):
-        far = 2 if len(name) >= 14 and agent.name.startswith("ocf:") else 1
-    return same or suggest(name, names, distance=far)
+        distance = 2 if len(name) >= 14 and agent.name.startswith("ocf:") else 1
+    return equivalent or suggest(name, names, distance=distance)
 
 
 def rewritten(agent: Agent, parameters: Iterable[str]) -> bool:
-    """Returns whether a presumed copy is configured with parameters of its own. Then those of the original
-    say nothing about it."""
+    """Returns whether a presumed copy of an agent is configured with parameters that the original does not
+    have. The original's parameters then say nothing about the copy."""
     return agent.presumed and any(
         not takes(agent, name) and near_parameter(agent, name) is None for name in parameters
     )
@@ -210,13 +218,16 @@ def _plain(name: str) -> str:
 
 
 class Retired(NamedTuple):
+    """Why an agent is deprecated or removed, and what replaces it."""
+
     why: str
     instead: str = ""
     """The full name of the successor."""
     gone: str = ""
-    """The Pacemaker release that removed it; `0` if no current release has it."""
+    """The Pacemaker release that removed the agent; `0` if no current release has it."""
     shared: frozenset[str] = frozenset()
-    """The parameters with the same meaning in the successor, if that only differs in its type."""
+    """The parameters that mean the same in the successor. Set only if changing the type is enough to
+    switch."""
 
 
 _IPADDR2 = "ocf:heartbeat:IPaddr2"
@@ -254,23 +265,26 @@ RETIRED: Mapping[str, Retired] = MappingProxyType(
 )
 
 
-# What a release of a distribution no longer has. The comment above a row is its source.
+# Features that releases of distributions have dropped. The comment above a row names its source.
 
 
 class Dropped(NamedTuple):
-    """Each table maps a name to its replacement, which may be empty."""
+    """The agents, resource classes and file systems that a release of a distribution no longer has.
+
+    Each table maps a name to its replacement, which may be empty."""
 
     agents: Mapping[str, str] = {}
-    """By full name; a name that ends with `/` matches all that begin with it."""
+    """The keys are full names; a key that ends with `/` matches all agents that begin with it."""
     classes: Mapping[str, str] = {}
     file_systems: Mapping[str, str] = {}
     doubts: Mapping[str, str] = {}
-    """Agents whose name does not tell whether they will work, with the reason."""
+    """The agents that may or may not work, which their name does not tell, each with the reason."""
     unlisted: str = ""
     """The kind of agents for which there is no complete list, if any."""
 
     def instead_of(self, agent: str) -> str | None:
-        """None if the agent is not known to be dropped."""
+        """Returns the replacement of a dropped agent, which may be empty; None if the agent is not known to
+        be dropped."""
         folder, slash, _ = agent.partition("/")
         return self.agents.get(agent, self.agents.get(folder + slash))
 
@@ -336,13 +350,14 @@ _BASED_ON = {"pve8": "debian12", "pve9": "debian13"}
 
 
 def dropped(name: str) -> Dropped:
-    """Includes what earlier releases have dropped, as an upgrade may skip one."""
+    """Returns what the distribution release `name` has dropped. This includes what earlier releases
+    dropped, as an upgrade may skip a release."""
     if not name:
         return Dropped()
-    own = _DROPPED.get(_BASED_ON.get(name, name), Dropped())
+    latest = _DROPPED.get(_BASED_ON.get(name, name), Dropped())
     earlier = dropped(DISTRIBUTIONS[name].follows)
-    return own._replace(
-        agents={**earlier.agents, **own.agents},
-        classes={**earlier.classes, **own.classes},
-        file_systems={**earlier.file_systems, **own.file_systems},
+    return latest._replace(
+        agents={**earlier.agents, **latest.agents},
+        classes={**earlier.classes, **latest.classes},
+        file_systems={**earlier.file_systems, **latest.file_systems},
     )

@@ -1,4 +1,5 @@
-"""Facts about the agent of a resource, and the purpose of the resource."""
+"""What a resource is for, judged by its agent and parameters: a floating IP address, a database, a
+guest."""
 
 from __future__ import annotations
 
@@ -22,10 +23,11 @@ DATA = frozenset(
 )
 """Agents whose resource loses data if it runs on two nodes at once."""
 GUESTS = frozenset({"VirtualDomain", "Xen", "lxc", "docker", "podman"})
+"""Agents that run a virtual machine or a container."""
 
 
 def known(resource: Resource) -> Agent | None:
-    """The meta-data of the agent; None if the agent is unknown."""
+    """Returns the meta-data of the resource's agent; None if the agent is unknown."""
     return resource.facts
 
 
@@ -44,54 +46,61 @@ def has_data(resource: Resource) -> bool:
 
 
 def parameters(resources: Iterable[Resource]) -> Iterator[tuple[Resource, Setting]]:
-    """All configured parameters, each with the first resource that has it. Those of a template occur once."""
-    yield from _once((resource, s) for resource in resources for s in resource.own_params.all)
+    """Yields all configured parameters, each with the first resource that has it. The parameters of a
+    template are yielded only once."""
+    yield from _once(
+        (resource, setting) for resource in resources for setting in resource.own_params.all
+    )
 
 
 def _once(
-    found: Iterable[tuple[Resource, Setting]],
+    parameters: Iterable[tuple[Resource, Setting]],
 ) -> Iterator[tuple[Resource, Setting]]:
     seen: set[int] = set()
-    for resource, setting in found:
+    for resource, setting in parameters:
         if id(setting.pair) not in seen:
             seen.add(id(setting.pair))
             yield resource, setting
 
 
 def plain(setting: Setting | None) -> str:
-    """The text of a setting; empty if it is not set."""
+    """Returns the value of a setting; empty if it is not set."""
     return (setting.value if setting is not None else None) or ""
 
 
 def passive(resource: Resource) -> bool:
-    """Returns whether the cluster intentionally does not run it: disabled, unmanaged or in maintenance."""
+    """Returns whether the cluster intentionally does not run the resource: it is disabled, unmanaged or in
+    maintenance."""
     return resource.passive
 
 
 def dangling(resource: Resource) -> bool:
-    """Returns whether some of its parameters refer to a list that does not exist."""
-    written = list(resource.element.all("instance_attributes"))
+    """Returns whether the resource refers to a template or a set of parameters that does not exist."""
+    sets = list(resource.element.all("instance_attributes"))
     if resource.template is not None:
-        written += resource.template.all("instance_attributes")
+        sets += resource.template.all("instance_attributes")
     elif resource.element.get("template"):
         return True
-    return len(written) != len(resource.own_params.sets)
+    return len(sets) != len(resource.own_params.sets)
 
 
-# The HANA databases of a configuration.
+# The SAP HANA databases of a configuration.
 
 DATABASES = ("ocf:suse:SAPHana", "ocf:suse:SAPHanaController")
 
 
 def databases(pacemaker: Pacemaker) -> dict[str, Resource]:
-    """Those with a valid SID, by that SID in capitals."""
-    found = (service for service in pacemaker.services if is_agent(service, *DATABASES))
-    by_sid = {plain(one.param("SID")).upper(): one for one in found}
-    return {sid: one for sid, one in by_sid.items() if re.fullmatch(r"[A-Z][A-Z0-9]{2}", sid)}
+    """Returns the HANA databases that have a valid SID, by that SID in upper case."""
+    resources = (service for service in pacemaker.services if is_agent(service, *DATABASES))
+    by_sid = {plain(resource.param("SID")).upper(): resource for resource in resources}
+    return {
+        sid: resource for sid, resource in by_sid.items() if re.fullmatch(r"[A-Z][A-Z0-9]{2}", sid)
+    }
 
 
 def sites(pacemaker: Pacemaker, sid: str) -> list[str]:
-    """The names of the replication sites, which SAPHanaTopology stores once it has run."""
+    """Returns the names of the replication sites, which SAPHanaTopology stores in node attributes once it
+    has run."""
     names = {plain(node.attributes.get(f"hana_{sid.lower()}_site")) for node in pacemaker.nodes}
     return sorted(name for name in names if re.fullmatch(r"[\w.-]{1,64}", name))
 
@@ -131,9 +140,9 @@ class Address:
     def depends(self) -> bool:
         """Returns whether a rule of the configuration sets one of the parameters."""
         return any(
-            one.own_params.depends(name)
-            for one in self.resource.lineage
-            if one.own_params.conditional
+            resource.own_params.depends(name)
+            for resource in self.resource.lineage
+            if resource.own_params.conditional
             for name in ("ip", "cidr_netmask", "netmask", "nic", "iflabel")
         )
 
@@ -143,13 +152,13 @@ class Address:
 
     @cached_property
     def literal(self) -> Literal | None:
-        """The address, if it is valid."""
-        found = parse(self.text)
-        return found if isinstance(found, Literal) else None
+        """Returns the parsed address; None if it is invalid."""
+        parsed = parse(self.text)
+        return parsed if isinstance(parsed, Literal) else None
 
     @cached_property
     def length(self) -> int | None:
-        """The length of the prefix, if it is set and valid."""
+        """Returns the prefix length; None if it is missing or invalid."""
         text = plain(self.mask)
         if DOTTED.fullmatch(text):
             return dotted(text)
@@ -157,28 +166,29 @@ class Address:
 
     @property
     def lvs(self) -> bool:
-        """Returns whether it is the address of a real server behind an LVS director, which several nodes
-        have."""
+        """Returns whether this is the address of a real server behind an LVS director. Several nodes have
+        such an address at once."""
         support = plain(self.resource.param("lvs_support"))
         return values.boolean(support) is True or plain(self.nic).startswith("lo")
 
 
 def addresses(pacemaker: Pacemaker) -> tuple[Address, ...]:
-    """The addresses of a configuration, without those that depend on rules."""
+    """Returns the floating IP addresses of a configuration, except those whose parameters depend on
+    rules."""
     return pacemaker.once(_addresses)
 
 
 def _addresses(pacemaker: Pacemaker) -> tuple[Address, ...]:
-    found = (
+    candidates = (
         Address(service)
         for service in pacemaker.services
         if is_agent(service, "ocf:heartbeat:IPaddr2")
     )
-    return tuple(one for one in found if not one.depends)
+    return tuple(address for address in candidates if not address.depends)
 
 
 def dotted(text: str) -> int | None:
-    """The prefix length of a mask such as 255.255.255.0; None if the mask is invalid."""
+    """Returns the prefix length of a mask such as 255.255.255.0; None if the mask is invalid."""
     parts = [int(part) for part in text.split(".")]
     if max(parts) > 255:
         return None

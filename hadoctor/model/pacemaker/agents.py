@@ -1,11 +1,10 @@
 """Resource and fence agents: their parameters, actions and recommended times, from their meta-data.
 
-tests/agents.py generates the tables in `metadata/` from the packages in MADE_FROM. The tables in
+tests/agents.py generates the tables in `metadata/` from the packages in `SOURCE_PACKAGES`. The tables in
 `metadata/upstream/` have the same form. They hold the agents of vendors and of newer releases, read from
-the source file that each `agent` row names. What meta-data doesn't say is in `agent_traits.py`.
+the source file that each `agent` row names. `TRAITS` adds what the meta-data do not say.
 
-An agent that is missing here may exist nevertheless: no rule may call it wrong.
-"""
+An agent that is missing here may still exist, so no rule may report it as wrong."""
 
 from __future__ import annotations
 
@@ -23,7 +22,7 @@ MADE_FROM = (
     "resource-agents 1:4.12.0-2, pacemaker 2.1.5-1+deb12u1, fence-agents 4.12.1-1 and others"
     " of Debian 12"
 )
-"""The packages that the data are from; `Agent.package` names that of an agent."""
+"""The packages that the data come from. `Agent.package` names the package of a single agent."""
 
 _FOLDER = os.path.join(os.path.dirname(__file__), "metadata")
 _WORD = re.compile(r"[\w.+@/-]+")
@@ -48,10 +47,10 @@ class Parameter(NamedTuple):
     """string, integer, boolean, second or select, as the agent declares it."""
     required: bool = False
     unique: bool = False
-    """Two resources of the agent must not have the same value."""
+    """Whether each resource of the agent must have a different value."""
     default: str | None = None
     words: tuple[str, ...] = ()
-    """The values of a select."""
+    """The allowed values if the type is select."""
     deprecated: bool = False
     obsoletes: str = ""
     """The deprecated parameter that this one replaces."""
@@ -59,7 +58,8 @@ class Parameter(NamedTuple):
     unique_group: str = ""
     """The combination of all parameters with the same group must be unique."""
     since: str = ""
-    """The release of the package that added it, if that is newer than the one in MADE_FROM."""
+    """The release of the package that added the parameter, if that is newer than the one in
+    `SOURCE_PACKAGES`."""
 
 
 class Action(NamedTuple):
@@ -77,25 +77,29 @@ class Action(NamedTuple):
 
 
 class Agent(NamedTuple):
+    """The meta-data of a resource or fence agent."""
+
     name: str
-    """As in a configuration: ocf:heartbeat:IPaddr2, stonith:fence_ipmilan."""
+    """The full name, as in a configuration: ocf:heartbeat:IPaddr2, stonith:fence_ipmilan."""
     package: str
     """The package that the data are from, with its version."""
     parameters: Mapping[str, Parameter]
     actions: tuple[Action, ...]
     source: str = ""
-    """Repository, revision and file that the data were read from; empty for those of MADE_FROM."""
+    """The repository, revision and file that the data were read from; empty for the agents of
+    `SOURCE_PACKAGES`."""
     original: str = ""
     """For a copy under another provider: the agent that the data are from."""
 
     @property
     def presumed(self) -> bool:
-        """Returns whether only its name says that it is a copy. It may have been changed in any way."""
+        """Returns whether the agent is assumed to be a copy only because of its name. Such a copy may have
+        been changed in any way."""
         return bool(self.original) and self.name not in ALIASES
 
     @property
     def label(self) -> str:
-        """The name for messages."""
+        """Returns the name for messages."""
         return f"{self.name} (checked as {self.original})" if self.presumed else self.name
 
     @property
@@ -130,21 +134,21 @@ class Agent(NamedTuple):
         return parameter in _of_the_fencer()
 
     def advice(self, action: str, role: str = "") -> Action | None:
-        """The first action with this name, and with this role if there is one."""
-        for found in self.actions:
-            if found.name == action and (not role or found.role.lower() == role.lower()):
-                return found
+        """Returns the first action with this name, and with `role` if that is given. It holds the
+        recommended times."""
+        for candidate in self.actions:
+            if candidate.name == action and (not role or candidate.role.lower() == role.lower()):
+                return candidate
         return None
 
 
 @cache
 def ocf_providers(type: str) -> tuple[str, ...]:
-    """The providers of an OCF agent with this name, the default of crmsh first. It ignores case
-    (crm_resource --list-ocf-alternatives, which crmsh uses).
+    """Returns the providers that have an OCF agent of this type, with the default of crmsh first.
 
-    Only the usual agents count: those of resource-agents and of Pacemaker itself. Other installed agents
-    differ between nodes. If crmsh does not find an agent, it assumes heartbeat.
-    """
+    Case is ignored, as in `crm_resource --list-ocf-alternatives`, which crmsh uses. Only the agents of
+    resource-agents and of Pacemaker itself count, because other installed agents differ between nodes. If
+    crmsh does not find an agent, it assumes heartbeat."""
     if not _WORD.fullmatch(type):
         return ()
     return tuple(
@@ -163,50 +167,56 @@ def _lower_table(provider: str) -> str:
 
 @cache
 def agent(cls: str, provider: str, type: str) -> Agent | None:
-    """The data of an agent; None if it is unknown. `provider` is empty except for class ocf.
+    """Returns the meta-data of an agent; None if it is unknown. `provider` is empty except for class ocf.
 
-    A configuration doesn't say which release is installed, so the result accepts what any release accepts.
-    """
-    found = releases(cls, provider, type)
-    if not found:
+    A configuration doesn't say which release is installed, so the result accepts what any release
+    accepts."""
+    versions = releases(cls, provider, type)
+    if not versions:
         return None
-    return reduce(_merge, found)
+    return reduce(_merge, versions)
 
 
 @cache
 def releases(cls: str, provider: str, type: str) -> tuple[Agent, ...]:
-    """The data of each known release of an agent, that of MADE_FROM first. A copy has those of its
-    original."""
+    """Returns the meta-data of each known release of an agent, with the release of `SOURCE_PACKAGES` first.
+
+    A copy under another provider gets the releases of its original."""
     if not _WORD.fullmatch(type):
         return ()
-    found = tuple(_entries(cls, provider, type))
-    if found or cls != "ocf" or not re.fullmatch(r"[\w.-]+", provider):
-        return found
+    entries = tuple(_entries(cls, provider, type))
+    if entries or cls != "ocf" or not re.fullmatch(r"[\w.-]+", provider):
+        return entries
     name = f"ocf:{provider}:{type}"
     if provider in ("heartbeat", "pacemaker") and name not in ALIASES:
-        return ()  # Their contents are known, so this is more likely the wrong provider.
+        return ()  # All agents of these providers are known, so the provider is probably wrong.
     originals = (tuple(_entries(cls, other, type)) for other in _COPIED_PROVIDERS)
     return tuple(
-        one._replace(name=name, original=one.name) for one in next(filter(None, originals), ())
+        entry._replace(name=name, original=entry.name)
+        for entry in next(filter(None, originals), ())
     )
 
 
 def packaged(cls: str, provider: str, type: str) -> Agent | None:
-    """Like `agent`, but only for the agents of MADE_FROM, which tests compare with the real crm shell."""
-    found = agent(cls, provider, type)
-    return None if found is None or found.source or found.original else found
+    """Returns the meta-data of an agent only if it is in `SOURCE_PACKAGES`. Tests compare those agents with
+    the real crm shell."""
+    metadata = agent(cls, provider, type)
+    return None if metadata is None or metadata.source or metadata.original else metadata
 
 
 def _merge(first: Agent, other: Agent) -> Agent:
+    """Returns the meta-data of `first`, with the parameters and actions that only `other` has. A parameter
+    stays required only if `first` requires it and `other` does not make it optional."""
     parameters = dict(first.parameters)
     for name, parameter in other.parameters.items():
         if name not in parameters or not parameter.required:
             parameters[name] = parameters.get(name, parameter)._replace(required=False)
-    more = (action for action in other.actions if first.advice(action.name) is None)
-    return first._replace(parameters=MappingProxyType(parameters), actions=(*first.actions, *more))
+    added = (action for action in other.actions if first.advice(action.name) is None)
+    return first._replace(parameters=MappingProxyType(parameters), actions=(*first.actions, *added))
 
 
 def _entries(cls: str, provider: str, type: str) -> Iterator[Agent]:
+    """Yields the meta-data of an agent from each table entry with its type."""
     for table in (_table(cls, provider), _table(cls, provider, _UPSTREAM)):
         start = -1
         while (start := table.find(f"\nagent\t{type}\t", start + 1)) >= 0:
@@ -214,14 +224,16 @@ def _entries(cls: str, provider: str, type: str) -> Iterator[Agent]:
 
 
 def _entry(cls: str, provider: str, table: str, start: int) -> Agent:
+    """Parses the `agent` row that follows the newline at `start`, and the rows of its parameters and
+    actions."""
     end = min(at for at in (table.find("\nagent\t", start + 1), len(table)) if at > 0)
     head, *rows = table[start + 1 : end].splitlines()
     _, type, package, *source = head.split("\t")
-    found = re.search(rf"^from\t({re.escape(package)} .*)", table, re.M)
+    origin = re.search(rf"^from\t({re.escape(package)} .*)", table, re.M)
     parameters = [_parameter(row.split("\t")) for row in rows if row.startswith("parameter\t")]
     actions = [_action(row.split("\t")) for row in rows if row.startswith("action\t")]
     if cls == "stonith":
-        # So does Pacemaker change what a fence agent says before it shows it to anybody.
+        # Pacemaker makes the same changes to the meta-data of a fence agent before it shows them.
         parameters = [
             parameter._replace(required=parameter.required and parameter.name != "action")
             for parameter in parameters
@@ -229,7 +241,7 @@ def _entry(cls: str, provider: str, table: str, start: int) -> Agent:
         actions += [Action("stop", "20s"), Action("start", "20s")]
     return Agent(
         ":".join(part for part in (cls, provider, type) if part),
-        found[1] if found else package,
+        origin[1] if origin else package,
         MappingProxyType({parameter.name: parameter for parameter in parameters}),
         tuple(actions),
         "".join(source),
@@ -237,7 +249,7 @@ def _entry(cls: str, provider: str, table: str, start: int) -> Agent:
 
 
 def names() -> Iterator[str]:
-    """The names of all known agents, e.g. ocf:heartbeat:IPaddr2 and stonith:fence_ipmilan."""
+    """Returns the full names of all known agents, e.g. ocf:heartbeat:IPaddr2 and stonith:fence_ipmilan."""
     return iter(dict.fromkeys((*_names(""), *_names(_UPSTREAM), *ALIASES)))
 
 
@@ -245,26 +257,30 @@ def _names(folder: str) -> Iterator[str]:
     files = list_folder(os.path.join(_FOLDER, folder))
     for stem in (name.removesuffix(".tsv") for name in files if name.endswith(".tsv")):
         cls, _, provider = stem.partition("-")
-        start = f"{cls}:{provider}:" if provider else f"{cls}:"
+        prefix = f"{cls}:{provider}:" if provider else f"{cls}:"
         for name in re.findall(r"(?m)^agent\t([^\t\n]+)", _table(cls, provider, folder)):
-            yield start + name
+            yield prefix + name
 
 
 def near(cls: str, provider: str, type: str) -> str | None:
-    """The full name of the known agent that is probably meant: with other case, another provider, or a
-    typo."""
+    """Returns the full name of the known agent that was probably meant, despite wrong case, a wrong
+    provider or a typo."""
     known = [name for name in names() if name.startswith(f"{cls}:")]
     types = {name.rpartition(":")[2] for name in known}
-    same = next((t for t in sorted(types) if t.lower() == type.lower()), None)
-    meant = same if same is not None else suggest(type, sorted(types))
-    found = [name for name in known if name.endswith(f":{meant}")]
+    equivalent = next(
+        (known_type for known_type in sorted(types) if known_type.lower() == type.lower()), None
+    )
+    suggestion = equivalent if equivalent is not None else suggest(type, sorted(types))
+    matches = [name for name in known if name.endswith(f":{suggestion}")]
     return next(
-        (n for n in found if n.startswith(f"{cls}:{provider}:")), found[0] if found else None
+        (name for name in matches if name.startswith(f"{cls}:{provider}:")),
+        matches[0] if matches else None,
     )
 
 
 @cache
 def _of_the_fencer() -> frozenset[str]:
+    """Returns the names of the parameters that the fencer itself reads from every fence device."""
     from hadoctor.model.pacemaker.option import Place
     from hadoctor.model.pacemaker.options import names
 
@@ -273,7 +289,7 @@ def _of_the_fencer() -> frozenset[str]:
 
 @cache
 def _table(cls: str, provider: str, folder: str = "") -> str:
-    """A table of `metadata/`, with a row per fact; empty if there is none for the class or provider."""
+    """Reads the tab-separated table of a class and provider from `metadata/`; empty if there is none."""
     stem = f"{cls}-{provider}" if provider else cls
     if not re.fullmatch(r"[a-z0-9-]+", stem):
         return ""
@@ -308,16 +324,18 @@ def _action(row: list[str]) -> Action:
 
 
 def _plain(text: str) -> str:
-    """The original text of a value that was stored on one line."""
+    """Returns a value of a table with its escaped tabs, newlines and backslashes restored."""
     escapes = {"t": "\t", "n": "\n", "\\": "\\"}
-    return re.sub(r"\\([tn\\])", lambda m: escapes[m[1]], text) if "\\" in text else text
+    return re.sub(r"\\([tn\\])", lambda match: escapes[match[1]], text) if "\\" in text else text
 
 
-# What the meta-data of an agent doesn't say: from its source code, and from its vendor's guides.
+# Facts that the meta-data of an agent do not contain. They come from its source code and its vendor's
+# guides.
 
 
 class Need(NamedTuple):
-    """The agent refuses to run unless a meta attribute of its clone has one of these values."""
+    """A meta attribute that the agent's clone must have, with the allowed values. Otherwise the agent
+    refuses to run."""
 
     name: str
     values: tuple[str, ...]
@@ -326,8 +344,10 @@ class Need(NamedTuple):
 
 
 class Traits(NamedTuple):
+    """How an agent must be configured, beyond what its meta-data say."""
+
     runs_as: Literal["", "clone", "promotable clone"] = ""
-    """What the agent has to be part of; empty if it also works on its own."""
+    """The kind of clone that the agent must be in; empty if it also works on its own."""
     needs: tuple[Need, ...] = ()
     monitor: Literal["needed", "optional", "forbidden"] = "needed"
     failure_timeout: int | None = None
@@ -339,8 +359,8 @@ class Traits(NamedTuple):
     generated: bool = False
     """Whether a tool of the vendor writes the constraints and defaults of the whole cluster."""
     sets: tuple[str, ...] = ()
-    """Patterns for the node attributes that it sets, except those that a parameter names in full. `{name}`
-    is the value of a parameter, `{id}` the id of the resource."""
+    """Patterns for the node attributes that the agent sets, except those that a parameter names in full.
+    `{name}` is the value of a parameter, `{id}` the id of the resource."""
 
 
 _NOTIFY = Need("notify", ("true",))
@@ -407,5 +427,5 @@ TRAITS: Mapping[str, Traits] = {
 
 
 def traits(name: str) -> Traits:
-    """The traits of an agent. For a copy, pass the name of the original."""
+    """Returns the traits of the agent with this full name. For a copy, pass the name of the original."""
     return TRAITS.get(name, _ORDINARY)

@@ -1,4 +1,5 @@
-"""The Pacemaker release that wrote a configuration, as far as the configuration tells."""
+"""Finds out which Pacemaker release wrote a configuration, so that it can be checked against that
+release."""
 
 from __future__ import annotations
 
@@ -24,12 +25,15 @@ _DC_VERSION = rb"""(?m)^(?:[^#\n]*[ \t])?dc-version=["']?([0-9.]+)"""
 
 
 def for_crm(data: bytes, targets: Targets) -> Targets:
-    """The targets for crm text. It is searched before it is read, as reading depends on them."""
-    found = re.search(_DC_VERSION, data) if b"dc-version=" in data else None
-    own = leading_release(found[1].decode()) if found else ()
-    if not targets.pacemaker.assumed or not supported("pacemaker", own):
+    """Returns `targets` with the release that dc-version names in crm text, unless the user chose a
+    release.
+
+    This searches the raw bytes, because parsing the text depends on the targets."""
+    match = re.search(_DC_VERSION, data) if b"dc-version=" in data else None
+    written_by = leading_release(match[1].decode()) if match else ()
+    if not targets.pacemaker.assumed or not supported("pacemaker", written_by):
         return targets
-    pacemaker, crmsh = nearest("pacemaker", own, "cib"), targets.crmsh
+    pacemaker, crmsh = nearest("pacemaker", written_by, "cib"), targets.crmsh
     if pacemaker.since("3.0") and crmsh.assumed and crmsh.before("5"):
         # Distributions ship Pacemaker 3 with crmsh 5.
         crmsh = CRMSHS["5"]._replace(origin="default")
@@ -37,21 +41,25 @@ def for_crm(data: bytes, targets: Targets) -> Targets:
 
 
 def for_cib(cib: Element | None, configuration: Element | None, targets: Targets) -> Targets:
-    """The targets for CIB XML: by its dc-version, else by its feature set or schema."""
+    """Returns `targets` with the release that wrote a CIB, unless the user chose a release.
+
+    The release comes from dc-version, or else from the feature set or the schema."""
     if not targets.pacemaker.assumed:
         return targets
-    own = _dc_version(configuration)
-    if not own and cib is not None:
-        own = first_with_features(leading_release(cib.get("crm_feature_set") or ""))
+    written_by = _dc_version(configuration)
+    if not written_by and cib is not None:
+        written_by = first_with_features(leading_release(cib.get("crm_feature_set") or ""))
         schema = cib.get("validate-with") or ""
         # A CIB keeps its schema through upgrades, so the schema only rules out older releases.
-        if schema in NAMES and first_with_schema(schema) > (own or targets.pacemaker.release):
-            own = first_with_schema(schema)
-    if not supported("pacemaker", own):
+        if schema in NAMES and first_with_schema(schema) > (
+            written_by or targets.pacemaker.release
+        ):
+            written_by = first_with_schema(schema)
+    if not supported("pacemaker", written_by):
         return targets
-    series = PACEMAKERS.get(dotted(own))
-    found = series._replace(origin="cib") if series else nearest("pacemaker", own, "cib")
-    return targets._replace(pacemaker=found)
+    series = PACEMAKERS.get(dotted(written_by))
+    target = series._replace(origin="cib") if series else nearest("pacemaker", written_by, "cib")
+    return targets._replace(pacemaker=target)
 
 
 def _dc_version(configuration: Element | None) -> Release:
@@ -63,22 +71,30 @@ def _dc_version(configuration: Element | None) -> Release:
 
 
 def own_release(pacemaker: Pacemaker) -> Release | None:
-    """The release of the controller that the cluster stored in the property dc-version. Its text begins
-    with the numbers, as in `2.1.5+20221208.a3f44794f` and `1.1.18-2b07d5c5a9`."""
+    """Returns the release that the cluster stored in the property dc-version; None if it is not set.
+
+    The value begins with the numbers, as in `2.1.5+20221208.a3f44794f` and `1.1.18-2b07d5c5a9`."""
     setting = pacemaker.property("dc-version")
     return leading_release((setting and setting.value) or "") or None
 
 
 def judged(pacemaker: Pacemaker) -> Target:
-    """The target. It names a whole series, e.g. 2.1 for 2.1.5. If the configuration is from a later
-    release of that series, that release."""
-    target, own = pacemaker.target, own_release(pacemaker)
-    if own and not target.pinned and own[:2] == target.release[:2] and own > target.release:
-        return nearest("pacemaker", own, "cib")
+    """Returns the release to check the configuration against.
+
+    A target stands for a whole series, e.g. 2.1 for 2.1.5. If a later release of that series wrote the
+    configuration, and the user did not choose an exact release, the later release applies."""
+    target, written_by = pacemaker.target, own_release(pacemaker)
+    if (
+        written_by
+        and not target.pinned
+        and written_by[:2] == target.release[:2]
+        and written_by > target.release
+    ):
+        return nearest("pacemaker", written_by, "cib")
     return target
 
 
-def from_before(pacemaker: Pacemaker, text: str) -> bool:
-    """Returns whether the configuration was certainly written by a release before this one."""
-    own = own_release(pacemaker)
-    return own is not None and own < release(text)
+def from_before(pacemaker: Pacemaker, version: str) -> bool:
+    """Returns whether the configuration was certainly written by a release before `version`."""
+    written_by = own_release(pacemaker)
+    return written_by is not None and written_by < release(version)

@@ -23,7 +23,7 @@ class Member(NamedTuple):
     attribute: str
     set: ResourceSet | None = None
     role: str | None = None
-    """The role in a colocation, location or ticket; the action in an order."""
+    """The role in a colocation, location or ticket constraint; the action in an order constraint."""
     role_attribute: str = ""
 
     @property
@@ -46,6 +46,8 @@ class ResourceSet(NamedTuple):
         return values.boolean(self.element.get("sequential") or "true") is not False
 
     def members(self, attribute: str) -> Iterator[Member]:
+        """Yields the members of the set. `attribute` is `role` or `action`, depending on the kind of
+        constraint."""
         role = self.element.get(attribute)
         for reference in self.element.all("resource_ref"):
             yield Member(reference.id, reference, "id", self, role, attribute)
@@ -56,7 +58,7 @@ class Constraint:
 
     def __init__(self, element: Element) -> None:
         self.element = element
-        self.sets = tuple(ResourceSet(one) for one in element.all("resource_set"))
+        self.sets = tuple(ResourceSet(child) for child in element.all("resource_set"))
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.id})"
@@ -78,14 +80,16 @@ class Constraint:
         return self.element.place("id")
 
     def members(self) -> Iterator[Member]:
-        """All members in the order of the text."""
+        """Yields all members in the order of the text."""
         raise NotImplementedError
 
     def _one(self, name: str, role: str) -> Member | None:
-        found = self.element.get(name)
-        if found is None:
+        """Returns the member that the attribute `name` names, with the role in the attribute `role`; None
+        if `name` is not set."""
+        resource_id = self.element.get(name)
+        if resource_id is None:
             return None
-        return Member(found, self.element, name, None, self.element.get(role), role)
+        return Member(resource_id, self.element, name, None, self.element.get(role), role)
 
     @property
     def score_text(self) -> str | None:
@@ -93,7 +97,7 @@ class Constraint:
 
     @cached_property
     def score(self) -> int | None:
-        """The score, limited to INFINITY; None if it is missing or unreadable."""
+        """Returns the score, limited to INFINITY; None if it is missing or invalid."""
         text = self.score_text
         return None if text is None else values.score(text)
 
@@ -102,20 +106,20 @@ class Location(Constraint):
     """The nodes on which a resource prefers to run, must run or must not run."""
 
     def members(self) -> Iterator[Member]:
-        one = self._one("rsc", "role")
-        if one is not None:
-            yield one
-        for each in self.sets:
-            yield from each.members("role")
+        member = self._one("rsc", "role")
+        if member is not None:
+            yield member
+        for resource_set in self.sets:
+            yield from resource_set.members("role")
 
     @property
     def pattern(self) -> str | None:
-        """A regular expression for the ids of the resources, instead of an id."""
+        """Returns the regular expression that selects the resources by their ids, if there is one."""
         return self.element.get("rsc-pattern")
 
     @property
     def node(self) -> str | None:
-        """The node; None if rules select nodes."""
+        """Returns the name of the node; None if rules select the nodes."""
         return self.element.get("node")
 
     @property
@@ -140,27 +144,27 @@ class Colocation(Constraint):
             yield self.dependent
         if self.primary is not None:
             yield self.primary
-        for one in self.sets:
-            yield from one.members("role")
+        for resource_set in self.sets:
+            yield from resource_set.members("role")
 
     @cached_property
     def dependent(self) -> Member | None:
-        """The dependent resource, in the form without sets."""
+        """Returns the dependent resource; None if the constraint uses sets."""
         return self._one("rsc", "rsc-role")
 
     @cached_property
     def primary(self) -> Member | None:
-        """The resource that it depends on, in the form without sets."""
+        """Returns the resource that the dependent resource follows; None if the constraint uses sets."""
         return self._one("with-rsc", "with-rsc-role")
 
     def pairs(self) -> Iterator[tuple[Member, Member]]:
-        """All dependencies as pairs: the dependent member and the one that it depends on."""
+        """Yields each dependency as a pair of the dependent member and its primary."""
         if self.dependent is not None and self.primary is not None:
             yield self.dependent, self.primary
-        for one in self.sets:
-            if one.sequential:
-                members = list(one.members("role"))
-                yield from ((b, a) for a, b in pairwise(members))
+        for resource_set in self.sets:
+            if resource_set.sequential:
+                members = list(resource_set.members("role"))
+                yield from ((dependent, primary) for primary, dependent in pairwise(members))
         for earlier, later in pairwise(self.sets):
             yield from _between(earlier, later, "role", earlier_end=0, later_end=-1)
 
@@ -173,8 +177,8 @@ class Order(Constraint):
             yield self.first
         if self.then is not None:
             yield self.then
-        for one in self.sets:
-            yield from one.members("action")
+        for resource_set in self.sets:
+            yield from resource_set.members("action")
 
     @cached_property
     def first(self) -> Member | None:
@@ -186,7 +190,8 @@ class Order(Constraint):
 
     @property
     def mode(self) -> str:
-        """Mandatory, Optional or Serialize. An old `score` of 0 means Optional, any other Mandatory."""
+        """Returns Mandatory, Optional or Serialize. Without `kind`, the old `score` decides: 0 means
+        Optional, anything else Mandatory."""
         kind = self.element.get("kind")
         if kind is not None:
             return kind
@@ -200,12 +205,12 @@ class Order(Constraint):
         return values.boolean(text) is not False
 
     def pairs(self) -> Iterator[tuple[Member, Member]]:
-        """All pairs of first and then."""
+        """Yields each pair of a member that acts first and a member that waits for it."""
         if self.first is not None and self.then is not None:
             yield self.first, self.then
-        for one in self.sets:
-            if one.sequential:
-                members = list(one.members("action"))
+        for resource_set in self.sets:
+            if resource_set.sequential:
+                members = list(resource_set.members("action"))
                 yield from pairwise(members)
         for earlier, later in pairwise(self.sets):
             yield from _between(earlier, later, "action", earlier_end=-1, later_end=0)
@@ -215,11 +220,11 @@ class Ticket(Constraint):
     """Resources that need a ticket of a multi-site cluster."""
 
     def members(self) -> Iterator[Member]:
-        one = self._one("rsc", "rsc-role")
-        if one is not None:
-            yield one
-        for each in self.sets:
-            yield from each.members("role")
+        member = self._one("rsc", "rsc-role")
+        if member is not None:
+            yield member
+        for resource_set in self.sets:
+            yield from resource_set.members("role")
 
     @property
     def ticket(self) -> str:
@@ -229,15 +234,17 @@ class Ticket(Constraint):
 def _between(
     earlier: ResourceSet, later: ResourceSet, attribute: str, *, earlier_end: int, later_end: int
 ) -> Iterator[tuple[Member, Member]]:
-    """The pairs between two neighbouring sets: a sequential set takes part with one end, any other with
-    all members."""
-    ones = list(earlier.members(attribute))
-    others = list(later.members(attribute))
+    """Returns the pairs of members between two neighbouring sets.
+
+    A sequential set takes part only with the member at the index `earlier_end` or `later_end`. Any other
+    set takes part with all its members."""
+    earlier_members = list(earlier.members(attribute))
+    later_members = list(later.members(attribute))
     if earlier.sequential:
-        ones = ones[earlier_end:][:1]
+        earlier_members = earlier_members[earlier_end:][:1]
     if later.sequential:
-        others = others[later_end:][:1]
-    return ((a, b) for a in ones for b in others)
+        later_members = later_members[later_end:][:1]
+    return ((left, right) for left in earlier_members for right in later_members)
 
 
 MAKE: dict[str, type[Constraint]] = {

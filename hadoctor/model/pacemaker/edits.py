@@ -1,8 +1,8 @@
 """Edits of Pacemaker configurations, in crm text, pcs commands and XML.
 
-An edit is made from an element and its positions. It is None if that is impossible: the text does not
-contain the element, or it is XML inside crm text. `fix` then creates a fix that only describes the change.
-"""
+Each function builds an edit from an element and its position in the text. It returns None if that is
+impossible, e.g. because the text does not contain the element, or because it is XML inside crm text. `fix`
+then creates a fix that only describes the change."""
 
 from __future__ import annotations
 
@@ -27,31 +27,32 @@ _BLANKS = re.compile(r"[ \t]*")
 def fix(
     title: str, *edits: Edit | None, applicability: Applicability = Applicability.UNSAFE
 ) -> Fix:
-    """A fix with these edits; only its title if one of them is impossible."""
-    made = tuple(edit for edit in edits if edit is not None)
-    spans = sorted((edit.span.start, edit.span.end) for edit in made)
-    apart = all(one[1] <= next_[0] for one, next_ in pairwise(spans))
-    if not made or len(made) != len(edits) or not apart:
+    """Returns a fix with these edits. If an edit is None or two edits overlap, the fix has only its
+    title."""
+    possible = tuple(edit for edit in edits if edit is not None)
+    spans = sorted((edit.span.start, edit.span.end) for edit in possible)
+    disjoint = all(span[1] <= following[0] for span, following in pairwise(spans))
+    if not possible or len(possible) != len(edits) or not disjoint:
         return guided(title)
-    return Fix(title, made, applicability)
+    return Fix(title, possible, applicability)
 
 
 def set_value(element: Element, attribute: str, text: str) -> Edit | None:
-    """Changes the value of an attribute in the text. In crm text, that can also be a word without a name,
-    such as a score or a role."""
+    """Sets an attribute to a new value. In crm text, the value can also be a word without a name, such as
+    a score or a role."""
     value = element.attributes.get(attribute)
     if value is None or not value.written:
         return None
     span = Span(element.source, value.start, value.end)
-    written = _written(element, text)
+    escaped = _written(element, text)
     if _EDITS_PLAIN.fullmatch(text):
-        return Edit(span, written)
+        return Edit(span, escaped)
     if is_xml(element):
-        return Edit(span, written) if is_xml_file(element.source) else None
+        return Edit(span, escaped) if is_xml_file(element.source) else None
     quoted = element.source.text[value.start - 1 : value.start] in ("'", '"')
     if any(char in text for char in "\"'\\\n\r") or (not quoted and value.start == value.end):
         return None
-    return Edit(span, written if quoted else f'"{written}"')
+    return Edit(span, escaped if quoted else f'"{escaped}"')
 
 
 def rename(setting: Setting, name: str) -> Edit | None:
@@ -69,25 +70,25 @@ def rename_attribute(element: Element, old: str, new: str) -> Edit | None:
 
 
 def remove_pair(setting: Setting) -> Edit | None:
-    """Removes a pair. In crm text, this also removes a list without any other pair."""
-    pair, around = setting.pair, setting.set
+    """Removes a pair. In crm text, this also removes its set if that has no other pair."""
+    pair, nvset = setting.pair, setting.set
     if is_xml(pair):
         return remove(pair) if is_xml_file(pair.source) else None
     if twice(setting):
         return None
-    if around.end <= around.start:
-        # Several commands of pcs can fill a list, and each of them must keep an argument.
-        first = [
-            child for child in around.children if around.start <= child.start < around.head_end
+    if nvset.end <= nvset.start:
+        # Several pcs commands can fill one set, and each of them must keep an argument.
+        in_first_command = [
+            child for child in nvset.children if nvset.start <= child.start < nvset.head_end
         ]
-        return remove_part(pair) if pair in first and len(first) > 1 else None
-    if len(around.children) > 1:
+        return remove_part(pair) if pair in in_first_command and len(in_first_command) > 1 else None
+    if len(nvset.children) > 1:
         return remove_part(pair)
-    return remove(around) if _is_statement(around) else remove_part(around)
+    return remove(nvset) if _is_statement(nvset) else remove_part(nvset)
 
 
 def twice(setting: Setting) -> bool:
-    """Returns whether crm text has the name twice in one list: the shell stores the first name with the
+    """Returns whether crm text has the name twice in one set. The shell then stores the first name with the
     last value."""
     value, pair = setting.pair.attributes.get("value"), setting.pair
     return value is not None and value.written and not pair.start <= value.start <= pair.end
@@ -99,13 +100,13 @@ def remove(element: Element) -> Edit | None:
     if is_xml(element) != is_xml_file(element.source) or element.end <= element.start:
         return None
     text = element.source.text
-    first = text.rfind("\n", 0, element.start) + 1
-    last = _LAST.match(text, element.end)
-    if last is not None and not text[first : element.start].strip(" \t"):
-        return Edit(Span(element.source, first, last.end()), "")
+    line_start = text.rfind("\n", 0, element.start) + 1
+    line_end = _LAST.match(text, element.end)
+    if line_end is not None and not text[line_start : element.start].strip(" \t"):
+        return Edit(Span(element.source, line_start, line_end.end()), "")
     if is_xml(element):
         return Edit(element.whole, "")
-    return None  # A prompt stands before it, or something behind it.
+    return None  # The line also has a prompt before the statement, or other text after it.
 
 
 def remove_part(element: Element) -> Edit | None:
@@ -113,45 +114,47 @@ def remove_part(element: Element) -> Edit | None:
     if is_xml(element) or element.end <= element.start:
         return None
     source, text = element.source, element.source.text
-    first = text.rfind("\n", 0, element.start) + 1
-    alone = not text[first : element.start].strip(" \t")
+    line_start = text.rfind("\n", 0, element.start) + 1
+    starts_line = not text[line_start : element.start].strip(" \t")
     continued = _CONTINUED.match(text, element.end)
-    if continued and alone:
-        return Edit(Span(source, first, continued.end()), "")
-    before = _separator(text, element.start)
-    if before == element.start:
+    if continued and starts_line:
+        return Edit(Span(source, line_start, continued.end()), "")
+    gap_start = _separator(text, element.start)
+    if gap_start == element.start:
         return None
-    start = before if _LAST.match(text, element.end) else element.start
+    start = gap_start if _LAST.match(text, element.end) else element.start
     if start == element.start:
         blanks = _BLANKS.match(text, element.end)
-        if continued:  # Other words stand before it on the line: their blank goes with it.
-            start = first + len(text[first : element.start].rstrip(" \t"))
+        if (
+            continued
+        ):  # Other words come first on the line, so remove the space after those words too.
+            start = line_start + len(text[line_start : element.start].rstrip(" \t"))
             return Edit(Span(source, start, element.end), "")
         assert blanks is not None
         return Edit(Span(source, start, blanks.end()), "")
     return Edit(Span(source, start, element.end), "")
 
 
-def add_pair(around: Element, name: str, value: str) -> Edit | None:
-    """Adds a pair at the end of a list with pairs, in the same notation."""
-    pairs = list(around.all("nvpair"))
+def add_pair(nvset: Element, name: str, value: str) -> Edit | None:
+    """Adds a pair at the end of a set that already has pairs, in the same notation."""
+    pairs = list(nvset.all("nvpair"))
     if not pairs or not _EDITS_PLAIN.fullmatch(value):
         return None
     last = pairs[-1]
     if last.end <= last.start:
-        return None  # It comes from a keyword or option of pcs.
+        return None  # The pair is not in the text: a keyword or option of pcs implies it.
     source, text = last.source, last.source.text
     if is_xml(last):
-        if not is_xml_file(source) or not around.id:
+        if not is_xml_file(source) or not nvset.id:
             return None
-        line = text.rfind("\n", 0, last.start) + 1
-        indent = text[line : last.start]
-        between = "\n" + indent if not indent.strip() and line else ""
-        made = f'{between}<nvpair id="{around.id}-{name}" name="{name}" value="{value}"/>'
-        return Edit(Span(source, last.end, last.end), _bytes(made))
-    between = text[_separator(text, last.start) : last.start]
-    between = between if "\n" in between else " "
-    return Edit(Span(source, last.end, last.end), f"{between}{name}={value}")
+        line_start = text.rfind("\n", 0, last.start) + 1
+        indent = text[line_start : last.start]
+        separator = "\n" + indent if not indent.strip() and line_start else ""
+        xml = f'{separator}<nvpair id="{nvset.id}-{name}" name="{name}" value="{value}"/>'
+        return Edit(Span(source, last.end, last.end), _bytes(xml))
+    separator = text[_separator(text, last.start) : last.start]
+    separator = separator if "\n" in separator else " "
+    return Edit(Span(source, last.end, last.end), f"{separator}{name}={value}")
 
 
 def add_attribute(element: Element, name: str, value: str) -> Edit | None:
@@ -164,18 +167,21 @@ def add_attribute(element: Element, name: str, value: str) -> Edit | None:
         return None
     source, text = element.source, element.source.text
     if not is_xml(element):
-        # Without this word, pcs would take it for an option of the last set.
-        bare = is_pcs(element) and element.first("resource_set") is not None
-        before = " setoptions" if bare and "setoptions" not in element.whole.text.split() else ""
-        return Edit(Span(source, element.head_end, element.head_end), f"{before} {name}={value}")
+        # Without the word `setoptions`, pcs would treat the attribute as an option of the last resource
+        # set.
+        has_sets = is_pcs(element) and element.first("resource_set") is not None
+        keyword = (
+            " setoptions" if has_sets and "setoptions" not in element.whole.text.split() else ""
+        )
+        return Edit(Span(source, element.head_end, element.head_end), f"{keyword} {name}={value}")
     if not is_xml_file(source):
         return None
-    at = re.compile(r"<[^\s/>]+").match(text, element.start)
-    return None if at is None else Edit(Span(source, at.end(), at.end()), f' {name}="{value}"')
+    tag = re.compile(r"<[^\s/>]+").match(text, element.start)
+    return None if tag is None else Edit(Span(source, tag.end(), tag.end()), f' {name}="{value}"')
 
 
 def _separator(text: str, at: int) -> int:
-    """The position where the blanks and continued lines before a word begin."""
+    """Returns the position where the white space and line continuations before the word at `at` begin."""
     while at > 0:
         if text[at - 1] in " \t":
             at -= 1
@@ -189,9 +195,9 @@ def _separator(text: str, at: int) -> int:
 def _is_statement(element: Element) -> bool:
     """Returns whether an element is a whole statement in crm text, such as the pairs of `property`."""
     text = element.source.text
-    first = text.rfind("\n", 0, element.start) + 1
-    continued = text.endswith(("\\\n", "\\\r\n"), 0, first)
-    return not text[first : element.start].strip(" \t") and not continued
+    line_start = text.rfind("\n", 0, element.start) + 1
+    continued = text.endswith(("\\\n", "\\\r\n"), 0, line_start)
+    return not text[line_start : element.start].strip(" \t") and not continued
 
 
 def is_pcs(element: Element) -> bool:
@@ -208,14 +214,16 @@ def is_xml_file(source: Source) -> bool:
 
 
 def _written(element: Element, text: str) -> str:
+    """Returns `text` as it must be written in the element's source: escaped for XML, one character per
+    byte."""
     if is_xml(element):
-        for char, name in (("&", "&amp;"), ("<", "&lt;"), ('"', "&quot;"), ("'", "&apos;")):
-            text = text.replace(char, name)
+        for char, entity in (("&", "&amp;"), ("<", "&lt;"), ('"', "&quot;"), ("'", "&apos;")):
+            text = text.replace(char, entity)
     return _bytes(text)
 
 
 def _bytes(text: str) -> str:
-    """The text with one character per byte, as edits need it."""
+    """Returns the text with one character per UTF-8 byte, as edits need it."""
     return text.encode("utf-8").decode("latin-1")
 
 
@@ -236,7 +244,7 @@ def remove_attribute(element: Element, name: str) -> Edit | None:
 
 _ADDITIONS_PLAIN = re.compile(r"[\w.:/@%+-]+", re.ASCII)
 _SETS = {"rsc_defaults": "rsc-options", "op_defaults": "op-options"}
-"""The ids that the shells use."""
+"""The ids that crmsh and pcs give to the sets of defaults."""
 
 
 class New(NamedTuple):
@@ -247,57 +255,62 @@ class New(NamedTuple):
     timeout: str
 
 
-def add_operations(resource: Element, *new: New) -> Edit | None:
-    """Adds operations to a primitive, after its existing ones: they must be next to each other."""
+def add_operations(resource: Element, *operations: New) -> Edit | None:
+    """Adds operations to a primitive, directly after its existing operations, because they must stay
+    together."""
     blocks = list(resource.all("operations"))
     ops = [op for block in blocks for op in block.all("op")]
     if (
         len(blocks) > 1
         or (blocks and not ops)
-        or not all(_ADDITIONS_PLAIN.fullmatch("".join(n)) for n in new)
+        or not all(_ADDITIONS_PLAIN.fullmatch("".join(operation)) for operation in operations)
     ):
         return None
     source, last = resource.source, ops[-1] if ops else resource
     if is_pcs(resource):
-        # Others are from the agent, or from a command that takes only one.
-        given = [op for op in ops if resource.start <= op.start < op.end <= resource.end]
-        if not given:
+        # Other operations come from the agent's defaults, or from a command that takes only one operation.
+        inline = [op for op in ops if resource.start <= op.start < op.end <= resource.end]
+        if not inline:
             return None
-        last = max(given, key=lambda op: op.end)
+        last = max(inline, key=lambda op: op.end)
     if last.end <= last.start:
         return None
     if is_xml(resource):
         if not is_xml_file(resource.source) or not _ADDITIONS_PLAIN.fullmatch(resource.id):
             return None
-        between = _indent(ops[-1]) if ops else ""
-        text = "".join(between + _op(resource, one) for one in new)
-        if not ops:  # Two fixes at once would make two blocks, so only that of a monitor makes one.
+        separator = _indent(ops[-1]) if ops else ""
+        text = "".join(separator + _op(resource, operation) for operation in operations)
+        if not ops:
+            # Two fixes at once would each add an <operations>, so only the fix for a monitor adds one.
             block = f"<operations>{text}</operations>"
-            return _inside(resource, block) if new[0].name == "monitor" else None
+            return _inside(resource, block) if operations[0].name == "monitor" else None
     else:
-        text = "".join(f" op {n.name} interval={n.interval}" + _timeout(n, "") for n in new)
+        text = "".join(
+            f" op {operation.name} interval={operation.interval}" + _timeout(operation, "")
+            for operation in operations
+        )
         if source.text[last.end - 1 : last.end] in ("\\", "\n"):
             return None
     at = last.head_end if source.text.startswith("/>", last.head_end - 2) else last.end
     return Edit(Span(source, at, at), text)
 
 
-def _op(resource: Element, new: New) -> str:
-    head = f'<op id="{resource.id}-{new.name}-{new.interval}" name="{new.name}"'
-    return head + f' interval="{new.interval}"' + _timeout(new, '"') + "/>"
+def _op(resource: Element, operation: New) -> str:
+    head = f'<op id="{resource.id}-{operation.name}-{operation.interval}" name="{operation.name}"'
+    return head + f' interval="{operation.interval}"' + _timeout(operation, '"') + "/>"
 
 
-def _timeout(new: New, quote: str) -> str:
-    return f" timeout={quote}{new.timeout}{quote}" if new.timeout else ""
+def _timeout(operation: New, quote: str) -> str:
+    return f" timeout={quote}{operation.timeout}{quote}" if operation.timeout else ""
 
 
 def add_default(pacemaker: Pacemaker, section: str, name: str, value: str) -> Edit | None:
     """Adds a value to rsc_defaults or op_defaults: to the existing set, or in a new statement."""
 
-    for one in pacemaker.configuration.all(section):
-        for around in one.all("meta_attributes"):
-            if around.first("rule") is None and around.get("id-ref") is None:
-                return add_pair(around, name, value)
+    for defaults in pacemaker.configuration.all(section):
+        for nvset in defaults.all("meta_attributes"):
+            if nvset.first("rule") is None and nvset.get("id-ref") is None:
+                return add_pair(nvset, name, value)
     source = pacemaker.source
     if not _ADDITIONS_PLAIN.fullmatch(value):
         return None
@@ -311,50 +324,55 @@ def add_default(pacemaker: Pacemaker, section: str, name: str, value: str) -> Ed
         text = f'<{section}><meta_attributes id="{id_}">{pair}</meta_attributes></{section}>'
         return _inside(pacemaker.configuration, text)
     end = len(source.data)
-    line = source.text.rstrip("\r\n \t")
-    if line.endswith("\\"):
+    stripped = source.text.rstrip("\r\n \t")
+    if stripped.endswith("\\"):
         return None
-    before = "" if source.text.endswith("\n") or not source.text else "\n"
-    return Edit(Span(source, end, end), f"{before}{section} {name}={value}\n")
+    separator = "" if source.text.endswith("\n") or not source.text else "\n"
+    return Edit(Span(source, end, end), f"{separator}{section} {name}={value}\n")
 
 
 def _inside(element: Element, text: str) -> Edit | None:
-    """Adds a child after all others of an XML element."""
+    """Adds `text` as the last child of an XML element."""
     closing = f"</{element.tag}>"
     at = element.end - len(closing)
     if element.source.span(at, element.end).text != closing:
         return None
     last = element.children[-1] if element.children else None
-    between = "" if last is None else _indent(last)
-    at = at if last is None or not between else last.end
-    return Edit(Span(element.source, at, at), between + text)
+    separator = "" if last is None else _indent(last)
+    at = at if last is None or not separator else last.end
+    return Edit(Span(element.source, at, at), separator + text)
 
 
 def _indent(element: Element) -> str:
+    """Returns a newline and the indentation of the element; empty if the element does not begin its
+    line."""
     data = element.source.data
-    line = data.rfind(b"\n", max(0, element.start - 200), element.start) + 1
-    blank = data[line : element.start].decode("latin-1") if line else ""
-    return "\n" + blank if line and not blank.strip() else ""
+    line_start = data.rfind(b"\n", max(0, element.start - 200), element.start) + 1
+    prefix = data[line_start : element.start].decode("latin-1") if line_start else ""
+    return "\n" + prefix if line_start and not prefix.strip() else ""
 
 
-def give_timeouts(wanted: Iterable[tuple[Allowed, str]]) -> list[Edit | None]:
-    """Sets other timeouts for actions, on the operation itself: a value in op_defaults would affect all."""
+def give_timeouts(changes: Iterable[tuple[Allowed, str]]) -> list[Edit | None]:
+    """Sets each action's timeout to the text that is paired with it.
+
+    The timeout is set on the operation itself, because a value in op_defaults would affect all
+    resources."""
     edits: list[Edit | None] = []
     missing: dict[str, list[tuple[Allowed, str]]] = {}
-    for allowed, timeout in wanted:
-        if allowed.operation is None:
-            missing.setdefault(allowed.resource.id, []).append((allowed, timeout))
+    for current, timeout in changes:
+        if current.operation is None:
+            missing.setdefault(current.resource.id, []).append((current, timeout))
         else:
-            edits.append(_give(allowed.operation, timeout))
+            edits.append(_give(current.operation, timeout))
     for pairs in missing.values():
         resource = pairs[0][0].resource
-        new = (New(allowed.action, "0", timeout) for allowed, timeout in pairs)
-        edits.append(None if resource.template else add_operations(resource.element, *new))
+        operations = (New(current.action, "0", timeout) for current, timeout in pairs)
+        edits.append(None if resource.template else add_operations(resource.element, *operations))
     return edits
 
 
 def _give(operation: Operation, timeout: str) -> Edit | None:
-
+    """Sets the timeout of an operation; None if one of its meta attributes sets the timeout."""
     if operation.element.get("timeout") is not None:
         return set_value(operation.element, "timeout", timeout)
     if operation.get("timeout") is not None:

@@ -30,7 +30,7 @@ KDUMP = "fence_kdump"
 """This agent only checks whether the node is writing a crash dump."""
 WATCHDOG = "fence_watchdog"
 DELAYS = ("pcmk_delay_max", "pcmk_delay_base", "delay")
-"""The parameters that delay fencing: two of the fencer, and that of the agent."""
+"""The parameters that delay fencing. The fencer reads the first two, and the agent reads `delay`."""
 BOARDS = re.compile(
     r"fence_(?:ipmilan(?:plus)?|idrac|drac5?|ilo[2-5]?(?:_ssh)?|ilo_mp|imm|redfish|rsa|rsb|amt|amt_ws|alom)"
 )
@@ -51,7 +51,7 @@ class FenceDevice:
 
     @property
     def type(self) -> str:
-        """The type of the agent: fence_ipmilan, external/sbd."""
+        """Returns the type of the agent, e.g. fence_ipmilan or external/sbd."""
         return self.resource.agent.type if self.resource.agent is not None else ""
 
     @property
@@ -60,18 +60,19 @@ class FenceDevice:
 
     @property
     def is_board(self) -> bool:
-        """Returns whether it is the management board of one machine."""
-        named = any(
-            self.param(n) is not None for n in ("port_as_ip", "module_name", "plug", "port")
+        """Returns whether the device is the management board of one machine."""
+        has_port = any(
+            self.param(name) is not None for name in ("port_as_ip", "module_name", "plug", "port")
         )
-        return BOARDS.fullmatch(self.type) is not None and not named
+        return BOARDS.fullmatch(self.type) is not None and not has_port
 
     def param(self, name: str) -> Setting | None:
-        """A parameter that does not depend on rules."""
+        """Returns a parameter; None if it is not set or depends on a rule."""
         return None if self.depends(name) else self.resource.param(name)
 
     def depends(self, name: str) -> bool:
-        return any(one.own_params.depends(name) for one in self.resource.lineage)
+        """Returns whether a rule decides the value of a parameter."""
+        return any(resource.own_params.depends(name) for resource in self.resource.lineage)
 
     def text(self, name: str) -> str | None:
         setting = self.param(name)
@@ -87,13 +88,17 @@ class FenceDevice:
 
     @property
     def check(self) -> str | None:
-        """How the fencer finds the nodes of the device: static-list, dynamic-list, status or none; None if
-        unknown."""
-        if any(self.depends(n) for n in ("pcmk_host_check", "pcmk_host_list", "pcmk_host_map")):
+        """Returns the effective pcmk_host_check: static-list, dynamic-list, status or none; None if it is
+        unknown.
+
+        It says how the fencer finds out which nodes the device can fence."""
+        if any(
+            self.depends(name) for name in ("pcmk_host_check", "pcmk_host_list", "pcmk_host_map")
+        ):
             return None
-        written = self.text("pcmk_host_check")
-        if written is not None:
-            return written.lower()
+        configured = self.text("pcmk_host_check")
+        if configured is not None:
+            return configured.lower()
         if self.param("pcmk_host_list") is not None or self.param("pcmk_host_map") is not None:
             return "static-list"
         agent = known(self.resource)
@@ -106,14 +111,15 @@ class FenceDevice:
 
     @property
     def targets(self) -> frozenset[str] | None:
-        """The nodes of the device in lower case; None if the configuration does not name them."""
+        """Returns the nodes that the device can fence, in lower case; None if the configuration does not
+        name them."""
         if self.check != "static-list":
             return None
         return frozenset(name.lower() for name in (*self.list, *self.map.ports))
 
     @property
     def delay(self) -> Setting | None:
-        """The delay before the device fences: the first such setting that is not 0."""
+        """Returns the first parameter that sets a delay above 0 before the device fences."""
         for name in DELAYS:
             setting = self.resource.param(name)
             if setting is not None and self._waits(name, setting.value or ""):
@@ -122,7 +128,7 @@ class FenceDevice:
 
     @property
     def may_delay(self) -> bool:
-        """Returns whether it has a delay, or a rule may set one."""
+        """Returns whether the device has a delay, or a rule may set one."""
         return self.delay is not None or any(map(self.depends, DELAYS))
 
     def _waits(self, name: str, text: str) -> bool:
@@ -133,7 +139,7 @@ class FenceDevice:
 
     @property
     def disabled(self) -> bool:
-        """Returns whether it is disabled: the fencer then does not use it."""
+        """Returns whether the device has target-role=Stopped, so that the fencer does not use it."""
         if self.resource.meta_depends("target-role"):
             return False
         role = self.resource.meta("target-role")
@@ -141,22 +147,22 @@ class FenceDevice:
 
 
 def fence_devices(pacemaker: Pacemaker) -> tuple[FenceDevice, ...]:
-    """All devices except the pseudo device for watchdogs."""
-    found = (
+    """Returns all fence devices except the pseudo device for watchdogs."""
+    devices = (
         FenceDevice(fence_device, pacemaker.target) for fence_device in pacemaker.fence_devices
     )
-    return tuple(device for device in found if device.type != WATCHDOG)
+    return tuple(device for device in devices if device.type != WATCHDOG)
 
 
 class DeviceTimeout(NamedTuple):
-    """A device has this long to fence a node."""
+    """The time that a device has to fence a node. `name` is the parameter or property that sets it."""
 
     name: str
     milliseconds: int | None
-    """It is None if a rule decides, or if the value is not a positive time."""
+    """None if a rule decides, or if the value is not a positive time."""
     setting: Setting | None
     own: bool
-    """Whether it is a parameter of the device, which replaces the cluster's property."""
+    """Whether the timeout is a parameter of the device, which overrides the cluster property."""
 
 
 def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeout:
@@ -165,15 +171,17 @@ def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeou
     name = "pcmk_off_timeout" if off else "pcmk_reboot_timeout"
     if device.depends(name):
         return DeviceTimeout(name, None, None, own=True)
-    if (own := device.param(name)) is not None:
-        text = plain(own)
+    if (parameter := device.param(name)) is not None:
+        text = plain(parameter)
         if device.target.before(values.STRICT_TIMES):
             # These fencers ignore the unit: 2m means 2 seconds.
             text = re.split(r"(?<=\d)\D", text)[0]
-        return DeviceTimeout(name, values.milliseconds(text, device.target) or None, own, own=True)
-    size, setting = fencing_timeout(pacemaker) or (None, None)
+        return DeviceTimeout(
+            name, values.milliseconds(text, device.target) or None, parameter, own=True
+        )
+    milliseconds, setting = fencing_timeout(pacemaker) or (None, None)
     name = setting.name if setting else pacemaker.spellings("fencing-timeout")[0]
-    return DeviceTimeout(name, size, setting, own=False)
+    return DeviceTimeout(name, milliseconds, setting, own=False)
 
 
 def two_nodes(pacemaker: Pacemaker, corosync: Corosync | None) -> bool:
@@ -184,7 +192,7 @@ def two_nodes(pacemaker: Pacemaker, corosync: Corosync | None) -> bool:
 
 
 def racing(pacemaker: Pacemaker) -> list[FenceDevice]:
-    """The devices with which two nodes can fence each other at the same time."""
+    """Returns the devices with which two nodes can fence each other at the same time."""
     return [
         device
         for device in fence_devices(pacemaker)
@@ -193,10 +201,12 @@ def racing(pacemaker: Pacemaker) -> list[FenceDevice]:
 
 
 def priority_delay(pacemaker: Pacemaker) -> Setting | None:
-    """priority-fencing-delay, if it is above 0."""
+    """Returns the property priority-fencing-delay if it is above 0."""
     setting = pacemaker.property("priority-fencing-delay")
-    size = None if setting is None else values.interval(setting.value or "", pacemaker.target)
-    return setting if size else None
+    milliseconds = (
+        None if setting is None else values.interval(setting.value or "", pacemaker.target)
+    )
+    return setting if milliseconds else None
 
 
 # Parameters of fence devices that list nodes, read as the fencer does.
@@ -219,49 +229,52 @@ class Entry(NamedTuple):
 
 
 class HostMap(NamedTuple):
+    """A parsed pcmk_host_map."""
+
     entries: tuple[Entry, ...]
-    """In the order of the text; the last one for a node applies."""
+    """The pairs in the order of the text. If a node has several, the last one applies."""
     lost: tuple[str, ...]
     """Words that the fencer ignores, as they are not pairs."""
 
     @property
     def ports(self) -> dict[str, str]:
-        """The ports by the name of their node in lower case."""
+        """Returns the ports by the name of their node in lower case."""
         return {entry.node.lower(): entry.port for entry in self.entries}
 
 
 def host_map(text: str) -> HostMap:
     entries: list[Entry] = []
-    lost: list[str] = []
+    ignored: list[str] = []
     name: str | None = None
     word = ""
-    for part in (*_PART.findall(text), ""):
-        if part in (":", "="):
+    for char in (*_PART.findall(text), ""):
+        if char in (":", "="):
             if word:
                 name = word
             word = ""
-        elif part in ("", ";", " ", "\t"):
+        elif char in ("", ";", " ", "\t"):
             if name is not None:
                 entries.append(Entry(name, word.replace("\\", "")))
             elif word:
-                lost.append(word)
+                ignored.append(word)
             name, word = None, ""
         else:
-            word += part
-    return HostMap(tuple(entries), tuple(lost))
+            word += char
+    return HostMap(tuple(entries), tuple(ignored))
 
 
 def host_list(text: str) -> tuple[str, ...]:
-    """The nodes of a pcmk_host_list, separated by comma, semicolon or blank. `on` and `off` are not names,
-    and a name ends at the first invalid character."""
+    """Returns the nodes of a pcmk_host_list, which commas, semicolons or spaces separate.
+
+    As in the fencer, `on` and `off` are not names, and a name ends at the first invalid character."""
     names: list[str] = []
     for line in re.split(r"\n|\\n", text):
         if "invalid" in line or "variable" in line:
             continue
         for entry in re.split(r"[\s,;]+", line):
-            found = _NAME.match(entry)
-            if found and found[0].lower() not in ("on", "off"):
-                names.append(found[0])
+            match = _NAME.match(entry)
+            if match and match[0].lower() not in ("on", "off"):
+                names.append(match[0])
     return tuple(names)
 
 
@@ -269,9 +282,9 @@ class Delays(NamedTuple):
     """A pcmk_delay_base: one time for all nodes, or one per node."""
 
     times: tuple[tuple[str, str], ...]
-    """The node and its time as text; the node is empty if the time is for all."""
+    """Each node with its delay as text. The node is empty if the delay applies to all nodes."""
     broken: tuple[str, ...]
-    """Pairs in the notation of a host map: the fencer cannot read a time from them."""
+    """The words from which the fencer cannot read a delay, such as pairs in the notation of a host map."""
 
 
 def delays(text: str) -> Delays:
@@ -290,25 +303,24 @@ def delays(text: str) -> Delays:
 
 
 def misjoined(text: str) -> Iterator[tuple[int, int]]:
-    """The commas between pairs of a map, which should be semicolons. Start and end of each, including the
-    blanks around it."""
-    joined = re.compile(r"(?<=[^,;\s:=\\])\s*,\s*(?=[^,;:=\s]+[:=][^,;:=\s])")
-    for found in joined.finditer(text):
-        yield found.start(), found.end()
+    """Yields the start and end of each comma between two pairs of a host map, including the spaces around
+    it. Such a comma should be a semicolon."""
+    comma = re.compile(r"(?<=[^,;\s:=\\])\s*,\s*(?=[^,;:=\s]+[:=][^,;:=\s])")
+    for match in comma.finditer(text):
+        yield match.start(), match.end()
 
 
-# The cluster's side of fencing by watchdog: SBD without a disk.
-#
-# With stonith-watchdog-timeout (fencing-... from 3.0.2 on) a lost node counts as fenced after that time, in
-# which its own watchdog has reset it. A negative time is twice SBD_WATCHDOG_TIMEOUT
+# Fencing by watchdog (SBD without a disk), as Pacemaker's properties configure it. With
+# stonith-watchdog-timeout (fencing-watchdog-timeout since 3.0.2), a lost node counts as fenced after that
+# time, because its own watchdog has reset it by then. A negative time means twice SBD_WATCHDOG_TIMEOUT
 # (lib/common/watchdog.c of 2.1.5).
 
 
 def watchdog_timeout(pacemaker: Pacemaker) -> Setting | None:
-    """The property where it is set and not 0, or where a rule may set it."""
-    depends = pacemaker.depends("fencing-watchdog-timeout")
-    if depends is not None:
-        return depends
+    """Returns the property stonith-watchdog-timeout if it is set and not 0, or if a rule may set it."""
+    conditional = pacemaker.depends("fencing-watchdog-timeout")
+    if conditional is not None:
+        return conditional
     setting = pacemaker.property("fencing-watchdog-timeout")
     if setting is None:
         return None
@@ -319,12 +331,15 @@ def watchdog_timeout(pacemaker: Pacemaker) -> Setting | None:
 
 
 def fencing_timeout(pacemaker: Pacemaker) -> tuple[int, Setting | None] | None:
-    """Milliseconds that a fencing action may take, 60 s unless set; None where a rule decides."""
+    """Returns the milliseconds that a fencing action may take (60 s by default), and the property that sets
+    them. Returns None if a rule decides."""
     if pacemaker.depends("fencing-timeout") is not None:
         return None
     setting = pacemaker.property("fencing-timeout")
-    size = None if setting is None else values.interval(setting.value or "", pacemaker.target)
-    return (size, setting) if size else (60_000, setting)
+    milliseconds = (
+        None if setting is None else values.interval(setting.value or "", pacemaker.target)
+    )
+    return (milliseconds, setting) if milliseconds else (60_000, setting)
 
 
 def self_fencing(pacemaker: Pacemaker) -> bool:
@@ -333,7 +348,7 @@ def self_fencing(pacemaker: Pacemaker) -> bool:
 
 
 def runs(pacemaker: Pacemaker) -> bool | None:
-    """Returns whether Pacemaker found SBD running, as it says itself; None where it does not say."""
+    """Returns whether Pacemaker found SBD running, according to have-watchdog; None if that is not set."""
     setting = pacemaker.property("have-watchdog")
     return None if setting is None else values.boolean(setting.value or "")
 
@@ -342,42 +357,43 @@ def runs(pacemaker: Pacemaker) -> bool | None:
 
 
 class Unusable(NamedTuple):
-    """A device that is disabled, or else banned."""
+    """A device that is disabled, or that the location constraints in `bans` keep from being used."""
 
     device: FenceDevice
     bans: tuple[Span, ...] = ()
     only_on: str = ""
-    """Its target, if that is the only node from which it is not banned."""
+    """The node that the device fences, if the device is banned from all other nodes."""
 
 
 def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[Unusable]:
+    """Yields the disabled or banned devices, except those whose nodes another device can fence."""
     devices = fence_devices(pacemaker)
     if not devices or pacemaker.fencing is not True:
         return
     nodes = NodeNames(pacemaker, corosync)
-    known = bans(pacemaker, nodes.members) if nodes.complete else {}
+    all_bans = bans(pacemaker, nodes.members) if nodes.complete else {}
     members = set(nodes.members) if nodes.complete else set()
-    found: list[Unusable] = []
+    candidates: list[Unusable] = []
     covered: set[str] = set()
     for device in devices:
-        banned = banned_from(device.resource, known)
-        left = frozenset(members - banned.keys())
-        places = tuple(dict.fromkeys(one.span for one in banned.values()))
+        banned = banned_from(device.resource, all_bans)
+        allowed_nodes = frozenset(members - banned.keys())
+        spans = tuple(dict.fromkeys(location.span for location in banned.values()))
         if device.disabled:
-            found.append(Unusable(device))
-        elif members and not left:
-            found.append(Unusable(device, places))
-        elif len(members) > 1 and len(left) == 1 and left == device.targets:
-            found.append(Unusable(device, places, nodes.members[next(iter(left))]))
+            candidates.append(Unusable(device))
+        elif members and not allowed_nodes:
+            candidates.append(Unusable(device, spans))
+        elif len(members) > 1 and len(allowed_nodes) == 1 and allowed_nodes == device.targets:
+            candidates.append(Unusable(device, spans, nodes.members[next(iter(allowed_nodes))]))
         else:
             covered |= members if device.targets is None else device.targets
-    for one in found:
-        targets = one.device.targets
+    for candidate in candidates:
+        targets = candidate.device.targets
         if covered and (targets is None or targets <= covered):
-            continue  # Another one does its work.
+            continue  # Other devices can fence its nodes.
         if nodes.complete and targets and not any(map(nodes.has, targets)):
-            continue  # FEN010 says that its nodes are gone.
-        yield one
+            continue  # Its nodes no longer exist, which rule FEN010 reports.
+        yield candidate
 
 
 # The settings of SBD in /etc/sysconfig/sbd or /etc/default/sbd, as its service reads them.
@@ -397,78 +413,84 @@ NO_WATCHDOG = "/dev/null"
 
 
 class Variable(NamedTuple):
+    """An assignment in the configuration file of SBD."""
+
     name: str
     value: str
     at: Span
-    """The value without its quotes; the line if it is empty."""
+    """The span of the value without its quotes, or of the whole line if the value is empty."""
 
 
 class Sbd(NamedTuple):
+    """The configuration file of SBD, with its variables by name."""
+
     source: Source
     variables: dict[str, Variable]
 
     def get(self, name: str) -> Variable | None:
-        """A variable with a value that is not empty."""
-        found = self.variables.get(name)
-        return found if found is not None and found.value else None
+        """Returns a variable; None if it is not set or empty."""
+        variable = self.variables.get(name)
+        return variable if variable is not None and variable.value else None
 
     @property
     def devices(self) -> tuple[str, ...]:
-        """The disks in SBD_DEVICE or, with priority, in SBD_OPTS. Without disks SBD uses only the
+        """Returns the disks in SBD_OPTS, or else those in SBD_DEVICE. Without disks, SBD uses only the
         watchdog."""
-        found = self.get("SBD_DEVICE")
-        names = found.value.split(";") if found is not None else ()
-        given = (value for name, value in self._options if name == "-d")
-        return tuple(given) or tuple(name.strip() for name in names if name.strip())
+        variable = self.get("SBD_DEVICE")
+        names = variable.value.split(";") if variable is not None else ()
+        from_options = (value for name, value in self._options if name == "-d")
+        return tuple(from_options) or tuple(name.strip() for name in names if name.strip())
 
     @property
     def _options(self) -> list[tuple[str, str]]:
-        """The options for sbd in SBD_OPTS; none if one of them is invalid."""
+        """Returns the command-line options in SBD_OPTS; an empty list if one of them is invalid."""
         from getopt import GetoptError, getopt
 
-        found = self.get("SBD_OPTS")
+        variable = self.get("SBD_OPTS")
         try:
-            return getopt(found.value.split() if found is not None else [], _OPTIONS)[0]
+            return getopt(variable.value.split() if variable is not None else [], _OPTIONS)[0]
         except GetoptError:
             return []
 
     def delay(self, msgwait: int | None) -> int | None:
-        """SBD_DELAY_START in seconds: how long sbd waits before it starts. `msgwait` is that of the first
-        disk, which applies if there are disks. None means unknown, for both."""
+        """Returns how many seconds sbd waits before it starts, according to SBD_DELAY_START.
 
-        found = self.get("SBD_DELAY_START")
-        if found is None:
+        `msgwait` is the msgwait timeout of the first disk, or None if that is unknown. It is the result if
+        the variable is `yes` and there are disks."""
+
+        variable = self.get("SBD_DELAY_START")
+        if variable is None:
             return 0
-        if values.boolean(found.value) is not True:
-            return (values.milliseconds(found.value) or 0) // 1000
+        if values.boolean(variable.value) is not True:
+            return (values.milliseconds(variable.value) or 0) // 1000
         return msgwait if self.devices else 2 * self.watchdog_timeout // 1000
 
     def slot(self, hostname: str) -> str:
-        """The name under which this host reads messages on the disks."""
-        given = [value for name, value in self._options if name == "-n"]
-        return given[-1] if given else hostname.lower()
+        """Returns the name of the slot in which this host reads its messages on the disks."""
+        names = [value for name, value in self._options if name == "-n"]
+        return names[-1] if names else hostname.lower()
 
     @property
     def clean_start(self) -> bool:
-        """Returns whether sbd does not start if there is an unread message for its node."""
-        given = [value for name, value in self._options if name == "-S"]
-        if given:
-            return given[-1].isdecimal() and int(given[-1]) > 0
-        found = self.get("SBD_STARTMODE")
-        return found is not None and found.value == "clean"
+        """Returns whether sbd refuses to start if there is an unread message for its node."""
+        modes = [value for name, value in self._options if name == "-S"]
+        if modes:
+            return modes[-1].isdecimal() and int(modes[-1]) > 0
+        variable = self.get("SBD_STARTMODE")
+        return variable is not None and variable.value == "clean"
 
     @property
     def watchdog_timeout(self) -> int:
-        """Milliseconds after which the watchdog resets a node. With disks, the time in their headers
-        applies instead."""
+        """Returns the milliseconds after which the watchdog resets a node. With disks, the time in their
+        headers applies instead."""
 
-        found = self.get("SBD_WATCHDOG_TIMEOUT")
-        size = values.milliseconds(found.value) if found is not None else None
-        return size or WATCHDOG_TIMEOUT
+        variable = self.get("SBD_WATCHDOG_TIMEOUT")
+        milliseconds = values.milliseconds(variable.value) if variable is not None else None
+        return milliseconds or WATCHDOG_TIMEOUT
 
 
 def read(source: Source) -> Sbd:
-    found: dict[str, Variable] = {}
+    variables: dict[str, Variable] = {}
     for match in re.finditer(_LINE, source.data):
         name, text = match[1].decode(), match[2].decode("latin-1")
         start = match.end(2) - len(text.lstrip(" \t"))
@@ -478,8 +500,8 @@ def read(source: Source) -> Sbd:
         if quoted:
             start, end, text = start + 1, end - 1, quoted[2]
         at = source.span(start, end) if text else source.span(match.start(1), match.end(2))
-        found[name] = Variable(name, text, at)
-    return Sbd(source, found)
+        variables[name] = Variable(name, text, at)
+    return Sbd(source, variables)
 
 
 # Whether a lost node can be fenced. The scheduler only requests fencing; whether a device can do
@@ -490,12 +512,14 @@ def read(source: Source) -> Sbd:
 
 
 class Fencing:
-    """The fencing of a cluster."""
+    """Predicts from the configuration whether a lost node can be fenced."""
 
     def __init__(self, pacemaker: Pacemaker, nodes: Iterable[str]) -> None:
-        """`nodes`: the nodes that run corosync."""
+        """Collects the devices and their bans. `nodes` are the nodes that run corosync."""
         self.on = pacemaker.fencing is not False
+        """Whether fencing is enabled, or may be."""
         self.watchdog = self_fencing(pacemaker)
+        """Whether a lost node fences itself with its watchdog."""
         self._pacemaker = pacemaker
         self._nodes = {name.lower() for name in nodes}
         self._bans = bans(pacemaker, self._nodes)
@@ -518,7 +542,7 @@ class Fencing:
         if not levels:
             if not all(faults.values()):
                 return ""
-            return "; ".join(dict.fromkeys(f for f in faults.values() if f))
+            return "; ".join(dict.fromkeys(fault for fault in faults.values() if fault))
         for level in levels:
             if not any(faults.get(id_, f"there is no device '{id_}'") for id_ in level):
                 return ""
@@ -532,21 +556,22 @@ class Fencing:
         )
 
     def _fault(self, device: FenceDevice, lost: str) -> str:
-        """Returns why a device cannot fence a node."""
+        """Returns why a device cannot fence a node; empty if it can."""
         if device.type == KDUMP:
             return f"'{device.id}' only waits for a crash dump"
         if device.disabled:
             return f"'{device.id}' is stopped"
         if device.targets is not None and lost not in device.targets:
             return f"'{device.id}' does not fence this node"
-        left = self._nodes - {lost}
-        if left and left <= set(banned_from(device.resource, self._bans)):
+        survivors = self._nodes - {lost}
+        if survivors and survivors <= set(banned_from(device.resource, self._bans)):
             return f"'{device.id}' is not allowed on any other node"
         return ""
 
     def _levels(self, lost: str) -> list[tuple[str, ...]] | None:
-        """The devices of each level for a node; None if an attribute selects them."""
-        found: list[tuple[str, ...]] = []
+        """Returns the device ids of each topology level for a node; None if an attribute or a complex
+        pattern selects the nodes of a level."""
+        levels: list[tuple[str, ...]] = []
         for level in self._pacemaker.fencing_levels:
             target, pattern = level.get("target"), level.get("target-pattern")
             if level.get("target-attribute") is not None:
@@ -559,8 +584,8 @@ class Fencing:
             )
             if matches:
                 devices = (level.get("devices") or "").split(",")
-                found.append(tuple(id_.strip() for id_ in devices if id_.strip()))
-        return found
+                levels.append(tuple(id_.strip() for id_ in devices if id_.strip()))
+        return levels
 
 
 def _plain(pattern: str) -> bool:

@@ -1,4 +1,4 @@
-"""The names of meta attributes, and those that an agent requires of its clone."""
+"""The names of meta attributes, and the meta attributes that an agent requires of its clone."""
 
 from __future__ import annotations
 
@@ -27,14 +27,17 @@ PLACES = {
 }
 """Where Pacemaker reads the meta attributes of a resource, by the kind of the resource."""
 DEFAULTS = (Place.RESOURCE, Place.GROUP, Place.CLONE)
-"""The places of options in rsc_defaults: each resource uses the ones that it knows."""
+"""The places whose options may be in rsc_defaults. Each resource uses the defaults that apply to its
+kind."""
 
 
 def meta_name(name: str, *, certain: bool = False) -> str | None:
-    """The meta attribute that a parameter is by its name, also if it is written with `_`. Names of one word
-    may be parameters, unless it is `certain` that the agent does not have them."""
-    plain = name.replace("_", "-")
-    return plain if plain in _names() and ("-" in plain or certain) else None
+    """Returns the meta attribute that has the name of a parameter, even if that is written with `_`.
+
+    A name of one word may be a real parameter. It counts only if it is `certain` that the agent does not
+    have it."""
+    dashed = name.replace("_", "-")
+    return dashed if dashed in _names() and ("-" in dashed or certain) else None
 
 
 @cache
@@ -47,49 +50,54 @@ def belongs_to_operations(name: str) -> bool:
     return name in ("timeout", "interval", "on-fail", "start-delay", "record-pending", "role")
 
 
-# The settings that an agent requires of its clone, compared with those that the clone has.
+# The meta attributes that an agent requires of its clone, compared with those that the clone has.
 
 
 class Unmet(NamedTuple):
+    """A meta attribute of a clone whose value the agent does not accept."""
+
     need: Need
     setting: Setting | None
     value: str
-    """The effective value: that of the setting, or the default."""
+    """The effective value: the value of the setting, or the default."""
 
 
 def unmet(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unmet]:
+    """Yields the requirements of the resource's agent that its clone does not meet."""
     clone = resource.clone
     if clone is None or clone.kind == "bundle":
         return
-    for need in resource.traits.needs:
-        names = (need.name, need.name.replace("promoted", "master"))
-        waived = values.boolean(plain(resource.param(need.waived_by)))
+    for requirement in resource.traits.needs:
+        names = (requirement.name, requirement.name.replace("promoted", "master"))
+        waived = values.boolean(plain(resource.param(requirement.waived_by)))
         if (
             waived
-            or resource.own_params.depends(need.waived_by)
+            or resource.own_params.depends(requirement.waived_by)
             or any(map(clone.meta_depends, names))
         ):
             continue
         setting = clone.meta(names[0]) or clone.meta(names[1])
-        value = _effective(pacemaker, need.name, setting)
-        if value is not None and value not in need.values:
-            yield Unmet(need, setting, value)
+        value = _effective(pacemaker, requirement.name, setting)
+        if value is not None and value not in requirement.values:
+            yield Unmet(requirement, setting, value)
 
 
 def _effective(pacemaker: Pacemaker, name: str, setting: Setting | None) -> str | None:
+    """Returns the value of a clone's meta attribute in normal form, or its default; None if that is
+    unknown."""
     if name == "notify":
         return "true" if values.boolean(plain(setting)) else "false"
     if setting is not None:
         number = values.integer(plain(setting))
         return None if number is None else str(number)
     if name == "clone-max":
-        # A list with fewer than two nodes is probably incomplete.
+        # A list of fewer than two nodes is probably incomplete.
         return str(len(pacemaker.nodes)) if len(pacemaker.nodes) > 1 else None
     return "1"
 
 
 def set_meta(clone: Resource, name: str, value: str) -> Fix:
-    """Sets a meta attribute on the clone itself."""
+    """Returns a fix that sets a meta attribute on the clone itself."""
     setting, sets = clone.own_meta.get(name), clone.own_meta.sets
     edit = add_pair(sets[0], name, value) if sets else None
     return fix(f"set {name}={value}", set_value(setting.pair, "value", value) if setting else edit)

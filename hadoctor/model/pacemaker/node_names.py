@@ -1,7 +1,6 @@
-"""The names of all nodes: of corosync, remote nodes, guests, and the replicas of bundles.
+"""The names of all nodes: corosync members, remote nodes, guests, and the replicas of bundles.
 
-The scheduler ignores case (lib/pengine of 2.1.5 and 3.0.2).
-"""
+The scheduler ignores case in these names (lib/pengine of 2.1.5 and 3.0.2)."""
 
 from __future__ import annotations
 
@@ -13,7 +12,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Node
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import Node as NodesNode
+from hadoctor.model.pacemaker.settings import Node as CibNode
 
 REMOTE = "ocf:pacemaker:remote"
 _WORD = re.compile(r"[^\W\d_]+")
@@ -21,15 +20,16 @@ _DIGITS = re.compile(r"\d+")
 
 
 class NodeNames:
-    """The nodes of a cluster."""
+    """The node names of a cluster, from the CIB and, if it is given, from corosync.conf."""
 
     def __init__(self, pacemaker: Pacemaker, corosync: Corosync | None = None) -> None:
         self.members: dict[str, str] = {
             member.name.lower(): member.name for member in pacemaker.members if member.name
         }
-        """The nodes that run corosync: their names in lower case, and as written."""
+        """The nodes that run corosync. The keys are their names in lower case, the values their names as
+        written."""
         self.complete = pacemaker.whole and bool(self.members)
-        """Whether these are certainly all nodes with corosync."""
+        """Whether `members` certainly holds all nodes that run corosync."""
         if corosync is not None and corosync.nodelist_read:
             named, unnamed = corosync_names(corosync)
             for key, node in named.items():
@@ -37,13 +37,15 @@ class NodeNames:
             self.complete = self.complete or (pacemaker.whole and not unnamed)
         self.remote: dict[str, str] = {}
         """Remote nodes and guests."""
-        self._bundles = [r.id.lower() for r in pacemaker.top if r.kind == "bundle"]
+        self._bundles = [
+            resource.id.lower() for resource in pacemaker.top if resource.kind == "bundle"
+        ]
         for node in pacemaker.nodes:
             if not node.is_member and node.name and not self._is_replica(node.name.lower()):
                 self.remote[node.name.lower()] = node.name
         self.connected: dict[str, str] = {}
-        """Remote nodes that a resource connects to and that are not guests of another one. They are fenced
-        like members."""
+        """The remote nodes that have a connection resource, as opposed to guests. They are fenced like
+        members."""
         for name, connected in pacemaker.once(_remotes):
             self.remote[name.lower()] = name
             if connected:
@@ -51,7 +53,7 @@ class NodeNames:
 
     @property
     def all(self) -> tuple[str, ...]:
-        """All nodes except the replicas of bundles, in lower case."""
+        """Returns the names of all nodes except the replicas of bundles, in lower case."""
         return (*self.members, *(name for name in self.remote if name not in self.members))
 
     def has(self, name: str) -> bool:
@@ -63,31 +65,36 @@ class NodeNames:
         return bundle in self._bundles and re.fullmatch("[0-9]+", number) is not None
 
     def near(self, name: str) -> str | None:
-        """The node that is probably meant: a short or long form of its host name, or a typo."""
+        """Returns the node that was probably meant: `name` is its short or full host name, or has a
+        typo."""
         from hadoctor.source import suggest
 
         names = {**self.remote, **self.members}
         short = name.lower().partition(".")[0]
-        same = [n for key, n in names.items() if key.partition(".")[0] == short]
-        if len(same) == 1:
-            return same[0]
-        found = suggest(name, list(names.values()), 2)
-        return found if found is not None and _typo(name, found) else None
+        matches = [node for key, node in names.items() if key.partition(".")[0] == short]
+        if len(matches) == 1:
+            return matches[0]
+        suggestion = suggest(name, list(names.values()), 2)
+        return suggestion if suggestion is not None and _typo(name, suggestion) else None
 
 
-def _typo(one: str, other: str) -> bool:
+def _typo(name: str, other: str) -> bool:
     """Returns whether two names differ by a typo, and not only in their number or letter: node-a and
     node-b, or db1 and db2, are two nodes."""
-    words, others = _WORD.findall(one.lower()), _WORD.findall(other.lower())
-    digits, other_digits = _DIGITS.findall(one), _DIGITS.findall(other)
+    words, others = _WORD.findall(name.lower()), _WORD.findall(other.lower())
+    digits, other_digits = _DIGITS.findall(name), _DIGITS.findall(other)
     if digits != other_digits or len(words) != len(others):
         return False
-    different = [(a, b) for a, b in zip(words, others, strict=True) if a != b]
-    return all(min(len(a), len(b)) >= 4 for a, b in different)
+    different = [
+        (word, other_word)
+        for word, other_word in zip(words, others, strict=True)
+        if word != other_word
+    ]
+    return all(min(len(word), len(other_word)) >= 4 for word, other_word in different)
 
 
 def _remotes(pacemaker: Pacemaker) -> tuple[tuple[str, bool], ...]:
-    """The nodes that resources create, and whether the resource only connects to them."""
+    """Returns the nodes that resources define, each with whether it is a remote node and not a guest."""
     named = (
         (remote_name(primitive), is_connection(primitive)) for primitive in pacemaker.primitives
     )
@@ -99,7 +106,8 @@ def is_connection(resource: Resource) -> bool:
 
 
 def remote_name(resource: Resource) -> str | None:
-    """The node that a resource creates: a connection has its own name, a guest that of `remote-node`."""
+    """Returns the node that a resource defines: the id of a connection resource, or `remote-node` of a
+    guest."""
     if is_connection(resource):
         return resource.id
     setting = resource.own_meta.get("remote-node")
@@ -113,7 +121,8 @@ def remote_name(resource: Resource) -> str | None:
 
 
 def corosync_names(corosync: Corosync) -> tuple[dict[str, Node], list[Node]]:
-    """The nodes by name in lower case, and those whose name only the node itself knows."""
+    """Returns the nodes by their name in lower case, and a list of the nodes whose name only they
+    themselves know."""
     named: dict[str, Node] = {}
     unnamed: list[Node] = []
     for node in corosync.nodes:
@@ -127,30 +136,31 @@ def corosync_names(corosync: Corosync) -> tuple[dict[str, Node], list[Node]]:
     return named, unnamed
 
 
-# The nodes of the CIB next to those of corosync.conf.
+# The nodes of the CIB compared with those of corosync.conf.
 
 
 class Lists(NamedTuple):
-    """The nodes of both files by name, in lower case."""
+    """The nodes of the CIB and of corosync.conf, each by their name in lower case."""
 
-    cib: dict[str, NodesNode]
+    cib: dict[str, CibNode]
     corosync: dict[str, links.Node]
     nameless: list[links.Node]
     """Nodes in corosync.conf whose name only the node itself knows, and whose ID is not in the CIB."""
 
     def renamed(self, name: str) -> links.Node | None:
-        """The node in corosync.conf with the ID of this node in the CIB, but another name."""
-        wanted = nodeid(self.cib[name])
-        if name in self.corosync or wanted is None:
+        """Returns the node in corosync.conf that has the same ID as the CIB's node `name`, but another
+        name."""
+        cib_id = nodeid(self.cib[name])
+        if name in self.corosync or cib_id is None:
             return None
-        for other, node in self.corosync.items():
-            if node.nodeid == wanted:
-                return None if other in self.cib else node
+        for other_name, node in self.corosync.items():
+            if node.nodeid == cib_id:
+                return None if other_name in self.cib else node
         return None
 
     @property
-    def forgotten(self) -> list[NodesNode]:
-        """The nodes of the CIB that are certainly not in corosync.conf."""
+    def forgotten(self) -> list[CibNode]:
+        """Returns the nodes of the CIB that are certainly not in corosync.conf."""
         return [
             node
             for name, node in self.cib.items()
@@ -159,27 +169,27 @@ class Lists(NamedTuple):
 
 
 def lists(corosync: Corosync, pacemaker: Pacemaker) -> Lists | None:
-    """None if one of the files has no list of nodes."""
-    cib: dict[str, NodesNode] = {}
+    """Returns the nodes of both configurations; None if one of them has no list of nodes."""
+    cib: dict[str, CibNode] = {}
     for node in pacemaker.members:
         if node.name:
             cib.setdefault(node.name.lower(), node)
     if not cib or not corosync.nodelist_read:
         return None
     named, unnamed = corosync_names(corosync)
-    # The CIB has the name that such a node has told the others.
+    # For a node without a name in corosync.conf, the CIB has the name that the node announced.
     by_id = {nodeid(node): name for name, node in cib.items() if name not in named}
     nameless = []
-    for one in unnamed:
-        if one.nodeid is not None and one.nodeid in by_id:
-            named[by_id[one.nodeid]] = one
+    for member in unnamed:
+        if member.nodeid is not None and member.nodeid in by_id:
+            named[by_id[member.nodeid]] = member
         else:
-            nameless.append(one)
+            nameless.append(member)
     return Lists(cib, named, nameless)
 
 
-def nodeid(node: NodesNode) -> int | None:
-    """The ID in the CIB, if it is a number; older clusters have UUIDs."""
+def nodeid(node: CibNode) -> int | None:
+    """Returns the node's ID in the CIB if it is a number. Older clusters have UUIDs."""
     value = node.element.attributes.get("id")
     text = value.text if value is not None and value.written else ""
     return int(text) if text.isascii() and text.isdigit() and len(text) < 12 else None

@@ -1,5 +1,7 @@
-"""What an option of Pacemaker is: where it is set, type, values, default, releases. The tables of all
-options are in `options/`."""
+"""Describes one option of Pacemaker: where it is set, its type, values and default, and the releases that
+have it.
+
+The tables of all options are in `options/`."""
 
 from __future__ import annotations
 
@@ -18,9 +20,9 @@ class Place(Enum):
     RESOURCE = "meta"
     """A meta-attribute of a resource, of a template or of rsc_defaults."""
     GROUP = "group"
-    """A meta-attribute of a group beside those that its members inherit."""
+    """A meta-attribute of a group itself, which its members do not use."""
     CLONE = "clone"
-    """A meta-attribute of a clone (`ms` too) beside those that the resource in it inherits."""
+    """A meta-attribute of a clone (or `ms`) itself, which the resource in it does not use."""
     BUNDLE = "bundle"
     """A meta-attribute of a bundle."""
     CONTAINER = "container"
@@ -31,13 +33,13 @@ class Place(Enum):
     OPERATION = "op"
     """An attribute of `op` or a meta-attribute of op_defaults."""
     FENCE = "fence"
-    """A parameter of any fence device; the fencer reads it, the agent does not get it."""
+    """A parameter of any fence device that the fencer reads and does not pass to the agent."""
     NODE = "node"
     """A node attribute that has a meaning for the cluster itself."""
 
 
 class Type(Enum):
-    """How Pacemaker reads the value; the readers are in `values.py`."""
+    """How Pacemaker parses the value. The parsers are in `values.py`."""
 
     BOOLEAN = "yes or no"
     INTEGER = "a whole number"
@@ -49,50 +51,52 @@ class Type(Enum):
     PERCENTAGE = "a percentage"
     PORT = "a port"
     WORD = "one of some words"
-    """Compared without regard to case."""
+    """One of `Option.words`; case is ignored."""
     DATE = "a date"
     TEXT = "text"
 
 
 class Option(NamedTuple):
-    """One row: an option as the releases from `since` up to, but not including, `until` know it. An
-    option that changed has several rows."""
+    """An option as the releases from `since` up to, but not including, `until` know it.
+
+    This is one row of the tables. An option that changed between releases has several rows."""
 
     place: Place
     name: str
     type: Type
     meaning: str
-    """One line, lower case, what the option does."""
+    """What the option does, in one line that begins in lower case."""
     default: str = ""
-    """As a person would write it; empty where there is none."""
+    """The default as a person would write it; empty if there is none."""
     words: tuple[str, ...] = ()
-    """The vocabulary of a WORD."""
+    """The allowed values if the type is WORD."""
     since: str = ""
     until: str = ""
     legacy: tuple[str, ...] = ()
     """Older names that these releases still read as this option."""
     legacy_warns: bool = False
-    """These releases warn when an older name is used."""
+    """Whether these releases warn when an older name is used."""
     deprecated: str = ""
-    """The release from which on it is deprecated."""
+    """The first release in which the option is deprecated."""
     generated: bool = False
-    """The cluster writes it itself."""
+    """Whether the cluster sets the option itself."""
     advanced: bool = False
     unreadable: str = ""
-    """What counts instead of a value that cannot be read; empty: the default."""
+    """The value that Pacemaker uses instead of an invalid one; empty if it uses the default."""
     note: str = ""
-    """What people get wrong about it."""
+    """A remark on common mistakes with the option."""
     renamed: str = ""
-    """The release that gave it this name: earlier ones ignore it."""
+    """The release that gave the option this name. Earlier releases ignore the name."""
 
     @property
     def path(self) -> str:
-        """`stonith-enabled`, `meta.target-role`, `op.timeout`: what `hadoctor explain` takes."""
+        """Returns the name that `hadoctor explain` accepts: `stonith-enabled`, `meta.target-role`,
+        `op.timeout`."""
         return self.name if self.place is Place.PROPERTY else f"{self.place.value}.{self.name}"
 
     @property
     def expected(self) -> str:
-        """What a value must be, for a message."""
+        """Returns a description of the valid values, for a message."""
         if self.type is Type.WORD:
             return either(self.words)
         return "true or false" if self.type is Type.BOOLEAN else self.type.value
@@ -106,7 +110,7 @@ class Option(NamedTuple):
         return bool(self.deprecated) and pacemaker.since(self.deprecated)
 
     def reads(self, text: str, pacemaker: Target) -> bool:
-        """Pacemaker can make something of the value."""
+        """Returns whether this release of Pacemaker can parse `text` as a value of the option."""
         if self.type is Type.BOOLEAN:
             return values.boolean(text) is not None
         if self.type is Type.INTEGER and text not in ("INFINITY", "+INFINITY", "-INFINITY"):

@@ -1,8 +1,7 @@
-"""The typed model of a Pacemaker configuration: what rules ask for.
+"""The typed model of a Pacemaker configuration, which rules take as a parameter.
 
-It is lenient: what the schema or the shell refuses is still here as far as it can be understood.
-Rules that depend on something being absent ask `partial` first.
-"""
+The model is lenient: it keeps whatever can be understood, even if the schema or the shell rejects it. A
+rule that reports something as missing must check `Pacemaker.partial` first."""
 
 from __future__ import annotations
 
@@ -32,7 +31,7 @@ T = TypeVar("T")
 
 
 class Hidden(Flag):
-    """What a cluster may have although the output of pcs does not show it."""
+    """The parts that a cluster may have although the output of pcs does not show them."""
 
     NOTHING = 0
     NODE_ATTRIBUTES = auto()
@@ -42,9 +41,11 @@ class Hidden(Flag):
 
 
 class Pacemaker:
-    """`configuration` is the `<configuration>` element, from crm text or from CIB XML."""
+    """A Pacemaker configuration. `configuration` is its `<configuration>` element, built from crm text, pcs
+    commands or CIB XML."""
 
     ABSENT = "the configuration cannot be read as a whole"
+    """Why rules that need this model are skipped if there is none."""
 
     def __init__(
         self,
@@ -59,25 +60,26 @@ class Pacemaker:
     ) -> None:
         self.configuration = configuration
         self.target = target
-        """The release of Pacemaker that it is judged for."""
+        """The release of Pacemaker that the configuration is checked against."""
         self.notation = notation
-        """`crm` or `cib`: the language of the text, in which fixes have to be written."""
+        """The language of the text, in which fixes must be written: `crm`, `cib`, `pcs` or `pcs-config`."""
         self.partial = partial
-        """Whether the text is only a part of a configuration, so that nothing can be said about what
-        is missing: statements to load, or a pasted piece."""
+        """Whether the text is only a part of a configuration, such as statements to load or a pasted
+        excerpt. Anything that is missing may then be defined elsewhere."""
         self.sure = sure
-        """False when statements were not understood: what they define seems to be missing."""
+        """Whether all statements were understood. If not, the objects that they define seem to be
+        missing."""
         self.translated = translated
         """Whether Pacemaker translates the CIB from a schema before 3.0 when it reads it."""
         self.hidden = hidden
         self._derived: dict[Callable[[Pacemaker], Any], Any] = {}
 
     def once(self, derive: Callable[[Pacemaker], T]) -> T:
-        """What a function derives from this configuration. It is called once for all that ask."""
+        """Returns `derive(self)`. The result is cached, so all rules share one call."""
         if derive not in self._derived:
             self._derived[derive] = derive(self)
-        found: T = self._derived[derive]
-        return found
+        result: T = self._derived[derive]
+        return result
 
     @property
     def source(self) -> Source:
@@ -85,45 +87,50 @@ class Pacemaker:
 
     @property
     def whole(self) -> bool:
-        """Returns whether what is not here is really not there."""
+        """Returns whether the model holds the whole configuration, so that anything missing is really
+        missing."""
         return self.sure and not self.partial
 
     @cached_property
     def elements(self) -> tuple[Element, ...]:
-        """Every element, in the order of the text: walked once for all that ask."""
+        """Returns all elements in the order of the text."""
         return tuple(self.configuration.walk())
 
     @cached_property
     def by_id(self) -> dict[str, Element]:
-        """Every element that has an id; of equal ids the first."""
-        found: dict[str, Element] = {}
+        """Returns the elements by their id. If an id is used twice, the first element has it."""
+        elements: dict[str, Element] = {}
         for element in self.elements:
             if element.tag not in _REFERENCES:
                 value = element.attributes.get("id")
                 if value is not None:
-                    found.setdefault(value.text, element)
-        return found
+                    elements.setdefault(value.text, element)
+        return elements
 
     def find(self, id_: str) -> Element | None:
         return self.by_id.get(id_)
 
     def things_at(self, span: Span) -> tuple[thing.Thing, ...]:
-        """The resources that a place in the configuration is about."""
+        """Returns the resources that are defined or named by the element at `span`."""
         return thing.resources(*self._places.at(span)) if span.source is self.source else ()
 
     @cached_property
     def _places(self) -> Places:
         return Places(
             (
-                *((one.element, (one.id,)) for one in self.resources.values()),
+                *((resource.element, (resource.id,)) for resource in self.resources.values()),
                 *(
-                    (constraint.element, tuple(dict.fromkeys(m.name for m in constraint.members())))
+                    (
+                        constraint.element,
+                        tuple(dict.fromkeys(member.name for member in constraint.members())),
+                    )
                     for constraint in self.constraints
                 ),
             )
         )
 
     def _section(self, name: str) -> Iterator[Element]:
+        """Yields the children of the section `name`."""
         for section in self.configuration.all(name):
             yield from section.children
 
@@ -131,33 +138,35 @@ class Pacemaker:
 
     @cached_property
     def properties(self) -> Settings:
-        sets = (e for e in self._section("crm_config") if e.tag == "cluster_property_set")
+        sets = (
+            child for child in self._section("crm_config") if child.tag == "cluster_property_set"
+        )
         return Settings(sets, self.find)
 
     def spellings(self, name: str) -> tuple[str, ...]:
-        """The names under which the release reads a cluster property, the one that counts first."""
+        """Returns the names under which the release reads a cluster property, in order of precedence."""
         from hadoctor.model.pacemaker.options import spellings
 
         return spellings(name, self.target, translated=self.translated)
 
     def property(self, name: str) -> Setting | None:
-        """The cluster property that counts, whichever of its names is set."""
-        found = map(self.properties.get, self.spellings(name))
-        return next((setting for setting in found if setting is not None), None)
+        """Returns the effective setting of a cluster property, under whichever of its names it is set."""
+        settings = map(self.properties.get, self.spellings(name))
+        return next((setting for setting in settings if setting is not None), None)
 
     def depends(self, name: str) -> Setting | None:
-        """The first setting of a cluster property for which a rule decides whether it counts."""
-        names = [one for one in self.spellings(name) if self.properties.depends(one)]
-        return next((one for one in self.properties.all if one.name in names), None)
+        """Returns the first setting of a cluster property if a rule decides its value; otherwise None."""
+        names = [spelling for spelling in self.spellings(name) if self.properties.depends(spelling)]
+        return next((setting for setting in self.properties.all if setting.name in names), None)
 
     @cached_property
     def rsc_defaults(self) -> Settings:
-        sets = (e for e in self._section("rsc_defaults") if e.tag == "meta_attributes")
+        sets = (child for child in self._section("rsc_defaults") if child.tag == "meta_attributes")
         return Settings(sets, self.find)
 
     @cached_property
     def op_defaults(self) -> Settings:
-        sets = (e for e in self._section("op_defaults") if e.tag == "meta_attributes")
+        sets = (child for child in self._section("op_defaults") if child.tag == "meta_attributes")
         return Settings(sets, self.find)
 
     @builtins.property
@@ -166,8 +175,8 @@ class Pacemaker:
 
     @builtins.property
     def fencing(self) -> bool | None:
-        """Returns whether fencing is switched on; None where a rule decides, or where the switch may stand
-        in a part that is not here."""
+        """Returns whether fencing is enabled; None if a rule decides, or if the property may be set in a
+        missing part of the configuration."""
         from hadoctor.model.pacemaker import values
 
         if self.depends("fencing-enabled") is not None:
@@ -175,43 +184,47 @@ class Pacemaker:
         setting = self.fencing_switch
         if setting is None:
             return True if self.whole else None
-        # What cannot be read counts as the default, which is true.
+        # An invalid value counts as the default, which is true.
         return values.boolean(setting.value or "") is not False
 
     # Nodes
 
     @cached_property
     def nodes(self) -> tuple[Node, ...]:
-        return tuple(Node(e, self.find) for e in self._section("nodes") if e.tag == "node")
+        return tuple(
+            Node(child, self.find) for child in self._section("nodes") if child.tag == "node"
+        )
 
     @cached_property
     def members(self) -> tuple[Node, ...]:
-        """The nodes that run corosync."""
+        """Returns the nodes that run corosync."""
         return tuple(node for node in self.nodes if node.is_member)
 
     # Resources
 
     @cached_property
     def top(self) -> tuple[Resource, ...]:
-        """The resources that are in no other, in the order of the CIB."""
+        """Returns the top-level resources in the order of the CIB."""
         return tuple(
-            Resource(e, None, self.find, self.rsc_defaults)
-            for e in self._section("resources")
-            if e.tag in KINDS
+            Resource(child, None, self.find, self.rsc_defaults)
+            for child in self._section("resources")
+            if child.tag in KINDS
         )
 
     @cached_property
     def resources(self) -> dict[str, Resource]:
-        """Every resource, members included, by id."""
-        found: dict[str, Resource] = {}
-        for one in self.top:
-            for resource in one.walk():
-                found.setdefault(resource.id, resource)
-        return found
+        """Returns all resources by their id, including those inside groups, clones and bundles."""
+        by_id: dict[str, Resource] = {}
+        for outermost in self.top:
+            for resource in outermost.walk():
+                by_id.setdefault(resource.id, resource)
+        return by_id
 
     @cached_property
     def primitives(self) -> tuple[Resource, ...]:
-        return tuple(r for r in self.resources.values() if r.kind == "primitive")
+        return tuple(
+            resource for resource in self.resources.values() if resource.kind == "primitive"
+        )
 
     @cached_property
     def fence_devices(self) -> tuple[Resource, ...]:
@@ -219,25 +232,25 @@ class Pacemaker:
 
     @cached_property
     def services(self) -> tuple[Resource, ...]:
-        """The primitives that are not fence devices."""
+        """Returns the primitives that are not fence devices."""
         return tuple(primitive for primitive in self.primitives if not primitive.is_fencing)
 
     @cached_property
     def templates(self) -> dict[str, Element]:
-        return {e.id: e for e in self._section("resources") if e.tag == "template"}
+        return {child.id: child for child in self._section("resources") if child.tag == "template"}
 
     @cached_property
     def tags(self) -> dict[str, tuple[str, ...]]:
-        """The members of each tag."""
-        found: dict[str, tuple[str, ...]] = {}
+        """Returns the ids of the members of each tag."""
+        members: dict[str, tuple[str, ...]] = {}
         for tag in self._section("tags"):
             if tag.tag == "tag":
-                found.setdefault(tag.id, tuple(r.id for r in tag.all("obj_ref")))
-        return found
+                members.setdefault(tag.id, tuple(reference.id for reference in tag.all("obj_ref")))
+        return members
 
     def named(self, name: str) -> tuple[Resource, ...]:
-        """The resources that a constraint means by a name: a resource, or the members of a tag, or
-        the resources made from a template."""
+        """Returns the resources that `name` stands for in a constraint: a resource, the members of a tag,
+        or the resources that use a template."""
         resource = self.resources.get(name)
         if resource is not None:
             return (resource,)
@@ -254,7 +267,9 @@ class Pacemaker:
 
     @cached_property
     def constraints(self) -> tuple[Constraint, ...]:
-        return tuple(MAKE[e.tag](e) for e in self._section("constraints") if e.tag in MAKE)
+        return tuple(
+            MAKE[child.tag](child) for child in self._section("constraints") if child.tag in MAKE
+        )
 
     @cached_property
     def locations(self) -> tuple[Location, ...]:
@@ -280,73 +295,78 @@ class Pacemaker:
 
     @cached_property
     def fencing_levels(self) -> tuple[Element, ...]:
-        return tuple(e for e in self._section("fencing-topology") if e.tag == "fencing-level")
+        return tuple(
+            child for child in self._section("fencing-topology") if child.tag == "fencing-level"
+        )
 
 
 _REFERENCES = ("resource_ref", "obj_ref", "crmsh-ref", "role")
-"""Elements whose `id` names another element."""
-
-
-# Which resources a place in a configuration belongs to.
+"""The tags of the elements whose `id` refers to another element."""
 
 
 class Places:
-    """Elements with the resources that they define or name. An element may contain others."""
+    """Finds the resources that belong to a position in the text. It is built from elements, which may be
+    nested, each with the resources that it defines or names."""
 
     def __init__(self, elements: Iterable[tuple[Element, tuple[str, ...]]]) -> None:
-        found = [(one.start, -one.end, names) for one, names in elements if one.start >= 0]
-        found.sort(key=lambda entry: entry[:2])
-        self._starts = [start for start, _, _ in found]
-        self._ends = [-end for _, end, _ in found]
-        self._names = [names for _, _, names in found]
+        entries = [
+            (element.start, -element.end, names)
+            for element, names in elements
+            if element.start >= 0
+        ]
+        entries.sort(key=lambda entry: entry[:2])
+        self._starts = [start for start, _, _ in entries]
+        self._ends = [-end for _, end, _ in entries]
+        self._names = [names for _, _, names in entries]
         self._around: list[int] = []
-        """For each element the number of the one that contains it; -1 without one."""
-        for number, start in enumerate(self._starts):
-            around = number - 1
-            while around >= 0 and self._ends[around] < start:
-                around = self._around[around]
-            self._around.append(around)
+        """For each element, the index of the element that contains it; -1 if there is none."""
+        for index, start in enumerate(self._starts):
+            parent = index - 1
+            while parent >= 0 and self._ends[parent] < start:
+                parent = self._around[parent]
+            self._around.append(parent)
 
     def at(self, span: Span) -> tuple[str, ...]:
-        """The resources of the innermost element around a place."""
-        number = bisect_right(self._starts, span.start) - 1
-        while number >= 0 and self._ends[number] <= span.start:
-            number = self._around[number]
-        return self._names[number] if number >= 0 else ()
+        """Returns the resources of the innermost element that contains the start of `span`."""
+        index = bisect_right(self._starts, span.start) - 1
+        while index >= 0 and self._ends[index] <= span.start:
+            index = self._around[index]
+        return self._names[index] if index >= 0 else ()
 
 
-# Large configurations have many resources that differ only in their ids and the values of parameters. A rule
-# that looks at each resource for itself can begin with the first of each kind.
+# Large configurations have many resources that differ only in their ids and the values of their parameters.
+# To save time, a rule that checks each resource on its own first checks only one resource of each kind.
 
 
 class Sample(Pacemaker):
-    """A configuration with only the first of the resources that are alike. Constraints may name others."""
+    """A configuration that keeps only the first of each kind of similar resources. Its constraints may name
+    resources that were left out."""
 
-    def __init__(self, whole: Pacemaker, configuration: Element) -> None:
+    def __init__(self, original: Pacemaker, configuration: Element) -> None:
         super().__init__(
             configuration,
-            whole.target,
-            notation=whole.notation,
-            partial=whole.partial,
-            sure=whole.sure,
-            translated=whole.translated,
-            hidden=whole.hidden,
+            original.target,
+            notation=original.notation,
+            partial=original.partial,
+            sure=original.sure,
+            translated=original.translated,
+            hidden=original.hidden,
         )
-        self._whole = whole
+        self._whole = original
 
     def find(self, id_: str) -> Element | None:
         return self._whole.find(id_)
 
 
 def sample(pacemaker: Pacemaker) -> Pacemaker:
-    """The configuration itself if no resources are alike."""
+    """Returns the sample of a configuration; the configuration itself if it has no similar resources."""
     return pacemaker.once(_first_of_alike)
 
 
 EachResource = Annotated[Pacemaker, sample]
-"""For a rule that judges each resource by its agent, the names of its parameters, its meta attributes and its
-operations, and by nothing that other resources or constraints say. Such a rule is asked about the sample
-first. If it finds nothing there, it has nothing to say about the rest."""
+"""The parameter type for a rule that checks each resource only by its agent, the names of its parameters,
+its meta attributes and its operations, regardless of other resources and constraints. Such a rule runs on
+the sample first. If it finds nothing there, it is not run on the full configuration."""
 
 
 def _first_of_alike(pacemaker: Pacemaker) -> Pacemaker:
@@ -354,12 +374,12 @@ def _first_of_alike(pacemaker: Pacemaker) -> Pacemaker:
     left_out = False
     for section in pacemaker.configuration.children:
         if section.tag == "resources":
-            firsts: dict[object, Element] = {}
+            representatives: dict[object, Element] = {}
             for resource in section.children:
-                firsts.setdefault(_likeness(resource), resource)
-            left_out = left_out or len(firsts) < len(section.children)
+                representatives.setdefault(_likeness(resource), resource)
+            left_out = left_out or len(representatives) < len(section.children)
             section = _without_children(section)
-            section.children = list(firsts.values())
+            section.children = list(representatives.values())
         configuration.children.append(section)
     return Sample(pacemaker, configuration) if left_out else pacemaker
 
@@ -371,25 +391,25 @@ def _without_children(element: Element) -> Element:
 
 
 def _likeness(resource: Element) -> object:
-    """Equal for resources that are alike. Groups, clones and bundles, and resources with rules or references,
-    are like no other."""
+    """Returns a key that is equal for similar resources. Groups, clones, bundles, and resources with rules
+    or references get a unique key."""
     if resource.tag != "primitive":
         return id(resource)
-    found = _without_id(resource)
+    key = _without_id(resource)
     for part in resource.children:
         if "id-ref" in part.attributes:
             return id(resource)
-        found.append(part.tag)
-        found += _without_id(part)
+        key.append(part.tag)
+        key += _without_id(part)
         for child in part.children:
             attributes = child.attributes
             if child.children or "id-ref" in attributes:
                 return id(resource)
             if part.tag == "instance_attributes" and "name" in attributes:
-                found.append((attributes["name"].text, "value" in attributes))
+                key.append((attributes["name"].text, "value" in attributes))
             else:
-                found += _without_id(child)
-    return tuple(found)
+                key += _without_id(child)
+    return tuple(key)
 
 
 def _without_id(element: Element) -> list[object]:

@@ -1,4 +1,4 @@
-"""What decides where resources run: bans, ties to other resources, and connectivity."""
+"""What decides where resources run: bans, colocations and orders with other resources, and connectivity."""
 
 from __future__ import annotations
 
@@ -13,22 +13,23 @@ from hadoctor.model.pacemaker.relations import Graphs, pairs
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.syntax.element import Element
 
-# Which nodes location constraints ban a resource from, whatever else the configuration says.
-#
-# A ban of -INFINITY outweighs every other score. A constraint for a group, clone or bundle counts for
-# what is in it. Names of nodes differ not by case. Rules count where they are only about the name of the
-# node. Tried with crm_simulate of Pacemaker 2.1.5.
+# Bans: the nodes on which location constraints forbid a resource, whatever else the configuration says. A
+# score of -INFINITY outweighs every other score. A constraint on a group, clone or bundle also applies to
+# the resources in it. Case does not matter in node names. Rules count only if they test nothing but the
+# node's name. Tested with crm_simulate of Pacemaker 2.1.5.
 
 Bans = dict[str, dict[str, Location]]
 
 
 def bans(pacemaker: Pacemaker, nodes: Iterable[str]) -> Bans:
-    """For each resource that is named in a ban: the nodes (in lower case) that it is banned from, with
-    the constraint. `nodes`: all that there are, for rules that name a node to say all others."""
-    every = tuple(nodes)
-    found: Bans = {}
+    """Returns the bans by resource id: each node (in lower case) that the resource is banned from, with the
+    constraint.
+
+    `nodes` are the nodes for which rules such as `#uname ne node1` are evaluated."""
+    all_nodes = tuple(nodes)
+    by_resource: Bans = {}
     for location in pacemaker.locations:
-        banned = tuple(banned_nodes(location, every))
+        banned = tuple(banned_nodes(location, all_nodes))
         if not banned:
             continue
         for member in location.members():
@@ -36,27 +37,29 @@ def bans(pacemaker: Pacemaker, nodes: Iterable[str]) -> Bans:
             if role != "started":
                 continue
             for resource in pacemaker.named(member.name):
-                known = found.setdefault(resource.id, {})
+                by_node = by_resource.setdefault(resource.id, {})
                 for node in banned:
-                    known.setdefault(node, location)
-    return found
+                    by_node.setdefault(node, location)
+    return by_resource
 
 
-def banned_from(resource: Resource, known: Bans) -> dict[str, Location]:
-    """The nodes that a resource cannot run on, by its own constraints and those of what it is in."""
-    found: dict[str, Location] = {}
-    for one in resource.lineage:
-        for node, location in known.get(one.id, {}).items():
-            found.setdefault(node, location)
-    return found
+def banned_from(resource: Resource, all_bans: Bans) -> dict[str, Location]:
+    """Returns the nodes that a resource is banned from, by its own constraints and those of its group,
+    clone or bundle."""
+    by_node: dict[str, Location] = {}
+    for owner in resource.lineage:
+        for node, location in all_bans.get(owner.id, {}).items():
+            by_node.setdefault(node, location)
+    return by_node
 
 
 def banned_nodes(location: Location, nodes: Iterable[str]) -> Iterator[str]:
+    """Yields the nodes that a location constraint always bans, in lower case."""
     if location.has_lifetime:
         return
     if location.node is not None:
         score = location.score
-        scores = [one.element.get("score") for one in location.sets]
+        scores = [resource_set.element.get("score") for resource_set in location.sets]
         if score == -values.INFINITY and not any(scores):
             yield location.node.lower()
         return
@@ -68,8 +71,8 @@ def banned_nodes(location: Location, nodes: Iterable[str]) -> Iterator[str]:
 
 
 def holds(rule: Element, node: str) -> bool | None:
-    """Returns whether a rule is true on a node; None where more than the node's name decides."""
-    answers: list[bool] = []
+    """Returns whether a rule is true on a node; None if it tests more than the node's name."""
+    results: list[bool] = []
     for child in rule.children:
         value = child.get("value")
         about_name = child.tag == "expression" and child.get("attribute") == "#uname"
@@ -78,14 +81,16 @@ def holds(rule: Element, node: str) -> bool | None:
             return None
         if (child.get("value-source") or "literal") != "literal" or child.get("type"):
             return None
-        answers.append((value.lower() == node) is (operation == "eq"))
-    if not answers:
+        results.append((value.lower() == node) is (operation == "eq"))
+    if not results:
         return None
-    return any(answers) if (rule.get("boolean-op") or "and").lower() == "or" else all(answers)
+    return any(results) if (rule.get("boolean-op") or "and").lower() == "or" else all(results)
 
 
 def only_node(location: Constraint) -> tuple[str, int] | None:
-    """Node and score of a location that is about one node, in one of the two ways to write it."""
+    """Returns the node and the score of a location constraint for a single node; otherwise None.
+
+    The constraint names the node either in its attribute `node` or in a rule with `#uname eq`."""
     if not isinstance(location, Location):
         return None
     if location.node is not None and location.score is not None:
@@ -94,72 +99,88 @@ def only_node(location: Constraint) -> tuple[str, int] | None:
         return None
     rule = location.rules[0]
     score = values.score(rule.get("score") or "INFINITY")
-    names = [one for one in rule.all("expression") if one.get("attribute") == "#uname"]
-    others = [
-        child for child in rule.children if child not in names and child.tag != "date_expression"
+    name_tests = [
+        expression
+        for expression in rule.all("expression")
+        if expression.get("attribute") == "#uname"
     ]
-    if score is None or others or len(names) != 1 or names[0].get("operation") != "eq":
+    others = [
+        child
+        for child in rule.children
+        if child not in name_tests and child.tag != "date_expression"
+    ]
+    if score is None or others or len(name_tests) != 1 or name_tests[0].get("operation") != "eq":
         return None
-    return names[0].get("value") or "", score
+    return name_tests[0].get("value") or "", score
 
 
-def _reserved_for_others(pacemaker: Pacemaker, node: Collection[str]) -> set[str]:
-    """With resource-discovery=exclusive, a resource only runs on the nodes of such constraints."""
-    here: set[str] = set()
+def _reserved_for_others(pacemaker: Pacemaker, node_names: Collection[str]) -> set[str]:
+    """Returns the resources that cannot run on a node because of resource-discovery=exclusive, which limits
+    a resource to the nodes of such constraints."""
+    allowed: set[str] = set()
     limited: set[str] = set()
     for location in pacemaker.locations:
         if location.element.get("resource-discovery") == "exclusive":
-            ids = {one.id for member in location.members() for one in pacemaker.named(member.name)}
+            ids = {
+                resource.id
+                for member in location.members()
+                for resource in pacemaker.named(member.name)
+            }
             limited |= ids
-            if (location.node or "").lower() in node:
-                here |= ids
-    return limited - here
+            if (location.node or "").lower() in node_names:
+                allowed |= ids
+    return limited - allowed
 
 
 MOST_BANNED = 200
-"""With more resources banned from a node it would take too long to say what has to be with them."""
+"""If more resources are banned from a node, finding the resources that are colocated with them takes too
+long."""
 
 
-def kept_from(pacemaker: Pacemaker, node: Collection[str]) -> Callable[[Resource], bool]:
-    """Tells of a resource whether it cannot run on a node, or perhaps not: it is banned, it has to be where
-    another one is that is banned, it is in a container (bundle), or the cluster is opt-in. `node`: what the
-    node may be called, in lower case."""
+def kept_from(pacemaker: Pacemaker, node_names: Collection[str]) -> Callable[[Resource], bool]:
+    """Returns a function that tells whether a resource may be unable to run on a node.
+
+    That is the case if the resource is banned, is colocated with a banned resource or is in a bundle, or if
+    the cluster is opt-in. `node_names` are the possible names of the node, in lower case."""
     setting = pacemaker.property("symmetric-cluster")
     if setting is not None and values.boolean(setting.value or "") is not True:
         return lambda _: True
-    known = bans(pacemaker, node)
-    away = [id_ for id_, nodes in known.items() if any(name in nodes for name in node)]
-    reserved = _reserved_for_others(pacemaker, node)
-    away += sorted(reserved)
-    graph, ends = pacemaker.once(Graphs).together, [(id_, "stay>") for id_ in away]
+    all_bans = bans(pacemaker, node_names)
+    excluded = [id_ for id_, nodes in all_bans.items() if any(name in nodes for name in node_names)]
+    reserved = _reserved_for_others(pacemaker, node_names)
+    excluded += sorted(reserved)
+    graph, ends = pacemaker.once(Graphs).together, [(id_, "stay>") for id_ in excluded]
 
-    def kept(resource: Resource) -> bool:
-        if resource.top.kind == "bundle" or len(away) > MOST_BANNED:
+    def is_excluded(resource: Resource) -> bool:
+        if resource.top.kind == "bundle" or len(excluded) > MOST_BANNED:
             return True
-        if any(one.id in reserved for one in resource.lineage):
+        if any(owner.id in reserved for owner in resource.lineage):
             return True
-        if any(name in banned_from(resource, known) for name in node):
+        if any(name in banned_from(resource, all_bans) for name in node_names):
             return True
         return bool(ends) and graph.reaches(((resource.id, "stay."),), ends) is not False
 
-    return kept
+    return is_excluded
 
 
 # Resources that groups or constraints tie to each other.
 
 
 def named(pacemaker: Pacemaker, *kinds: type[Colocation] | type[Order]) -> set[str]:
-    """The outermost resources in colocations or orders, even if only a member, tag or template is named."""
-    found: set[str] = set()
+    """Returns the ids of the top-level resources in these kinds of constraints, even if a constraint names
+    only a member, tag or template."""
+    ids: set[str] = set()
     for constraint in pacemaker.constraints:
         if isinstance(constraint, kinds):
             for member in constraint.members():
-                found.update(one.top.id for one in pacemaker.named(member.name))
-    return found
+                ids.update(resource.top.id for resource in pacemaker.named(member.name))
+    return ids
 
 
 class Tie(NamedTuple):
-    """One pair of a constraint: `follower` is placed with, or acts after, `leader`."""
+    """Two resources that a constraint links: `follower` is placed with `leader`, or acts after it.
+
+    `as_follower` and `as_leader` are their entries in the constraint, with the role or action."""
 
     constraint: Colocation | Order
     follower: Resource
@@ -173,14 +194,15 @@ class Tie(NamedTuple):
 
     @property
     def actions(self) -> tuple[str, str]:
-        """For an order: the action of the leader, then that of the follower."""
-        first = (self.as_leader.role or "start").lower()
-        default = "start" if self.constraint.sets else first
-        return first, (self.as_follower.role or default).lower()
+        """Returns the actions of the leader and of the follower in an order constraint."""
+        leader_action = (self.as_leader.role or "start").lower()
+        default = "start" if self.constraint.sets else leader_action
+        return leader_action, (self.as_follower.role or default).lower()
 
 
 def colocated(pacemaker: Pacemaker) -> tuple[Tie, ...]:
-    """The pairs of colocations on the same node, without tags and templates. Use `pacemaker.once`."""
+    """Returns the resource pairs of all colocations without `node-attribute`, except for tags and
+    templates. Call it through `pacemaker.once`."""
     by_node = (
         colocation
         for colocation in pacemaker.colocations
@@ -190,7 +212,8 @@ def colocated(pacemaker: Pacemaker) -> tuple[Tie, ...]:
 
 
 def ordered(pacemaker: Pacemaker) -> tuple[Tie, ...]:
-    """The pairs of orders, without tags and templates. Use `pacemaker.once`."""
+    """Returns the resource pairs of all order constraints, except for tags and templates. Call it through
+    `pacemaker.once`."""
     return tuple(_ties(pacemaker, pacemaker.orders))
 
 
@@ -198,57 +221,68 @@ def _ties(pacemaker: Pacemaker, constraints: Iterable[Colocation | Order]) -> It
     find = pacemaker.resources.get
     for constraint in constraints:
         for pair in pairs(constraint):
-            one, other = pair[::-1] if isinstance(constraint, Order) else pair
-            follower, leader = find(one.name), find(other.name)
+            as_follower, as_leader = pair[::-1] if isinstance(constraint, Order) else pair
+            follower, leader = find(as_follower.name), find(as_leader.name)
             if follower is not None and leader is not None and follower.top is not leader.top:
-                yield Tie(constraint, follower, leader, one, other)
+                yield Tie(constraint, follower, leader, as_follower, as_leader)
 
 
 def stickiness(resource: Resource) -> list[int]:
-    """The stickiness of each primitive in a resource; 0 if a rule decides."""
+    """Returns the stickiness of each primitive in a resource; 0 where a rule decides."""
     name = "resource-stickiness"
     return [
-        0 if one.meta_depends(name) else values.score(plain(one.meta(name)) or "0") or 0
-        for one in resource.primitives()
+        0 if primitive.meta_depends(name) else values.score(plain(primitive.meta(name)) or "0") or 0
+        for primitive in resource.primitives()
     ]
 
 
 def placed_by_rule(pacemaker: Pacemaker) -> set[str]:
-    """The outermost resources that follow a node attribute with which a service may publish its state.
-    Permanent attributes and those about the network are not of that kind."""
+    """Returns the ids of the top-level resources whose location depends on a node attribute in which a
+    service may publish its state.
 
-    other = {name for node in pacemaker.nodes for name in node.attributes.names()}
-    other.update(writers(pacemaker))
-    found: set[str] = set()
+    Permanent attributes and attributes about the network do not count."""
+
+    ignored = {name for node in pacemaker.nodes for name in node.attributes.names()}
+    ignored.update(writers(pacemaker))
+    ids: set[str] = set()
     for location in pacemaker.locations:
         parts = (part for rule in location.rules for part in rule.walk())
         names = {part.get("attribute") or part.get("score-attribute") or "#" for part in parts}
-        if any(not name.startswith(("#", "ping", "ethmonitor")) for name in names - other):
-            found.update(r.top.id for one in location.members() for r in pacemaker.named(one.name))
-    return found
+        if any(not name.startswith(("#", "ping", "ethmonitor")) for name in names - ignored):
+            ids.update(
+                resource.top.id
+                for member in location.members()
+                for resource in pacemaker.named(member.name)
+            )
+    return ids
 
 
 def companions(resource: Resource) -> list[Resource]:
-    """The other primitives of the outermost resource around it."""
-    return [one for one in resource.top.primitives() if one.id != resource.id]
+    """Returns the other primitives in the same top-level resource."""
+    return [primitive for primitive in resource.top.primitives() if primitive.id != resource.id]
 
 
 def complete(pacemaker: Pacemaker) -> bool:
-    """Returns whether the configuration would contain existing constraints and properties: it is a whole
-    configuration, or the commands for a new one, with properties and resources."""
+    """Returns whether a constraint or property that the text lacks is also missing from the cluster.
+
+    That is true for a whole configuration, and for the commands that create a new cluster with properties
+    and resources."""
     if pacemaker.whole:
         return True
-    # The reader of pcs commands has judged them already.
+    # For pcs commands, the reader has already decided whether they are complete.
     if Hidden.STATEMENTS in pacemaker.hidden or pacemaker.notation == "pcs":
         return False
-    filled = {part.tag for part in pacemaker.configuration.children if part.children}
-    return pacemaker.sure and "resources" in filled and has_properties(pacemaker.configuration)
+    nonempty = {part.tag for part in pacemaker.configuration.children if part.children}
+    return pacemaker.sure and "resources" in nonempty and has_properties(pacemaker.configuration)
 
 
 def has_properties(configuration: Element) -> bool:
-    """Maintenance mode does not count: it is switched for changes to a cluster that exists."""
+    """Returns whether the configuration sets cluster properties. maintenance-mode does not count, because
+    it is set for changes to an existing cluster."""
     sets = (child for section in configuration.all("crm_config") for child in section.children)
-    return any({pair.get("name") for pair in one.children} != {"maintenance-mode"} for one in sets)
+    return any(
+        {pair.get("name") for pair in nvset.children} != {"maintenance-mode"} for nvset in sets
+    )
 
 
 # Resources that store the connectivity of a node in an attribute, and the rules that read it.
@@ -260,19 +294,20 @@ DEFAULT = "pingd"
 
 
 def writers(pacemaker: Pacemaker) -> dict[str, Resource]:
-    """The ping resources by the attribute that they set."""
-    found: dict[str, Resource] = {}
+    """Returns the ping resources by the node attribute that they set."""
+    by_attribute: dict[str, Resource] = {}
     for resource in pacemaker.primitives:
         if is_agent(resource, *PINGS):
             setting = resource.param("name")
-            found.setdefault((setting.value if setting else None) or DEFAULT, resource)
-    return found
+            by_attribute.setdefault((setting.value if setting else None) or DEFAULT, resource)
+    return by_attribute
 
 
 def readers(pacemaker: Pacemaker) -> dict[str, list[Element]]:
-    """The expressions of rules by their attribute, without attributes that a node has permanently."""
-    fixed = {name for node in pacemaker.nodes for name in node.attributes.names()}
-    found: dict[str, list[Element]] = {}
+    """Returns the rules and expressions by the node attribute that they read, except for permanent
+    attributes."""
+    permanent = {name for node in pacemaker.nodes for name in node.attributes.names()}
+    by_attribute: dict[str, list[Element]] = {}
     for element in pacemaker.elements:
         if element.tag == "expression":
             name = element.get("attribute")
@@ -280,13 +315,13 @@ def readers(pacemaker: Pacemaker) -> dict[str, list[Element]]:
             name = element.get("score-attribute")
         else:
             continue
-        if name and name not in fixed:
-            found.setdefault(name, []).append(element)
-    return found
+        if name and name not in permanent:
+            by_attribute.setdefault(name, []).append(element)
+    return by_attribute
 
 
 def placed_by(pacemaker: Pacemaker, expressions: list[Element]) -> Iterator[Member]:
-    """The resources that a rule with one of these expressions places."""
+    """Yields the members of the location constraints whose rules contain one of these expressions."""
     for location in pacemaker.constraints:
         if isinstance(location, Location):
             parts = (part for rule in location.rules for part in rule.walk())

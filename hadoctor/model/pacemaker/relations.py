@@ -1,6 +1,7 @@
-"""The dependencies between resources, from orders, colocations, groups, clones and sets. The behaviour of
-cycles was tested with crm_simulate of Pacemaker 2.1.5.
-"""
+"""The dependencies between resources, from orders, colocations, groups, clones and sets.
+
+They are available as graphs, to find paths and cycles, and as a list for each resource. The behaviour of
+cycles was tested with crm_simulate of Pacemaker 2.1.5."""
 
 from __future__ import annotations
 
@@ -25,33 +26,34 @@ Named = Callable[[str], tuple[Resource, ...]]
 
 
 def orders(pacemaker: Pacemaker, modes: tuple[str, ...]) -> Graph:
-    """A graph of what starts (or is promoted) before what, from the orders of these modes."""
-    graph, named = Graph(), few(pacemaker)
+    """Returns a graph of the order in which resources start or are promoted. `modes` are the kinds of order
+    constraints to include, in lower case."""
+    graph, resolve = Graph(), few(pacemaker)
     chosen = [order for order in pacemaker.orders if order.mode.lower() in modes]
-    for one in _touched(chosen, named):
-        graph.resource(one, "start", backwards=False)
-        if one.kind not in ("primitive", "group"):
-            for each in one.walk():
-                graph.add((each.id, "start."), (each.id, "promote>"))
-            graph.resource(one, "promote", backwards=False)
+    for outermost in _touched(chosen, resolve):
+        graph.resource(outermost, "start", backwards=False)
+        if outermost.kind not in ("primitive", "group"):
+            for resource in outermost.walk():
+                graph.add((resource.id, "start."), (resource.id, "promote>"))
+            graph.resource(outermost, "promote", backwards=False)
     for order in chosen:
         if order.sets:
-            actions = {one.element.get("action") or "start" for one in order.sets}
+            actions = {resource_set.element.get("action") or "start" for resource_set in order.sets}
             if actions <= {"start", "promote"}:
-                _chain(graph, order, "action", named)
+                _chain(graph, order, "action", resolve)
         elif order.first is not None and order.then is not None:
-            _one_order(graph, order, order.first, order.then, named)
+            _one_order(graph, order, order.first, order.then, resolve)
     return graph
 
 
-def _touched(constraints: Iterable[Constraint], named: Named) -> Iterable[Resource]:
-    """The outermost resources in some constraints."""
-    found: dict[str, Resource] = {}
+def _touched(constraints: Iterable[Constraint], resolve: Named) -> Iterable[Resource]:
+    """Returns the top-level resources that the constraints refer to."""
+    by_id: dict[str, Resource] = {}
     for constraint in constraints:
         for member in constraint.members():
-            for resource in named(member.name):
-                found.setdefault(resource.top.id, resource.top)
-    return found.values()
+            for resource in resolve(member.name):
+                by_id.setdefault(resource.top.id, resource.top)
+    return by_id.values()
 
 
 class Graphs:
@@ -62,137 +64,150 @@ class Graphs:
 
     @cached_property
     def in_time(self) -> Graph:
-        """All orders."""
+        """Returns the graph of all order constraints."""
         return orders(self._pacemaker, ("mandatory", "optional", "serialize"))
 
     @cached_property
     def mandatory(self) -> Graph:
-        """Mandatory orders."""
+        """Returns the graph of the mandatory order constraints."""
         return orders(self._pacemaker, ("mandatory",))
 
     @cached_property
     def together(self) -> Graph:
-        """Colocations with INFINITY."""
+        """Returns the graph of the colocations with a score of INFINITY."""
         return dependencies(self._pacemaker)
 
     @cached_property
     def near(self) -> Graph:
-        """Colocations with any score above 0."""
+        """Returns the graph of the colocations with any score above 0."""
         return dependencies(self._pacemaker, 1)
 
 
-def before(graph: Graph, first: Resource, then: Resource) -> bool | None:
-    """Returns whether one resource starts or is promoted before another."""
+def before(graph: Graph, first: Resource, second: Resource) -> bool | None:
+    """Returns whether `first` starts or is promoted before `second`; None if the search takes too long."""
     return graph.reaches(
         ((first.id, "start."), (first.id, "promote.")),
-        # Also where the order is for a promotion that there is not: somebody thought of it.
-        ((then.id, "start>"), *((outer.id, "promote>") for outer in then.lineage)),
+        # An order for a promotion counts even if the resource is not promotable: the author did intend an
+        # order.
+        ((second.id, "start>"), *((outer.id, "promote>") for outer in second.lineage)),
     )
 
 
-def dependencies(pacemaker: Pacemaker, least: int = values.INFINITY) -> Graph:
-    """A graph of colocations with INFINITY, or with a score from `least` on: what follows what."""
-    graph, named = Graph(), few(pacemaker)
+def dependencies(pacemaker: Pacemaker, min_score: int = values.INFINITY) -> Graph:
+    """Returns a graph of the colocations with at least `min_score`. Its edges lead from a dependent
+    resource to its primary."""
+    graph, resolve = Graph(), few(pacemaker)
     chosen = [
         colocation
         for colocation in pacemaker.colocations
-        if (colocation.score or -1) >= least and not colocation.element.get("node-attribute")
+        if (colocation.score or -1) >= min_score and not colocation.element.get("node-attribute")
     ]
-    for one in _touched(chosen, named):
-        graph.resource(one, "stay", backwards=True)
+    for outermost in _touched(chosen, resolve):
+        graph.resource(outermost, "stay", backwards=True)
     for colocation in chosen:
         for dependent, primary in pairs(colocation):
             if _apart(dependent.role) or _apart(primary.role):
                 continue
             graph.between(
-                ((r.id, "stay.") for r in named(dependent.name)),
-                ((r.id, "stay>") for r in named(primary.name)),
+                ((resource.id, "stay.") for resource in resolve(dependent.name)),
+                ((resource.id, "stay>") for resource in resolve(primary.name)),
                 colocation,
             )
     return graph
 
 
 def depends(graph: Graph, dependent: Resource, primary: Resource) -> bool | None:
-    """Returns whether a resource follows another one."""
+    """Returns whether `dependent` is colocated with `primary`, directly or not; None if the search takes
+    too long."""
     return graph.reaches(((dependent.id, "stay."),), ((primary.id, "stay>"),))
 
 
 MOST_MEMBERS = 200
+"""Tags and templates with more resources than this are left out of the graphs."""
 MOST_PAIRS = 2000
-"""Larger products of neighbouring sets are not expanded to pairs."""
+"""The sets of a constraint are not expanded to pairs if that would give more pairs than this."""
 
 
 def pairs(constraint: Colocation | Order) -> Iterator[tuple[Member, Member]]:
-    """The pairs of a constraint; none if its sets are too large."""
-    sizes = [sum(1 for _ in one.element.all("resource_ref")) for one in constraint.sets]
-    if sum(a * b for a, b in pairwise(sizes)) <= MOST_PAIRS:
+    """Yields the pairs of members of a constraint; nothing if its sets are too large."""
+    sizes = [
+        sum(1 for _ in resource_set.element.all("resource_ref")) for resource_set in constraint.sets
+    ]
+    if sum(size * next_size for size, next_size in pairwise(sizes)) <= MOST_PAIRS:
         yield from constraint.pairs()
 
 
 def few(pacemaker: Pacemaker) -> Named:
-    """Resolves names to resources; to none for a tag with too many members."""
+    """Returns a function that resolves a name in a constraint to resources. A tag or template with too many
+    resources resolves to none."""
 
-    def named(name: str) -> tuple[Resource, ...]:
-        found = pacemaker.named(name)
-        return found if len(found) <= MOST_MEMBERS else ()
+    def resolve(name: str) -> tuple[Resource, ...]:
+        resources = pacemaker.named(name)
+        return resources if len(resources) <= MOST_MEMBERS else ()
 
-    return named
+    return resolve
 
 
-def _one_order(graph: Graph, order: Order, first: Member, then: Member, named: Named) -> None:
-    action = (first.role or "start").lower()
-    after = (then.role or action).lower()
-    ones, others = named(first.name), named(then.name)
-    if action == after == "stop" and order.symmetrical:
-        ones, others, action, after = others, ones, "start", "start"
-    if action not in ("start", "promote") or after not in ("start", "promote"):
+def _one_order(graph: Graph, order: Order, first: Member, second: Member, resolve: Named) -> None:
+    """Adds the edges of an order constraint without sets. A symmetrical order of two stops counts as the
+    reverse order of starts."""
+    first_action = (first.role or "start").lower()
+    then_action = (second.role or first_action).lower()
+    earlier, later = resolve(first.name), resolve(second.name)
+    if first_action == then_action == "stop" and order.symmetrical:
+        earlier, later, first_action, then_action = later, earlier, "start", "start"
+    if first_action not in ("start", "promote") or then_action not in ("start", "promote"):
         return
-    _after(graph, order, (ones, action), (others, after))
+    _after(graph, order, (earlier, first_action), (later, then_action))
 
 
-def _chain(graph: Graph, order: Order, attribute: str, named: Named) -> None:
+def _chain(graph: Graph, order: Order, attribute: str, resolve: Named) -> None:
     """Adds the sets of an order, one after the other."""
-    last: tuple[Iterable[Resource], str] | None = None
-    for one in order.sets:
-        phase = (one.element.get(attribute) or "start").lower()
-        rows = [named(member.name) for member in one.members(attribute)]
-        rows = [row for row in rows if row]
-        if not rows:
+    previous: tuple[Iterable[Resource], str] | None = None
+    for resource_set in order.sets:
+        phase = (resource_set.element.get(attribute) or "start").lower()
+        members = [resolve(member.name) for member in resource_set.members(attribute)]
+        members = [resources for resources in members if resources]
+        if not members:
             continue
-        if one.sequential:
-            for row, other in pairwise(rows):
-                _after(graph, order, (row, phase), (other, phase))
-        entered, left = _edges(one, rows)
-        if last is not None:
-            _after(graph, order, last, (entered, phase))
-        last = (left, phase)
+        if resource_set.sequential:
+            for earlier, later in pairwise(members):
+                _after(graph, order, (earlier, phase), (later, phase))
+        heads, tails = _edges(resource_set, members)
+        if previous is not None:
+            _after(graph, order, previous, (heads, phase))
+        previous = (tails, phase)
 
 
 def _after(
     graph: Graph,
     order: Order,
     first: tuple[Iterable[Resource], str],
-    then: tuple[Iterable[Resource], str],
+    second: tuple[Iterable[Resource], str],
 ) -> None:
-    """Adds edges from one phase of some resources to a phase of others. A group or clone that starts
-    before its own members is not a cycle."""
-    (ones, action), (others, after) = first, then
-    around = {outer.id for other in others for outer in other.lineage if outer is not other}
+    """Adds edges from the end of an action of some resources to the beginning of an action of others.
+
+    A group or clone that starts before its own members gets no edge, because that is not a cycle."""
+    (earlier, first_action), (later, then_action) = first, second
+    ancestors = {
+        outer.id for resource in later for outer in resource.lineage if outer is not resource
+    }
     graph.between(
-        ((one.id, action + ".") for one in ones if one.id not in around),
-        ((other.id, after + ">") for other in others),
+        ((resource.id, first_action + ".") for resource in earlier if resource.id not in ancestors),
+        ((resource.id, then_action + ">") for resource in later),
         order,
     )
 
 
 def _edges(
-    one: ResourceSet, rows: list[tuple[Resource, ...]]
+    resource_set: ResourceSet, members: list[tuple[Resource, ...]]
 ) -> tuple[Iterable[Resource], Iterable[Resource]]:
-    """The first and the last resources of a set."""
-    if one.sequential:
-        return rows[0], rows[-1]
-    every = [resource for row in rows for resource in row]
-    return every, every
+    """Returns the first and the last resources of a set. If the set is not sequential, both are all its
+    resources."""
+    if resource_set.sequential:
+        return members[0], members[-1]
+    resources = [resource for member in members for resource in member]
+    return resources, resources
 
 
 def _apart(role: str | None) -> bool:
@@ -203,21 +218,23 @@ def is_promoted(role: str | None) -> bool:
     return (role or "").lower() in PROMOTED
 
 
-# A directed graph of resources and the cycles in it: what waits for what, what depends on what.
-#
-# Each resource has two vertices, its beginning and its end: a group ends when its last member does, so the
-# order `group then web` is an edge from the end of the group to the beginning of `web`. Colocations use the
-# same graph, with the members of a group in reverse: the later depends on the earlier.
+# A directed graph of resources, and the cycles in it. Each resource has two vertices per phase: its
+# beginning and its end. A group ends when its last member does, so the order `group then web` is an edge
+# from the end of the group to the beginning of `web`. Colocations use the same kind of graph, with the
+# members of a group in reverse, because a later member depends on the earlier one.
 
 MAX_VISITED = 500
-"""Limit for the search for a path between two resources."""
+"""The number of vertices after which the search for a path gives up."""
 
 Vertex = tuple[str, str]
-"""A resource's id and a phase: the name of the phase with `>` for its beginning, `.` for its end."""
+"""A resource's id and a phase, followed by `>` for the beginning of the phase or `.` for its end.
+
+The phases are `start` and `promote` for orders, and `stay` for colocations."""
 
 
 class Edge(NamedTuple):
-    """The edge to a vertex; without a constraint it is inside a resource."""
+    """An edge to a vertex, with the constraint that causes it. Edges inside a resource have no
+    constraint."""
 
     to: Vertex
     constraint: Constraint | None
@@ -236,6 +253,7 @@ class Graph:
     def __init__(self) -> None:
         self.edges: dict[Vertex, list[Edge]] = {}
         self._sets = 0
+        """The number of extra vertices that `between` has added."""
 
     def add(self, start: Vertex, end: Vertex, constraint: Constraint | None = None) -> None:
         self.edges.setdefault(start, []).append(Edge(end, constraint))
@@ -248,74 +266,76 @@ class Graph:
         seen = set(starts)
         todo = list(seen)
         while todo:
-            here = todo.pop()
-            if here in wanted:
+            vertex = todo.pop()
+            if vertex in wanted:
                 return True
             if len(seen) > MAX_VISITED:
                 return None
-            for edge in self.edges.get(here, ()):
+            for edge in self.edges.get(vertex, ()):
                 if edge.to not in seen:
                     seen.add(edge.to)
                     todo.append(edge.to)
         return False
 
     def cycles(self) -> Iterator[Cycle]:
-        """One short cycle of each strongly connected component."""
+        """Yields one short cycle of each strongly connected component."""
         for component in _components(self.edges):
-            inside = set(component)
-            made = (
+            members = set(component)
+            constraint_edges = (
                 (start, edge)
                 for start in component
                 for edge in self.edges[start]
-                if edge.constraint is not None and edge.to in inside
+                if edge.constraint is not None and edge.to in members
             )
-            start, edge = next(made, (None, None))
+            start, edge = next(constraint_edges, (None, None))
             if start is not None and edge is not None:
-                yield self._cycle(start, edge, inside)
+                yield self._cycle(start, edge, members)
 
-    def _cycle(self, start: Vertex, first: Edge, inside: set[Vertex]) -> Cycle:
-        """The shortest cycle that begins with an edge."""
-        came: dict[Vertex, tuple[Vertex, Constraint | None]] = {first.to: (start, first.constraint)}
-        todo = [first.to]
-        for here in todo:
-            if here == start:
+    def _cycle(self, start: Vertex, first_edge: Edge, component: set[Vertex]) -> Cycle:
+        """Returns the shortest cycle that begins with `first_edge` and stays in `component`."""
+        came_from: dict[Vertex, tuple[Vertex, Constraint | None]] = {
+            first_edge.to: (start, first_edge.constraint)
+        }
+        todo = [first_edge.to]
+        for vertex in todo:
+            if vertex == start:
                 break
-            for edge in self.edges[here]:
-                if edge.to in inside and edge.to not in came:
-                    came[edge.to] = (here, edge.constraint)
+            for edge in self.edges[vertex]:
+                if edge.to in component and edge.to not in came_from:
+                    came_from[edge.to] = (vertex, edge.constraint)
                     todo.append(edge.to)
         vertices, constraints = [], []
-        here = start
+        vertex = start
         while True:
-            before, constraint = came[here]
-            vertices.append(before)
+            previous, constraint = came_from[vertex]
+            vertices.append(previous)
             if constraint is not None:
                 constraints.append(constraint)
-            here = before
-            if here == start:
+            vertex = previous
+            if vertex == start:
                 break
         names = [name for name, _ in reversed(vertices) if name]
-        plain = [n for i, n in enumerate(names) if i == 0 or n != names[i - 1]]
-        if len(plain) > 1 and plain[0] == plain[-1]:
-            plain.pop()
-        return Cycle(tuple(plain), tuple(dict.fromkeys(reversed(constraints))))
+        ids = [name for i, name in enumerate(names) if i == 0 or name != names[i - 1]]
+        if len(ids) > 1 and ids[0] == ids[-1]:
+            ids.pop()
+        return Cycle(tuple(ids), tuple(dict.fromkeys(reversed(constraints))))
 
-    def resource(self, one: Resource, phase: str, *, backwards: bool) -> None:
-        """Add the edges inside a resource: through its members, one after the other or in parallel."""
-        todo = [one]
+    def resource(self, outermost: Resource, phase: str, *, backwards: bool) -> None:
+        """Adds the edges inside a resource, which lead through its members in sequence or in parallel."""
+        todo = [outermost]
         while todo:
-            here = todo.pop()
-            enter, leave = (here.id, phase + ">"), (here.id, phase + ".")
-            if not here.children:
+            resource = todo.pop()
+            enter, leave = (resource.id, phase + ">"), (resource.id, phase + ".")
+            if not resource.children:
                 self.add(enter, leave)
                 continue
-            todo += here.children
-            children = here.children[::-1] if backwards else here.children
-            if here.kind == "group" and _in_turn(
-                here, "ordered" if not backwards else "collocated"
+            todo += resource.children
+            children = resource.children[::-1] if backwards else resource.children
+            if resource.kind == "group" and _in_turn(
+                resource, "ordered" if not backwards else "collocated"
             ):
-                for child, other in pairwise(children):
-                    self.add((child.id, phase + "."), (other.id, phase + ">"))
+                for child, following in pairwise(children):
+                    self.add((child.id, phase + "."), (following.id, phase + ">"))
                 self.add(enter, (children[0].id, phase + ">"))
                 self.add((children[-1].id, phase + "."), leave)
             else:
@@ -324,96 +344,103 @@ class Graph:
                     self.add((child.id, phase + "."), leave)
 
     def between(
-        self, left: Iterable[Vertex], entered: Iterable[Vertex], constraint: Constraint
+        self, starts: Iterable[Vertex], ends: Iterable[Vertex], constraint: Constraint
     ) -> None:
-        """Add edges from all vertices of `left` to all of `entered`."""
-        left, entered = tuple(left), tuple(entered)
-        if len(left) == 1 or len(entered) == 1:
-            for start in left:
-                for end in entered:
+        """Adds edges from all `starts` to all `ends`. If there are several of both, the edges go through
+        one extra vertex, which keeps their number small."""
+        starts, ends = tuple(starts), tuple(ends)
+        if len(starts) == 1 or len(ends) == 1:
+            for start in starts:
+                for end in ends:
                     self.add(start, end, constraint)
             return
         self._sets += 1
         middle = ("", str(self._sets))
-        for start in left:
+        for start in starts:
             self.add(start, middle, constraint)
-        for end in entered:
+        for end in ends:
             self.add(middle, end, constraint)
 
 
 def _in_turn(group: Resource, name: str) -> bool:
+    """Returns whether the group's meta attribute `ordered` or `collocated` is true, as it is by default."""
     setting = group.own_meta.get(name)
     return setting is None or values.boolean(setting.value or "") is not False
 
 
 def _components(edges: dict[Vertex, list[Edge]]) -> Iterator[list[Vertex]]:
-    """The strongly connected components with more than one vertex, and vertices with an edge to
-    themselves (Tarjan's algorithm, without recursion)."""
-    number: dict[Vertex, int] = {}
-    lowest: dict[Vertex, int] = {}
+    """Yields the strongly connected components that contain a cycle (Tarjan's algorithm, without
+    recursion)."""
+    index: dict[Vertex, int] = {}
+    lowlink: dict[Vertex, int] = {}
     stack: list[Vertex] = []
-    waiting: set[Vertex] = set()
+    on_stack: set[Vertex] = set()
     for root in edges:
-        if root in number:
+        if root in index:
             continue
         work = [(root, iter(edges[root]))]
-        number[root] = lowest[root] = len(number)
+        index[root] = lowlink[root] = len(index)
         stack.append(root)
-        waiting.add(root)
+        on_stack.add(root)
         while work:
-            here, outgoing = work[-1]
+            current, outgoing = work[-1]
             for edge in outgoing:
-                if edge.to not in number:
-                    number[edge.to] = lowest[edge.to] = len(number)
+                if edge.to not in index:
+                    index[edge.to] = lowlink[edge.to] = len(index)
                     stack.append(edge.to)
-                    waiting.add(edge.to)
+                    on_stack.add(edge.to)
                     work.append((edge.to, iter(edges[edge.to])))
                     break
-                if edge.to in waiting:
-                    lowest[here] = min(lowest[here], number[edge.to])
+                if edge.to in on_stack:
+                    lowlink[current] = min(lowlink[current], index[edge.to])
             else:
                 work.pop()
                 if work:
                     parent = work[-1][0]
-                    lowest[parent] = min(lowest[parent], lowest[here])
-                if lowest[here] == number[here]:
+                    lowlink[parent] = min(lowlink[parent], lowlink[current])
+                if lowlink[current] == index[current]:
                     component = []
                     while True:
                         vertex = stack.pop()
-                        waiting.discard(vertex)
+                        on_stack.discard(vertex)
                         component.append(vertex)
-                        if vertex == here:
+                        if vertex == current:
                             break
-                    if len(component) > 1 or any(edge.to == here for edge in edges[here]):
+                    if len(component) > 1 or any(edge.to == current for edge in edges[current]):
                         yield component[::-1]
 
 
 # The mandatory relations of each resource: its group, its orders and its colocations.
 
 Relation = Literal["group", "after", "with", "apart", "near"]
-"""`near`: on a node that has the same value of an attribute."""
+"""How a resource depends on another: it follows it in a `group`, starts `after` it, runs `with` it or
+`apart` from it, or runs `near` it, on a node with the same value of an attribute."""
 
 
 class Need(NamedTuple):
+    """A mandatory dependency of a resource on `other`, or on its promoted instance if `other_promoted` is
+    true."""
+
     relation: Relation
     by: str
-    """The group or constraint."""
+    """The id of the group or constraint that causes the dependency."""
     other: str
-    """A resource, tag or template."""
+    """The id of a resource, tag or template."""
     other_promoted: bool = False
     to_promote: bool = False
     """Whether only the promotion of the resource depends on it."""
     any_of: tuple[str, ...] = ()
-    """A set with `require-all=false`: one of these is enough."""
+    """The members of a set with `require-all=false`, of which one is enough."""
 
 
 def needs(pacemaker: Pacemaker) -> dict[str, list[Need]]:
-    """By resource. The needs of a group, clone or bundle also apply to what is in it."""
-    found: dict[str, list[Need]] = {}
-    for name, need in (*_groups(pacemaker), *_orders(pacemaker), *_colocations(pacemaker)):
+    """Returns the mandatory dependencies by resource id. The dependencies of a group, clone or bundle also
+    apply to the resources in it."""
+    by_resource: dict[str, list[Need]] = {}
+    for name, dependency in (*_groups(pacemaker), *_orders(pacemaker), *_colocations(pacemaker)):
         for resource in pacemaker.named(name):
-            found.setdefault(resource.id, []).append(need)
-    return found
+            by_resource.setdefault(resource.id, []).append(dependency)
+    return by_resource
 
 
 def _groups(pacemaker: Pacemaker) -> Iterator[tuple[str, Need]]:
@@ -424,29 +451,40 @@ def _groups(pacemaker: Pacemaker) -> Iterator[tuple[str, Need]]:
 
 def _orders(pacemaker: Pacemaker) -> Iterator[tuple[str, Need]]:
     for order in pacemaker.orders:
-        for first, then in order.pairs() if order.mode == "Mandatory" else ():
+        for first, second in order.pairs() if order.mode == "Mandatory" else ():
             awaited = first.role or "start"
-            action = then.role or ("start" if then.set else awaited)
+            action = second.role or ("start" if second.set else awaited)
             if {awaited, action} <= {"start", "promote"}:
-                need = Need(
+                dependency = Need(
                     "after", order.id, first.name, awaited == "promote", action == "promote"
                 )
                 if first.set and first.set.element.get("require-all") == "false":
-                    need = need._replace(any_of=tuple(m.name for m in first.set.members("action")))
-                yield then.name, need
+                    dependency = dependency._replace(
+                        any_of=tuple(member.name for member in first.set.members("action"))
+                    )
+                yield second.name, dependency
 
 
 def _colocations(pacemaker: Pacemaker) -> Iterator[tuple[str, Need]]:
     for colocation in pacemaker.colocations:
         by_node = (colocation.element.get("node-attribute") or "#uname") == "#uname"
-        for one, other in colocation.pairs():
-            own = one.set.element.get("score") if one.set and one.set == other.set else None
-            score = values.score(own) if own else colocation.score
-            rest = colocation.id, other.name, is_promoted(other.role), is_promoted(one.role)
-            if score == INFINITY and _usual(one):
-                yield one.name, Need("with" if by_node else "near", *rest)
-            elif score == -INFINITY and by_node and _usual(one) and _usual(other):
-                yield one.name, Need("apart", *rest)
+        for dependent, primary in colocation.pairs():
+            set_score = (
+                dependent.set.element.get("score")
+                if dependent.set and dependent.set == primary.set
+                else None
+            )
+            score = values.score(set_score) if set_score else colocation.score
+            fields = (
+                colocation.id,
+                primary.name,
+                is_promoted(primary.role),
+                is_promoted(dependent.role),
+            )
+            if score == INFINITY and _usual(dependent):
+                yield dependent.name, Need("with" if by_node else "near", *fields)
+            elif score == -INFINITY and by_node and _usual(dependent) and _usual(primary):
+                yield dependent.name, Need("apart", *fields)
 
 
 def _usual(member: Member) -> bool:

@@ -1,9 +1,8 @@
 """Resources: primitives, groups, clones and bundles, as Pacemaker reads them.
 
-The parts of a template come before the resource's own ones, which have priority. An operation of the
-resource replaces that of the template with the same name and interval. A member inherits parameters and
-meta attributes from the resource around it.
-"""
+The settings of a template come before the resource's own settings, which have priority. An operation of the
+resource replaces the template's operation with the same name and interval. A member inherits parameters and
+meta attributes from the resource that contains it."""
 
 from __future__ import annotations
 
@@ -30,18 +29,19 @@ class Agent(NamedTuple):
     type: str
     name: str
     original: str
-    """For a copy under another provider the name of the original, otherwise the same as `name`."""
+    """The name of the original if the agent is a copy under another provider; otherwise the same as
+    `name`."""
 
 
 @lru_cache(maxsize=1000)
 def _agent(class_: str, provider: str | None, type: str) -> Agent:
     name = ":".join(part for part in (class_, provider, type) if part)
-    facts = agents.agent(class_, provider or "", type)
-    return Agent(class_, provider, type, name, (facts.original if facts else "") or name)
+    metadata = agents.agent(class_, provider or "", type)
+    return Agent(class_, provider, type, name, (metadata.original if metadata else "") or name)
 
 
 class Resource:
-    """A resource. `parent` is the group, clone or bundle around it."""
+    """A primitive, group, clone or bundle. `parent` is the group, clone or bundle that contains it."""
 
     def __init__(
         self, element: Element, parent: Resource | None, find: Find, defaults: Settings
@@ -52,11 +52,11 @@ class Resource:
         """primitive, group, clone, master (the old kind of promotable clone) or bundle."""
         self.parent = parent
         self.lineage: tuple[Resource, ...] = (self, *parent.lineage) if parent else (self,)
-        """The resource itself, then those around it, from the inside out."""
+        """The resource itself, then its parent, and so on up to the top-level resource."""
         self.top: Resource = self.lineage[-1]
-        """The outermost resource around it, or itself."""
+        """The top-level resource that contains this resource, or the resource itself."""
         self.clone: Resource | None = parent.clone if parent else None
-        """The clone or bundle that copies it."""
+        """The clone or bundle that is or contains this resource, if there is one."""
         if self.kind in ("clone", "master", "bundle"):
             self.clone = self
         self._find = find
@@ -83,12 +83,12 @@ class Resource:
     @cached_property
     def template(self) -> Element | None:
         name = self.element.get("template")
-        found = None if name is None else self._find(name)
-        return found if found is not None and found.tag == "template" else None
+        element = None if name is None else self._find(name)
+        return element if element is not None and element.tag == "template" else None
 
     @cached_property
     def agent(self) -> Agent | None:
-        """None if it is not a primitive, or if its template is unknown."""
+        """Returns the agent; None if the resource is not a primitive, or if its template is unknown."""
         element = self.template if self.element.get("template") else self.element
         if self.kind != "primitive" or element is None or element.get("type") is None:
             return None
@@ -98,7 +98,7 @@ class Resource:
 
     @cached_property
     def facts(self) -> agents.Agent | None:
-        """The meta-data of its agent; None if the agent is unknown."""
+        """Returns the meta-data of the agent; None if the agent is unknown."""
         agent = self.agent
         if agent is None:
             return None
@@ -110,7 +110,7 @@ class Resource:
 
     @property
     def agent_at(self) -> Span:
-        """The place of the agent's type, or of the template's name."""
+        """Returns the span of the agent's type, or of the template's name."""
         return self.element.place("template" if self.element.get("template") else "type")
 
     @cached_property
@@ -126,7 +126,8 @@ class Resource:
 
     @cached_property
     def own_params(self) -> Settings:
-        """Instance attributes, including those of the template."""
+        """Returns the instance attributes of the resource and its template, without those of its
+        parents."""
         return self._sets("instance_attributes")
 
     @cached_property
@@ -138,18 +139,19 @@ class Resource:
         return self._sets("utilization")
 
     def param(self, name: str) -> Setting | None:
-        """The effective parameter: its own, or that of the resource around it."""
-        for one in self.lineage:
-            own = one.own_params
-            if own is not NONE and (setting := own.get(name)) is not None:
+        """Returns the effective parameter: the resource's own, or else the nearest one that it inherits."""
+        for resource in self.lineage:
+            settings = resource.own_params
+            if settings is not NONE and (setting := settings.get(name)) is not None:
                 return setting
         return None
 
     def meta(self, name: str) -> Setting | None:
-        """The effective meta attribute: its own, that of the resource around it, or the default."""
-        for one in self.lineage:
-            own = one.own_meta
-            if own is not NONE and (setting := own.get(name)) is not None:
+        """Returns the effective meta attribute: the resource's own, an inherited one, or that of
+        rsc_defaults."""
+        for resource in self.lineage:
+            settings = resource.own_meta
+            if settings is not NONE and (setting := settings.get(name)) is not None:
                 return setting
         return self._defaults.get(name)
 
@@ -157,23 +159,29 @@ class Resource:
         """Returns whether a rule determines a meta attribute."""
         if self._defaults.depends(name):
             return True
-        return any(one.own_meta.depends(name) for one in self.lineage if one.own_meta.conditional)
+        return any(
+            resource.own_meta.depends(name)
+            for resource in self.lineage
+            if resource.own_meta.conditional
+        )
 
     @cached_property
     def operations(self) -> tuple[Operation, ...]:
-        """Its operations, and those of the template that it does not replace."""
-        own = list(self._ops(self.element))
+        """Returns the operations of the resource, and those of its template that it does not replace."""
+        operations = list(self._ops(self.element))
         if self.template is not None:
-            named = {(op.name, op.interval) for op in own}
+            replaced = {(op.name, op.interval) for op in operations}
             inherited = self._ops(self.template)
-            own = [op for op in inherited if (op.name, op.interval) not in named] + own
-        return tuple(own)
+            operations = [
+                op for op in inherited if (op.name, op.interval) not in replaced
+            ] + operations
+        return tuple(operations)
 
     def _ops(self, owner: Element) -> Iterator[Operation]:
         for block in owner.all("operations"):
             reference = block.get("id-ref")
-            meant = block if reference is None else self._find(reference)
-            for op in meant.all("op") if meant is not None else ():
+            resolved = block if reference is None else self._find(reference)
+            for op in resolved.all("op") if resolved is not None else ():
                 if not op.children:
                     yield Operation(op, NONE, NONE)
                     continue
@@ -185,7 +193,8 @@ class Resource:
 
     @cached_property
     def promotable(self) -> bool | None:
-        """Returns whether its instances are promoted; None if a rule decides."""
+        """Returns whether the resource is, or is in, a promotable clone or bundle; None if a rule
+        decides."""
         clone = self.clone
         if clone is None:
             return False
@@ -203,20 +212,20 @@ class Resource:
 
     @cached_property
     def passive(self) -> bool:
-        """Returns whether the cluster intentionally does not run it: disabled, unmanaged or in
-        maintenance."""
+        """Returns whether the cluster intentionally does not run the resource: it is disabled, unmanaged or
+        in maintenance."""
         role = self._word("target-role").lower()
         managed = values.boolean(self._word("is-managed") or "true")
         maintenance = values.boolean(self._word("maintenance") or "false")
         return role == "stopped" or managed is not True or maintenance is True
 
     def _word(self, name: str) -> str:
-        """The text of a meta attribute; empty if it is not set."""
+        """Returns the value of a meta attribute; empty if it is not set."""
         setting = self.meta(name)
         return (setting.value if setting is not None else None) or ""
 
     def primitives(self) -> Iterator[Resource]:
-        """The primitives in it, or itself."""
+        """Yields the primitives in the resource, or the resource itself if it is a primitive."""
         if self.kind == "primitive":
             yield self
         for child in self.children:

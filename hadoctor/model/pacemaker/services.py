@@ -14,9 +14,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import few
 from hadoctor.model.pacemaker.resources import Agent, Resource
 
-# The systemd unit that runs the same service as a resource. If both start, the service runs twice.
-#
-# OCF agents start the program themselves. The unit has the name of the service in the distributions.
+# The systemd units that run the same service as a resource. If both start, the service runs twice, because
+# OCF agents start the program themselves. The units have the names that the distributions use.
 
 SERVICES = {
     "apache": "apache2 httpd",
@@ -44,14 +43,15 @@ SERVICES = {
     "tomcat": "tomcat tomcat9 tomcat10 tomcat8",
     "vsftpd": "vsftpd",
 }
-"""The units by the type of an agent of the providers below."""
+"""The space-separated unit names by the type of an agent of the providers in `SERVICE_PROVIDERS`."""
 CLASSES = ("systemd", "service", "lsb")
 """The classes of resources that are units themselves."""
 PROVIDERS = ("heartbeat", "percona")
 
 
 def beside(resources: Iterable[Resource]) -> Iterator[tuple[Resource, str]]:
-    """Resources that Pacemaker runs without systemd, and the units of the same service."""
+    """Yields each active resource that Pacemaker starts without systemd, with each unit that runs the same
+    service."""
     for resource in resources:
         if (
             not resource.passive
@@ -62,13 +62,14 @@ def beside(resources: Iterable[Resource]) -> Iterator[tuple[Resource, str]]:
 
 
 def units(resource: Resource) -> tuple[str, ...]:
-    """The names of the units, with `.service`; none if unknown."""
+    """Returns the names of the units for a resource's service, with a suffix such as `.service`; empty if
+    they are unknown."""
     agent = resource.agent
     if agent is None:
         return ()
     if agent.class_ in CLASSES:
-        kinds = (".service", ".socket", ".timer", ".path", ".mount", ".target")
-        return (agent.type if agent.type.endswith(kinds) else f"{agent.type}.service",)
+        suffixes = (".service", ".socket", ".timer", ".path", ".mount", ".target")
+        return (agent.type if agent.type.endswith(suffixes) else f"{agent.type}.service",)
     if agent.class_ == "ocf" and agent.provider in PROVIDERS:
         return tuple(f"{name}.service" for name in SERVICES.get(agent.type, "").split())
     return ()
@@ -102,7 +103,8 @@ ALIASES = {
 
 
 def service_files(resource: Resource) -> Iterator[str]:
-    """The configuration files of a resource, and the folders of which all files count."""
+    """Yields the configuration files of a resource. A path that ends with a slash stands for all files in
+    that folder."""
     agent = resource.agent
     if agent is None:
         return
@@ -112,41 +114,47 @@ def service_files(resource: Resource) -> Iterator[str]:
         yield from FILES.get(name, "").split()
 
 
-# The files that a resource depends on, and what it brings to the node where it runs.
+# The paths that a resource needs on the node where it runs.
 
 PATH = re.compile(r"(?<![\w:/.])(?:/[\w.@+-]+){2,12}|^/[\w.@+-]+(?=/?$)")
-"""In a value or a command line."""
+"""Matches an absolute path in a value or a command line."""
 _WRITTEN = re.compile(
     r"pid|log(?!in)|state|status|sock|(?<!b)lock|te?mp(?!l)|(?<!r)out|err(?!i)|link", re.I
 )
-"""The names of parameters for files that a service writes itself."""
+"""Matches the names of parameters for files that a service writes itself."""
 _CONFIGURATION = re.compile(r"(?!.*pass).*(?:conf|cfg|script|bin)")
-"""Not `passwd_script`, which prints a secret."""
+"""Matches the names of parameters for configuration files and programs, but not `passwd_script`, which
+prints a secret."""
 
 
 def read_paths(resource: Resource) -> list[str]:
-    """Its agent, and the paths in its parameters that it does not write itself."""
-    named = (path for name, path in _named(resource) if not _WRITTEN.search(name))
-    return [*_program(resource.agent), *named]
+    """Returns the path of the resource's agent, and the paths in its parameters that the service does not
+    write itself."""
+    paths = (path for name, path in _named(resource) if not _WRITTEN.search(name))
+    return [*_program(resource.agent), *paths]
 
 
 def used_paths(resource: Resource) -> dict[str, bool]:
-    """Its agent or unit, the paths in its parameters and the folders above them; each with whether
-    its content should be the same on all nodes."""
-    found = dict.fromkeys((*_program(resource.agent), *_of_service(resource.agent)), True)
+    """Returns the paths that a resource uses, each with whether its content should be the same on all
+    nodes.
+
+    They are the files of its agent or unit, the paths in its parameters, and their parent folders."""
+    must_match = dict.fromkeys((*_program(resource.agent), *_of_service(resource.agent)), True)
     for name, path in _named(resource):
         if not _WRITTEN.search(name):
-            found[path] = bool(_CONFIGURATION.match(name))
+            must_match[path] = bool(_CONFIGURATION.match(name))
         folder = path
         while (folder := posixpath.dirname(folder)) != "/":
-            found.setdefault(folder, False)
-    return found
+            must_match.setdefault(folder, False)
+    return must_match
 
 
 def _named(resource: Resource) -> Iterator[tuple[str, str]]:
-    for one in resource.own_params.all:
-        paths = () if one.secret else PATH.findall(one.value or "")
-        yield from ((one.name, posixpath.normpath(path)) for path in paths)
+    """Yields each path in the resource's parameters, after the name of the parameter. Secrets are
+    skipped."""
+    for setting in resource.own_params.all:
+        paths = () if setting.secret else PATH.findall(setting.value or "")
+        yield from ((setting.name, posixpath.normpath(path)) for path in paths)
 
 
 def _program(agent: Agent | None) -> Iterator[str]:
@@ -157,33 +165,37 @@ def _program(agent: Agent | None) -> Iterator[str]:
 
 
 def _of_service(agent: Agent | None) -> Iterator[str]:
+    """Yields the paths at which the init script, the defaults and the unit files of a system service can
+    be."""
     if agent and "/" not in agent.name and agent.class_ not in ("ocf", "stonith"):
         name = agent.type.removesuffix(".service")
         yield from (f"/etc/{folder}/{name}" for folder in ("init.d", "default", "sysconfig"))
-        for unit in (f"{top}/systemd/system/{name}.service" for top in ("/etc", "/usr/lib")):
+        for unit in (f"{prefix}/systemd/system/{name}.service" for prefix in ("/etc", "/usr/lib")):
             yield from (unit, f"{unit}.d/override.conf")
 
 
 def values_of(pacemaker: Pacemaker, *names: str) -> set[str]:
-    """The values of these parameters in all resources."""
-    found = (primitive.param(name) for primitive in pacemaker.primitives for name in names)
-    return {one.value for one in found if one and one.value}
+    """Returns the values that these parameters have in any primitive."""
+    settings = (primitive.param(name) for primitive in pacemaker.primitives for name in names)
+    return {setting.value for setting in settings if setting and setting.value}
 
 
 def mount_points(pacemaker: Pacemaker) -> set[str]:
-    mounting = (
+    filesystems = (
         primitive
         for primitive in pacemaker.primitives
         if primitive.agent and primitive.agent.type == "Filesystem"
     )
-    found = (one.param("directory") for one in mounting)
-    return {posixpath.normpath(one.value) for one in found if one and one.value}
+    directories = (filesystem.param("directory") for filesystem in filesystems)
+    return {
+        posixpath.normpath(setting.value) for setting in directories if setting and setting.value
+    }
 
 
 # File systems that both the cluster and the host mount.
 
 LOCAL = frozenset("ext2 ext3 ext4 ext4dev xfs jfs reiserfs reiser4 btrfs vfat f2fs zfs".split())
-"""File systems for one node at a time."""
+"""The file systems that only one node may mount at a time."""
 
 
 class Twice(NamedTuple):
@@ -195,40 +207,47 @@ class Twice(NamedTuple):
 
 
 def twice(pacemaker: Pacemaker, mounts: Iterable[BootMount]) -> Iterator[Twice]:
-    """Resources of ocf:heartbeat:Filesystem whose directory or device the host mounts at boot.
+    """Yields the resources of ocf:heartbeat:Filesystem whose directory or device the host mounts at boot.
 
-    The agent considers anything that is mounted at its directory its own file system. If the device is
+    The agent treats anything that is mounted at its directory as its own file system. If the device is
     mounted elsewhere, the agent mounts it a second time."""
     mounts = tuple(mounts)
     for service in pacemaker.services:
         if not is_agent(service, "ocf:heartbeat:Filesystem") or passive(service):
             continue
         device, directory = plain(service.param("device")), plain(service.param("directory"))
-        kind = plain(service.param("fstype"))
+        fstype = plain(service.param("fstype"))
         for mount in mounts:
             if same_directory(directory, mount.directory):
-                said = f"'{directory}' is mounted at boot, although the cluster manages it as '{service.id}'"
-                yield Twice(service, mount, said)
-            elif same_device(device, mount.device) and LOCAL & {mount.kind, kind}:
-                said = f"'{device}' is mounted at boot at '{mount.directory}', although the cluster"
-                yield Twice(service, mount, f"{said} manages it as '{service.id}'")
+                message = (
+                    f"'{directory}' is mounted at boot, although the cluster"
+                    f" manages it as '{service.id}'"
+                )
+                yield Twice(service, mount, message)
+            elif same_device(device, mount.device) and LOCAL & {mount.kind, fstype}:
+                message = (
+                    f"'{device}' is mounted at boot at '{mount.directory}', although the cluster"
+                )
+                yield Twice(service, mount, f"{message} manages it as '{service.id}'")
 
 
 # Resources that build on each other: disks, volumes, file systems, and services with data on them.
 #
 # Determined by their agents, according to the descriptions in resource-agents 4.12 and drbd-utils.
 
-VOLUMES = tuple(f"ocf:heartbeat:{t}" for t in ("LVM", "LVM-activate", "mdraid", "Raid1", "iscsi"))
+VOLUMES = tuple(
+    f"ocf:heartbeat:{name}" for name in ("LVM", "LVM-activate", "mdraid", "Raid1", "iscsi")
+)
 """Agents that provide block devices on a node."""
 DRBD = "ocf:linbit:drbd"
 """This agent provides a device that is writable only where it is promoted."""
-_USERS = tuple(f"ocf:heartbeat:{t}" for t in ("LVM", "LVM-activate", "VirtualDomain", "Xen"))
+_USERS = tuple(f"ocf:heartbeat:{name}" for name in ("LVM", "LVM-activate", "VirtualDomain", "Xen"))
 _FOREIGN = ("nfs", "nfs4", "cifs", "smbfs", "glusterfs", "ceph", "tmpfs", "none", "lustre")
 """File systems that are not on a disk of the node."""
 
 
 class Stack:
-    """The resources that provide a disk, and those that need one."""
+    """Knows which resources provide a disk and which need one."""
 
     def __init__(self, pacemaker: Pacemaker) -> None:
         self._volumes: dict[str, Resource] = {}
@@ -245,8 +264,10 @@ class Stack:
     def stands_on(
         self, upper: Resource, lower: Resource, *, promoted: bool
     ) -> tuple[Resource, Resource] | None:
-        """The resource that needs a disk and the one that provides it. DRBD provides one only in the
-        promoted role."""
+        """Returns the primitive in `upper` that needs a disk and the primitive in `lower` that provides
+        one; None if there is no such pair.
+
+        DRBD provides a disk only in the promoted role, so it counts only if `promoted` is true."""
         if upper.top is lower.top:
             return None
         user, disk = self._users.get(upper.id), self._volumes.get(lower.id)
@@ -255,23 +276,31 @@ class Stack:
         return (user, disk) if user is not None and disk is not None else None
 
 
-def _note(found: dict[str, Resource], primitive: Resource) -> None:
-    for one in primitive.lineage:
-        found.setdefault(one.id, primitive)
+def _note(by_id: dict[str, Resource], primitive: Resource) -> None:
+    """Records a primitive under its own id and the ids of the resources that contain it."""
+    for resource in primitive.lineage:
+        by_id.setdefault(resource.id, primitive)
 
 
 def resources(pacemaker: Pacemaker, member: Member) -> tuple[Resource, ...]:
-    """The resources that a constraint refers to; a member of a clone means the clone."""
-    named = few(pacemaker)(member.name)
-    return tuple(one.clone if one.clone is not None else one for one in named)
+    """Returns the resources that a member of a constraint refers to. A resource in a clone stands for the
+    clone."""
+    resolved = few(pacemaker)(member.name)
+    return tuple(
+        resource.clone if resource.clone is not None else resource for resource in resolved
+    )
 
 
 def _local_filesystem(filesystem: Resource) -> bool:
     """Returns whether the file system is certainly on a disk of the node."""
     if not is_agent(filesystem, "ocf:heartbeat:Filesystem"):
         return False
-    device, kind = filesystem.param("device"), filesystem.param("fstype")
-    if any(one.own_params.depends(n) for one in filesystem.lineage for n in ("device", "fstype")):
+    device, fstype = filesystem.param("device"), filesystem.param("fstype")
+    if any(
+        resource.own_params.depends(name)
+        for resource in filesystem.lineage
+        for name in ("device", "fstype")
+    ):
         return False
     path = (device.value if device is not None else None) or ""
-    return path.startswith("/dev/") and ((kind.value if kind else "") or "") not in _FOREIGN
+    return path.startswith("/dev/") and ((fstype.value if fstype else "") or "") not in _FOREIGN

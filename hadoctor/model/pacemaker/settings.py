@@ -1,4 +1,4 @@
-"""Sets of names and values, and the nodes and operations that have them."""
+"""Sets of name-value pairs, and the nodes and operations that have such sets."""
 
 from __future__ import annotations
 
@@ -21,20 +21,21 @@ Find = Callable[[str], Element | None]
 
 
 class Setting(NamedTuple):
-    """A pair of a set. If it refers to another one (`id-ref`), that one."""
+    """A name-value pair of a set. If the pair refers to another one (`id-ref`), the value comes from
+    there."""
 
     name: str
     value: str | None
-    """None if the pair has no value; then Pacemaker has none either."""
+    """None if the pair has no value; Pacemaker then treats it as not set."""
     pair: Element
-    """The pair at this place, which can be a reference."""
+    """The `<nvpair>` in this set, which can be a reference."""
     set: Element
     conditional: bool = False
-    """Whether it applies depends on a rule."""
+    """Whether the set has a rule that decides when the pair applies."""
 
     @property
     def at(self) -> Span:
-        """The place of the value; that of the pair if it has none."""
+        """Returns the span of the value, or of the pair if it has no value."""
         return self.pair.place("value") if "value" in self.pair.attributes else self.pair.span
 
     @property
@@ -54,7 +55,7 @@ class Setting(NamedTuple):
 
 
 class Settings:
-    """The sets of one owner by priority."""
+    """The sets of one kind that belong to one resource, node, operation or section, merged by priority."""
 
     __slots__ = ("_first", "_maybe", "all", "sets")
 
@@ -62,23 +63,27 @@ class Settings:
         self.sets = tuple(_resolved(sets, find))
         """The sets, with references replaced by their targets."""
         self.all: tuple[Setting, ...] = tuple(
-            [setting for one in self.sets for setting in _pairs(one, find)]
+            [setting for nvset in self.sets for setting in _pairs(nvset, find)]
         )
         """All pairs in the order of the text."""
         self._first: dict[str, Setting] = {}
-        maybe: set[str] = set()
-        counting: Iterable[Setting] = self.all
+        """For each name, the pair with the highest priority among the sets without a rule."""
+        conditional: set[str] = set()
+        by_priority: Iterable[Setting] = self.all
         if len(self.sets) > 1:
-            counting = (setting for one in _in_order(self.sets) for setting in _pairs(one, find))
-        for setting in counting:
+            by_priority = (
+                setting for nvset in _in_order(self.sets) for setting in _pairs(nvset, find)
+            )
+        for setting in by_priority:
             if setting.conditional:
-                maybe.add(setting.name)
+                conditional.add(setting.name)
             else:
                 self._first.setdefault(setting.name, setting)
-        self._maybe: Collection[str] = maybe or ()
+        self._maybe: Collection[str] = conditional or ()
+        """The names that occur in a set with a rule."""
 
     def get(self, name: str) -> Setting | None:
-        """The pair that applies unless a rule changes it."""
+        """Returns the pair that applies unless a rule changes the value."""
         return self._first.get(name)
 
     @property
@@ -87,7 +92,8 @@ class Settings:
         return bool(self._maybe)
 
     def depends(self, name: str) -> bool:
-        """Returns whether a rule determines the value of a name, so that it is unknown here."""
+        """Returns whether a rule determines the value of `name`, so that it cannot be known from the
+        text."""
         return name in self._maybe
 
     def __iter__(self) -> Iterator[Setting]:
@@ -101,41 +107,41 @@ class Settings:
 
 
 def _resolved(sets: Iterable[Element], find: Find) -> Iterator[Element]:
-    for one in sets:
-        reference = one.get("id-ref")
+    for nvset in sets:
+        reference = nvset.get("id-ref")
         if reference is None:
-            yield one
+            yield nvset
         else:
-            other = find(reference)
-            if other is not None and other.get("id-ref") is None:
-                yield other
+            target = find(reference)
+            if target is not None and target.get("id-ref") is None:
+                yield target
 
 
-def _pairs(one: Element, find: Find) -> list[Setting]:
-    conditional = one.first("rule") is not None
-    found = []
-    for pair in one.children:
+def _pairs(nvset: Element, find: Find) -> list[Setting]:
+    conditional = nvset.first("rule") is not None
+    settings = []
+    for pair in nvset.children:
         if pair.tag != "nvpair":
             continue
         reference = pair.attributes.get("id-ref")
-        meant = pair if reference is None else find(reference.text)
-        if meant is None:
+        target = pair if reference is None else find(reference.text)
+        if target is None:
             continue
-        name = pair.get("name") or meant.get("name")
+        name = pair.get("name") or target.get("name")
         if name is not None:
-            value = meant.attributes.get("value")
+            value = target.attributes.get("value")
             text = None if value is None else value.text
-            found.append(Setting(name, text, pair, one, conditional))
-    return found
+            settings.append(Setting(name, text, pair, nvset, conditional))
+    return settings
 
 
 def _in_order(sets: tuple[Element, ...]) -> list[Element]:
-    def rank(one: Element) -> tuple[bool, int]:
-        score = values.score(one.get("score") or "0") or 0
-        bootstrap = one.tag == "cluster_property_set" and one.id == BOOTSTRAP
+    def rank(nvset: Element) -> tuple[bool, int]:
+        score = values.score(nvset.get("score") or "0") or 0
+        bootstrap = nvset.tag == "cluster_property_set" and nvset.id == BOOTSTRAP
         return bootstrap, score
 
-    # Sorting keeps the order of equals; of these the last one counts first.
+    # The sort is stable, and of sets with equal scores the last one has priority.
     last_first = reversed(sets)
     return sorted(last_first, key=rank, reverse=True)
 
@@ -148,7 +154,7 @@ NONE = Settings((), lambda _: None)
 
 
 class Node:
-    """One `<node>`."""
+    """A `<node>` of the CIB, with its permanent attributes and its capacities."""
 
     def __init__(self, element: Element, find: Find) -> None:
         self.element = element
@@ -172,12 +178,12 @@ class Node:
 
     @property
     def type(self) -> str:
-        """member, remote or ping; member by default."""
+        """Returns member, remote or ping; the default is member."""
         return self.element.get("type") or "member"
 
     @property
     def is_member(self) -> bool:
-        """Returns whether it runs corosync, or should."""
+        """Returns whether the node is meant to run corosync."""
         return self.type in ("member", "normal")
 
     @property
@@ -199,7 +205,7 @@ class Operation:
         self.params = params
         self.name = element.get("name") or ""
         self.interval = self.get("interval") or "0"
-        """As written; "0", which means once, if it is not set."""
+        """The interval as written; "0" if it is not set, which means that the operation does not recur."""
         self.role = self.get("role")
         enabled = self.get("enabled")
         self.enabled = enabled is None or values.boolean(enabled or "true") is not False
@@ -210,21 +216,23 @@ class Operation:
 
     @property
     def added(self) -> bool:
-        """Returns whether the shell took it from the agent: it has no words of its own."""
+        """Returns whether the shell added the operation from the agent's meta-data, so that it is not in
+        the text."""
         return self.element.end <= self.element.start
 
     def get(self, name: str) -> str | None:
-        """The value of an attribute: on the operation itself, or in its meta attributes."""
-        own = self.element.attributes.get(name)
-        if own is not None:
-            return own.text
+        """Returns the value of an attribute of the operation, or else of its meta attribute with that
+        name."""
+        attribute = self.element.attributes.get(name)
+        if attribute is not None:
+            return attribute.text
         if self.meta is NONE:
             return None
         setting = self.meta.get(name)
         return None if setting is None else setting.value
 
     def place(self, name: str) -> Span:
-        """The place of an attribute; that of the operation if it is not set."""
+        """Returns the span of an attribute, or of the operation if the attribute is not set."""
         setting = self.meta.get(name)
         if setting is not None and self.element.get(name) is None:
             return setting.at

@@ -1,4 +1,5 @@
-"""The timeouts of the actions of a resource, and the times that their agent recommends."""
+"""The times of a resource: the timeouts of its actions, the times that its agent recommends, its monitor
+intervals, and the expiry and threshold of its failures."""
 
 from __future__ import annotations
 
@@ -25,25 +26,25 @@ _ONCE = ("start", "stop", "promote", "demote")
 
 
 class Allowed(NamedTuple):
-    """The timeout of an action."""
+    """The effective timeout of one action of a resource."""
 
     resource: Resource
     action: str
     milliseconds: int
     written: str | None
-    """As written; None for the default of 20s."""
+    """The timeout as written; None if the default of 20s applies."""
     source: str
-    """`op`, `op_defaults` or `default`."""
+    """Where the timeout comes from: `op`, `op_defaults` or `default`."""
     operation: Operation | None
     advised: int | None
-    """The milliseconds that the agent recommends, or its vendor's guide if the timeout meets that; None if
-    unknown."""
+    """The milliseconds that the agent recommends; None if unknown. If the vendor's guide recommends less
+    and the timeout meets that, the guide's value."""
     default: Setting | None = None
     """The value in op_defaults that applies."""
 
     @property
     def at(self) -> Span:
-        """The place where it is set; otherwise that of the operation or the resource."""
+        """Returns the span where the timeout is set, or else the span of the operation or the resource."""
         if self.default is not None:
             return self.default.at
         if self.operation is None:
@@ -59,30 +60,35 @@ class Times:
         self._known: dict[Resource, tuple[Allowed, ...]] = {}
 
     def of(self, resource: Resource) -> tuple[Allowed, ...]:
-        found = self._known.get(resource)
-        if found is None:
-            found = self._known[resource] = tuple(_times(self._pacemaker, resource))
-        return found
+        """Returns the timeouts of the actions of one resource."""
+        timeouts = self._known.get(resource)
+        if timeouts is None:
+            timeouts = self._known[resource] = tuple(_times(self._pacemaker, resource))
+        return timeouts
 
     @cached_property
     def of_services(self) -> tuple[Allowed, ...]:
-        """The timeouts of all resources except fence devices."""
-        return tuple([one for service in self._pacemaker.services for one in self.of(service)])
+        """Returns the timeouts of all resources except fence devices."""
+        return tuple(
+            [timeout for service in self._pacemaker.services for timeout in self.of(service)]
+        )
 
 
 def allowed(pacemaker: Pacemaker, resource: Resource) -> tuple[Allowed, ...]:
-    """The timeout of each action that is configured or that the cluster always runs. Timeouts that depend
-    on a rule are left out."""
+    """Returns the timeout of each action that is configured or that the cluster always runs. Timeouts that
+    depend on a rule are left out."""
     return pacemaker.once(Times).of(resource)
 
 
 def _has_unknown_operations(pacemaker: Pacemaker, resource: Resource) -> bool:
-    """pcs adds the operations that the agent recommends. Without its data, we lack them."""
+    """Returns whether pcs adds operations that are unknown here: it adds those that the agent recommends,
+    but hadoctor lacks the agent's meta-data."""
     return pacemaker.notation == "pcs" and resource.facts is None and not _is_service(resource)
 
 
 def _certain(pacemaker: Pacemaker, resource: Resource) -> Iterable[Operation]:
-    """Without the monitor that stands in for that of an unknown agent."""
+    """Returns the operations of a resource, except the placeholder for the monitor that pcs adds for an
+    unknown agent."""
     if _has_unknown_operations(pacemaker, resource):
         return (operation for operation in resource.operations if not operation.added)
     return resource.operations
@@ -93,24 +99,24 @@ def _is_service(resource: Resource) -> bool:
 
 
 def _times(pacemaker: Pacemaker, resource: Resource) -> Iterator[Allowed]:
-    names = set()
+    seen = set()
     unknown = _has_unknown_operations(pacemaker, resource)
     for operation in _certain(pacemaker, resource):
         if operation.enabled and not operation.meta.depends("timeout"):
             if operation.name in _ONCE and (
-                operation.name in names or interval(operation.interval, pacemaker.target)
+                operation.name in seen or interval(operation.interval, pacemaker.target)
             ):
-                continue  # Pacemaker takes the first that does not recur.
-            names.add(operation.name)
-            found = _allowed(pacemaker, resource, operation.name, operation)
-            if found is not None:
-                yield found
-    promoted = resource.promotable is True and _is_promotable(resource)
-    for name in _ONCE if promoted else _ONCE[:2]:
-        if name not in names and not unknown:
-            found = _allowed(pacemaker, resource, name, None)
-            if found is not None:
-                yield found
+                continue  # Pacemaker uses the first such operation that does not recur.
+            seen.add(operation.name)
+            timeout = _allowed(pacemaker, resource, operation.name, operation)
+            if timeout is not None:
+                yield timeout
+    promotable = resource.promotable is True and _is_promotable(resource)
+    for name in _ONCE if promotable else _ONCE[:2]:
+        if name not in seen and not unknown:
+            timeout = _allowed(pacemaker, resource, name, None)
+            if timeout is not None:
+                yield timeout
 
 
 def _is_promotable(resource: Resource) -> bool:
@@ -129,17 +135,18 @@ def _allowed(
         setting = pacemaker.op_defaults.get("timeout")
         text = None if setting is None else setting.value
         source, default = ("default", None) if text is None else ("op_defaults", setting)
-    size = STANDARD if text is None else _timeout(text, pacemaker.target)
-    advised = advice(resource, name, operation)
-    for action, guide in resource.traits.timeouts:
-        if action == name and size >= guide:
-            advised = min(advised or guide, guide)
-    return Allowed(resource, name, size, text, source, operation, advised, default)
+    milliseconds = STANDARD if text is None else _timeout(text, pacemaker.target)
+    recommended = advice(resource, name, operation)
+    for action, vendor_timeout in resource.traits.timeouts:
+        if action == name and milliseconds >= vendor_timeout:
+            recommended = min(recommended or vendor_timeout, vendor_timeout)
+    return Allowed(resource, name, milliseconds, text, source, operation, recommended, default)
 
 
 def advice(resource: Resource, name: str, operation: Operation | None = None) -> int | None:
-    """The milliseconds that the agent recommends for an action with the role of an operation.
-    Recommendations for monitors of another depth are ignored."""
+    """Returns the milliseconds that the agent recommends for the action `name`, in the role of `operation`.
+
+    Returns None for a monitor with a depth other than 0."""
     agent = resource.agent
     if agent is None or (operation is not None and _depth(operation) not in ("", "0")):
         return None
@@ -149,25 +156,26 @@ def advice(resource: Resource, name: str, operation: Operation | None = None) ->
 
 @lru_cache(maxsize=1000)
 def advised(cls: str, provider: str, type: str, name: str, role: str = "") -> int | None:
-    """The milliseconds that an agent recommends; the lowest value if its releases differ."""
-    found = (_advised(one, name, role) for one in agents.releases(cls, provider, type))
-    return min((size for size in found if size is not None), default=None)
+    """Returns the milliseconds that an agent recommends for an action; the lowest value if its releases
+    differ."""
+    timeouts = (_advised(release, name, role) for release in agents.releases(cls, provider, type))
+    return min((timeout for timeout in timeouts if timeout is not None), default=None)
 
 
 def _advised(agent: agents.Agent, name: str, role: str) -> int | None:
-    found = [
+    actions = [
         action
         for action in agent.actions
         if action.name == name and action.depth in ("", "0") and action.timeout
     ]
-    fit = [a for a in found if _same(a.role.lower(), role)] or found
-    return values.milliseconds(fit[0].timeout) if fit else None
+    for_role = [action for action in actions if _same(action.role.lower(), role)] or actions
+    return values.milliseconds(for_role[0].timeout) if for_role else None
 
 
 @lru_cache(maxsize=1000)
 def interval(text: str, pacemaker: Target) -> int | None:
-    """Like `values.interval`, but cached: a configuration has few different intervals, and rules read them
-    often."""
+    """Returns `values.interval` from a cache. A configuration has few different intervals, and rules read
+    them often."""
     return values.interval(text, pacemaker)
 
 
@@ -186,69 +194,81 @@ def _depth(operation: Operation) -> str:
     return ""
 
 
-def _same(one: str, other: str) -> bool:
-    return any(one in roles and other in roles for roles in (PROMOTED, UNPROMOTED, ("", "started")))
+def _same(role: str, other: str) -> bool:
+    return any(
+        role in roles and other in roles for roles in (PROMOTED, UNPROMOTED, ("", "started"))
+    )
 
 
 def recurring(pacemaker: Pacemaker, resource: Resource) -> list[tuple[Operation, int]]:
-    """The recurring monitors of a resource, with their intervals in milliseconds."""
-    found = []
+    """Returns the recurring monitors of a resource, with their intervals in milliseconds."""
+    monitors = []
     for operation in _certain(pacemaker, resource):
         if operation.name == "monitor" and operation.enabled:
-            size = interval(operation.interval, pacemaker.target)
-            if size:
-                found.append((operation, size))
-    return found
+            milliseconds = interval(operation.interval, pacemaker.target)
+            if milliseconds:
+                monitors.append((operation, milliseconds))
+    return monitors
 
 
 def seconds(milliseconds: int) -> str:
-    """A time in the usual notation: 20s, 1500ms, 2h."""
+    """Returns a time in the usual notation: 20s, 1500ms, 2h."""
     if milliseconds % 1000:
         return f"{milliseconds}ms"
-    size = milliseconds // 1000
-    if size >= 7200 and size % 3600 == 0:
-        return f"{size // 3600}h"
-    return f"{size}s"
+    whole_seconds = milliseconds // 1000
+    if whole_seconds >= 7200 and whole_seconds % 3600 == 0:
+        return f"{whole_seconds // 3600}h"
+    return f"{whole_seconds}s"
 
 
 # Timeouts below the time that an agent needs, grouped by where they are set.
 
 
 class Short(NamedTuple):
-    """A timeout, and the milliseconds that are needed."""
+    """A timeout that is too short. `allowed` is the timeout, and `need` the milliseconds that the action
+    needs."""
 
     allowed: Allowed
     need: int
     unit: bool = False
-    """Whether systemd sets the time that is needed, not the agent."""
+    """Whether `need` is the time that systemd allows, instead of the agent's recommendation."""
 
 
-def too_short(found: Sequence[Short], worst: Short, pacemaker: Pacemaker) -> str:
-    """`'db' and 'fs': stop timeout is '10s', the agent recommends 120s`, for a group of timeouts"""
-    one = worst.allowed
-    ids = [*dict.fromkeys(short.allowed.resource.id for short in (worst, *found))]
-    who = "systemd allows" if worst.unit else "the agent recommends"
-    wanted = f"{who} {seconds(worst.need)}"
-    if one.written is None:
-        return f"{without(ids, one.action, pacemaker)}, {wanted}"
-    where = " (op_defaults)" if one.source == "op_defaults" else ""
-    return f"{quoted(ids)}: {one.action} timeout is '{one.written}'{where}, {wanted}"
+def too_short(group: Sequence[Short], worst: Short, pacemaker: Pacemaker) -> str:
+    """Returns the message for a group of short timeouts, e.g. `'db' and 'fs': stop timeout is '10s', the
+    agent recommends 120s`."""
+    timeout = worst.allowed
+    ids = [*dict.fromkeys(short.allowed.resource.id for short in (worst, *group))]
+    authority = "systemd allows" if worst.unit else "the agent recommends"
+    recommendation = f"{authority} {seconds(worst.need)}"
+    if timeout.written is None:
+        return f"{without(ids, timeout.action, pacemaker)}, {recommendation}"
+    where = " (op_defaults)" if timeout.source == "op_defaults" else ""
+    return (
+        f"{quoted(ids)}: {timeout.action} timeout is '{timeout.written}'{where}, {recommendation}"
+    )
 
 
 def without(ids: Sequence[str], action: str, pacemaker: Pacemaker) -> str:
-    """`'db' has no stop timeout: the default is 20s`"""
+    """Returns the message for resources without a timeout, e.g. `'db' has no stop timeout: the default is
+    20s`."""
     have = "have" if len(ids) > 1 else "has"
     unless = "" if complete(pacemaker) else " unless the cluster has op_defaults"
     return f"{quoted(ids)} {have} no {action} timeout: the default is {seconds(STANDARD)}{unless}"
 
 
-def by_place(found: Iterable[Short]) -> list[list[Short]]:
-    """Groups of timeouts: those set for one resource, those that come from one value in op_defaults, and
-    those that are not set."""
+def by_place(timeouts: Iterable[Short]) -> list[list[Short]]:
+    """Returns the timeouts grouped by where they are set: on one resource, in op_defaults, or nowhere."""
     groups: dict[object, list[Short]] = {}
-    for short in found:
-        one = short.allowed
-        key = one.resource.id if one.source == "op" else one.at if one.written else one.source
+    for short in timeouts:
+        timeout = short.allowed
+        key = (
+            timeout.resource.id
+            if timeout.source == "op"
+            else timeout.at
+            if timeout.written
+            else timeout.source
+        )
         groups.setdefault(key, []).append(short)
     return list(groups.values())
 
@@ -256,9 +276,10 @@ def by_place(found: Iterable[Short]) -> list[list[Short]]:
 # The number of failures after which a resource leaves its node, and the time after which failures expire.
 
 LEAST = 120_000
-"""Milliseconds; after a shorter time a cluster may not have recovered a resource yet."""
+"""The shortest sensible failure-timeout in milliseconds. After a shorter time, the cluster may not have
+recovered the resource yet."""
 FEW = 100
-"""Thresholds from here on have no practical effect. Guides for SAP set 5000."""
+"""A migration-threshold of this size or more has no practical effect. Guides for SAP set 5000."""
 
 
 class Expiry(NamedTuple):
@@ -278,7 +299,7 @@ class Threshold(NamedTuple):
 
 
 def failure_timeout(pacemaker: Pacemaker, resource: Resource) -> int | None:
-    """Milliseconds, 0 for never; None if a rule decides."""
+    """Returns the failure-timeout of a resource in milliseconds, 0 for never; None if a rule decides."""
     if resource.meta_depends("failure-timeout"):
         return None
     setting = resource.meta("failure-timeout")
@@ -287,40 +308,40 @@ def failure_timeout(pacemaker: Pacemaker, resource: Resource) -> int | None:
 
 def expiries(pacemaker: Pacemaker) -> Iterator[Expiry]:
     for setting, resources in _settings(pacemaker, "failure-timeout"):
-        size = interval(setting.value or "", pacemaker.target)
-        if size:
-            yield Expiry(setting, size, resources)
+        milliseconds = interval(setting.value or "", pacemaker.target)
+        if milliseconds:
+            yield Expiry(setting, milliseconds, resources)
 
 
 def thresholds(pacemaker: Pacemaker) -> Iterator[Threshold]:
     for setting, resources in _settings(pacemaker, "migration-threshold"):
-        size = values.score(setting.value or "", pacemaker.target)
-        if size is not None and 0 < size < FEW:
-            yield Threshold(setting, size, resources)
+        failures = values.score(setting.value or "", pacemaker.target)
+        if failures is not None and 0 < failures < FEW:
+            yield Threshold(setting, failures, resources)
 
 
 def _settings(pacemaker: Pacemaker, name: str) -> Iterator[tuple[Setting, tuple[Resource, ...]]]:
-    """The values of a meta attribute and the primitives that they apply to. Without any primitive, the
-    default."""
-    found: dict[int, tuple[Setting, list[Resource]]] = {}
+    """Yields each setting of a meta attribute, with the services that it applies to. The setting in
+    rsc_defaults is also yielded if there are no services at all."""
+    by_pair: dict[int, tuple[Setting, list[Resource]]] = {}
     default = pacemaker.rsc_defaults.get(name)
     if default is not None and not pacemaker.rsc_defaults.depends(name):
-        found[id(default.pair)] = (default, [])
+        by_pair[id(default.pair)] = (default, [])
     for resource in pacemaker.services:
         setting = resource.meta(name)
         if setting is not None and not resource.meta_depends(name):
-            found.setdefault(id(setting.pair), (setting, []))[1].append(resource)
-    for setting, resources in found.values():
+            by_pair.setdefault(id(setting.pair), (setting, []))[1].append(resource)
+    for setting, resources in by_pair.values():
         if resources or not pacemaker.services:
             yield setting, tuple(resources)
 
 
 def longest(pacemaker: Pacemaker) -> Allowed | None:
-    """The action with the longest timeout."""
-    every = (
-        a
+    """Returns the longest timeout of any action of any service."""
+    timeouts = (
+        timeout
         for service in pacemaker.services
-        for a in allowed(pacemaker, service)
-        if a.action != "meta-data"
+        for timeout in allowed(pacemaker, service)
+        if timeout.action != "meta-data"
     )
-    return max(every, key=lambda a: a.milliseconds, default=None)
+    return max(timeouts, key=lambda timeout: timeout.milliseconds, default=None)

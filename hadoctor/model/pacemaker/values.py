@@ -29,7 +29,8 @@ _FALSE = {"false", "off", "no", "n", "0"}
 _INTEGER = re.compile(r"[ \t\n\v\f\r]*([+-]?)([0-9]+)")
 _TIME = re.compile(r"[ \t\n\r\f]*([0-9]*)[0-9.]*[ \t\n\r\f]*")
 _SIGNED_TIME = re.compile(r"[ \t\n\v\f\r]*([+-]?[0-9]+)[0-9.]*[ \t\n\v\f\r]*")
-# Matched by prefix, the longer one first: `month` is minutes.
+# Each unit with the multiplier and divisor that give milliseconds. Units are matched by prefix, the longer
+# one first, so `month` means minutes.
 _UNITS = (("ms", 1, 1), ("us", 1, 1000), ("s", 1000, 1), ("m", 60_000, 1), ("h", 3_600_000, 1))
 
 
@@ -41,27 +42,27 @@ def boolean(text: str) -> bool | None:
 
 @lru_cache(maxsize=1000)
 def integer(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
-    """The integer at the beginning of the text. The rest is ignored: `5x` is 5, `1.9` is 1.
+    """Returns the integer at the beginning of the text. The rest is ignored: `5x` is 5, `1.9` is 1.
 
-    Up to 2.1.5, a number beyond 64 bits is unreadable; later releases limit it.
-    """
-    found = _INTEGER.match(text)
-    if not found:
+    Up to 2.1.5, a number beyond 64 bits is unreadable; later releases limit it."""
+    match = _INTEGER.match(text)
+    if not match:
         return None
-    sign, digits = found.groups()
+    sign, digits = match.groups()
     digits = digits.lstrip("0") or "0"
-    size = int(digits) if len(digits) <= 19 else _LONG_LONG + 2
+    magnitude = int(digits) if len(digits) <= 19 else _LONG_LONG + 2
     limit = _LONG_LONG + (sign == "-")
-    if size > limit:
+    if magnitude > limit:
         if pacemaker.before("2.1.9"):
             return None
-        size = limit
-    return -size if sign == "-" else size
+        magnitude = limit
+    return -magnitude if sign == "-" else magnitude
 
 
 @lru_cache(maxsize=1000)
 def score(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
-    """A score from -INFINITY to INFINITY. The words for a node's health mean 0 without a health strategy."""
+    """Returns a score from -INFINITY to INFINITY. The words red, yellow and green are 0, as they are
+    without a node health strategy."""
     if text in ("INFINITY", "+INFINITY"):
         return INFINITY
     if text == "-INFINITY":
@@ -74,52 +75,61 @@ def score(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
 
 @lru_cache(maxsize=1000)
 def milliseconds(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
-    """A number with an optional unit; without one it is in seconds. ISO 8601 is not possible. For timeouts
-    of operations and fence devices, start-delay and stonith-watchdog-timeout. None if it is negative."""
+    """Returns the milliseconds of a number with an optional unit, which defaults to seconds; None if it is
+    negative.
+
+    Pacemaker reads the timeouts of operations and fence devices, start-delay and stonith-watchdog-timeout
+    this way. ISO 8601 is not accepted."""
     pattern = _TIME if pacemaker.before(STRICT_TIMES) else _SIGNED_TIME
-    found = pattern.match(text)
-    if not found or not found[1]:
+    match = pattern.match(text)
+    if not match or not match[1]:
         return None
-    unit = text[found.end() : found.end() + 2].translate(_LOWER)
+    unit = text[match.end() : match.end() + 2].translate(_LOWER)
     for prefix, multiplier, divisor in (*_UNITS, ("", 1000, 1)):
         if unit.startswith(prefix) and (prefix or not unit):
-            number = integer(found[1])  # beyond 64 bits: clipped here by all releases
-            size = _LONG_LONG if number is None else number
-            if size < 0 or found[1].startswith("-"):
+            number = integer(match[1])  # All releases clip a number beyond 64 bits here.
+            amount = _LONG_LONG if number is None else number
+            if amount < 0 or match[1].startswith("-"):
                 return None
-            return _LONG_LONG if size > _LONG_LONG // multiplier else size * multiplier // divisor
+            return (
+                _LONG_LONG if amount > _LONG_LONG // multiplier else amount * multiplier // divisor
+            )
     return None
 
 
 def interval(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
-    """The milliseconds of a number with a unit, or of an ISO 8601 duration, which begins with P. For
-    intervals of operations, failure-timeout and all cluster properties that are times. An unreadable
-    interval means 0: the operation does not recur."""
+    """Returns the milliseconds of a number with a unit, or of an ISO 8601 duration, which begins with P.
+
+    Pacemaker reads the intervals of operations, failure-timeout and all cluster properties that are times
+    this way. It treats an unreadable interval as 0: the operation does not recur."""
     if text.startswith("P"):
         seconds = duration_seconds(text, pacemaker)
-        size = None if seconds is None or seconds < 0 else seconds * 1000
+        millis = None if seconds is None or seconds < 0 else seconds * 1000
     else:
-        size = milliseconds(text, pacemaker)
-    return None if size is None else min(size, LONGEST_INTERVAL)
+        millis = milliseconds(text, pacemaker)
+    return None if millis is None else min(millis, LONGEST_INTERVAL)
 
 
 def timeout(text: str | None, pacemaker: Target = DEFAULTS.pacemaker) -> int:
-    """The effective timeout of an operation in milliseconds. It is the default if the text is missing or
-    unreadable, and since 2.1.10 also for 0. 2.1.5 uses only the lowest 32 bits."""
-    size = None if text is None else milliseconds(text, pacemaker)
-    if size is None:
+    """Returns the effective timeout of an operation in milliseconds.
+
+    The default applies if the text is missing or unreadable, and since 2.1.10 also for 0. 2.1.5 uses only
+    the lowest 32 bits."""
+    millis = None if text is None else milliseconds(text, pacemaker)
+    if millis is None:
         return DEFAULT_TIMEOUT
     if pacemaker.before(STRICT_TIMES):
-        size &= 0xFFFF_FFFF
-        return DEFAULT_TIMEOUT if size >= 2**31 else size
-    return min(size, 2**31 - 1) or DEFAULT_TIMEOUT
+        millis &= 0xFFFF_FFFF
+        return DEFAULT_TIMEOUT if millis >= 2**31 else millis
+    return min(millis, 2**31 - 1) or DEFAULT_TIMEOUT
 
 
 def percentage(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> float | None:
-    """A number that is not negative, directly followed by `%`. 2.1.5 does not accept a fraction."""
+    """Returns the number of a percentage, which must be directly followed by `%` and not be negative. 2.1.5
+    does not accept a fraction."""
     fraction = "" if pacemaker.before(STRICT_TIMES) else r"(?:\.[0-9]*)?"
-    found = re.match(rf"\s*\+?([0-9]+{fraction})%", text, re.ASCII)
-    return float(found[1]) if found and len(found[1]) <= 30 else None
+    match = re.match(rf"\s*\+?([0-9]+{fraction})%", text, re.ASCII)
+    return float(match[1]) if match and len(match[1]) <= 30 else None
 
 
 _LOWER = {ord(letter): letter.lower() for letter in "ABCDEFGHIJKLMNOPQRSTUVWXYZ"}
@@ -138,20 +148,22 @@ _LIMIT = 2**31 - 1
 
 
 def duration_seconds(text: str, pacemaker: Target) -> int | None:
-    """The length of a duration; None if it is unreadable. It can be negative."""
+    """Returns the seconds of a duration, which can be negative; None if it is unreadable."""
     amounts = _amounts(text, strict=not pacemaker.before("2.1.8"))
     if amounts is None:
         return None
-    years, months, days, rest = amounts
+    years, months, days, seconds = amounts
     total = sum(DAY * _year_days(year) for year in range(1, min(years, 10_000)))
     total += DAY * 30 * max(months, 0)
-    return total + DAY * max(days - 1, 0) + rest
+    return total + DAY * max(days - 1, 0) + seconds
 
 
 def _amounts(text: str, *, strict: bool) -> tuple[int, int, int, int] | None:
-    """Years, months, days and seconds. `strict` rejects numbers beyond 32 bits, fractions and an empty
-    duration; 2.1.5 accepts them, with overflows."""
-    years = months = days = rest = 0
+    """Returns the years, months, days and seconds of a duration.
+
+    `strict` rejects numbers beyond 32 bits, fractions and an empty duration; 2.1.5 accepts them, with
+    overflows."""
+    years = months = days = seconds = 0
     in_time = False
     if text[:1] != "P" or text[1:2] in ("", *_BLANK):
         return None
@@ -173,41 +185,43 @@ def _amounts(text: str, *, strict: bool) -> tuple[int, int, int, int] | None:
         elif unit in _DAYS:
             days += number * _DAYS[unit]
         elif unit == "M" or unit in _TIMES:
-            rest += number * _TIMES.get(unit, 60)
+            seconds += number * _TIMES.get(unit, 60)
         else:
             return None
-        if strict and not (-_LIMIT <= days <= _LIMIT and -_LIMIT <= rest <= _LIMIT):
+        if strict and not (-_LIMIT <= days <= _LIMIT and -_LIMIT <= seconds <= _LIMIT):
             return None
-        days, rest = _wrapped(days), _wrapped(rest)
-    if strict and not (years or months or days or rest):
+        days, seconds = _wrapped(days), _wrapped(seconds)
+    if strict and not (years or months or days or seconds):
         return None
-    return years, months, days, rest
+    return years, months, days, seconds
 
 
 def _number(text: str, at: int, *, strict: bool) -> tuple[int | None, int]:
-    """A signed number of at most ten digits, and the position after it; None if there is none."""
-    first = text[at]
-    if first in ".,":
+    """Returns the signed number of at most ten digits at `at` (None if there is none), and the position
+    after it."""
+    first_char = text[at]
+    if first_char in ".,":
         end = _digits(text, at + 1, len(text))
         return (None if strict or end == at + 1 else 0), end
-    start = at + (first in "+-:")
+    start = at + (first_char in "+-:")
     end = _digits(text, start, start + 10)
     if end == start:
         return None, at
-    size = int(text[start:end])
-    if strict and size > _LIMIT:
+    magnitude = int(text[start:end])
+    if strict and magnitude > _LIMIT:
         return None, end
-    return _wrapped(-size if first == "-" else size), end
+    return _wrapped(-magnitude if first_char == "-" else magnitude), end
 
 
 def _digits(text: str, at: int, limit: int) -> int:
+    """Returns the position after the digits that begin at `at`, but at most `limit`."""
     while at < min(limit, len(text)) and text[at] in "0123456789":
         at += 1
     return at
 
 
 def _wrapped(number: int) -> int:
-    """The lowest 32 bits of a number."""
+    """Returns the number as a signed 32-bit integer holds it after an overflow."""
     return (number + 2**31) % 2**32 - 2**31
 
 

@@ -1,8 +1,11 @@
-"""The schema of the CIB: the RELAX NG files that Pacemaker ships, as data with our own messages.
+"""Validates a configuration against the schema of the CIB.
 
-Covers pacemaker-1.0.rng to pacemaker-4.0.rng (3.9 is the newest in 2.1.5). A configuration is
-rejected exactly if libxml2 rejects it with the same schema.
-"""
+The RELAX NG files that Pacemaker ships are written here as data, so that hadoctor can give its own
+messages. `shape` defines the building blocks, `resources` and `constraints` describe those sections, and
+`grammar` describes the others and assembles one version of the schema.
+
+The data cover pacemaker-1.0.rng to pacemaker-4.0.rng (3.9 is the newest in 2.1.5). A configuration is
+rejected exactly if libxml2 rejects it with the same schema."""
 
 from __future__ import annotations
 
@@ -32,11 +35,10 @@ SCHEMAS = (
 
 
 def validate(configuration: Element, schema: str = "3.9") -> Iterator[Refusal]:
-    """What `schema` rejects in a `<configuration>` (or a whole `<cib>`), in text order; duplicate
-    ids and dangling references come last.
+    """Yields the errors that `schema` finds in a `<configuration>` or a whole `<cib>`.
 
-    Raises ValueError for a schema that is not in `SCHEMAS`.
-    """
+    They come in the order of the text, except that duplicate ids and dangling references come last. Raises
+    ValueError for a schema that is not in `SCHEMAS`."""
     if schema not in SCHEMAS:
         raise ValueError(f"no schema {schema}")
     version = release(schema)
@@ -45,49 +47,53 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[Refusal]:
         message = f"<{configuration.tag}> instead of <configuration>"
         yield Refusal(Stage.SCHEMA, message, configuration.span)
         return
-    nearest = Nearest()
-    memory = Memory()
-    first: dict[str, Element] = {}
-    again: list[Element] = []
+    suggester = Nearest()
+    cache = Memory()
+    first_by_id: dict[str, Element] = {}
+    repeated: list[Element] = []
     references: list[Reference] = []
-    unjudged: set[str] = set()
+    misplaced_ids: set[str] = set()
     todo: list[tuple[Element, str]] = [(configuration, configuration.tag)]
     while todo:
-        element, shape = todo.pop()
-        form, attributes = forms[shape], element.attributes
-        alike = likeness(element, shape)
-        like = memory.find(alike)
-        if like is not None and memory.good(like, element):
+        element, shape_name = todo.pop()
+        form, attributes = forms[shape_name], element.attributes
+        signature = likeness(element, shape_name)
+        checks = cache.find(signature)
+        if checks is not None and cache.good(checks, element):
             if form.check is not None:
                 yield from form.check(element, version)
         else:
-            found = list(islice(faults(element, form, version, nearest), MOST_REFUSALS))
-            if not found and form.attributes.keys() >= attributes.keys():
-                memory.keep(alike, element, form)
-            yield from found
-        own = attributes.get("id") if form.identified else None
-        if own is not None and first.setdefault(own.text.strip(BLANK), element) is not element:
-            again.append(element)
+            refusals = list(islice(faults(element, form, version, suggester), MOST_REFUSALS))
+            if not refusals and form.attributes.keys() >= attributes.keys():
+                cache.keep(signature, element, form)
+            yield from refusals
+        element_id = attributes.get("id") if form.identified else None
+        if (
+            element_id is not None
+            and first_by_id.setdefault(element_id.text.strip(BLANK), element) is not element
+        ):
+            repeated.append(element)
         if not form.references.isdisjoint(attributes):
             for name, value in attributes.items():
                 if name in form.references:
                     references.append(Reference(element, name, value.text.strip(BLANK)))
         for child in reversed(element.children) if element.children else ():
-            place = form.children.get(child.tag)
-            if place is None:
-                unjudged.update(part.id for part in child.walk())
-            elif not forms[place.shape].open:
-                todo.append((child, place.shape))
-    yield from duplicates(again, first)
-    yield from dangling(references, first, unjudged)
+            spec = form.children.get(child.tag)
+            if spec is None:
+                misplaced_ids.update(part.id for part in child.walk())
+            elif not forms[spec.shape].open:
+                todo.append((child, spec.shape))
+    yield from duplicates(repeated, first_by_id)
+    yield from dangling(references, first_by_id, misplaced_ids)
 
 
-# Checks one element against its form: unknown, missing, invalid and conflicting parts.
+# The check of one element: unknown, missing, invalid and conflicting attributes and children.
 
 
-def faults(element: Element, form: Form, schema: Release, nearest: Nearest) -> Iterator[Refusal]:
-    """The faults of `element` itself. Its children are only checked for being allowed here."""
-    check = _Check(element, form, schema, nearest)
+def faults(element: Element, form: Form, schema: Release, suggester: Nearest) -> Iterator[Refusal]:
+    """Yields the errors of `element` itself. Of its children, it checks only whether they are allowed
+    here."""
+    check = _Check(element, form, schema, suggester)
     yield from check.attributes()
     if element.children or form.least:
         yield from check.children()
@@ -100,11 +106,12 @@ def faults(element: Element, form: Form, schema: Release, nearest: Nearest) -> I
 
 
 class _Check:
-    """The results so far, so that no fault is reported twice.
+    """Checks the attributes and children of one element, and keeps state so that no error is reported
+    twice.
 
-    `meant`: names (children as `<tag>`) that something misspelt was probably meant to be; they are
-    not reported as missing. `foreign`: something belongs to another version of the schema.
-    """
+    `meant` holds the names (children as `<tag>`) that were suggested for a misspelt one; they are not
+    reported as missing too. `foreign` is true once an attribute or child of another schema version was
+    found."""
 
     def __init__(self, element: Element, form: Form, schema: Release, nearest: Nearest) -> None:
         self.element = element
@@ -115,14 +122,15 @@ class _Check:
         self.foreign = False
 
     def attributes(self) -> Iterator[Refusal]:
+        """Yields the errors about invalid, unknown and missing attributes."""
         element, form = self.element, self.form
         for name, value in element.attributes.items():
-            known = form.attributes.get(name)
-            if known is not None:
-                if known.type is not shape.TEXT:
-                    bad = shape.check(known.type, value.text)
-                    if bad is not None:
-                        yield _bad(element, name, bad, known.type)
+            spec = form.attributes.get(name)
+            if spec is not None:
+                if spec.type is not shape.TEXT:
+                    invalid = shape.check(spec.type, value.text)
+                    if invalid is not None:
+                        yield _bad(element, name, invalid, spec.type)
             elif not name.startswith("xmlns:") and (name != "xmlns" or value.text):
                 yield self.unknown(name)
         for name in form.required:
@@ -131,89 +139,97 @@ class _Check:
                 yield _refusal(message, element.span)
 
     def unknown(self, name: str) -> Refusal:
+        """Returns the error for an attribute that this version of the schema does not allow here."""
         element, form = self.element, self.form
         at = name_place(element, name)
-        other = form.other_attributes.get(name)
-        if other is not None:
+        spec = form.other_attributes.get(name)
+        if spec is not None:
             self.foreign = True
-            when = _when(other.since, other.until, self.schema)
+            when = _when(spec.since, spec.until, self.schema)
             return _refusal(f"'{name}' is not allowed in <{element.tag}> {when}", at)
         message = f"unknown attribute '{name}' in <{element.tag}>"
-        free = tuple(
+        unused = tuple(
             attribute for attribute in form.attributes if attribute not in element.attributes
         )
-        # It may exist already with other capitalisation: the shell adds some attributes itself.
+        # The correct name may be in use already, because the crm shell adds some attributes itself.
         lower = name.lower()
-        near = lower if lower in form.attributes else self.nearest(name, free)
-        if near is None:
+        suggestion = lower if lower in form.attributes else self.nearest(name, unused)
+        if suggestion is None:
             return _refusal(message, at)
-        self.meant.add(near)
-        return _refusal(message, at, near=near)
+        self.meant.add(suggestion)
+        return _refusal(message, at, near=suggestion)
 
     def children(self) -> Iterator[Refusal]:
+        """Yields the errors about unknown, repeated, misordered and missing children."""
         element, form = self.element, self.form
-        first: dict[str, Element] = {}
-        rank, before = 0, ""
+        first_by_tag: dict[str, Element] = {}
+        rank, previous_tag = 0, ""
         for child in element.children:
             tag = child.tag
-            known = form.children.get(tag)
-            if known is None:
+            spec = form.children.get(tag)
+            if spec is None:
                 yield self.unknown_child(child)
                 continue
-            if tag not in first:
-                first[tag] = child
-            elif known.most == 1:
-                note = Note(first[tag].span, "the first one")
+            if tag not in first_by_tag:
+                first_by_tag[tag] = child
+            elif spec.most == 1:
+                note = Note(first_by_tag[tag].span, "the first one")
                 yield _refusal(f"second <{tag}> in <{element.tag}>", child.span, note)
             if not form.ranks:
                 continue
             if form.ranks[tag] < rank:
-                message = f"<{tag}> must come before <{before}>"
-                yield _refusal(message, child.span, Note(first[before].span, "here"))
+                message = f"<{tag}> must come before <{previous_tag}>"
+                yield _refusal(message, child.span, Note(first_by_tag[previous_tag].span, "here"))
             else:
-                rank, before = form.ranks[tag], tag
-        for entry in form.least:
-            if entry.tag not in first and f"<{entry.tag}>" not in self.meant:
-                yield _refusal(f"<{element.tag}> without <{entry.tag}>", element.span)
+                rank, previous_tag = form.ranks[tag], tag
+        for required in form.least:
+            if required.tag not in first_by_tag and f"<{required.tag}>" not in self.meant:
+                yield _refusal(f"<{element.tag}> without <{required.tag}>", element.span)
 
     def unknown_child(self, child: Element) -> Refusal:
+        """Returns the error for a child that this version of the schema does not allow here."""
         element, form, tag = self.element, self.form, child.tag
-        other = form.other_children.get(tag)
-        if other is not None:
+        spec = form.other_children.get(tag)
+        if spec is not None:
             self.foreign = True
-            when = _when(other.since, other.until, self.schema)
+            when = _when(spec.since, spec.until, self.schema)
             message = f"<{tag}> is not allowed in <{element.tag}> {when}"
             return _refusal(message, child.span)
-        near = self.nearest(tag, tuple(form.children))
+        suggestion = self.nearest(tag, tuple(form.children))
         message = f"<{tag}> is not allowed in <{element.tag}>"
-        if near is None:
+        if suggestion is None:
             return _refusal(message, child.span)
-        self.meant.add(f"<{near}>")
-        return _refusal(message, child.span, near=f"<{near}>")
+        self.meant.add(f"<{suggestion}>")
+        return _refusal(message, child.span, near=f"<{suggestion}>")
 
 
 def _refusal(message: str, at: Span, *notes: Note, near: str = "") -> Refusal:
     return Refusal(Stage.SCHEMA, message, at, "", notes, near=near)
 
 
-def _bad(element: Element, name: str, bad: shape.Bad, kind: shape.Type) -> Refusal:
+def _bad(element: Element, name: str, invalid: shape.Bad, value_type: shape.Type) -> Refusal:
     text = element.attributes[name].text
-    message = f"{name} '{text}' {bad.reason}" if bad.reason else must_be(name, bad.wanted, text)
-    about = Topic.ID if kind is shape.ID else None
+    message = (
+        f"{name} '{text}' {invalid.reason}"
+        if invalid.reason
+        else must_be(name, invalid.wanted, text)
+    )
+    about = Topic.ID if value_type is shape.ID else None
     return Refusal(Stage.SCHEMA, message, element.place(name), about=about)
 
 
 def name_place(element: Element, name: str) -> Span:
-    """The place of an attribute's name, otherwise of its value, otherwise of the element."""
+    """Returns the span of an attribute's name, or else of its value, or else of the element."""
     value = element.attributes[name]
     if value.name_start < 0:
         return element.place(name)
-    raw = len(name.encode("utf-8", "replace"))
-    return Span(element.source, value.name_start, value.name_start + raw)
+    length = len(name.encode("utf-8", "replace"))
+    return Span(element.source, value.name_start, value.name_start + length)
 
 
 def _when(since: Release, until: Release, schema: Release) -> str:
-    """Returns why something is unknown in this version although others have it."""
+    """Returns the end of a message that says which schemas lack an attribute or child: `since schema
+    4.0`."""
     if schema < since:
         return f"before schema {_dotted(since)} (this one is {_dotted(schema)})"
     return f"since schema {_dotted(until)}"
@@ -223,17 +239,18 @@ def _dotted(schema: Release) -> str:
     return ".".join(map(str, schema))
 
 
-# Ids must be unique in a configuration, and every reference needs an existing one.
+# Ids must be unique in a configuration, and every reference must name an existing id.
 
 SHORTEST_GUESS = 4
-"""Shorter ids all resemble each other, so they get no suggestion."""
+"""The shortest id that gets a suggestion. Shorter ids all resemble each other."""
 MAX_COMPARED = 2_000
 MAX_SUGGESTIONS = 10
-"""Limits for suggestions, which would take too long otherwise: how many ids are compared with a
-misspelt one, and how many references get a suggestion."""
+"""Limits that keep suggestions fast: how many ids are compared with a misspelt id, and how many references
+get a suggestion."""
 
 _RESOURCES = ("primitive", "group", "clone", "master", "bundle", "tag")
-# What a reference can refer to, by its attribute, or by the element whose id it is.
+# The tags that a reference can point to. The key is the attribute that holds the reference, or `<tag>` if
+# that attribute is `id`.
 _MEANT = {
     "template": ("template",),
     "rsc": _RESOURCES,
@@ -254,24 +271,26 @@ class Reference(NamedTuple):
     text: str
 
 
-def duplicates(again: Iterable[Element], first: Mapping[str, Element]) -> Iterator[Refusal]:
-    """Elements whose id is already used; `first` has the first element with each id.
+def duplicates(
+    repeated: Iterable[Element], first_by_id: Mapping[str, Element]
+) -> Iterator[Refusal]:
+    """Yields an error for each element in `repeated`, whose id is already in use.
 
-    If an element was copied with its content, only its own id is reported, not those of its parts.
-    """
-    inside: dict[int, frozenset[str]] = {}
+    `first_by_id` holds the first element with each id. If an element was copied with its content, only its
+    own id is reported, not the ids of its descendants."""
+    ids_inside: dict[int, frozenset[str]] = {}
     copied: set[int] = set()
-    for element in again:
+    for element in repeated:
         text = element.id.strip(BLANK)
         if not is_ncname(text):
             continue
-        original = first[text]
+        original = first_by_id[text]
         if element.children:
-            if id(original) not in inside:
-                inside[id(original)] = frozenset(part.id for part in original.walk())
-            known = inside[id(original)]
+            if id(original) not in ids_inside:
+                ids_inside[id(original)] = frozenset(part.id for part in original.walk())
+            original_ids = ids_inside[id(original)]
             parts = (part for part in element.walk() if part is not element)
-            copied.update(id(part) for part in parts if part.id in known)
+            copied.update(id(part) for part in parts if part.id in original_ids)
         if id(element) not in copied:
             note = Note(original.place("id"), f"<{original.tag}> with the same id")
             message = f"duplicate id '{text}'"
@@ -279,86 +298,93 @@ def duplicates(again: Iterable[Element], first: Mapping[str, Element]) -> Iterat
 
 
 def dangling(
-    references: Iterable[Reference], ids: Mapping[str, Element], unjudged: set[str]
+    references: Iterable[Reference], ids: Mapping[str, Element], misplaced_ids: set[str]
 ) -> Iterator[Refusal]:
-    """References to unknown ids. `unjudged`: ids of elements that are not allowed where they are."""
-    told = 0
-    for entry in references:
-        text = entry.text
-        if text in ids or text in unjudged or not is_ncname(text):
+    """Yields an error for each reference to an unknown id.
+
+    `misplaced_ids` are the ids of elements that are not allowed where they are. Those elements have been
+    reported already, so references to them are accepted."""
+    reported = 0
+    for reference in references:
+        text = reference.text
+        if text in ids or text in misplaced_ids or not is_ncname(text):
             continue
-        near = _near(entry, ids) if told < MAX_SUGGESTIONS else None
-        told += 1
-        owner = f"<{entry.element.tag}>" if entry.attribute == "id" else entry.attribute
+        suggestion = _near(reference, ids) if reported < MAX_SUGGESTIONS else None
+        reported += 1
+        owner = f"<{reference.element.tag}>" if reference.attribute == "id" else reference.attribute
         message = f"{owner} refers to unknown id '{text}'"
-        at = entry.element.place(entry.attribute)
-        about = Topic.CONSTRAINT if _meant(entry) is _RESOURCES else Topic.REFERENCE
-        yield Refusal(Stage.SCHEMA, message, at, about=about, near=near or "", missing=True)
+        at = reference.element.place(reference.attribute)
+        about = Topic.CONSTRAINT if _meant(reference) is _RESOURCES else Topic.REFERENCE
+        yield Refusal(Stage.SCHEMA, message, at, about=about, near=suggestion or "", missing=True)
 
 
-def _meant(entry: Reference) -> tuple[str, ...] | None:
-    """The tags that the reference can refer to; None means any."""
-    if entry.attribute == "id-ref":
-        return (entry.element.tag,)
-    key = f"<{entry.element.tag}>" if entry.attribute == "id" else entry.attribute
+def _meant(reference: Reference) -> tuple[str, ...] | None:
+    """Returns the tags that the reference can point to; None means any tag."""
+    if reference.attribute == "id-ref":
+        return (reference.element.tag,)
+    key = f"<{reference.element.tag}>" if reference.attribute == "id" else reference.attribute
     return _MEANT.get(key)
 
 
-def _near(entry: Reference, ids: Mapping[str, Element]) -> str | None:
-    """The id that was probably meant, among the elements that the reference can refer to."""
-    if len(entry.text) < SHORTEST_GUESS:
+def _near(reference: Reference, ids: Mapping[str, Element]) -> str | None:
+    """Returns the id that was probably meant, among the elements that the reference can point to."""
+    if len(reference.text) < SHORTEST_GUESS:
         return None
-    tags = _meant(entry)
-    fitting = (text for text, named in ids.items() if tags is None or named.tag in tags)
-    return suggest(entry.text, list(islice(fitting, MAX_COMPARED)))
+    tags = _meant(reference)
+    candidates = (text for text, element in ids.items() if tags is None or element.tag in tags)
+    return suggest(reference.text, list(islice(candidates, MAX_COMPARED)))
 
 
 # A cache of valid elements, as most elements of a configuration resemble an earlier one.
 
 Likeness = tuple[str | None, ...]
-"""The shape of an element, the names of its attributes and the tags of its children."""
+"""The name of an element's shape, the names of its attributes and the tags of its children."""
 
 
 Like = tuple[tuple[str, shape.Type, set[str]], ...]
-"""What remains to be checked for an element that resembles a valid one: the attributes with
-restricted values, with the values already known to be valid."""
+"""The checks that remain for an element with the signature of a valid one: for each attribute with
+restricted values its name, its type, and the values already known to be valid."""
 
 
 class Memory:
-    """Remembers only what was accepted, never what was rejected."""
+    """Remembers the signatures of valid elements and valid attribute values. It never stores rejections."""
 
     def __init__(self) -> None:
         self._likes: dict[Likeness, Like] = {}
         self._good: dict[shape.Type, set[str]] = {}
 
-    def find(self, likeness: Likeness) -> Like | None:
-        return self._likes.get(likeness)
+    def find(self, signature: Likeness) -> Like | None:
+        """Returns the remaining checks if a valid element with this signature is known; otherwise None."""
+        return self._likes.get(signature)
 
-    def keep(self, likeness: Likeness, element: Element, form: Form) -> None:
-        """`element` is valid, so elements like it can only have invalid values."""
-        self._likes[likeness] = tuple(
-            (name, kind, self._good.setdefault(kind, set()))
+    def keep(self, signature: Likeness, element: Element, form: Form) -> None:
+        """Records that `element` is valid. Other elements with its signature can only have invalid
+        values."""
+        self._likes[signature] = tuple(
+            (name, value_type, self._good.setdefault(value_type, set()))
             for name in element.attributes
-            if (kind := form.attributes[name].type) is not shape.TEXT
+            if (value_type := form.attributes[name].type) is not shape.TEXT
         )
 
-    def good(self, like: Like, element: Element) -> bool:
-        """Returns whether the schema accepts the values of an element."""
-        for name, kind, known in like:
+    def good(self, checks: Like, element: Element) -> bool:
+        """Returns whether the schema accepts the attribute values of an element."""
+        for name, value_type, valid_values in checks:
             text = element.attributes[name].text
-            if text in known:
+            if text in valid_values:
                 continue
-            if kind is shape.ID:
-                if not is_ncname(text):  # It may have surrounding blanks.
+            if value_type is shape.ID:
+                if not is_ncname(
+                    text
+                ):  # It may be valid with surrounding spaces; the full check decides.
                     return False
                 continue  # Ids are unique, so caching them is useless.
-            if shape.check(kind, text) is not None:
+            if shape.check(value_type, text) is not None:
                 return False
-            known.add(text)
+            valid_values.add(text)
         return True
 
 
-def likeness(element: Element, shape: str) -> Likeness:
+def likeness(element: Element, shape_name: str) -> Likeness:
     if not element.children:
-        return (shape, *element.attributes)
-    return (shape, *element.attributes, None, *[child.tag for child in element.children])
+        return (shape_name, *element.attributes)
+    return (shape_name, *element.attributes, None, *[child.tag for child in element.children])

@@ -33,6 +33,7 @@ _NAMED = attribute("id", ID, required=True)
 
 
 def _role(name: str, since: str = "1.0") -> tuple[Attribute, ...]:
+    """Returns a role attribute for all schemas: 3.7 added the values Promoted and Unpromoted."""
     return (
         attribute(name, words(_ROLES), since=since, until="3.7"),
         attribute(name, words(_ROLES + " Promoted Unpromoted"), since="3.7"),
@@ -175,10 +176,11 @@ CONSTRAINTS_SHAPES = (
 )
 
 
-# Rules: when a list or a location constraint applies. The schema allows the same in all places.
+# Rules, which decide when a set of name-value pairs or a location constraint applies.
 
 _PARTS = "<expression> <date_expression> <rsc_expression> <op_expression> <rule>"
-# What each kind of date expression requires besides its id; `start` and `end` are attributes.
+# The parts that each operation of a date expression requires besides its id. `start` and `end` are
+# attributes.
 _DATES = {
     "in_range": (),
     "gt": ("start",),
@@ -188,31 +190,32 @@ _DATES = {
 
 
 def _date(expression: Element, schema: Release) -> Iterator[Refusal]:
-    """The parts of a date expression depend on its operation."""
-    kind = collapsed(expression.get("operation") or "")
-    if kind not in _DATES:
+    """Yields an error for each part that the operation of a date expression lacks or does not allow."""
+    operation = collapsed(expression.get("operation") or "")
+    if operation not in _DATES:
         return
-    needs = _DATES[kind]
-    allowed = set(needs)
+    required = _DATES[operation]
+    allowed = set(required)
     present = {attribute for attribute in expression.attributes if attribute in ("start", "end")}
     present |= {f"<{part.tag}>" for part in expression.children}
-    if kind == "in_range":
+    if operation == "in_range":
         allowed |= {"start", "end", "<duration>"}
         yield from _in_range(expression, schema, present)
-    for name in needs:
+    for name in required:
         if name not in present:
-            message = f"operation '{kind}' without {quoted(name)}"
+            message = f"operation '{operation}' without {quoted(name)}"
             yield Refusal(Stage.SCHEMA, message, expression.span)
     for name in ("start", "end", "<duration>", "<date_spec>"):
         if name in present - allowed:
-            message = f"{quoted(name)} cannot be combined with operation '{kind}'"
+            message = f"{quoted(name)} cannot be combined with operation '{operation}'"
             part = expression.first(name.strip("<>"))
             at = part.span if name.startswith("<") and part else expression.place(name)
             yield Refusal(Stage.SCHEMA, message, at)
 
 
 def _in_range(expression: Element, schema: Release, present: set[str]) -> Iterator[Refusal]:
-    """Before 3.9 a duration replaced the end; since then both are allowed together."""
+    """Yields the errors of a date range. Before schema 3.9 a duration replaced the end; since then a range
+    may have both."""
     if schema < (3, 9):
         if "<duration>" in present:
             if "start" not in present:
@@ -228,20 +231,23 @@ def _in_range(expression: Element, schema: Release, present: set[str]) -> Iterat
         yield Refusal(Stage.SCHEMA, "range without 'start' or 'end'", expression.span)
 
 
-def _fields(both: str, since: str = "0", until: str = "99") -> tuple[Attribute, ...]:
-    return tuple(attribute(name, since=since, until=until) for name in both.split())
+def _fields(names: str, since: str = "0", until: str = "99") -> tuple[Attribute, ...]:
+    """Returns an optional attribute for each of the space-separated `names`."""
+    return tuple(attribute(name, since=since, until=until) for name in names.split())
 
 
 _COMMON = "hours monthdays weekdays yearsdays months weeks years weekyears"
 
 
-def _rule(end: str, source_since: str, parts_since: str) -> tuple[Shape, Shape]:
-    """A rule and its expression in one context.
+def _rule(suffix: str, source_since: str, parts_since: str) -> tuple[Shape, Shape]:
+    """Returns the shapes of a rule and of its expression in one context.
 
-    Later schemas allow the same in all contexts, but the contexts got it at different times.
-    """
+    Recent schemas allow the same rules everywhere, but the contexts gained features at different times.
+    `suffix` names the context: none for resources and nodes, `:options` for properties and defaults, and
+    `:late` for constraints and alerts. `source_since` is the first schema with `value-source`, and
+    `parts_since` the first with `<rsc_expression>` and `<op_expression>`."""
     rule = Shape(
-        f"rule{end}",
+        f"rule{suffix}",
         (
             attribute("id", ID),
             attribute("id-ref", IDREF),
@@ -251,11 +257,11 @@ def _rule(end: str, source_since: str, parts_since: str) -> tuple[Shape, Shape]:
             attribute("score-attribute"),
         ),
         (
-            child("expression", f"expression{end}", most=MANY),
+            child("expression", f"expression{suffix}", most=MANY),
             child("date_expression", most=MANY),
             child("rsc_expression", most=MANY, since=parts_since),
             child("op_expression", most=MANY, since=parts_since),
-            child("rule", f"rule{end}", most=MANY),
+            child("rule", f"rule{suffix}", most=MANY),
         ),
         (
             shape_either(
@@ -267,7 +273,7 @@ def _rule(end: str, source_since: str, parts_since: str) -> tuple[Shape, Shape]:
         ),
     )
     expression = Shape(
-        f"expression{end}",
+        f"expression{suffix}",
         (
             attribute("id", ID, required=True),
             attribute("attribute", required=True),

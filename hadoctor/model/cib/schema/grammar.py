@@ -1,4 +1,7 @@
-"""One version of the schema: its shapes by name."""
+"""Assembles one version of the CIB's schema from the shapes of all elements.
+
+This module also has the shapes of `<cib>`, `<configuration>`, and all sections except resources and
+constraints."""
 
 from __future__ import annotations
 
@@ -30,8 +33,6 @@ from hadoctor.model.cib.schema.shape import (
     words,
 )
 from hadoctor.target import Release
-
-# The configuration element, and its sections other than resources and constraints.
 
 _NAMED = attribute("id", ID, required=True)
 
@@ -265,7 +266,11 @@ GRAMMAR_SHAPES: tuple[Shape, ...] = (
 
 
 class Form(NamedTuple):
-    """A shape in one version of the schema. `ranks` gives a tag's place in the order."""
+    """A `Shape` reduced to one version of the schema, with its attributes by name and its children by tag.
+
+    `required` names the required attributes, and `least` holds the required children. `ranks` gives the
+    position of each tag if the order of the children is fixed. `limited` is true if the order is fixed or a
+    child may occur only once. `eithers`, `check` and `open` are as in `Shape`."""
 
     attributes: Mapping[str, Attribute]
     required: tuple[str, ...]
@@ -277,7 +282,7 @@ class Form(NamedTuple):
     check: Check | None
     open: bool
     other_attributes: Mapping[str, Attribute]
-    """Attributes that only other versions have here."""
+    """The attributes that only other versions of the schema allow here."""
     other_children: Mapping[str, Child]
     identified: bool
     """Whether the attribute `id` is the id of the element, rather than an ordinary name."""
@@ -287,6 +292,7 @@ class Form(NamedTuple):
 
 @cache
 def forms_of(schema: Release) -> Mapping[str, Form]:
+    """Returns the form of each shape in one version of the schema, by the name of the shape."""
     return {
         shape.name: _form(shape, schema)
         for shape in GRAMMAR_SHAPES
@@ -301,7 +307,7 @@ def _form(shape: Shape, schema: Release) -> Form:
         if attribute.since <= schema < attribute.until
     }
     children = {child.tag: child for child in shape.children if child.since <= schema < child.until}
-    ranks = {tag: rank for rank, entry in enumerate(shape.order) for tag in entry.split()}
+    ranks = {tag: rank for rank, tags in enumerate(shape.order) for tag in tags.split()}
     known = attributes.keys() | {f"<{tag}>" for tag in children}
     eithers = tuple(
         either._replace(groups=_groups(either.groups, known))
@@ -310,10 +316,10 @@ def _form(shape: Shape, schema: Release) -> Form:
     )
     return Form(
         attributes,
-        tuple(a.name for a in attributes.values() if a.required),
+        tuple(spec.name for spec in attributes.values() if spec.required),
         children,
-        tuple(c for c in children.values() if c.least),
-        bool(ranks) or any(c.most == 1 for c in children.values()),
+        tuple(spec for spec in children.values() if spec.least),
+        bool(ranks) or any(spec.most == 1 for spec in children.values()),
         eithers,
         ranks,
         shape.check,
@@ -325,16 +331,17 @@ def _form(shape: Shape, schema: Release) -> Form:
         },
         {child.tag: child for child in shape.children if child.tag not in children},
         "id" in attributes and attributes["id"].type is ID,
-        frozenset(a.name for a in attributes.values() if a.type is IDREF),
+        frozenset(spec.name for spec in attributes.values() if spec.type is IDREF),
     )
 
 
 def _groups(groups: tuple[Group, ...], known: set[str]) -> tuple[Group, ...]:
-    """The groups, without members that this version does not have."""
-    found: list[Group] = []
-    for group in groups:
-        some = tuple(name for name in group.some if name in known)
-        if known.issuperset(group.needs) and bool(some) == bool(group.some):
-            allows = tuple(name for name in group.allows if name in known)
-            found.append(Group(group.needs, allows, some))
-    return tuple(found)
+    """Returns the groups that are possible with the `known` attributes and children, without their unknown
+    members."""
+    possible: list[Group] = []
+    for candidate in groups:
+        any_of = tuple(name for name in candidate.some if name in known)
+        if known.issuperset(candidate.needs) and bool(any_of) == bool(candidate.some):
+            allows = tuple(name for name in candidate.allows if name in known)
+            possible.append(Group(candidate.needs, allows, any_of))
+    return tuple(possible)

@@ -1,4 +1,4 @@
-"""The schema of resources, and of the lists of name-value pairs."""
+"""The schema of resources, and of the sets of name-value pairs."""
 
 from __future__ import annotations
 
@@ -38,20 +38,22 @@ _ON_FAIL_IN_CONTAINERS = _ON_FAIL + " restart-container"
 
 
 def _class(resource: Element, _schema: Release) -> Iterator[Refusal]:
-    """Agents of class ocf have a provider, others do not."""
-    kind, provider = resource.get("class"), resource.get("provider")
-    if kind is None:
+    """Yields an error if an agent of class ocf has no provider, or an agent of another class has one."""
+    agent_class, provider = resource.get("class"), resource.get("provider")
+    if agent_class is None:
         return
-    if collapsed(kind) == "ocf":
+    if collapsed(agent_class) == "ocf":
         if provider is None:
             message = "class 'ocf' without a provider"
             yield Refusal(Stage.SCHEMA, message, resource.place("class"), "ocf:PROVIDER:TYPE")
     elif provider is not None:
-        message = f"class '{kind}' cannot have a provider"
+        message = f"class '{agent_class}' cannot have a provider"
         yield Refusal(Stage.SCHEMA, message, resource.place("provider"))
 
 
 def _sets(instance: str = "nvset", meta: str = "nvset:resource-meta") -> tuple[Child, ...]:
+    """Returns the children `<meta_attributes>` and `<instance_attributes>`; the arguments name their
+    shapes."""
     return (
         child("meta_attributes", meta, most=MANY),
         child("instance_attributes", instance, most=MANY),
@@ -221,11 +223,13 @@ RESOURCES_SHAPES = (
 )
 
 
-# Lists of name-value pairs: everything that has `nvpair` elements.
+# Sets of name-value pairs ("nvsets"): every element that contains `<nvpair>` elements.
 
 
 class Forbidden(NamedTuple):
-    """Names that a pair may not have in schemas from `since` up to, but not including, `until`."""
+    """Names that a pair may not have in schemas from `since` up to, but not including, `until`.
+
+    `what` is the term for such a name in messages, e.g. "property"."""
 
     what: str
     names: tuple[str, ...]
@@ -299,13 +303,13 @@ _CONTEXTS: dict[str, tuple[Forbidden, ...]] = {
         ),
     ),
 }
-# These sections and the properties got newer rules and pairs later than resources did.
+# The defaults, like the properties, got the newer features of rules and pairs later than resources did.
 _DEFAULTS: dict[str, tuple[Forbidden, ...]] = {
     "rsc-defaults": (_RESOURCE_META,),
     "op-defaults": (_OPERATION_META,),
 }
 
-# Values that are rejected for this name. Its other values stay valid.
+# Values of cluster-infrastructure that schema 3.0 rejects. Its other values stay valid.
 _OLD_STACKS = ("heartbeat", "openais", "classic openais", "classic openais (with plugin)", "cman")
 
 # The replacement of a removed property.
@@ -326,38 +330,42 @@ _GONE = ("expected-quorum-votes", "transition-idle-timeout")
 
 
 def _instead(name: str) -> str:
+    """Returns what to write instead of a removed name; empty if there is no replacement."""
     dashed = name.replace("_", "-")
     if dashed in _MOVED:
         return _MOVED[dashed]
     return f"'{dashed}'" if dashed != name and dashed not in _GONE else ""
 
 
-def _forbids(entries: tuple[Forbidden, ...]) -> Check:
+def _forbids(forbidden: tuple[Forbidden, ...]) -> Check:
+    """Returns a check that rejects pairs with one of the forbidden names."""
+
     def check(pair: Element, schema: Release) -> Iterator[Refusal]:
         # A reference to another pair takes its name from there; its own name is ignored.
         name = pair.get("name")
         if name is None or "id-ref" in pair.attributes:
             return
-        plain = collapsed(name)
-        for entry in entries:
-            if entry.since <= schema < entry.until and plain in entry.names:
+        normalized = collapsed(name)
+        for entry in forbidden:
+            if entry.since <= schema < entry.until and normalized in entry.names:
                 message = f"{entry.what} '{name}' was removed in schema "
                 message += ".".join(map(str, entry.since))
                 at, dated = pair.place("name"), entry.since < (4,)
-                yield Refusal(Stage.SCHEMA, message, at, _instead(plain), dated=dated)
+                yield Refusal(Stage.SCHEMA, message, at, _instead(normalized), dated=dated)
 
     return check
 
 
 def _property_pair(pair: Element, schema: Release) -> Iterator[Refusal]:
+    """Yields an error if the name or the value of a cluster property was removed from the schema."""
     yield from _forbids(_PROPERTIES)(pair, schema)
     name = pair.get("name")
     if name is None or "id-ref" in pair.attributes:
         return
-    plain = collapsed(name)
-    if plain == "cluster-infrastructure" and (3,) <= schema < (4,):
+    normalized = collapsed(name)
+    if normalized == "cluster-infrastructure" and (3,) <= schema < (4,):
         yield from _infrastructure(pair, name)
-    elif plain == "stonith-action" and schema >= (4,):
+    elif normalized == "stonith-action" and schema >= (4,):
         yield from _fencing_action(pair, name)
 
 
@@ -384,41 +392,41 @@ def _fencing_action(pair: Element, name: str) -> Iterator[Refusal]:
         yield Refusal(Stage.SCHEMA, message, pair.place("value"), "'off'")
 
 
-def _context(name: str, check: Check | None, rule: str, references: str) -> Iterator[Shape]:
-    """The list and the pair in one context.
+def _context(name: str, check: Check | None, rule: str, references_since: str) -> Iterator[Shape]:
+    """Yields the shapes of a set and of its pairs in the context `name`.
 
-    `references` is the first schema in which a pair can refer to another one.
-    """
-    end = f":{name}" if name else ""
+    `check` checks each pair, and `rule` names the shape of the set's rule. `references_since` is the first
+    schema in which a pair can refer to another pair."""
+    suffix = f":{name}" if name else ""
     yield Shape(
-        f"nvset{end}",
+        f"nvset{suffix}",
         (attribute("id", ID), attribute("id-ref", IDREF), attribute("score", SCORE)),
-        (child("rule", rule), child("nvpair", f"nvpair{end}", most=MANY)),
+        (child("rule", rule), child("nvpair", f"nvpair{suffix}", most=MANY)),
         (shape_either(group("id-ref"), group("id", allows="<rule> <nvpair> score")),),
     )
-    pair = (
+    pair_attributes = (
         attribute("id", ID),
-        attribute("id-ref", IDREF, since=references),
+        attribute("id-ref", IDREF, since=references_since),
         attribute("name", TEXT),
         attribute("value", TEXT),
     )
-    forms = (
-        shape_either(group("id name", allows="value"), until=references),
+    eithers = (
+        shape_either(group("id name", allows="value"), until=references_since),
         shape_either(
             group("id-ref", allows="name"),
             group("id name", allows="value"),
-            since=references,
+            since=references_since,
             until="4.0",
         ),
         shape_either(group("id-ref"), group("id name value"), since="4.0"),
     )
-    yield Shape(f"nvpair{end}", pair, (), forms, check=check)
+    yield Shape(f"nvpair{suffix}", pair_attributes, (), eithers, check=check)
 
 
 def _shapes() -> Iterator[Shape]:
     yield from _context("property", _property_pair, "rule:options", "3.0")
-    for name, entries in _DEFAULTS.items():
-        yield from _context(name, _forbids(entries), "rule:options", "3.0")
+    for name, forbidden in _DEFAULTS.items():
+        yield from _context(name, _forbids(forbidden), "rule:options", "3.0")
     for name, entries in _CONTEXTS.items():
         rule = "rule:late" if name == "alert" else "rule"
         yield from _context(name, _forbids(entries) if entries else None, rule, "1.3")

@@ -1,9 +1,8 @@
-"""The schema as data: which attributes and children an element may have, and in which versions.
+"""The building blocks for writing the CIB's schema as data, and the checks of values, ids and alternatives.
 
-A shape describes an element at one place; the same tag may have several (the pairs of a property
-list differ from those of a resource). `since` is the first schema with an item, `until` the first
-one without it.
-"""
+A shape says which attributes and children an element may have at one place, and in which versions. The same
+tag may have several shapes: the pairs in a set of properties differ from those of a resource. `since` is
+always the first schema with an item, and `until` the first schema without it."""
 
 from __future__ import annotations
 
@@ -31,7 +30,8 @@ _RANGE = re.compile(r"[0-9-]+")
 
 
 class Type(NamedTuple):
-    """`name` is what messages call the value; `words` are the values of an enumeration."""
+    """The data type of an attribute. `name` describes a valid value in messages; `words` are the values of
+    an enumeration."""
 
     kind: str
     name: str = ""
@@ -52,21 +52,22 @@ RANGE = Type("range", "a port or a range such as 80-90")
 
 
 def words(text: str) -> Type:
-    """One of these words; surrounding white space is ignored."""
+    """Returns the type that accepts one of the space-separated words. White space around a value is
+    ignored."""
     entries = tuple(text.split())
     return Type("words", " ".join(entries), entries)
 
 
 class Bad(NamedTuple):
-    """What a rejected value must be, or the reason."""
+    """Why a value was rejected: either `wanted` describes a valid value, or `reason` says what is wrong."""
 
     wanted: str = ""
     reason: str = ""
 
 
-def check(kind: Type, text: str) -> Bad | None:
-    """None if the schema accepts `text` as a value of this type."""
-    match kind.kind:
+def check(value_type: Type, text: str) -> Bad | None:
+    """Returns why the schema rejects `text` as a value of this type; None if it accepts the text."""
+    match value_type.kind:
         case "text":
             return None
         case "id" | "idref":
@@ -75,9 +76,9 @@ def check(kind: Type, text: str) -> Bad | None:
                 return None
             return Bad(reason=f"is not a valid id: {fault(name)}")
         case "words":
-            if text in kind.words or collapsed(text) in kind.words:
+            if text in value_type.words or collapsed(text) in value_type.words:
                 return None
-            return Bad(either(kind.words))
+            return Bad(either(value_type.words))
         case "boolean":
             if text.strip(BLANK) in ("true", "false", "1", "0"):
                 return None
@@ -92,31 +93,32 @@ def check(kind: Type, text: str) -> Bad | None:
                 return None
         case _:
             number = _integer(text)
-            if number is not None and _in_range(kind, number):
+            if number is not None and _in_range(value_type, number):
                 return None
-    return Bad(kind.name)
+    return Bad(value_type.name)
 
 
 @lru_cache(maxsize=1000)
 def collapsed(text: str) -> str:
-    """White space normalised as the schema does: none around, single blanks inside."""
+    """Returns the text without surrounding white space and with single spaces inside, as the schema
+    compares it."""
     return " ".join(part for part in re.split("[ \t\r\n]+", text) if part)
 
 
 def _integer(text: str) -> int | None:
-    found = _INTEGER.fullmatch(text)
-    if found is None or not any(c.isdigit() for c in text):
+    match = _INTEGER.fullmatch(text)
+    if match is None or not any(char.isdigit() for char in text):
         return None
-    number = int(found[2] or "0")
-    return -number if found[1] == "-" else number
+    number = int(match[2] or "0")
+    return -number if match[1] == "-" else number
 
 
-def _in_range(kind: Type, number: int) -> bool:
-    if kind is INTEGER:
+def _in_range(value_type: Type, number: int) -> bool:
+    if value_type is INTEGER:
         return True
-    if kind is NOT_NEGATIVE:
+    if value_type is NOT_NEGATIVE:
         return number >= 0
-    return number >= 1 and (kind is POSITIVE or number <= 9)
+    return number >= 1 and (value_type is POSITIVE or number <= 9)
 
 
 FIRST: Release = (0,)
@@ -124,6 +126,8 @@ NEVER: Release = (99,)
 
 
 class Attribute(NamedTuple):
+    """An attribute that a shape allows."""
+
     name: str
     type: Type
     required: bool
@@ -132,7 +136,8 @@ class Attribute(NamedTuple):
 
 
 class Child(NamedTuple):
-    """`shape` is the name of the child's shape, `least` to `most` how often it may occur."""
+    """A child element that a shape allows. `shape` names its shape. It must occur `least` to `most`
+    times."""
 
     tag: str
     shape: str
@@ -143,10 +148,10 @@ class Child(NamedTuple):
 
 
 class Group(NamedTuple):
-    """Attributes and children that belong together; a child is written `<tag>`.
+    """Attributes and children that belong together, like `<group>` in RELAX NG. A child is written `<tag>`.
 
-    All of `needs` and at least one of `some` (if not empty) are required; `allows` are optional.
-    """
+    An element must have all names in `needs`, and at least one in `some` unless that is empty. The names in
+    `allows` are optional."""
 
     needs: tuple[str, ...]
     allows: tuple[str, ...]
@@ -154,7 +159,7 @@ class Group(NamedTuple):
 
     @property
     def key(self) -> tuple[str, ...]:
-        """The members that show that this group is meant."""
+        """Returns the members whose presence shows that the author chose this group."""
         return self.needs + self.some
 
     @property
@@ -163,7 +168,10 @@ class Group(NamedTuple):
 
 
 class Either(NamedTuple):
-    """Exactly one of the groups, without members of the others; or none at all unless `required`."""
+    """A choice between groups, like `<choice>` in RELAX NG.
+
+    An element must match exactly one of the groups, and have no members of the others. Unless `required` is
+    true, it may also have no members of any group."""
 
     groups: tuple[Group, ...]
     required: bool
@@ -175,7 +183,11 @@ Check = Callable[[Element, Release], Iterator[Refusal]]
 
 
 class Shape(NamedTuple):
-    """`order`: the tags of children that must come in this order (those in one entry can be mixed)."""
+    """The attributes and children that an element may have at one place of the CIB.
+
+    `eithers` are the choices between them. `order` lists the tags of children that must come in this order;
+    the tags within one entry can be mixed. `check` is a further check for what these fields cannot
+    express."""
 
     name: str
     attributes: tuple[Attribute, ...] = ()
@@ -186,7 +198,7 @@ class Shape(NamedTuple):
     since: Release = FIRST
     until: Release = NEVER
     open: bool = False
-    """True if the schema accepts anything."""
+    """True if the schema accepts any attributes and children."""
 
 
 def attribute(
@@ -208,9 +220,11 @@ def child(
 
 
 MANY = 1 << 62
+"""The value of `most` for a child that may occur any number of times."""
 
 
 def group(needs: str = "", *, allows: str = "", some: str = "") -> Group:
+    """Returns a group of attributes and children; each argument holds space-separated names."""
     return Group(tuple(needs.split()), tuple(allows.split()), tuple(some.split()))
 
 
@@ -220,10 +234,8 @@ def shape_either(
     return Either(groups, required, release(since), release(until))
 
 
-# Which names are valid ids.
-#
-# An id is an NCName with the letters of the first editions of XML 1.0 (appendix B there). libxml2
-# still requires these, so characters beyond U+FFFF are invalid.
+# Valid ids. An id is an NCName with the letters of the first editions of XML 1.0 (appendix B there).
+# libxml2 still requires these letters, so characters beyond U+FFFF are invalid.
 
 BLANK = " \t\r\n"
 """White space in XML."""
@@ -262,7 +274,7 @@ _LATER = """
 
 
 def is_ncname(text: str) -> bool:
-    """True for a name without a colon."""
+    """Returns whether `text` is an NCName: an XML name without a colon."""
     if _ASCII.fullmatch(text):
         return True
     return not text.isascii() and _names().fullmatch(text) is not None
@@ -276,95 +288,97 @@ def fault(text: str) -> str:
         if is_ncname("_" + text[0]):
             return f"it begins with '{text[0]}'"
         return f"it contains '{text[0]}'"
-    bad = next((c for c in text if not is_ncname("_" + c)), "")
-    return "it contains a space" if bad in BLANK else f"it contains '{bad}'"
+    invalid = next((char for char in text if not is_ncname("_" + char)), "")
+    return "it contains a space" if invalid in BLANK else f"it contains '{invalid}'"
 
 
 @cache
 def _names() -> re.Pattern[str]:
-    letters, later = _ranges(_LETTERS), _ranges(_LATER)
-    return re.compile(f"[A-Za-z_{letters}][A-Za-z0-9_.{letters}{later}-]*")
+    letters, others = _ranges(_LETTERS), _ranges(_LATER)
+    return re.compile(f"[A-Za-z_{letters}][A-Za-z0-9_.{letters}{others}-]*")
 
 
 def _ranges(table: str) -> str:
-    """The table as the content of a regular expression's character class."""
-    ends = (entry.partition("-") for entry in table.split())
-    return "".join(f"\\u{int(a, 16):04X}-\\u{int(b or a, 16):04X}" for a, _, b in ends)
+    """Returns a table of code points as the content of a regular expression's character class."""
+    bounds = (entry.partition("-") for entry in table.split())
+    return "".join(
+        f"\\u{int(low, 16):04X}-\\u{int(high or low, 16):04X}" for low, _, high in bounds
+    )
 
 
 # Attributes and children that exclude or require each other.
 
 
 def eithers(
-    element: Element, present: set[str], rules: tuple[Either, ...], *, lenient: bool
+    element: Element, present: set[str], choices: tuple[Either, ...], *, lenient: bool
 ) -> Iterator[Refusal]:
-    """`present` contains attributes by name and children as `<tag>`.
+    """Yields the errors of an element that does not satisfy the choices in `choices`.
 
-    `lenient`: something here exists only in another schema, and may stand in for what seems to be
-    missing.
-    """
-    told: set[str] = set()
-    for either in rules:
-        for refusal, about in _either(element, present, either, lenient):
-            if about not in told:
-                told.add(about)
+    `present` holds its attributes by name and its children as `<tag>`. `lenient` means that the element has
+    something that exists only in another schema, which may stand in for what seems to be missing."""
+    reported: set[str] = set()
+    for choice in choices:
+        for refusal, name in _either(element, present, choice, lenient):
+            if name not in reported:
+                reported.add(name)
                 yield refusal
 
 
 def _either(
-    element: Element, present: set[str], either: Either, lenient: bool
+    element: Element, present: set[str], choice: Either, lenient: bool
 ) -> Iterator[tuple[Refusal, str]]:
-    """The faults, each with the name it is about, so that two rules do not report the same one."""
-    members = {name for group in either.groups for name in group.members}
-    here = present & members
-    if not here and (lenient or not either.required):
+    """Yields the errors for one choice, each with the name that it is about, so that two choices do not
+    report the same error."""
+    members = {name for group in choice.groups for name in group.members}
+    used = present & members
+    if not used and (lenient or not choice.required):
         return
-    if any(_fits(group, here) for group in either.groups):
+    if any(_fits(group, used) for group in choice.groups):
         return
-    group = max(either.groups, key=lambda g: _likeness(g, here))
-    if not here.intersection(group.key):
+    group = max(choice.groups, key=lambda candidate: _likeness(candidate, used))
+    if not used.intersection(group.key):
         about = " ".join(sorted(group.needs))
-        forms = phrase.either([_form(group) for group in either.groups])
-        message = f"<{element.tag}> without {forms}"
+        alternatives = phrase.either([_form(group) for group in choice.groups])
+        message = f"<{element.tag}> without {alternatives}"
         yield Refusal(Stage.SCHEMA, message, element.span), about
         return
-    anchor = next(name for name in group.key if name in here)
-    extra = here.difference(group.members)
-    for name in (member for group in either.groups for member in group.members if member in extra):
+    anchor = next(name for name in group.key if name in used)
+    extra = used.difference(group.members)
+    for name in (member for group in choice.groups for member in group.members if member in extra):
         extra.discard(name)
         message = f"{quoted(name)} cannot be combined with {quoted(anchor)}"
         note = Note(place(element, anchor), f"{quoted(anchor)} is here")
         yield Refusal(Stage.SCHEMA, message, place(element, name), "", (note,)), name
     for name in group.needs:
-        if name not in here:
+        if name not in used:
             message = f"{quoted(anchor)} without {quoted(name)}"
             if anchor == "id" or name == "id":
                 message = f"<{element.tag}> without {quoted(name)}"
             yield Refusal(Stage.SCHEMA, message, element.span), name
-    if group.some and not here.intersection(group.some):
+    if group.some and not used.intersection(group.some):
         names = phrase.either([quoted(name) for name in group.some])
         yield Refusal(Stage.SCHEMA, f"<{element.tag}> without {names}", element.span), names
 
 
-def _fits(group: Group, here: set[str]) -> bool:
+def _fits(group: Group, used: set[str]) -> bool:
     return (
-        here.issuperset(group.needs)
-        and here.issubset(group.members)
-        and (not group.some or not here.isdisjoint(group.some))
+        used.issuperset(group.needs)
+        and used.issubset(group.members)
+        and (not group.some or not used.isdisjoint(group.some))
     )
 
 
-def _likeness(group: Group, here: set[str]) -> tuple[int, int]:
-    """How likely it is that the author meant this group."""
-    needed = sum(name in here for name in group.needs)
-    complete = needed == len(group.needs) and (not group.some or not here.isdisjoint(group.some))
+def _likeness(group: Group, used: set[str]) -> tuple[int, int]:
+    """Returns a sort key that is highest for the group that the author most likely meant."""
+    needed = sum(name in used for name in group.needs)
+    complete = needed == len(group.needs) and (not group.some or not used.isdisjoint(group.some))
     return 2 * (complete and needed > 0) + (needed > 0), sum(
-        member in here for member in group.members
+        member in used for member in group.members
     )
 
 
 def place(element: Element, name: str) -> Span:
-    """The place of an attribute, or of the first child `<tag>`."""
+    """Returns the span of an attribute, or of the first child if `name` is written `<tag>`."""
     if name.startswith("<"):
         child = element.first(name[1:-1])
         return element.span if child is None else child.span
@@ -372,6 +386,7 @@ def place(element: Element, name: str) -> Span:
 
 
 def quoted(name: str) -> str:
+    """Returns a name for a message: an attribute in quotes, a `<tag>` as it is."""
     return name if name.startswith("<") else f"'{name}'"
 
 
@@ -382,14 +397,16 @@ def _form(group: Group) -> str:
     return " with ".join(names)
 
 
-# Suggestions for misspelt words, for a limited number of words.
+# Suggestions for misspelt names.
 
 BUDGET = 200
-"""How many different words are looked up in one run. A file with more is not misspelt but hostile."""
+"""How many different words get a suggestion in one run. A file with more unknown words is probably
+hostile."""
 
 
 class Nearest:
-    """Caches its suggestions; once its budget of words is used up, it makes no new ones."""
+    """Suggests the candidate that a misspelt word resembles, and caches the result. After `budget`
+    different words it makes no new suggestions."""
 
     def __init__(self, budget: int = BUDGET) -> None:
         self._budget = budget

@@ -1,5 +1,7 @@
-"""All options of Pacemaker, and how to find one. From the daemons' own meta-data (2.1.5) and the
-sources of 2.1.10 and 3.0.2; what differs between releases was tried on them."""
+"""All options of Pacemaker, and functions that look them up.
+
+The tables are in `cluster`, `fencing` and `resource`. They come from the daemons' own meta-data (2.1.5) and
+the sources of 2.1.10 and 3.0.2. Differences between releases were tested on those releases."""
 
 from __future__ import annotations
 
@@ -28,85 +30,102 @@ _INHERITED = {
     Place.CLONE: (Place.CLONE, Place.RESOURCE),
     Place.BUNDLE: (Place.RESOURCE,),
 }
-"""Where a resource inherits from, the names of the resource count too."""
+"""The places whose options are valid on a group, clone or bundle. The resources inside inherit their meta
+attributes."""
 
 
 @cache
 def _table(place: Place, pacemaker: Target) -> Mapping[str, Option]:
-    """Every name that counts at a place, older names too; a newer name comes before an older one."""
+    """Returns the options that a release reads at a place, by their current and older names. A current name
+    overrides an equal older name of another option."""
     rows = [
-        option for p in _INHERITED.get(place, (place,)) for option in OPTIONS if option.place is p
+        option
+        for source in _INHERITED.get(place, (place,))
+        for option in OPTIONS
+        if option.place is source
     ]
     known = [row for row in rows if row.known_to(pacemaker)]
-    found = {old: o for o in known for old in o.legacy}
+    by_name = {legacy: row for row in known for legacy in row.legacy}
     for row in reversed(known):
-        found[row.name] = row
-    return MappingProxyType(found)
+        by_name[row.name] = row
+    return MappingProxyType(by_name)
 
 
 def option(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker) -> Option | None:
-    """The option with this name, or with this older name if that still works. None: the release
-    stores the name and ignores it."""
-    found = _table(place, pacemaker).get(name)
-    if found is None and place is Place.NODE and name.startswith("#health"):
+    """Returns the option with this name, or with this older name if that still works.
+
+    None means that the release stores the name but ignores it."""
+    row = _table(place, pacemaker).get(name)
+    if row is None and place is Place.NODE and name.startswith("#health"):
         return _table(place, pacemaker)["#health"]
-    return found
+    return row
 
 
 def names(place: Place, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[str, ...]:
-    """The names that count at a place, without the older ones."""
-    return tuple(name for name, o in _table(place, pacemaker).items() if name == o.name)
+    """Returns the current names of the options that a release reads at a place."""
+    return tuple(name for name, row in _table(place, pacemaker).items() if name == row.name)
 
 
 @cache
 def spellings(
     name: str, pacemaker: Target = DEFAULTS.pacemaker, *, translated: bool = False
 ) -> tuple[str, ...]:
-    """All names of a cluster property that a release reads, by any name that it ever had; the one that counts
-    first is first. `translated`: in a CIB of a schema before 3.0 Pacemaker renames the oldest ones itself."""
-    ever = (name, *(n for row in rows(Place.PROPERTY, name) for n in (row.name, *row.legacy)))
-    known = next(filter(None, (option(Place.PROPERTY, one, pacemaker) for one in ever)), None)
-    found = (known.name, *known.legacy) if known else (name,)
-    older = (
-        old for (place, old), new in INSTEAD.items() if place is Place.PROPERTY and new in found
+    """Returns all names under which a release reads a cluster property, in order of precedence.
+
+    `name` is any name that the property ever had. `translated` means that the CIB has a schema before 3.0,
+    so that Pacemaker itself renames the oldest names."""
+    all_names = (
+        name,
+        *(alias for row in rows(Place.PROPERTY, name) for alias in (row.name, *row.legacy)),
     )
-    return (*found, *older) if translated else found
+    current = next(
+        filter(None, (option(Place.PROPERTY, alias, pacemaker) for alias in all_names)), None
+    )
+    accepted = (current.name, *current.legacy) if current else (name,)
+    older = (
+        old for (place, old), new in INSTEAD.items() if place is Place.PROPERTY and new in accepted
+    )
+    return (*accepted, *older) if translated else accepted
 
 
 def near(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker) -> str | None:
-    """The name that was probably meant: case and `_` for `-` first, then a misspelling."""
+    """Returns the name that was probably meant. It first tries other case and `-` for `_`, then a typo."""
     table = _table(place, pacemaker)
-    plain = name.lower().replace("_", "-")
-    same = next((n for n in table if n.lower().replace("_", "-") == plain), None)
-    meant = same if same is not None else suggest(name, list(table))
-    return None if meant is None else table[meant].name
+    normalized = name.lower().replace("_", "-")
+    equivalent = next(
+        (known for known in table if known.lower().replace("_", "-") == normalized), None
+    )
+    suggestion = equivalent if equivalent is not None else suggest(name, list(table))
+    return None if suggestion is None else table[suggestion].name
 
 
 def elsewhere(name: str, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[Place, ...]:
-    """The places that know an option of that name, as `timeout` given to a resource."""
+    """Returns the places that have an option of this name, e.g. operations for a `timeout` that was set on
+    a resource."""
     known = (
         option
         for option in OPTIONS
         if name in (option.name, *option.legacy) and option.known_to(pacemaker)
     )
-    return tuple(dict.fromkeys(o.place for o in known))
+    return tuple(dict.fromkeys(row.place for row in known))
 
 
 def rows(place: Place, name: str) -> tuple[Option, ...]:
-    """Everything that any release knows under a name, for those that do not know it now."""
+    """Returns the rows of all releases for a name. They explain a name that the target release does not
+    know."""
     return _rows(place).get(name, ())
 
 
 @cache
 def _rows(place: Place) -> Mapping[str, tuple[Option, ...]]:
-    found: dict[str, tuple[Option, ...]] = {}
+    by_name: dict[str, tuple[Option, ...]] = {}
     for row in OPTIONS:
         if row.place is place:
             for name in dict.fromkeys((row.name, *row.legacy)):
-                found[name] = (*found.get(name, ()), row)
-    return MappingProxyType(found)
+                by_name[name] = (*by_name.get(name, ()), row)
+    return MappingProxyType(by_name)
 
 
 def instead(place: Place, name: str) -> str | None:
-    """What to write for a name that no release reads any more."""
+    """Returns what to write instead of a name that no release reads any more."""
     return INSTEAD.get((place, name))

@@ -1,4 +1,4 @@
-"""Cluster properties, without those about fencing."""
+"""The cluster properties, except those about fencing."""
 
 from __future__ import annotations
 
@@ -40,7 +40,8 @@ def _row(
 
 
 def _joining(name: str, meaning: str, default: str, legacy: str) -> tuple[Option, ...]:
-    """A time of the controller that once had a name with `crmd-`; 2.1.10 warns of that name."""
+    """Returns the rows of a controller option whose old name began with `crmd-`. 2.1.10 warns about that
+    name, and 3.0 ignores it."""
     return (
         _row(
             name,

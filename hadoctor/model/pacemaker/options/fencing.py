@@ -4,23 +4,22 @@ from __future__ import annotations
 
 from hadoctor.model.pacemaker.option import Option, Place, Type
 
-P = Place.PROPERTY
-
 
 def _renamed(old: str, new: str, row: Option, release: str = "3.0.2") -> tuple[Option, ...]:
-    """An option that a release renamed. It warns of the old name; releases before ignore the new one."""
-    now = row._replace(name=new, since=release, until="", legacy=(old,), legacy_warns=True)
-    return row._replace(name=old, until=row.until or release), now._replace(renamed=release)
+    """Returns the two rows of an option that `release` renamed. That release warns about the old name, and
+    earlier releases ignore the new name."""
+    current = row._replace(name=new, since=release, until="", legacy=(old,), legacy_warns=True)
+    return row._replace(name=old, until=row.until or release), current._replace(renamed=release)
 
 
-_ACTION = Option(P, "", Type.WORD, "how to fence a node", "reboot")
+_ACTION = Option(Place.PROPERTY, "", Type.WORD, "how to fence a node", "reboot")
 
 PROPERTIES: tuple[Option, ...] = (
     *_renamed(
         "stonith-enabled",
         "fencing-enabled",
         Option(
-            P,
+            Place.PROPERTY,
             "",
             Type.BOOLEAN,
             "fence nodes that are lost or cannot stop a resource",
@@ -38,7 +37,7 @@ PROPERTIES: tuple[Option, ...] = (
         "stonith-timeout",
         "fencing-timeout",
         Option(
-            P,
+            Place.PROPERTY,
             "",
             Type.INTERVAL,
             "how long a fencing action may take unless the device has its own pcmk_ACTION_timeout",
@@ -49,7 +48,7 @@ PROPERTIES: tuple[Option, ...] = (
         "stonith-max-attempts",
         "fencing-max-attempts",
         Option(
-            P,
+            Place.PROPERTY,
             "",
             Type.POSITIVE,
             "failed attempts before the cluster stops fencing a node for a while",
@@ -60,7 +59,7 @@ PROPERTIES: tuple[Option, ...] = (
         "stonith-watchdog-timeout",
         "fencing-watchdog-timeout",
         Option(
-            P,
+            Place.PROPERTY,
             "",
             Type.SIGNED_TIMEOUT,
             "after this time a lost node counts as reset by its watchdog; 0: never",
@@ -73,7 +72,7 @@ PROPERTIES: tuple[Option, ...] = (
         "fence-reaction",
         "fencing-reaction",
         Option(
-            P,
+            Place.PROPERTY,
             "",
             Type.WORD,
             "what a node does when it is notified of its own fencing",
@@ -82,7 +81,7 @@ PROPERTIES: tuple[Option, ...] = (
         ),
     ),
     Option(
-        P,
+        Place.PROPERTY,
         "startup-fencing",
         Type.BOOLEAN,
         "fence nodes that have not been seen since the start",
@@ -91,7 +90,7 @@ PROPERTIES: tuple[Option, ...] = (
         note="with false, nodes that were never seen are assumed to be dead",
     ),
     Option(
-        P,
+        Place.PROPERTY,
         "have-watchdog",
         Type.BOOLEAN,
         "whether SBD was running when Pacemaker started",
@@ -100,7 +99,7 @@ PROPERTIES: tuple[Option, ...] = (
         note="set by Pacemaker; set by hand, it hides missing fencing",
     ),
     Option(
-        P,
+        Place.PROPERTY,
         "concurrent-fencing",
         Type.BOOLEAN,
         "fence several nodes at once",
@@ -108,7 +107,7 @@ PROPERTIES: tuple[Option, ...] = (
         until="3.0",
     ),
     Option(
-        P,
+        Place.PROPERTY,
         "concurrent-fencing",
         Type.BOOLEAN,
         "fence several nodes at once",
@@ -118,7 +117,7 @@ PROPERTIES: tuple[Option, ...] = (
         note="3.0.2 warns if it is false",
     ),
     Option(
-        P,
+        Place.PROPERTY,
         "priority-fencing-delay",
         Type.INTERVAL,
         "after a split, wait before fencing the nodes whose resources have a higher priority",
@@ -126,7 +125,7 @@ PROPERTIES: tuple[Option, ...] = (
         note="at least twice pcmk_delay_base or pcmk_delay_max; needs resources with a priority",
     ),
     Option(
-        P,
+        Place.PROPERTY,
         "node-pending-timeout",
         Type.INTERVAL,
         "fence a node that has joined but is not ready within this time; 0: never",
@@ -134,7 +133,7 @@ PROPERTIES: tuple[Option, ...] = (
         since="2.1.7",
     ),
     Option(
-        P,
+        Place.PROPERTY,
         "fence-remote-without-quorum",
         Type.BOOLEAN,
         "a partition without quorum may fence remote nodes",
@@ -143,7 +142,7 @@ PROPERTIES: tuple[Option, ...] = (
         until="3.0",
     ),
     Option(
-        P,
+        Place.PROPERTY,
         "fence-remote-without-quorum",
         Type.BOOLEAN,
         "a partition without quorum may fence remote nodes",
@@ -153,9 +152,8 @@ PROPERTIES: tuple[Option, ...] = (
     ),
 )
 
-F = Place.FENCE
 _HOST_ARGUMENT = Option(
-    F,
+    Place.FENCE,
     "pcmk_host_argument",
     Type.TEXT,
     "the agent's parameter for the node to fence; none: the agent gets no such parameter",
@@ -164,10 +162,11 @@ _HOST_ARGUMENT = Option(
 
 
 def _for(action: str) -> tuple[Option, ...]:
-    """The three parameters for one action of the agent."""
+    """Returns the parameters pcmk_ACTION_action, pcmk_ACTION_timeout and pcmk_ACTION_retries for one
+    action."""
     return (
         Option(
-            F,
+            Place.FENCE,
             f"pcmk_{action}_action",
             Type.TEXT,
             f"the command to give to the agent for {action}",
@@ -175,7 +174,7 @@ def _for(action: str) -> tuple[Option, ...]:
             advanced=True,
         ),
         Option(
-            F,
+            Place.FENCE,
             f"pcmk_{action}_timeout",
             Type.TIMEOUT,
             f"how long {action} may take, instead of the timeout for all",
@@ -183,7 +182,7 @@ def _for(action: str) -> tuple[Option, ...]:
             advanced=True,
         ),
         Option(
-            F,
+            Place.FENCE,
             f"pcmk_{action}_retries",
             Type.INTEGER,
             f"how often {action} is tried within its timeout",
@@ -199,14 +198,16 @@ PARAMETERS: tuple[Option, ...] = (
         default="port or plug if the agent has it, otherwise none", since="3.0"
     ),
     Option(
-        F,
+        Place.FENCE,
         "pcmk_host_map",
         Type.TEXT,
         "the ports of the device for each node: node1:1;node2:2,3",
     ),
-    Option(F, "pcmk_host_list", Type.TEXT, "the nodes that the device can fence: node1,node2"),
     Option(
-        F,
+        Place.FENCE, "pcmk_host_list", Type.TEXT, "the nodes that the device can fence: node1,node2"
+    ),
+    Option(
+        Place.FENCE,
         "pcmk_host_check",
         Type.WORD,
         "how the fencer finds out which nodes the device can fence",
@@ -215,7 +216,7 @@ PARAMETERS: tuple[Option, ...] = (
         words=("dynamic-list", "static-list", "status", "none"),
     ),
     Option(
-        F,
+        Place.FENCE,
         "pcmk_delay_max",
         Type.INTERVAL,
         "a random delay before off and reboot, so that two nodes do not fence each other",
@@ -223,14 +224,18 @@ PARAMETERS: tuple[Option, ...] = (
         note="upper limit of the whole delay, including pcmk_delay_base",
     ),
     Option(
-        F,
+        Place.FENCE,
         "pcmk_delay_base",
         Type.TEXT,
         "a fixed delay before off and reboot: a time, or a time per node: node1:1s;node2:10s",
         "0s",
     ),
     Option(
-        F, "pcmk_action_limit", Type.INTEGER, "concurrent actions on the device; -1: no limit", "1"
+        Place.FENCE,
+        "pcmk_action_limit",
+        Type.INTEGER,
+        "concurrent actions on the device; -1: no limit",
+        "1",
     ),
     *(
         row

@@ -8,15 +8,14 @@ from types import MappingProxyType
 
 from hadoctor.model.pacemaker.option import Option, Place, Type
 
-# Meta-attributes of resources and groups. Members inherit those of their group, the resource in a
-# clone or bundle those of the clone or bundle; rsc_defaults come last.
+# Meta-attributes of resources and groups. Members inherit those of their group, and the resource in a clone
+# or bundle inherits those of the clone or bundle. rsc_defaults have the lowest priority.
 
-R = Place.RESOURCE
 
 ROLES = ("Stopped", "Started", "Unpromoted", "Promoted", "Slave", "Master")
 
 _THRESHOLD = Option(
-    R,
+    Place.RESOURCE,
     "migration-threshold",
     Type.SCORE,
     "number of failures after which the resource leaves the node",
@@ -25,7 +24,7 @@ _THRESHOLD = Option(
     " failed start is enough unless start-failure-is-fatal is false",
 )
 _MANAGED = Option(
-    R,
+    Place.RESOURCE,
     "is-managed",
     Type.BOOLEAN,
     "the cluster may start and stop the resource; monitors continue in any case",
@@ -34,7 +33,7 @@ _MANAGED = Option(
     note="with false, failures are not recovered; easily forgotten",
 )
 _TARGET_ROLE = Option(
-    R,
+    Place.RESOURCE,
     "target-role",
     Type.WORD,
     "the state that the cluster keeps the resource in",
@@ -44,7 +43,7 @@ _TARGET_ROLE = Option(
     " promotable clones; set by `crm resource stop`, and easily forgotten",
 )
 _PRIORITY = Option(
-    R,
+    Place.RESOURCE,
     "priority",
     Type.SCORE,
     "importance: if not all resources can run, those with a lower priority are stopped first",
@@ -54,7 +53,7 @@ _PRIORITY = Option(
 RESOURCE: tuple[Option, ...] = (
     _PRIORITY,
     Option(
-        R,
+        Place.RESOURCE,
         "critical",
         Type.BOOLEAN,
         "the resource may cause resources that are colocated with it to move, too",
@@ -65,14 +64,14 @@ RESOURCE: tuple[Option, ...] = (
     _TARGET_ROLE,
     _MANAGED,
     Option(
-        R,
+        Place.RESOURCE,
         "maintenance",
         Type.BOOLEAN,
         "leave the resource alone: no start, no stop, no monitoring",
         "false",
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "resource-stickiness",
         Type.SCORE,
         "how strongly the resource prefers its current node",
@@ -81,7 +80,7 @@ RESOURCE: tuple[Option, ...] = (
         unreadable="0",
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "requires",
         Type.WORD,
         "what the resource waits for before it starts",
@@ -94,7 +93,7 @@ RESOURCE: tuple[Option, ...] = (
     _THRESHOLD._replace(since="2.1.9", until="3.0", unreadable=""),
     _THRESHOLD._replace(since="3.0"),
     Option(
-        R,
+        Place.RESOURCE,
         "failure-timeout",
         Type.INTERVAL,
         "failures expire after this time; 0: never",
@@ -103,7 +102,7 @@ RESOURCE: tuple[Option, ...] = (
         note="checked at least every cluster-recheck-interval",
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "multiple-active",
         Type.WORD,
         "what to do when the resource is found running on several nodes",
@@ -111,7 +110,7 @@ RESOURCE: tuple[Option, ...] = (
         words=("block", "stop_only", "stop_start", "stop_unexpected"),
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "allow-migrate",
         Type.BOOLEAN,
         "move the resource without stopping it; the agent needs migrate_to and migrate_from",
@@ -119,7 +118,7 @@ RESOURCE: tuple[Option, ...] = (
         unreadable="false",
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "allow-unhealthy-nodes",
         Type.BOOLEAN,
         "the resource may run on nodes that are not healthy",
@@ -127,30 +126,36 @@ RESOURCE: tuple[Option, ...] = (
         since="2.1.3",
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "container-attribute-target",
         Type.TEXT,
         "host: attributes of a resource in a bundle are set on the node, not on the container",
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "remote-node",
         Type.TEXT,
         "the resource is a virtual machine or container that joins the cluster as a node with this"
         " name",
         note="no other node or resource may have this name",
     ),
-    Option(R, "remote-addr", Type.TEXT, "address of the guest node", "its name"),
-    Option(R, "remote-port", Type.PORT, "port of pacemaker-remoted in the guest node", "3121"),
+    Option(Place.RESOURCE, "remote-addr", Type.TEXT, "address of the guest node", "its name"),
     Option(
-        R,
+        Place.RESOURCE,
+        "remote-port",
+        Type.PORT,
+        "port of pacemaker-remoted in the guest node",
+        "3121",
+    ),
+    Option(
+        Place.RESOURCE,
         "remote-connect-timeout",
         Type.TIMEOUT,
         "how long to wait for the connection to the guest node",
         "60s",
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "remote-allow-migrate",
         Type.BOOLEAN,
         "the connection of the guest node moves with it without a stop",
@@ -158,7 +163,7 @@ RESOURCE: tuple[Option, ...] = (
         unreadable="false",
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "restart-type",
         Type.WORD,
         "whether the resource restarts together with one that it follows in an optional order",
@@ -169,7 +174,7 @@ RESOURCE: tuple[Option, ...] = (
         note="the kind of the order constraint has the same effect",
     ),
     Option(
-        R,
+        Place.RESOURCE,
         "provides",
         Type.TEXT,
         "unfencing: a fence device that must turn nodes on before they can run resources",
@@ -208,16 +213,19 @@ GROUP: tuple[Option, ...] = (
 
 # Clones, promotable or not, `ms` included.
 
-CLONE_C = Place.CLONE
 
 _CLONE_PROMOTED = Option(
-    CLONE_C, "promoted-max", Type.INTEGER, "instances that may be promoted", "1"
+    Place.CLONE, "promoted-max", Type.INTEGER, "instances that may be promoted", "1"
 )
 _PROMOTED_NODE = Option(
-    CLONE_C, "promoted-node-max", Type.INTEGER, "instances that may be promoted on one node", "1"
+    Place.CLONE,
+    "promoted-node-max",
+    Type.INTEGER,
+    "instances that may be promoted on one node",
+    "1",
 )
 _UNIQUE = Option(
-    CLONE_C,
+    Place.CLONE,
     "globally-unique",
     Type.BOOLEAN,
     "the instances differ from each other",
@@ -226,16 +234,12 @@ _UNIQUE = Option(
 )
 
 
-# Bundles: the attributes of their container, network and storage. `masters`, `rkt` and the like
-# of old releases are the schema's business.
+# Bundles: the attributes of their container, network and storage. The schema decides which releases
+# accept old forms such as `masters` and `rkt`.
 
-BUNDLE_C = Place.CONTAINER
-BUNDLE_N = Place.NETWORK
-P = Place.PORT_MAPPING
-S = Place.STORAGE_MAPPING
 
 _BUNDLE_PROMOTED = Option(
-    BUNDLE_C,
+    Place.CONTAINER,
     "promoted-max",
     Type.INTEGER,
     "containers whose resource may be promoted; above 0 the resource is promotable",
@@ -245,13 +249,16 @@ _BUNDLE_PROMOTED = Option(
 
 # Attributes of an operation; op_defaults takes the same names.
 
-O = Place.OPERATION  # noqa: E741
 
 _PENDING = Option(
-    O, "record-pending", Type.BOOLEAN, "record operations that have begun but not finished", "true"
+    Place.OPERATION,
+    "record-pending",
+    Type.BOOLEAN,
+    "record operations that have begun but not finished",
+    "true",
 )
 _TIMEOUT = Option(
-    O,
+    Place.OPERATION,
     "timeout",
     Type.TIMEOUT,
     "an operation that takes longer has failed",
@@ -259,13 +266,8 @@ _TIMEOUT = Option(
 )
 
 
-# Node attributes that the cluster itself reads. Any other name is for rules and agents.
-
-NODE_N = Place.NODE
-
-
-# Names that meant something once: Pacemaker 2.x and 3.x know them no more. The schemas from 3.0 to
-# 3.10 refuse most of the properties; 4.0 takes and ignores them.
+# Names that Pacemaker 2.x and 3.x no longer know. The schemas from 3.0 to 3.10 reject most of these
+# properties; 4.0 accepts and ignores them.
 
 _SPELLED = (
     "cluster-recheck-interval dc-deadtime election-timeout no-quorum-policy remove-after-stop"
@@ -300,14 +302,15 @@ INSTEAD: Mapping[tuple[Place, str], str] = MappingProxyType(
         (Place.OPERATION, "role_after_failure"): "on-fail",
     }
 )
-"""What to write instead, by place and name."""
+"""The replacement of each retired option, by its place and name."""
 
 
 OPTIONS: tuple[Option, ...] = (
     *RESOURCE,
     *GROUP,
+    # Clones
     Option(
-        CLONE_C,
+        Place.CLONE,
         "clone-max",
         Type.INTEGER,
         "how many instances there are",
@@ -316,7 +319,7 @@ OPTIONS: tuple[Option, ...] = (
         note="with 0 there are none",
     ),
     Option(
-        CLONE_C,
+        Place.CLONE,
         "clone-node-max",
         Type.INTEGER,
         "how many instances may run on one node",
@@ -324,7 +327,7 @@ OPTIONS: tuple[Option, ...] = (
         unreadable="0",
     ),
     Option(
-        CLONE_C,
+        Place.CLONE,
         "clone-min",
         Type.INTEGER,
         "instances that must run before resources ordered after the clone can start",
@@ -333,7 +336,7 @@ OPTIONS: tuple[Option, ...] = (
     _UNIQUE._replace(until="3.0"),
     _UNIQUE._replace(default="true if clone-node-max is above 1, otherwise false", since="3.0"),
     Option(
-        CLONE_C,
+        Place.CLONE,
         "notify",
         Type.BOOLEAN,
         "the agent is notified before and after instances start, stop or change their role",
@@ -341,14 +344,14 @@ OPTIONS: tuple[Option, ...] = (
         note="ocf:linbit:drbd and some databases need it",
     ),
     Option(
-        CLONE_C,
+        Place.CLONE,
         "ordered",
         Type.BOOLEAN,
         "instances start one after the other, not all at once",
         "false",
     ),
     Option(
-        CLONE_C,
+        Place.CLONE,
         "interleave",
         Type.BOOLEAN,
         "an instance depends only on the instance of the other clone on the same node",
@@ -356,7 +359,7 @@ OPTIONS: tuple[Option, ...] = (
         note="without it, a dependent clone restarts everywhere when one instance restarts",
     ),
     Option(
-        CLONE_C,
+        Place.CLONE,
         "promotable",
         Type.BOOLEAN,
         "instances can be promoted; the agent needs promote and demote",
@@ -366,16 +369,17 @@ OPTIONS: tuple[Option, ...] = (
     _CLONE_PROMOTED._replace(legacy=("master-max",), legacy_warns=True, since="2.1.8"),
     _PROMOTED_NODE._replace(legacy=("master-node-max",), until="2.1.8"),
     _PROMOTED_NODE._replace(legacy=("master-node-max",), legacy_warns=True, since="2.1.8"),
-    Option(BUNDLE_C, "image", Type.TEXT, "the image of the container; needed"),
+    # Bundles
+    Option(Place.CONTAINER, "image", Type.TEXT, "the image of the container; needed"),
     Option(
-        BUNDLE_C,
+        Place.CONTAINER,
         "replicas",
         Type.POSITIVE,
         "how many containers there are",
         "promoted-max, otherwise 1",
     ),
     Option(
-        BUNDLE_C,
+        Place.CONTAINER,
         "replicas-per-host",
         Type.POSITIVE,
         "containers that may run on one node",
@@ -386,57 +390,74 @@ OPTIONS: tuple[Option, ...] = (
     _BUNDLE_PROMOTED._replace(legacy=("masters",), legacy_warns=True, since="2.1.8", until="3.0"),
     _BUNDLE_PROMOTED._replace(since="3.0"),
     Option(
-        BUNDLE_C,
+        Place.CONTAINER,
         "network",
         Type.TEXT,
         "network of the container, as the container program names it",
     ),
     Option(
-        BUNDLE_C,
+        Place.CONTAINER,
         "run-command",
         Type.TEXT,
         "what runs in the container",
         "pacemaker-remoted with a resource inside, otherwise the command of the image",
     ),
     Option(
-        BUNDLE_C, "options", Type.TEXT, "further options for the command that creates the container"
+        Place.CONTAINER,
+        "options",
+        Type.TEXT,
+        "further options for the command that creates the container",
     ),
     Option(
-        BUNDLE_N,
+        Place.NETWORK,
         "ip-range-start",
         Type.TEXT,
         "address of the first container; each further one gets the next",
         note="a resource inside needs this or control-port",
     ),
     Option(
-        BUNDLE_N, "control-port", Type.PORT, "port of pacemaker-remoted in the container", "3121"
+        Place.NETWORK,
+        "control-port",
+        Type.PORT,
+        "port of pacemaker-remoted in the container",
+        "3121",
     ),
-    Option(BUNDLE_N, "host-netmask", Type.INTEGER, "prefix length for the addresses", "32"),
+    Option(Place.NETWORK, "host-netmask", Type.INTEGER, "prefix length for the addresses", "32"),
     Option(
-        BUNDLE_N,
+        Place.NETWORK,
         "host-interface",
         Type.TEXT,
         "interface of the node for the addresses",
         "the one that has the network",
     ),
     Option(
-        BUNDLE_N, "add-host", Type.BOOLEAN, "the containers' names go into their /etc/hosts", "true"
+        Place.NETWORK,
+        "add-host",
+        Type.BOOLEAN,
+        "the containers' names go into their /etc/hosts",
+        "true",
     ),
-    Option(P, "port", Type.PORT, "port on the address of the container"),
-    Option(P, "internal-port", Type.PORT, "port inside the container", "port"),
-    Option(P, "range", Type.TEXT, "ports from-to, the same inside and outside; instead of port"),
-    Option(S, "source-dir", Type.TEXT, "path on the node"),
+    Option(Place.PORT_MAPPING, "port", Type.PORT, "port on the address of the container"),
+    Option(Place.PORT_MAPPING, "internal-port", Type.PORT, "port inside the container", "port"),
     Option(
-        S,
+        Place.PORT_MAPPING,
+        "range",
+        Type.TEXT,
+        "ports from-to, the same inside and outside; instead of port",
+    ),
+    Option(Place.STORAGE_MAPPING, "source-dir", Type.TEXT, "path on the node"),
+    Option(
+        Place.STORAGE_MAPPING,
         "source-dir-root",
         Type.TEXT,
         "path on the node below which each container has a directory of its own; instead of"
         " source-dir",
     ),
-    Option(S, "target-dir", Type.TEXT, "path in the container"),
-    Option(S, "options", Type.TEXT, "options of the mount: rw, ro, Z"),
+    Option(Place.STORAGE_MAPPING, "target-dir", Type.TEXT, "path in the container"),
+    Option(Place.STORAGE_MAPPING, "options", Type.TEXT, "options of the mount: rw, ro, Z"),
+    # Operations
     Option(
-        O,
+        Place.OPERATION,
         "interval",
         Type.INTERVAL,
         "how often the operation runs; 0: only when needed",
@@ -453,7 +474,7 @@ OPTIONS: tuple[Option, ...] = (
         since="2.1.8", note="without a unit it means seconds; no ISO 8601; 0 means the default"
     ),
     Option(
-        O,
+        Place.OPERATION,
         "on-fail",
         Type.WORD,
         "what to do when the operation fails",
@@ -466,17 +487,24 @@ OPTIONS: tuple[Option, ...] = (
         " standby need fencing",
     ),
     Option(
-        O,
+        Place.OPERATION,
         "role",
         Type.WORD,
         "the monitor runs only where the resource is in this role",
         words=("Stopped", "Started", "Promoted", "Unpromoted", "Master", "Slave"),
         note="a promotable clone needs a monitor for each role, with different intervals",
     ),
-    Option(O, "enabled", Type.BOOLEAN, "whether the operation is used", "true"),
-    Option(O, "start-delay", Type.TIMEOUT, "wait before the first run", "0", unreadable="0"),
+    Option(Place.OPERATION, "enabled", Type.BOOLEAN, "whether the operation is used", "true"),
     Option(
-        O,
+        Place.OPERATION,
+        "start-delay",
+        Type.TIMEOUT,
+        "wait before the first run",
+        "0",
+        unreadable="0",
+    ),
+    Option(
+        Place.OPERATION,
         "interval-origin",
         Type.DATE,
         "runs are scheduled relative to this time (ISO 8601)",
@@ -484,18 +512,19 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _PENDING._replace(until="3.0"),
     _PENDING._replace(since="3.0", deprecated="3.0"),
-    Option(O, "name", Type.TEXT, "the action of the agent; needed"),
-    Option(O, "description", Type.TEXT, "a comment"),
+    Option(Place.OPERATION, "name", Type.TEXT, "the action of the agent; needed"),
+    Option(Place.OPERATION, "description", Type.TEXT, "a comment"),
     Option(
-        O,
+        Place.OPERATION,
         "OCF_CHECK_LEVEL",
         Type.INTEGER,
         "how thorough the agent's monitor is; an instance attribute of the operation",
         "0",
         note="the agent's meta-data list the levels as depth",
     ),
+    # Node attributes that the cluster itself reads. Any other name is for rules and agents.
     Option(
-        NODE_N,
+        Place.NODE,
         "standby",
         Type.BOOLEAN,
         "the node runs no resources",
@@ -504,7 +533,7 @@ OPTIONS: tuple[Option, ...] = (
         note="easily forgotten after maintenance",
     ),
     Option(
-        NODE_N,
+        Place.NODE,
         "maintenance",
         Type.BOOLEAN,
         "leave the resources on the node alone: no start, no stop, no monitoring",
@@ -512,7 +541,7 @@ OPTIONS: tuple[Option, ...] = (
         unreadable="false",
     ),
     Option(
-        NODE_N,
+        Place.NODE,
         "terminate",
         Type.TEXT,
         "fence the node: a boolean, or a number that is true above 0",
@@ -520,7 +549,7 @@ OPTIONS: tuple[Option, ...] = (
         note="meant to be set only briefly",
     ),
     Option(
-        NODE_N,
+        Place.NODE,
         "resource-discovery-enabled",
         Type.BOOLEAN,
         "check what already runs on a remote node",
@@ -530,14 +559,14 @@ OPTIONS: tuple[Option, ...] = (
         " does the same",
     ),
     Option(
-        NODE_N,
+        Place.NODE,
         "site-name",
         Type.TEXT,
         "site of the node; in rules it is #site-name",
         "cluster-name",
     ),
     Option(
-        NODE_N,
+        Place.NODE,
         "#health",
         Type.SCORE,
         "health of the node: green, yellow, red or a score; any name that starts with #health counts",
