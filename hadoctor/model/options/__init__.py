@@ -8,14 +8,9 @@ from hadoctor.model.options import links, logging, nodes, system, timers, totem
 
 OPTIONS: tuple[Option, ...] = (
     *totem.OPTIONS,
-    *totem.OPTIONS,
     *timers.OPTIONS,
     *links.OPTIONS,
-    *links.OPTIONS,
-    *nodes.OPTIONS,
-    *nodes.OPTIONS,
     *nodes.OPTIONS,
     *logging.OPTIONS,
-    *system.OPTIONS,
     *system.OPTIONS,
 )

@@ -19,10 +19,6 @@ OPTIONS: tuple[Option, ...] = (
     *cluster.OPTIONS,
     *fencing.OPTIONS,
     *resource.OPTIONS,
-    *resource.OPTIONS,
-    *resource.OPTIONS,
-    *resource.OPTIONS,
-    *resource.OPTIONS,
 )
 
 _INHERITED = {
