@@ -74,10 +74,10 @@ def node_name_vs_uname(
     node = Here(interfaces, identity, names).node(corosync)
     if not isinstance(node, Node) or node.name is None:
         return
-    own = identity.hostname
-    if own.partition(".")[0].lower() != node.name.text.partition(".")[0].lower():
+    hostname = identity.hostname
+    if hostname.partition(".")[0].lower() != node.name.text.partition(".")[0].lower():
         yield Finding(
-            f"node name is '{node.name.text}', but the host name is '{own}'",
+            f"node name is '{node.name.text}', but the host name is '{hostname}'",
             at=node.name.span,
             why="agents and fence devices that use the host name get a different name",
         )

@@ -80,42 +80,45 @@ from hadoctor.rule import Findings, rule
 @rule("NET015", severity=Severity.ERROR)
 def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
     for link in corosync.links:
-        ours = [
+        own_addresses = [
             (member.entry, local)
             for member in link.members
             if (local := interfaces.own(member.address))
         ]
-        # With a mask of one address, as some clouds give it, everything is behind a router.
-        if not ours or ours[0][1].length >= BITS[ours[0][1].literal.family] - 1:
+        # With a host mask, which some clouds assign, every other address is behind a router.
+        if (
+            not own_addresses
+            or own_addresses[0][1].length >= BITS[own_addresses[0][1].literal.family] - 1
+        ):
             continue
-        entry, local = ours[0]
-        networks = {mine.network for _, mine in ours}
-        away = [
+        entry, local = own_addresses[0]
+        own_networks = {own_address.network for _, own_address in own_addresses}
+        outside = [
             member.entry
             for member in link.members
             if isinstance(address := member.address, Literal)
             and address.family == local.literal.family
             and not address.loopback
-            and not any(mine.holds(address) for mine in networks)
+            and not any(network.holds(address) for network in own_networks)
         ]
-        if away:
-            stays = corosync.transport == "udp" and (link.ttl == 1 or link.broadcast)
-            # The networks of two links of this host, and not one behind a router.
-            crossed = all(interfaces.connected(_literal(e)) for e in away)
+        if outside:
+            unroutable = corosync.transport == "udp" and (link.ttl == 1 or link.broadcast)
+            # If this host is in those networks too, two links are mixed up, and no router is involved.
+            swapped = all(interfaces.connected(_literal(other)) for other in outside)
             yield Finding(
-                f"{away[0].pair.key} '{away[0].text}' is not in {local.network},"
+                f"{outside[0].pair.key} '{outside[0].text}' is not in {local.network},"
                 f" the network of '{entry.text}'",
-                at=away[0].span,
+                at=outside[0].span,
                 notes=(
                     Note(entry.span, f"{local} on this host"),
-                    *also([e.span for e in away], "here too"),
+                    *also([other.span for other in outside], "here too"),
                 ),
                 why="routers do not forward multicast and broadcast, so the nodes never see each other"
-                if stays
+                if unroutable
                 else "this host has another address in that network: two links are mixed up"
-                if crossed
+                if swapped
                 else "the link depends on routers, which must be fast and allow its ports",
-                severity=None if stays else Severity.WARNING if crossed else Severity.INFO,
+                severity=None if unroutable else Severity.WARNING if swapped else Severity.INFO,
             )
 
 

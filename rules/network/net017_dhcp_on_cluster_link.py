@@ -49,7 +49,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
 CLOUDS = ("amazon", "google", "microsoft", "oracle", "alibaba")
-"""Virtualization of those that reserve the addresses that they lease."""
+"""The virtualization types of the clouds that reserve the addresses that they lease."""
 
 
 @rule(
@@ -64,7 +64,7 @@ def dhcp_on_cluster_link(
     for node in corosync.nodes:
         for entry in node.addresses.values():
             local = interfaces.own(parse(entry.text))
-            # Addresses of IPv6 are often made by the host itself from what a router announces.
+            # A dynamic IPv6 address often comes from router advertisements (SLAAC), not from DHCP.
             if local is not None and local.dynamic and local.literal.family == 4:
                 yield Finding(
                     f"{entry.pair.key} '{entry.text}' was assigned by DHCP on {local.interface}",

@@ -75,7 +75,7 @@ def unparsable_address(corosync: Corosync) -> Findings:
 
 
 def _fix(entry: Entry) -> Fix | None:
-    """The address without brackets, quotes and prefix length."""
+    """Returns a fix that strips brackets, quotes and the prefix length, if an IP address remains."""
     bare, slash, length = entry.text.strip("\"'[]").partition("/")
     if isinstance(parse(bare), Literal) and (not slash or length.isdigit()):
         return Fix(f"change to {bare}", (set_value(entry.pair, bare),), Applicability.UNSAFE)

@@ -54,25 +54,30 @@ from hadoctor.thing import links
 def address_of_another_node(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
 ) -> Findings:
-    here = Here(interfaces, identity, names)
-    own = here.node(corosync)
-    if not isinstance(own, Node):
+    host = Here(interfaces, identity, names)
+    own_node = host.node(corosync)
+    if not isinstance(own_node, Node):
         return
-    mine = {here.address(entry, corosync.families) for entry in own.addresses.values()}
-    named = corosync.target.since("3.0") and here.by_name(corosync) is own
-    if not named and not all(isinstance(a, Literal) and interfaces.own(a) for a in mine):
-        return  # It was found by an address, and has not all of that node: it may be the other one.
+    own_addresses = {
+        host.address(entry, corosync.families) for entry in own_node.addresses.values()
+    }
+    matched_by_name = corosync.target.since("3.0") and host.by_name(corosync) is own_node
+    if not matched_by_name and not all(
+        isinstance(address, Literal) and interfaces.own(address) for address in own_addresses
+    ):
+        # The node was matched by one address only, so this host may really be the other node.
+        return
     for node in corosync.nodes:
-        for link, entry in node.addresses.items() if node is not own else ():
+        for link, entry in node.addresses.items() if node is not own_node else ():
             literal = parse(entry.text)
             local = interfaces.own(literal)
-            if local is None or literal in mine:
-                continue  # COR010 says that two nodes have the same address.
+            if local is None or literal in own_addresses:
+                continue  # COR010 reports two nodes with the same address.
             yield Finding(
                 f"{entry.pair.key} '{entry.text}' of node '{node.label}' is an address of this host"
-                f" ({local.interface}), which is node '{own.label}'",
+                f" ({local.interface}), which is node '{own_node.label}'",
                 at=entry.span,
-                notes=(Note(own.span, "this host"),),
+                notes=(Note(own_node.span, "this host"),),
                 why="two hosts use this address, or the nodelist has swapped them",
                 fix=guided("remove it from one of the hosts, or correct the nodelist"),
                 about=links(link),

@@ -51,7 +51,8 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
 BLOCK = 16
-"""Bytes. A cipher fills its last block: as much less may be sent."""
+"""The block size of the ciphers in bytes. A cipher pads its last block, so packets can be up to this much
+smaller than knet_mtu."""
 
 
 @rule("NET026", severity=Severity.ERROR, causes=Condition.CUT_OFF, explains=("RUN013",))
@@ -65,14 +66,22 @@ def knet_mtu_too_large(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
     nodes = interfaces.nodes_here(corosync)
     if len(nodes) != 1:
         return
-    here = {interface.name: interface for interface in interfaces.interfaces}
-    own = (interfaces.own(parse(e.text)) for e in nodes[0].addresses.values())
-    used = [here[local.interface] for local in own if local is not None and local.interface in here]
-    small = min((one for one in used if one.mtu), key=lambda one: one.mtu, default=None)
-    if small is None or entry.number <= small.mtu + BLOCK:
+    by_name = {interface.name: interface for interface in interfaces.interfaces}
+    addresses = (interfaces.own(parse(address.text)) for address in nodes[0].addresses.values())
+    used = [
+        by_name[local.interface]
+        for local in addresses
+        if local is not None and local.interface in by_name
+    ]
+    smallest = min(
+        (interface for interface in used if interface.mtu),
+        key=lambda interface: interface.mtu,
+        default=None,
+    )
+    if smallest is None or entry.number <= smallest.mtu + BLOCK:
         return
     yield Finding(
-        f"knet_mtu is {entry.number}, but {small.name} on this node supports only {small.mtu}",
+        f"knet_mtu is {entry.number}, but {smallest.name} on this node supports only {smallest.mtu}",
         at=entry.span,
         why="larger packets are silently lost: the nodes see each other, but the cluster hangs",
         fix=guided("remove knet_mtu on all nodes: knet detects the MTU itself"),

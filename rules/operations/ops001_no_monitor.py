@@ -49,20 +49,23 @@ SYSTEMD = ("60s", "100s")
 @rule("OPS001", severity=Severity.WARNING, covers=("OPS001",))
 def no_monitor(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
-        return  # A part that was not understood may have it.
-    found = [service for service in pacemaker.services if _unmonitored(pacemaker, service)]
-    if found:
-        first, *others = found
-        times = [(one, _advised(one)) for one in found]
+        return  # A part that could not be parsed may define the monitor.
+    unmonitored = [service for service in pacemaker.services if _unmonitored(pacemaker, service)]
+    if unmonitored:
+        first, *others = unmonitored
+        advice = [(service, _advised(service)) for service in unmonitored]
 
-        edits = [t and add_operations(one.element, New("monitor", *t)) for one, t in times]
+        edits = [
+            times and add_operations(service.element, New("monitor", *times))
+            for service, times in advice
+        ]
         yield Finding(
-            f"{quoted([one.id for one in found])} {'have' if others else 'has'} no recurring monitor",
+            f"{quoted([service.id for service in unmonitored])} {'have' if others else 'has'} no recurring monitor",
             first.id_at,
-            tuple(Note(one.id_at, f"'{one.id}'") for one in others),
+            tuple(Note(service.id_at, f"'{service.id}'") for service in others),
             why="the cluster does not notice failures",
             fix=fix("add the monitors that the agents recommend", *edits),
-            about=(*resources(*(one.id for one in found)), option("op.monitor")),
+            about=(*resources(*(service.id for service in unmonitored)), option("op.monitor")),
         )
     for service in pacemaker.services:
         if _unmonitored_when_promoted(pacemaker, service):
@@ -75,40 +78,43 @@ def no_monitor(pacemaker: EachResource) -> Findings:
             )
 
 
-def _unmonitored(pacemaker: Pacemaker, one: Resource) -> bool:
+def _unmonitored(pacemaker: Pacemaker, resource: Resource) -> bool:
     return (
-        one.agent is not None
-        and not any(_may_recur(pacemaker, operation) for operation in one.operations)
-        and values.boolean(plain(one.meta("is-managed")) or "true") is True
-        and one.traits.monitor == "needed"
+        resource.agent is not None
+        and not any(_may_recur(pacemaker, operation) for operation in resource.operations)
+        and values.boolean(plain(resource.meta("is-managed")) or "true") is True
+        and resource.traits.monitor == "needed"
     )
 
 
 def _may_recur(pacemaker: Pacemaker, operation: Operation) -> bool:
-    """Returns whether an operation is meant as a recurring monitor. Other rules report those that are
+    """Returns whether an operation is meant as a recurring monitor. Other rules report monitors that are
     disabled or have an unreadable interval."""
     if operation.name.lower() != "monitor":
         return False
     return interval(operation.interval, pacemaker.target) != 0
 
 
-def _unmonitored_when_promoted(pacemaker: Pacemaker, one: Resource) -> bool:
-    """Tested with crm_simulate of 2.1.5: a monitor without a role does not run for promoted instances,
-    one with a role runs in that role only."""
-    agent = known(one)
-    if one.promotable is not True or (agent is not None and not agent.promotable):
+def _unmonitored_when_promoted(pacemaker: Pacemaker, resource: Resource) -> bool:
+    """Returns whether a promotable resource has monitors, but none for the role Promoted.
+
+    Tested with crm_simulate of 2.1.5: a monitor without a role does not run for promoted instances, and a
+    monitor with a role runs in that role only."""
+    agent = known(resource)
+    if resource.promotable is not True or (agent is not None and not agent.promotable):
         return False
-    monitors = recurring(pacemaker, one)
+    monitors = recurring(pacemaker, resource)
     roles = {(operation.role or "").lower() for operation, _ in monitors}
     return bool(monitors) and not roles & set(PROMOTED)
 
 
-def _advised(one: Resource) -> tuple[str, str] | None:
-    """The interval and timeout that the agent advises for its monitor, if known."""
-    if one.agent is not None and one.agent.class_ == "systemd":
+def _advised(resource: Resource) -> tuple[str, str] | None:
+    """Returns the interval and timeout that the agent advises for its monitor, or None if they are
+    unknown."""
+    if resource.agent is not None and resource.agent.class_ == "systemd":
         return SYSTEMD
-    agent = known(one)
-    found = agent.advice("monitor") if agent is not None else None
-    if found is None or not found.interval or found.role or one.promotable is not False:
+    agent = known(resource)
+    advice = agent.advice("monitor") if agent is not None else None
+    if advice is None or not advice.interval or advice.role or resource.promotable is not False:
         return None
-    return found.interval, found.timeout
+    return advice.interval, advice.timeout

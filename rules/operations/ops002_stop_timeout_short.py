@@ -60,66 +60,73 @@ FAILED = (
 def stop_timeout_short(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return
-    for found in by_place(_short(pacemaker)):
-        worst = max(found, key=lambda short: short.need / max(short.allowed.milliseconds, 1))
-        have, need = worst.allowed, worst.need
+    for shorts in by_place(_short(pacemaker)):
+        worst = max(shorts, key=lambda short: short.need / max(short.allowed.milliseconds, 1))
+        timeout, needed = worst.allowed, worst.need
 
-        far = have.source == "op" and have.milliseconds * 2 < need and not worst.unit
-        # A fragment does not show the op_defaults of its cluster.
-        least = Severity.WARNING if have.written or complete(pacemaker) else Severity.INFO
-        if have.resource.facts is not None and have.resource.facts.presumed:
-            far = False  # The advice is that of the original.
-        edits = give_timeouts((short.allowed, seconds(short.need)) for short in found)
+        far_too_short = (
+            timeout.source == "op" and timeout.milliseconds * 2 < needed and not worst.unit
+        )
+        # A fragment of a configuration does not show the op_defaults of its cluster.
+        lower_severity = (
+            Severity.WARNING if timeout.written or complete(pacemaker) else Severity.INFO
+        )
+        if timeout.resource.facts is not None and timeout.resource.facts.presumed:
+            far_too_short = False  # The agent is only presumed to be a copy of a known one.
+        edits = give_timeouts((short.allowed, seconds(short.need)) for short in shorts)
         yield Finding(
-            too_short(found, worst, pacemaker),
-            have.at,
+            too_short(shorts, worst, pacemaker),
+            timeout.at,
             tuple(
-                Note(s.allowed.at, f"'{s.allowed.resource.id}': {seconds(s.need)}")
-                for s in found
-                if s is not worst and s.allowed.at != have.at
+                Note(short.allowed.at, f"'{short.allowed.resource.id}': {seconds(short.need)}")
+                for short in shorts
+                if short is not worst and short.allowed.at != timeout.at
             ),
             why=FAILED,
-            severity=None if far and pacemaker.fencing else least,
+            severity=None if far_too_short and pacemaker.fencing else lower_severity,
             fix=fix("set the recommended timeout", *edits),
         )
-    unknown = _unknown(pacemaker)
-    if unknown:
-        first, *others = unknown
+    unadvised = _unknown(pacemaker)
+    if unadvised:
+        first, *others = unadvised
         yield Finding(
-            without([one.resource.id for one in unknown], "stop", pacemaker),
+            without([stop.resource.id for stop in unadvised], "stop", pacemaker),
             first.at,
-            tuple(Note(one.at, f"'{one.resource.id}'") for one in others),
+            tuple(Note(stop.at, f"'{stop.resource.id}'") for stop in others),
             why=FAILED,
             severity=Severity.INFO,
         )
 
 
 def _stops(pacemaker: Pacemaker) -> Iterator[Allowed]:
-    """An upgrade turns the old `default-action-timeout` into the default that is missing here."""
-    moved = "default-action-timeout" in pacemaker.properties
-    for one in pacemaker.once(Times).of_services:
-        if one.action == "stop" and not (moved and one.source == "default"):
-            yield one
+    """Yields the stop timeouts of the services.
+
+    Skips default timeouts if the old `default-action-timeout` is set, because an upgrade turns that
+    property into the missing operation default."""
+    has_old_default = "default-action-timeout" in pacemaker.properties
+    for timeout in pacemaker.once(Times).of_services:
+        if timeout.action == "stop" and not (has_old_default and timeout.source == "default"):
+            yield timeout
 
 
 def _short(pacemaker: Pacemaker) -> Iterator[Short]:
-    for one in _stops(pacemaker):
-        agent = one.resource.agent
+    for timeout in _stops(pacemaker):
+        agent = timeout.resource.agent
         if agent is None:
             continue
-        unit = agent.class_ in UNITS
-        need = SYSTEMD if unit else one.advised
-        if need is not None and one.milliseconds < need:
-            yield Short(one, need, unit)
+        is_unit = agent.class_ in UNITS
+        needed = SYSTEMD if is_unit else timeout.advised
+        if needed is not None and timeout.milliseconds < needed:
+            yield Short(timeout, needed, is_unit)
 
 
 def _unknown(pacemaker: Pacemaker) -> list[Allowed]:
-    """Stops without a timeout, of agents that do not advise one."""
+    """Returns the stops that have no configured timeout and whose agents do not advise one."""
     return [
-        one
-        for one in _stops(pacemaker)
-        if one.source == "default"
-        and one.advised is None
-        and one.resource.agent is not None
-        and one.resource.agent.class_ not in UNITS
+        timeout
+        for timeout in _stops(pacemaker)
+        if timeout.source == "default"
+        and timeout.advised is None
+        and timeout.resource.agent is not None
+        and timeout.resource.agent.class_ not in UNITS
     ]

@@ -51,10 +51,10 @@ def threshold_vs_start_failure(pacemaker: EachResource) -> Findings:
         return
     if values.boolean(plain(setting)) is False:
         return
-    found = [one for one in thresholds(pacemaker) if one.failures > 1]
-    if found:
-        first, *others = found
-        notes = [Note(one.setting.at, f"'{one.setting.value}'") for one in others]
+    above_one = [threshold for threshold in thresholds(pacemaker) if threshold.failures > 1]
+    if above_one:
+        first, *others = above_one
+        notes = [Note(other.setting.at, f"'{other.setting.value}'") for other in others]
         if setting is not None:
             notes.append(Note(setting.at, NAME))
         yield Finding(

@@ -45,23 +45,23 @@ SINGLE = ("start", "stop", "promote", "demote")
 def duplicate_operation(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     for resource in pacemaker.primitives:
-        known: dict[tuple[str, int], Operation] = {}
+        first_seen: dict[tuple[str, int], Operation] = {}
         for operation in resource.operations:
-            size = interval(operation.interval, pacemaker.target) or 0
-            first = known.setdefault((operation.name, size), operation)
+            interval_ms = interval(operation.interval, pacemaker.target) or 0
+            first = first_seen.setdefault((operation.name, interval_ms), operation)
             if first is operation or id(operation.element) in seen:
                 continue
             seen.add(id(operation.element))
-            if size or operation.name in SINGLE:
-                yield _finding(pacemaker, resource, first, operation, size)
+            if interval_ms or operation.name in SINGLE:
+                yield _finding(pacemaker, resource, first, operation, interval_ms)
 
 
 def _finding(
-    pacemaker: Pacemaker, resource: Resource, first: Operation, second: Operation, size: int
+    pacemaker: Pacemaker, resource: Resource, first: Operation, second: Operation, interval_ms: int
 ) -> Finding:
-    """`size`: the interval of both in milliseconds."""
+    """Returns the finding for two equal operations. `interval_ms` is the interval of both."""
     notes = (Note(first.place("interval"), "the first one"),)
-    if not size:
+    if not interval_ms:
         return Finding(
             f"'{resource.id}' has two {second.name} operations",
             second.span,
@@ -69,7 +69,7 @@ def _finding(
             why="Pacemaker ignores the second one",
             severity=Severity.WARNING,
         )
-    free = _free_interval(pacemaker, resource, size)
+    free = _free_interval(pacemaker, resource, interval_ms)
     return Finding(
         f"'{resource.id}' has two {second.name} operations with the same interval:"
         f" '{first.interval}' and '{second.interval}'",
@@ -80,9 +80,9 @@ def _finding(
     )
 
 
-def _free_interval(pacemaker: Pacemaker, resource: Resource, size: int) -> str:
-    """The next longer interval that no operation of the resource has."""
+def _free_interval(pacemaker: Pacemaker, resource: Resource, interval_ms: int) -> str:
+    """Returns the next longer interval that no operation of the resource has."""
     used = {interval(operation.interval, pacemaker.target) for operation in resource.operations}
-    while size in used:
-        size += 1000
-    return f"{size // 1000}s" if size % 1000 == 0 else f"{size}ms"
+    while interval_ms in used:
+        interval_ms += 1000
+    return f"{interval_ms // 1000}s" if interval_ms % 1000 == 0 else f"{interval_ms}ms"

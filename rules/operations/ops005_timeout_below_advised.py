@@ -43,33 +43,33 @@ from hadoctor.rule import Findings, rule
 def timeout_below_advised(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return
-    for found in by_place(_short(pacemaker)):
-        worst = max(found, key=lambda short: short.need / max(short.allowed.milliseconds, 1))
-        have, need = worst.allowed, worst.need
+    for shorts in by_place(_short(pacemaker)):
+        worst = max(shorts, key=lambda short: short.need / max(short.allowed.milliseconds, 1))
+        timeout, needed = worst.allowed, worst.need
 
-        edits = give_timeouts((short.allowed, seconds(short.need)) for short in found)
-        far = have.written is not None and have.milliseconds * 2 < need
+        edits = give_timeouts((short.allowed, seconds(short.need)) for short in shorts)
+        far_too_short = timeout.written is not None and timeout.milliseconds * 2 < needed
         yield Finding(
-            too_short(found, worst, pacemaker),
-            have.at,
+            too_short(shorts, worst, pacemaker),
+            timeout.at,
             tuple(
                 Note(
-                    s.allowed.at,
-                    f"{s.allowed.action} of '{s.allowed.resource.id}': {seconds(s.need)}",
+                    short.allowed.at,
+                    f"{short.allowed.action} of '{short.allowed.resource.id}': {seconds(short.need)}",
                 )
-                for s in found
-                if s is not worst and s.allowed.at != have.at
+                for short in shorts
+                if short is not worst and short.allowed.at != timeout.at
             ),
-            why=f"under load, a slow {have.action} counts as failed",
-            severity=None if far else Severity.INFO,
+            why=f"under load, a slow {timeout.action} counts as failed",
+            severity=None if far_too_short else Severity.INFO,
             fix=fix("set the recommended timeout", *edits),
         )
 
 
 def _short(pacemaker: Pacemaker) -> Iterator[Short]:
-    """The actions without stop, which OPS002 checks."""
-    for one in pacemaker.once(Times).of_services:
-        if one.action in ("stop", "meta-data", "validate-all", "status"):
+    """Yields the timeouts that are shorter than the agent advises. Skips stop, which OPS002 checks."""
+    for timeout in pacemaker.once(Times).of_services:
+        if timeout.action in ("stop", "meta-data", "validate-all", "status"):
             continue
-        if one.advised is not None and one.milliseconds < one.advised:
-            yield Short(one, one.advised)
+        if timeout.advised is not None and timeout.milliseconds < timeout.advised:
+            yield Short(timeout, timeout.advised)

@@ -56,44 +56,46 @@ ACTIONS = (
 NOT_RECURRING = ("start", "stop", "promote", "demote", "reload-agent", "migrate_to", "migrate_from")
 NUMBER = re.compile(r"[0-9]{1,12}", re.ASCII)
 LONG = 10_000
-"""So many seconds without a unit are probably meant as milliseconds."""
+"""From this value on, a number without a unit (seconds) is probably meant as milliseconds."""
 
 
 class Mistake(NamedTuple):
-    """What is wrong with an operation; the same in many resources is one finding."""
+    """What is wrong with an operation. The same mistake in many resources is one finding."""
 
     message: str
     why: str
     severity: Severity
     attribute: str
     """The attribute of the operation that has the mistake."""
-    better: str = ""
+    replacement: str = ""
     """The value to write instead, if it is known."""
 
 
 @rule("OPS007", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def operation_shape(pacemaker: EachResource) -> Findings:
-    """Tested on Pacemaker 2.1.5; 3.0.2 reads operations in the same way."""
+    """Reports misspelt operation names and unusable times.
+
+    Tested on Pacemaker 2.1.5; 3.0.2 reads operations in the same way."""
     seen: set[int] = set()
-    found: dict[Mistake, list[tuple[Resource, Operation]]] = {}
+    by_mistake: dict[Mistake, list[tuple[Resource, Operation]]] = {}
     for resource in pacemaker.primitives:
         for operation in resource.operations:
             if id(operation.element) not in seen and not operation.added:
                 seen.add(id(operation.element))
                 for mistake in _mistakes(pacemaker, resource, operation):
-                    found.setdefault(mistake, []).append((resource, operation))
-    for mistake, places in found.items():
-        name, better = mistake.attribute, mistake.better
+                    by_mistake.setdefault(mistake, []).append((resource, operation))
+    for mistake, places in by_mistake.items():
+        name, replacement = mistake.attribute, mistake.replacement
         spans = [operation.place(name) for _, operation in places]
-        edits = (set_value(operation.element, name, better) for _, operation in places)
-        title = f"rename it to {better}" if name == "name" else f"set {name}={better}"
+        edits = (set_value(operation.element, name, replacement) for _, operation in places)
+        title = f"rename it to {replacement}" if name == "name" else f"set {name}={replacement}"
         yield Finding(
             f"{quoted([*dict.fromkeys(resource.id for resource, _ in places)])}: {mistake.message}",
             spans[0],
             also(spans, "this one, too"),
             why=mistake.why,
             severity=mistake.severity,
-            fix=fix(title, *edits) if better else None,
+            fix=fix(title, *edits) if replacement else None,
         )
 
 
@@ -106,10 +108,12 @@ def _mistakes(pacemaker: Pacemaker, resource: Resource, operation: Operation) ->
 
 
 @lru_cache(maxsize=1000)
-def _is_plain(name: str, every: str, timeout: str | None, target: Target) -> bool:
+def _is_plain(name: str, interval_text: str, timeout: str | None, target: Target) -> bool:
     """Returns whether Pacemaker reads the times of an operation as they are meant."""
-    size = interval(every, target)
-    if size is None or (size and (name in NOT_RECURRING or _looks_like_milliseconds(every))):
+    interval_ms = interval(interval_text, target)
+    if interval_ms is None or (
+        interval_ms and (name in NOT_RECURRING or _looks_like_milliseconds(interval_text))
+    ):
         return False
     return timeout is None or (
         values.milliseconds(timeout, target) is not None and not _looks_like_milliseconds(timeout)
@@ -123,10 +127,10 @@ def _name(resource: Resource, operation: Operation) -> Iterator[Mistake]:
     is_script = resource.agent is not None and resource.agent.class_ in ("lsb", "service")
     if is_script and name in ("restart", "force-reload"):
         return  # Init scripts have these, and pcs adds them.
-    plain = name.lower().replace("_", "-")
-    meant = next((action for action in ACTIONS if action.replace("_", "-") == plain), None)
+    normalized = name.lower().replace("_", "-")
+    meant = next((action for action in ACTIONS if action.replace("_", "-") == normalized), None)
     meant = meant or suggest(name, ACTIONS)
-    if meant is None and plain.startswith("monitor"):
+    if meant is None and normalized.startswith("monitor"):
         meant = "monitor"
     if meant is None and (agent is None or agent.presumed or agent.name.startswith("stonith:")):
         return
@@ -141,21 +145,21 @@ def _name(resource: Resource, operation: Operation) -> Iterator[Mistake]:
 
 def _times(pacemaker: Pacemaker, operation: Operation) -> Iterator[Mistake]:
     target, name = pacemaker.target, operation.name
-    every, timeout = operation.interval, operation.get("timeout")
-    size = interval(every, target)
-    if size is None and name == "monitor":
-        message = must_be(f"{name} interval", Type.INTERVAL.value, every)
+    interval_text, timeout = operation.interval, operation.get("timeout")
+    interval_ms = interval(interval_text, target)
+    if interval_ms is None and name == "monitor":
+        message = must_be(f"{name} interval", Type.INTERVAL.value, interval_text)
         yield Mistake(message, "the monitor never runs", Severity.ERROR, "interval")
-    elif size and name in NOT_RECURRING:
+    elif interval_ms and name in NOT_RECURRING:
         yield Mistake(
-            f"{name} has interval '{every}' but cannot recur",
+            f"{name} has interval '{interval_text}' but cannot recur",
             "Pacemaker ignores the operation, including its timeout",
             Severity.WARNING,
             "interval",
             "0",
         )
-    elif size and _looks_like_milliseconds(every):
-        yield _milliseconds(name, "interval", every, "failures are noticed that much later")
+    elif interval_ms and _looks_like_milliseconds(interval_text):
+        yield _milliseconds(name, "interval", interval_text, "failures are noticed that much later")
     if timeout is None:
         return
     if values.milliseconds(timeout, target) is None:
@@ -170,8 +174,8 @@ def _times(pacemaker: Pacemaker, operation: Operation) -> Iterator[Mistake]:
 def _looks_like_milliseconds(text: str) -> bool:
     if not NUMBER.fullmatch(text):
         return False
-    size = int(text)
-    return size >= LONG and size % 1000 == 0 and size % 3600 != 0
+    number = int(text)
+    return number >= LONG and number % 1000 == 0 and number % 3600 != 0
 
 
 def _milliseconds(operation: str, name: str, text: str, why: str) -> Mistake:

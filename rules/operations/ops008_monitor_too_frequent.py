@@ -34,28 +34,33 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 
 OFTEN = 5000
-"""Milliseconds; agents advise no less."""
+"""The shortest interval that agents advise, in milliseconds."""
 VERY_OFTEN = 1000
-"""Guides for databases and addresses use 1 or 2 seconds."""
+"""An interval below this many milliseconds is a warning. Guides for databases and addresses use 1 or 2
+seconds."""
 
 
 @rule("OPS008", severity=Severity.WARNING, reach=Reach.STATEMENT)
 def monitor_too_frequent(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
-    found = []
+    frequent = []
     for resource in pacemaker.services:
-        for operation, size in recurring(pacemaker, resource):
-            if size < OFTEN and not operation.added and id(operation.element) not in seen:
+        for operation, interval_ms in recurring(pacemaker, resource):
+            if interval_ms < OFTEN and not operation.added and id(operation.element) not in seen:
                 seen.add(id(operation.element))
-                found.append((size, resource, operation))
-    if found:
-        size, resource, operation = min(found, key=lambda one: one[0])
-        others = [(r, o) for _, r, o in found if o.element is not operation.element]
-        names = quoted([*dict.fromkeys((resource.id, *(r.id for r, _ in others)))])
+                frequent.append((interval_ms, resource, operation))
+    if frequent:
+        interval_ms, resource, operation = min(frequent, key=lambda monitor: monitor[0])
+        others = [
+            (owner, monitor)
+            for _, owner, monitor in frequent
+            if monitor.element is not operation.element
+        ]
+        names = quoted([*dict.fromkeys((resource.id, *(owner.id for owner, _ in others)))])
         yield Finding(
             f"{names}: monitor interval '{operation.interval}' is very short",
             operation.place("interval"),
-            tuple(Note(o.place("interval"), f"'{r.id}'") for r, o in others),
+            tuple(Note(monitor.place("interval"), f"'{owner.id}'") for owner, monitor in others),
             why="under load, monitors time out although the service works",
-            severity=None if size < VERY_OFTEN else Severity.INFO,
+            severity=None if interval_ms < VERY_OFTEN else Severity.INFO,
         )

@@ -38,14 +38,17 @@ from hadoctor.thing import resources
 
 @rule("OPS009", severity=Severity.WARNING)
 def threshold_never_reached(pacemaker: EachResource) -> Findings:
-    limits = {
-        resource.id: t for t in thresholds(pacemaker) for resource in t.resources if t.failures > 1
+    by_resource = {
+        resource.id: threshold
+        for threshold in thresholds(pacemaker)
+        for resource in threshold.resources
+        if threshold.failures > 1
     }
     for expiry in expiries(pacemaker):
         for resource in expiry.resources:
             monitors = recurring(pacemaker, resource)
-            fastest = min(monitors, key=lambda one: one[1], default=None)
-            threshold = limits.get(resource.id)
+            fastest = min(monitors, key=lambda monitor: monitor[1], default=None)
+            threshold = by_resource.get(resource.id)
             if fastest is None or threshold is None or fastest[1] < expiry.milliseconds:
                 continue
             operation = fastest[0]

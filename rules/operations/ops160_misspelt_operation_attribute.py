@@ -45,28 +45,30 @@ from hadoctor.thing import resources
 
 @rule("OPS160", severity=Severity.WARNING, covers=("OPS001", "OPS002", "OPS005"), reach=Reach.WORD)
 def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
-    found: dict[tuple[str, str], dict[Setting, Resource]] = {}
-    manual = set()
+    misspelt: dict[tuple[str, str], dict[Setting, Resource]] = {}
+    unfixable = set()
     for resource in pacemaker.primitives:
         for operation in resource.operations:
             for setting in (*operation.params.all, *operation.meta.all):
                 meant = _meant(pacemaker, resource, setting.name)
                 if meant is None:
                     continue
-                found.setdefault((setting.name, meant), {}).setdefault(setting, resource)
+                misspelt.setdefault((setting.name, meant), {}).setdefault(setting, resource)
                 # In an explicit list, the right name would still be a parameter.
-                listed = pacemaker.notation != "crm" or "op_params" in operation.element.whole.text
-                there = operation.element.attributes.get(meant)
-                if listed or (there is not None and there.written):
-                    manual.add(setting)
-    for (name, meant), owners in found.items():
-        first, *others = owners
-        ids = [*dict.fromkeys(one.id for one in owners.values())]
-        edits = (None if owner in manual else rename(owner, meant) for owner in owners)
+                in_explicit_list = (
+                    pacemaker.notation != "crm" or "op_params" in operation.element.whole.text
+                )
+                existing = operation.element.attributes.get(meant)
+                if in_explicit_list or (existing is not None and existing.written):
+                    unfixable.add(setting)
+    for (name, meant), owners in misspelt.items():
+        first_setting, *others = owners
+        ids = [*dict.fromkeys(resource.id for resource in owners.values())]
+        edits = (None if setting in unfixable else rename(setting, meant) for setting in owners)
         yield Finding(
             f"{quoted(ids)}: unknown operation attribute '{name}'{did_you_mean(meant)}",
-            first.name_at,
-            tuple(Note(one.name_at, "this one, too") for one in others),
+            first_setting.name_at,
+            tuple(Note(other.name_at, "this one, too") for other in others),
             why="it has no effect",
             fix=fix(f"set {meant} on the operation instead", *edits),
             about=resources(*ids),
@@ -74,6 +76,7 @@ def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
 
 
 def _meant(pacemaker: Pacemaker, resource: Resource, name: str) -> str | None:
+    """Returns the operation attribute that `name` is probably a misspelling of, or None."""
     if options.rows(Place.OPERATION, name) or (resource.facts and takes(resource.facts, name)):
         return None
     plain_name = name.lower().replace("_", "-")

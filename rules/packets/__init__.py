@@ -1,1 +1,3 @@
+"""Rules that check corosync's captured packets, to find where they are lost."""
+
 SCOPE = "node"

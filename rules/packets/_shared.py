@@ -1,4 +1,4 @@
-"""What the rules about single stages of a packet's way have in common."""
+"""Shared code of the rules that report where corosync's packets are lost on their path."""
 
 from collections.abc import Callable, Hashable, Iterator
 
@@ -11,30 +11,33 @@ from hadoctor.thing import Thing, links, node
 
 
 class Affected:
-    """The trails that end in the same way."""
+    """A group of packet paths that fail in the same way, and are reported in one finding."""
 
-    def __init__(self, trails: list[Trail], seconds: float) -> None:
-        self.trails, self.first, self._seconds = trails, trails[0], seconds
-        self.names = listed(dict.fromkeys(trail.name for trail in trails))
+    def __init__(self, paths: list[Trail], seconds: float) -> None:
+        self.paths, self.first, self._seconds = paths, paths[0], seconds
+        self.names = listed(dict.fromkeys(path.name for path in paths))
 
-    def seen(self, text: str) -> Span:
+    def capture_evidence(self, text: str) -> Span:
+        """Returns `text` as evidence from the packet capture."""
         return evidence(f"{ORIGIN}, {self._seconds:.1f} s", text)
 
     @property
     def about(self) -> tuple[Thing, ...]:
-        numbers = sorted({trail.route.link for trail in self.trails})
-        return (*dict.fromkeys(node(trail.name) for trail in self.trails), *links(*numbers))
+        numbers = sorted({path.route.link for path in self.paths})
+        return (*dict.fromkeys(node(path.name) for path in self.paths), *links(*numbers))
 
     @property
     def severity(self) -> Severity | None:
-        """The nodes may still be members, over another link."""
-        return Severity.WARNING if all(trail.member for trail in self.trails) else None
+        """Returns WARNING if all the nodes are still members, over another link. None keeps the severity of
+        the rule."""
+        return Severity.WARNING if all(path.member for path in self.paths) else None
 
 
-def affected(trails: Trails, how: Callable[[Trail], Hashable]) -> Iterator[Affected]:
-    """One for each true value of `how`."""
-    alike: dict[Hashable, list[Trail]] = {}
-    for trail in trails.trails:
-        if key := how(trail):
-            alike.setdefault(key, []).append(trail)
-    return (Affected(some, trails.seconds) for some in alike.values())
+def affected(paths: Trails, key_of: Callable[[Trail], Hashable]) -> Iterator[Affected]:
+    """Yields the packet paths, grouped by the result of `key_of`. Skips paths for which that result is false or
+    empty."""
+    groups: dict[Hashable, list[Trail]] = {}
+    for path in paths.trails:
+        if key := key_of(path):
+            groups.setdefault(key, []).append(path)
+    return (Affected(group, paths.seconds) for group in groups.values())

@@ -51,6 +51,7 @@ from ._shared import Affected, affected
 
 CROSSED, FIREWALL, SOCKET = "on another interface", "before the socket", "at the socket"
 DAMAGED = "with wrong checksums"
+"""The stages at which this node can drop a packet."""
 SHARE = 0.1
 
 
@@ -61,103 +62,116 @@ SHARE = 0.1
     shows=Condition.CUT_OFF,
     causes=Condition.CUT_OFF,
 )
-def packets_dropped_here(trails: Trails) -> Findings:
-    for some in affected(trails, lambda one: _stage(one, trails)):
-        one = some.first
-        if _stage(one, trails) == CROSSED and one.incoming:
-            yield _crossed(some, one.incoming.interface, trails)
+def packets_dropped_here(paths: Trails) -> Findings:
+    for group in affected(paths, lambda path: _stage(path, paths)):
+        path = group.first
+        if _stage(path, paths) == CROSSED and path.incoming:
+            yield _crossed(group, path.incoming.interface, paths)
             continue
-        if _stage(one, trails) == DAMAGED:
-            yield _damaged(some, trails)
+        if _stage(path, paths) == DAMAGED:
+            yield _damaged(group, paths)
             continue
-        interface = one.incoming.interface if one.incoming else one.route.interface
-        why, step = _reason(one, trails, interface)
-        part = "some of " if one.dropped and one.passed else ""
+        interface = path.incoming.interface if path.incoming else path.route.interface
+        why, step = _reason(path, paths, interface)
+        prefix = "some of " if path.dropped and path.passed else ""
         yield Finding(
-            f"{part}corosync's packets from {some.names} arrive on {interface}, but this node drops them",
-            some.seen(
-                f"{one.arrived} from {one.route.peer} to port {one.port} arrived,"
-                f" {one.passed} passed the firewall"
+            f"{prefix}corosync's packets from {group.names} arrive on {interface}, but this node drops them",
+            group.capture_evidence(
+                f"{path.arrived} from {path.route.peer} to port {path.port} arrived,"
+                f" {path.passed} passed the firewall"
             ),
             why=why,
-            severity=some.severity,
+            severity=group.severity,
             fix=guided(step),
-            about=some.about,
-            data=some.first,
+            about=group.about,
+            data=group.first,
         )
 
 
-def _stage(one: Trail, trails: Trails) -> str:
-    if one.dropped >= max(REPEATED + bool(one.passed), SHARE * one.arrived):
-        elsewhere = one.incoming and one.route.interface not in ("", one.incoming.interface)
-        filtered = trails.counters.get("TcpExtIPReversePathFilter", 0) >= REPEATED
+def _stage(path: Trail, paths: Trails) -> str:
+    """Returns where this node drops the packets of a path, or an empty string if it drops none or too
+    few."""
+    if path.dropped >= max(REPEATED + bool(path.passed), SHARE * path.arrived):
+        elsewhere = path.incoming and path.route.interface not in (
+            "",
+            path.incoming.interface,
+        )
+        filtered = paths.counters.get("TcpExtIPReversePathFilter", 0) >= REPEATED
         return CROSSED if elsewhere and filtered else FIREWALL
-    if not (one.rejected and trails.at_socket):
+    if not (path.rejected and paths.at_socket):
         return ""
-    return DAMAGED if _grew(trails, "UdpInCsumErrors", "Udp6InCsumErrors") else SOCKET
+    return DAMAGED if _grew(paths, "UdpInCsumErrors", "Udp6InCsumErrors") else SOCKET
 
 
-def _grew(trails: Trails, *counters: str) -> bool:
-    return any(trails.counters.get(name, 0) >= REPEATED for name in counters)
+def _grew(paths: Trails, *counters: str) -> bool:
+    """Returns whether one of these kernel counters grew repeatedly during the capture."""
+    return any(paths.counters.get(name, 0) >= REPEATED for name in counters)
 
 
-def _side(some: Affected, trails: Trails) -> tuple[str, Trail]:
-    """The end that differs from the rest is at fault: in words, and as the data of the finding."""
-    one, names = some.first, {trail.name for trail in some.trails}
+def _side(group: Affected, paths: Trails) -> tuple[str, Trail]:
+    """Returns which end is probably at fault, as text and as the data of the finding.
+
+    If the packets of other nodes pass on the same link, the senders are at fault."""
+    path, names = group.first, {member.name for member in group.paths}
     others = (
-        trail
-        for trail in trails.trails
-        if trail.name not in names and trail.route.link == one.route.link
+        other
+        for other in paths.trails
+        if other.name not in names and other.route.link == path.route.link
     )
-    if any(t.passed and not t.rejected for t in others):
-        return f"on {some.names}", one._replace(at_fault=True)
-    return "on this node" if len(names) > 1 else f"here or on {one.name}", one
+    if any(other.passed and not other.rejected for other in others):
+        return f"on {group.names}", path._replace(at_fault=True)
+    return "on this node" if len(names) > 1 else f"here or on {path.name}", path
 
 
-def _damaged(some: Affected, trails: Trails) -> Finding:
-    where, one = _side(some, trails)
+def _damaged(group: Affected, paths: Trails) -> Finding:
+    where, path = _side(group, paths)
     return Finding(
-        f"corosync's packets from {some.names} arrive with wrong checksums",
-        some.seen(f"{one.arrived} from {one.route.peer} arrived, none was accepted"),
+        f"corosync's packets from {group.names} arrive with wrong checksums",
+        group.capture_evidence(f"{path.arrived} from {path.route.peer} arrived, none was accepted"),
         why="the kernel drops them; the usual cause is checksum offloading in a virtual network",
-        severity=some.severity,
+        severity=group.severity,
         fix=guided(f"switch off checksum offloading {where}, and check the devices on the way"),
-        about=some.about,
-        data=one,
+        about=group.about,
+        data=path,
     )
 
 
-def _crossed(some: Affected, interface: str, trails: Trails) -> Finding:
-    """The reverse path filter only does its job."""
-    where, one = _side(some, trails)
+def _crossed(group: Affected, interface: str, paths: Trails) -> Finding:
+    """Returns the finding for packets that arrive on the wrong interface.
+
+    The reverse path filter drops them, but it is not the cause."""
+    where, path = _side(group, paths)
     return Finding(
-        f"corosync's packets from {some.names} arrive on {interface} instead of"
-        f" {one.route.interface}: cables, addresses or routes are probably mixed up {where}",
-        some.seen(f"{one.arrived} from {one.route.peer} arrived, {one.passed} were let in"),
-        why=f"the reverse path filter drops them: the route to {one.route.peer} does not use {interface}",
-        severity=some.severity,
+        f"corosync's packets from {group.names} arrive on {interface} instead of"
+        f" {path.route.interface}: cables, addresses or routes are probably mixed up {where}",
+        group.capture_evidence(
+            f"{path.arrived} from {path.route.peer} arrived, {path.passed} were let in"
+        ),
+        why=f"the reverse path filter drops them: the route to {path.route.peer} does not use {interface}",
+        severity=group.severity,
         fix=guided(
             f"check which network each interface is connected to, {where}: ip address; ip route"
         ),
-        about=some.about,
-        data=one,
+        about=group.about,
+        data=path,
     )
 
 
-def _reason(one: Trail, trails: Trails, interface: str) -> tuple[str, str]:
-    if one.dropped and _grew(trails, "TcpExtIPReversePathFilter"):
+def _reason(path: Trail, paths: Trails, interface: str) -> tuple[str, str]:
+    """Returns why the packets are dropped, and what to do about it."""
+    if path.dropped and _grew(paths, "TcpExtIPReversePathFilter"):
         return (
-            f"the reverse path filter drops them: the route to {one.route.peer} does not use {interface}",
-            sh("correct the route or the cabling; check: ip route get {}", one.route.peer),
+            f"the reverse path filter drops them: the route to {path.route.peer} does not use {interface}",
+            sh("correct the route or the cabling; check: ip route get {}", path.route.peer),
         )
-    if one.dropped and _grew(trails, "IpReasmFails", "Ip6ReasmFails"):
+    if path.dropped and _grew(paths, "IpReasmFails", "Ip6ReasmFails"):
         return "their fragments cannot be put together", "compare the MTU of all nodes and switches"
-    if one.dropped:
+    if path.dropped:
         return (
             "a firewall rule, tc filter or BPF program on this node drops or redirects them",
             sh("look for it: nft list ruleset; tc filter show dev {} ingress", interface),
         )
-    if _grew(trails, "UdpRcvbufErrors", "Udp6RcvbufErrors"):
+    if _grew(paths, "UdpRcvbufErrors", "Udp6RcvbufErrors"):
         return "corosync's socket is full", "find out what floods the port, or slows corosync down"
     return (
         "corosync's socket drops them, as it does for IPAddressDeny= or another BPF filter",

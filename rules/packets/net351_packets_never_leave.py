@@ -55,27 +55,29 @@ from ._shared import affected
     shows=Condition.CUT_OFF,
     causes=Condition.CUT_OFF,
 )
-def packets_never_leave(trails: Trails) -> Findings:
-    for some in affected(trails, lambda one: one.left == 0):
-        route = some.first.route
+def packets_never_leave(paths: Trails) -> Findings:
+    for group in affected(paths, lambda path: path.left == 0):
+        route = group.first.route
         yield Finding(
-            f"corosync's packets to {some.names} never leave this node",
-            some.seen(f"none to {route.peer} port {some.first.port} on any interface"),
+            f"corosync's packets to {group.names} never leave this node",
+            group.capture_evidence(
+                f"none to {route.peer} port {group.first.port} on any interface"
+            ),
             why="a firewall rule, tc filter, queue or BPF program on this node drops or redirects them",
-            severity=some.severity,
+            severity=group.severity,
             fix=guided(
                 sh("look for it: nft list ruleset; tc filter show dev {} egress", route.interface)
             ),
-            about=some.about,
-            data=some.first,
+            about=group.about,
+            data=group.first,
         )
-    for some in affected(trails, lambda one: not one.member and one.rewritten):
-        one = some.first
+    for group in affected(paths, lambda path: not path.member and path.rewritten):
+        path = group.first
         yield Finding(
-            f"corosync's packets to {some.names} leave this node with the source address {one.rewritten}",
-            some.seen(f"{one.left} from {one.rewritten} to {one.route.peer}"),
-            why=f"NAT on this node rewrites them, but the other nodes expect {one.route.own}",
+            f"corosync's packets to {group.names} leave this node with the source address {path.rewritten}",
+            group.capture_evidence(f"{path.left} from {path.rewritten} to {path.route.peer}"),
+            why=f"NAT on this node rewrites them, but the other nodes expect {path.route.own}",
             fix=guided("exempt corosync's packets from the SNAT or masquerade rule"),
-            about=some.about,
-            data=some.first,
+            about=group.about,
+            data=group.first,
         )

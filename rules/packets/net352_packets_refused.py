@@ -57,37 +57,41 @@ WORDS = {CLOSED: "port unreachable", PROHIBITED: "prohibited", LOOP: "time excee
     causes=Condition.CUT_OFF,
     explains=("RUN073",),
 )
-def packets_refused(trails: Trails) -> Findings:
-    for some in affected(trails, _refusal):
-        one = some.first
-        kind, sender = _refusal(one)
-        host = sender or some.names
+def packets_refused(paths: Trails) -> Findings:
+    for group in affected(paths, _refusal):
+        path = group.first
+        kind, sender = _refusal(path)
+        host = sender or group.names
         yield Finding(
-            f"corosync's packets to {some.names} are caught in a routing loop at {host}"
+            f"corosync's packets to {group.names} are caught in a routing loop at {host}"
             if kind == LOOP
             else f"a firewall on {host} rejects corosync's packets"
-            + (f" to {some.names}" if sender else " from this node"),
-            some.seen(f"ICMP '{WORDS[kind]}' from {sender or one.route.peer} for port {one.port}"),
-            why="they never reach corosync there"
-            + (", although its packets arrive here" if one.arrived else ""),
-            severity=some.severity,
-            fix=guided(
-                f"correct the routes to {one.route.peer}"
-                if kind == LOOP
-                else f"allow UDP port {one.port} from {one.route.own} on {host}"
+            + (f" to {group.names}" if sender else " from this node"),
+            group.capture_evidence(
+                f"ICMP '{WORDS[kind]}' from {sender or path.route.peer} for port {path.port}"
             ),
-            about=some.about,
-            data=some.first,
+            why="they never reach corosync there"
+            + (", although its packets arrive here" if path.arrived else ""),
+            severity=group.severity,
+            fix=guided(
+                f"correct the routes to {path.route.peer}"
+                if kind == LOOP
+                else f"allow UDP port {path.port} from {path.route.own} on {host}"
+            ),
+            about=group.about,
+            data=group.first,
         )
 
 
-def _refusal(one: Trail) -> tuple[str, ...]:
-    """Its kind, and its sender unless that is the node itself."""
-    found = one.refusal
-    if found is None or found.kind not in WORDS:
+def _refusal(path: Trail) -> tuple[str, ...]:
+    """Returns the kind of the ICMP error and its sender, or () if there is no error to report.
+
+    The sender is empty if it is the peer itself."""
+    refusal = path.refusal
+    if refusal is None or refusal.kind not in WORDS:
         return ()
-    sender = "" if found.sender == one.route.peer else found.sender
-    # A corosync that starts or stops just now has also done both.
-    if found.kind == CLOSED and not sender and (one.arrived < REPEATED or not found.meanwhile):
+    sender = "" if refusal.sender == path.route.peer else refusal.sender
+    # A corosync that is just starting or stopping also sends packets and has a closed port.
+    if refusal.kind == CLOSED and not sender and (path.arrived < REPEATED or not refusal.meanwhile):
         return ()
-    return found.kind, sender
+    return refusal.kind, sender

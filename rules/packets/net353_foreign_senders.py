@@ -60,8 +60,8 @@ from hadoctor.rule import Condition, Findings, When, rule
     when=When.NOW,
     explains=("RUN037", "RUN010"),
 )
-def foreign_senders(running: RunningMap, trails: Trails, ring: Ring | Unknown) -> Findings:
-    flows = [stranger for stranger in trails.strangers if stranger.target == running.group]
+def foreign_senders(running: RunningMap, paths: Trails, ring: Ring | Unknown) -> Findings:
+    flows = [flow for flow in paths.strangers if flow.target == running.group]
     ids = {node.nodeid for node in running.nodes}
     joined = [
         member.addresses[0]
@@ -71,7 +71,7 @@ def foreign_senders(running: RunningMap, trails: Trails, ring: Ring | Unknown) -
     ]
     if hosts := sorted({*joined, *(flow.source for flow in flows)}):
         stuck = isinstance(ring, Ring) and (ring.firewall_suspected or ring.stuck(running))
-        harmed = bool(joined) or stuck or not running.joined >= ids - {0}
+        is_disrupted = bool(joined) or stuck or not running.joined >= ids - {0}
         yield Finding(
             f"another cluster uses the multicast address {running.group}: {listed(hosts)}",
             evidence(ORIGIN, f"{flows[0].source} sends to {running.group} port {flows[0].port}")
@@ -79,23 +79,22 @@ def foreign_senders(running: RunningMap, trails: Trails, ring: Ring | Unknown) -
             else evidence("corosync-cmapctl", f"{joined[0]} is a member"),
             why="these hosts are not in the nodelist, but "
             + ("have joined this ring" if joined else "their packets reach this corosync"),
-            severity=None if harmed else Severity.WARNING,
+            severity=None if is_disrupted else Severity.WARNING,
             fix=guided(
                 "give one cluster another mcastaddr and restart it; if these hosts belong here,"
                 " correct the nodelist"
             ),
-            causes=Condition.CUT_OFF | Condition.RING_UNSTABLE if harmed else Condition.NONE,
+            causes=Condition.CUT_OFF | Condition.RING_UNSTABLE if is_disrupted else Condition.NONE,
         )
-    direct = [
-        stranger
-        for stranger in trails.strangers
-        if stranger.source not in hosts and stranger.packets >= REPEATED
+    other_flows = [
+        flow for flow in paths.strangers if flow.source not in hosts and flow.packets >= REPEATED
     ]
-    if direct:
+    if other_flows:
         yield Finding(
-            f"hosts outside the nodelist send to corosync's port: {listed(sorted({f.source for f in direct}))}",
+            f"hosts outside the nodelist send to corosync's port: {listed(sorted({flow.source for flow in other_flows}))}",
             evidence(
-                ORIGIN, f"{direct[0].source} sends to {direct[0].target} port {direct[0].port}"
+                ORIGIN,
+                f"{other_flows[0].source} sends to {other_flows[0].target} port {other_flows[0].port}",
             ),
             why="a removed or new node has this one in its nodelist, or a node sends from another address",
             severity=Severity.WARNING,

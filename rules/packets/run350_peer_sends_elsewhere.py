@@ -65,35 +65,44 @@ COMPARE = guided("compare corosync.conf on the nodes: hadoctor diagnose --all")
     causes=Condition.CUT_OFF,
     explains=("RUN073",),
 )
-def peer_sends_elsewhere(trails: Trails, running: RunningMap, conf: Corosync | Unknown) -> Findings:
-    for some in affected(trails, lambda one: one.astray and (one.astray.target, one.astray.port)):
-        if flow := some.first.astray:
-            what, why = _difference(flow, some.first.route.own, some.first.port, running, conf)
-            yield Finding(
-                f"corosync on {some.names} sends to {what}",
-                some.seen(f"{flow.packets} from {flow.source} to {flow.target} port {flow.port}"),
-                why=why,
-                severity=some.severity,
-                fix=COMPARE,
-                about=some.about,
-                data=some.first,
+def peer_sends_elsewhere(paths: Trails, running: RunningMap, conf: Corosync | Unknown) -> Findings:
+    for group in affected(
+        paths, lambda path: path.astray and (path.astray.target, path.astray.port)
+    ):
+        if flow := group.first.astray:
+            destination, why = _difference(
+                flow, group.first.route.own, group.first.port, running, conf
             )
-    for some in affected(trails, lambda one: not one.member and one.alias):
-        one = some.first
+            yield Finding(
+                f"corosync on {group.names} sends to {destination}",
+                group.capture_evidence(
+                    f"{flow.packets} from {flow.source} to {flow.target} port {flow.port}"
+                ),
+                why=why,
+                severity=group.severity,
+                fix=COMPARE,
+                about=group.about,
+                data=group.first,
+            )
+    for group in affected(paths, lambda path: not path.member and path.alias):
+        path = group.first
         yield Finding(
-            f"packets from {one.name} come from {one.alias}, but the nodelist has {one.route.peer}",
-            some.seen(f"{one.alias} has the hardware address of {one.name}, {one.route.mac}"),
-            why=f"the nodelist on {one.name} has another address for it, or NAT rewrites its packets",
+            f"packets from {path.name} come from {path.alias}, but the nodelist has {path.route.peer}",
+            group.capture_evidence(
+                f"{path.alias} has the hardware address of {path.name}, {path.route.mac}"
+            ),
+            why=f"the nodelist on {path.name} has another address for it, or NAT rewrites its packets",
             fix=COMPARE,
-            about=some.about,
-            data=some.first,
+            about=group.about,
+            data=group.first,
         )
 
 
 def _difference(
-    flow: Flow, own: str, port: int, running: RunningMap, conf: Corosync | Unknown
+    flow: Flow, own_address: str, port: int, running: RunningMap, conf: Corosync | Unknown
 ) -> tuple[str, str]:
-    if flow.target in (own, running.group):
+    """Returns where the other node sends to, and which setting probably differs."""
+    if flow.target in (own_address, running.group):
         return f"port {flow.port}, but this node uses {port}", "mcastport differs between the nodes"
     if not running.group:
         return (

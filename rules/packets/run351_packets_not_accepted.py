@@ -52,7 +52,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from ._shared import affected
 
 RECENT = 60.0
-"""Seconds, as in RUN010."""
+"""A log message counts as current for this many seconds, as in RUN010."""
 
 
 @rule(
@@ -65,49 +65,53 @@ RECENT = 60.0
     explains=("RUN073", "RUN010"),
 )
 def packets_not_accepted(
-    trails: Trails, running: RunningMap, key: Authkey | Unknown, log: Log | Unknown
+    paths: Trails, running: RunningMap, key: Authkey | Unknown, log: Log | Unknown
 ) -> Findings:
     logged = isinstance(log, Log) and any(
         symptom.kind == "key-differs" and log.now - (symptom.last or 0) <= RECENT
         for symptom in log.symptoms
     )
-    for some in affected(trails, _transport):
-        one = some.first
+    for group in affected(paths, _transport):
+        path = group.first
         yield Finding(
-            f"corosync on {some.names} seems to use the transport {one.transport},"
+            f"corosync on {group.names} seems to use the transport {path.transport},"
             f" but this node uses {running.transport}",
-            some.seen(f"{one.passed} from {one.route.peer} passed the firewall"),
+            group.capture_evidence(f"{path.passed} from {path.route.peer} passed the firewall"),
             why="knet sends from the port that it sends to, and udp and udpu from another one",
             fix=guided("compare corosync.conf on the nodes: hadoctor diagnose --all"),
-            about=some.about,
-            data=one,
+            about=group.about,
+            data=path,
         )
-    if logged or trails.at_socket:
+    if logged or paths.at_socket:
         return
-    for some in affected(
-        trails, lambda one: one.rejected and not one.transport and _reason(one, running, key)
+    for group in affected(
+        paths, lambda path: path.rejected and not path.transport and _reason(path, running, key)
     ):
-        one = some.first
+        path = group.first
         yield Finding(
-            f"packets from {some.names} reach corosync's socket, but corosync does not accept them",
-            some.seen(f"{one.passed} from {one.route.peer} passed the firewall, knet counted none"),
-            why=_reason(one, running, key),
-            severity=some.severity,
+            f"packets from {group.names} reach corosync's socket, but corosync does not accept them",
+            group.capture_evidence(
+                f"{path.passed} from {path.route.peer} passed the firewall, knet counted none"
+            ),
+            why=_reason(path, running, key),
+            severity=group.severity,
             fix=guided("compare the keys and corosync.conf of the nodes: hadoctor diagnose --all"),
-            about=some.about,
-            data=some.first,
+            about=group.about,
+            data=group.first,
         )
 
 
-def _transport(one: Trail) -> str:
-    """udpu does not count what it accepts."""
-    unread = one.rejected or (one.transport == "knet" and (one.passed or 0) >= REPEATED)
-    return one.transport if unread else ""
+def _transport(path: Trail) -> str:
+    """Returns the transport that the other node seems to use, if corosync here does not accept its packets.
+
+    udpu does not count the packets that it accepts, so knet packets that pass the firewall are enough."""
+    not_accepted = path.rejected or (path.transport == "knet" and (path.passed or 0) >= REPEATED)
+    return path.transport if not_accepted else ""
 
 
-def _reason(one: Trail, running: RunningMap, key: Authkey | Unknown) -> str:
-    if one.member:
-        return f"the nodes have different settings or addresses for link {one.route.link}"
+def _reason(path: Trail, running: RunningMap, key: Authkey | Unknown) -> str:
+    if path.member:
+        return f"the nodes have different settings or addresses for link {path.route.link}"
     if isinstance(key, Authkey) and not running.encrypts:
         return "this node has an authkey but does not use it; the other side probably does"
     return "the nodes have different keys, crypto settings, transports or node IDs"

@@ -1,3 +1,3 @@
-"""What Proxmox VE needs from corosync.conf, beyond what corosync needs."""
+"""Rules that check the additional requirements of Proxmox VE for corosync.conf."""
 
 SCOPE = "corosync"

@@ -53,17 +53,20 @@ from hadoctor.rule import Findings, rule
 def proxmox_config_version(corosync: Corosync, proxmox: Proxmox) -> Findings:
     if not proxmox.present:
         return
-    entry, seen = corosync.entry("totem.config_version"), config_version(corosync.source.data)
+    entry, proxmox_version = (
+        corosync.entry("totem.config_version"),
+        config_version(corosync.source.data),
+    )
     at = entry.span if entry else corosync.place("totem")
-    if entry and entry.number and seen != entry.number:
+    if entry and entry.number and proxmox_version != entry.number:
         yield Finding(
-            f"config_version is {entry.number}, but Proxmox VE reads {seen}",
+            f"config_version is {entry.number}, but Proxmox VE reads {proxmox_version}",
             at=at,
             why="it takes the first one, even from a comment, and skips nodes that have a higher one",
             severity=Severity.WARNING,
             fix=guided("keep only one config_version in the text"),
         )
-    elif not seen or entry is None:
+    elif not proxmox_version or entry is None:
         yield Finding(
             "Proxmox VE needs a config_version above 0",
             at=at,

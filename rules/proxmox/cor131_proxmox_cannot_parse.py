@@ -46,9 +46,9 @@ REPEATABLE = (b"node", b"interface")
 
 @rule("COR131", severity=Severity.ERROR)
 def proxmox_cannot_parse(corosync: Corosync, proxmox: Proxmox) -> Findings:
-    found = _refused(corosync.source.data) if proxmox.present else None
-    if found:
-        word, remedy = found
+    error = _refused(corosync.source.data) if proxmox.present else None
+    if error:
+        word, remedy = error
         yield Finding(
             "Proxmox VE cannot parse the file from here on",
             at=Span(corosync.source, *word.span()),
@@ -58,8 +58,10 @@ def proxmox_cannot_parse(corosync: Corosync, proxmox: Proxmox) -> Findings:
 
 
 def _refused(data: bytes) -> tuple[re.Match[bytes], str] | None:
-    """The word at which the parser gives up, and what to do."""
-    words = [w for w in re.finditer(rb"#.*|[^\s#]+", data) if not w[0].startswith(b"#")][::-1]
+    """Returns the word at which the parser of Proxmox VE gives up and what to do about it, or None."""
+    words = [
+        match for match in re.finditer(rb"#.*|[^\s#]+", data) if not match[0].startswith(b"#")
+    ][::-1]
     sections: list[set[bytes]] = [set()]
     while words:
         word = words.pop()

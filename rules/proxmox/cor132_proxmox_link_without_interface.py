@@ -59,8 +59,10 @@ def proxmox_link_without_interface(corosync: Corosync, proxmox: Proxmox) -> Find
         for child in section.children
         if isinstance(child, Pair) and child.key in ("linknumber", "ringnumber")
     }
-    first = {n: entry for node in reversed(corosync.nodes) for n, entry in node.addresses.items()}
-    for number, entry in sorted(first.items()):
+    first_address = {
+        link: entry for node in reversed(corosync.nodes) for link, entry in node.addresses.items()
+    }
+    for number, entry in sorted(first_address.items()):
         if declared and str(number) not in declared:
             yield Finding(
                 f"link {number} has no interface section",

@@ -57,7 +57,7 @@ from hadoctor.rule import Findings, rule
 
 WATCHDOG = 60_000
 LOOP = 10_000
-"""The longest time between two updates of the watchdog."""
+"""The longest time between two updates of the watchdog, in milliseconds."""
 MARGIN = 5_000
 COEFFICIENT = 125
 
@@ -66,23 +66,27 @@ COEFFICIENT = 125
 def slower_than_proxmox_watchdog(corosync: Corosync, proxmox: Proxmox) -> Findings:
     if not proxmox.present or len(corosync.nodes) < 2:
         return
-    wait, entry = corosync.timers.token + corosync.timers.consensus, corosync.entry("totem.token")
-    if wait >= WATCHDOG - LOOP - MARGIN:
+    membership_ms, entry = (
+        corosync.timers.token + corosync.timers.consensus,
+        corosync.entry("totem.token"),
+    )
+    if membership_ms >= WATCHDOG - LOOP - MARGIN:
         yield Finding(
-            f"a new membership takes {wait // 1000} s, but the HA watchdog fires after"
+            f"a new membership takes {membership_ms // 1000} s, but the HA watchdog fires after"
             f" {(WATCHDOG - LOOP) // 1000} to {WATCHDOG // 1000} s",
             at=entry.span if entry else corosync.place("totem"),
-            why=f"if one node fails, Proxmox VE {'resets' if wait >= WATCHDOG else 'may reset'}"
+            why=f"if one node fails, Proxmox VE {'resets' if membership_ms >= WATCHDOG else 'may reset'}"
             " all nodes that have HA guests",
             fix=guided(_advice(corosync)),
         )
 
 
 def _advice(corosync: Corosync) -> str:
-    """Proxmox's own coefficient, if that is enough."""
+    """Returns the advice to use the token_coefficient of Proxmox VE if that is enough, otherwise to lower
+    the timers."""
     written = corosync.number("totem.token_coefficient")
-    less = (TOKEN_COEFFICIENT if written is None else written) - COEFFICIENT
-    token = corosync.timers.token - less * (len(corosync.nodes) - 2)
+    reduction = (TOKEN_COEFFICIENT if written is None else written) - COEFFICIENT
+    token = corosync.timers.token - reduction * (len(corosync.nodes) - 2)
     consensus = corosync.number("totem.consensus") or 1.2 * token
     if token + consensus < WATCHDOG - LOOP - MARGIN:
         return f"set token_coefficient: {COEFFICIENT}"

@@ -1,1 +1,3 @@
+"""Rules that check the quorum settings in corosync.conf: votes, two_node and the quorum device."""
+
 SCOPE = "corosync"

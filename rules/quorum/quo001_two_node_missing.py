@@ -55,9 +55,11 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
     if two_node is None and not corosync.absent("quorum.two_node"):
         return
     # Corosync 2 also runs without a nodelist. Then only expected_votes tells the size of the cluster.
-    unlisted = not corosync.sections("nodelist") and corosync.target.before("3.0")
-    two = votes.expected_votes == 2 if unlisted else votes.nodes == votes.node_votes == 2
-    if two and votes.quorum == 2:
+    no_nodelist = not corosync.sections("nodelist") and corosync.target.before("3.0")
+    has_two_nodes = (
+        votes.expected_votes == 2 if no_nodelist else votes.nodes == votes.node_votes == 2
+    )
+    if has_two_nodes and votes.quorum == 2:
         yield Finding(
             "two-node cluster without a quorum device"
             if proxmox.present
@@ -75,5 +77,5 @@ def _device() -> Fix:
 
 def _two_node(corosync: Corosync) -> Fix | None:
     edits = with_value(corosync, "quorum.two_node", "1")
-    waits = corosync.entry("quorum.wait_for_all") is None or corosync.votes.wait_for_all
-    return Fix("set two_node: 1", edits, Applicability.UNSAFE) if edits and waits else None
+    waits_for_all = corosync.entry("quorum.wait_for_all") is None or corosync.votes.wait_for_all
+    return Fix("set two_node: 1", edits, Applicability.UNSAFE) if edits and waits_for_all else None

@@ -46,7 +46,7 @@ from hadoctor.rule import Findings, rule
 def two_node_with_other_size(corosync: Corosync) -> Findings:
     votes, two_node = corosync.votes, corosync.entry("quorum.two_node")
     size = votes.nodes or votes.expected_votes
-    # Together with a device or a tie breaker it is not in force: QUO003, QUO007.
+    # With a quorum device or a tie breaker, two_node has no effect. QUO003 and QUO007 report that.
     if not votes.counted or not votes.two_node_in_force or votes.device or size in (0, 2):
         return
     if two_node and votes.nodes == 1:
@@ -58,9 +58,9 @@ def two_node_with_other_size(corosync: Corosync) -> Findings:
             fix=guided("add the other node to the nodelist, on both nodes"),
         )
     elif two_node:
-        what = "nodes" if votes.nodes else "expected votes"
+        noun = "nodes" if votes.nodes else "expected votes"
         yield Finding(
-            f"two_node is on, but the cluster has {size} {what if size != 1 else what[:-1]}",
+            f"two_node is on, but the cluster has {size} {noun if size != 1 else noun[:-1]}",
             at=two_node.span,
             why="quorum is 1, so even an isolated node keeps running"
             if size > 2

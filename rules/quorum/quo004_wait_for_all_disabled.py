@@ -47,14 +47,17 @@ from hadoctor.rule import Findings, rule
 @rule("QUO004", severity=Severity.ERROR)
 def wait_for_all_disabled(corosync: Corosync) -> Findings:
     votes = corosync.votes
-    two_node, wait = corosync.entry("quorum.two_node"), corosync.entry("quorum.wait_for_all")
+    two_node, wait_for_all = (
+        corosync.entry("quorum.two_node"),
+        corosync.entry("quorum.wait_for_all"),
+    )
     if not votes.counted or not votes.two_node_in_force or votes.device:
         return
-    if two_node and wait and not votes.wait_for_all:
+    if two_node and wait_for_all and not votes.wait_for_all:
         edits = without(corosync, "quorum.wait_for_all")
         yield Finding(
-            f"two_node is on, but wait_for_all is '{wait.text}'",
-            at=wait.span,
+            f"two_node is on, but wait_for_all is '{wait_for_all.text}'",
+            at=wait_for_all.span,
             notes=(Note(two_node.span, "turns wait_for_all on by default"),),
             why="a node that boots alone is quorate at once, and fences the other one",
             fix=Fix("remove wait_for_all", edits, Applicability.UNSAFE),

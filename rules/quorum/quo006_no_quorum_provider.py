@@ -57,25 +57,27 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unkn
     provider = corosync.entry("quorum.provider")
     if provider is None:
         # A misplaced or misspelt key has its own finding.
-        elsewhere = any(e.pair.key.endswith("provider") for e in corosync.cmap.stored)
+        elsewhere = any(entry.pair.key.endswith("provider") for entry in corosync.cmap.stored)
         if corosync.sections("totem") and corosync.absent("quorum.provider") and not elsewhere:
-            # Without a nodelist it would have nothing to count: QUO020.
+            # Without a nodelist, votequorum would have no votes to count (QUO020).
             edits = _added(corosync) if corosync.nodes or corosync.votes.expected_votes else ()
-            used = isinstance(stack, Stack) and (stack.pacemaker_used or bool(stack.pacemaker))
+            has_pacemaker = isinstance(stack, Stack) and (
+                stack.pacemaker_used or bool(stack.pacemaker)
+            )
             yield Finding(
                 "no quorum provider",
                 at=corosync.place("quorum"),
                 why="corosync runs without quorum, but "
                 + ("/etc/pve depends on it" if proxmox.present else "Pacemaker does not start"),
-                severity=None if used else Severity.WARNING,
-                causes=Condition.NO_DC if used else Condition.NONE,
+                severity=None if has_pacemaker else Severity.WARNING,
+                causes=Condition.NO_DC if has_pacemaker else Condition.NONE,
                 fix=Fix(f"set provider: {USUAL}", edits, Applicability.UNSAFE)
                 if edits
                 else guided(_with_votes(corosync)),
                 data=Dated("corosync") if _is_for_corosync_1(corosync) else None,
             )
-    elif provider.value not in PROVIDERS and comment(provider.text) is None:  # else COR004
-        meant = [w.strip("\"'") for w in provider.text.split()[:1]] == [USUAL]
+    elif provider.value not in PROVIDERS and comment(provider.text) is None:  # COR004: comment
+        is_clearly_meant = [word.strip("\"'") for word in provider.text.split()[:1]] == [USUAL]
         yield Finding(
             must_be("provider", either(PROVIDERS), provider.text),
             at=provider.span if provider.text else provider.pair.span,
@@ -84,26 +86,28 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unkn
             fix=Fix(
                 f"change to {USUAL}",
                 (set_value(provider.pair, USUAL),),
-                Applicability.SAFE if meant else Applicability.UNSAFE,
+                Applicability.SAFE if is_clearly_meant else Applicability.UNSAFE,
             ),
         )
 
 
 def _is_for_corosync_1(corosync: Corosync) -> bool:
-    """There, Pacemaker was a plugin and counted the votes itself."""
+    """Returns whether the file has sections of corosync 1, where Pacemaker was a plugin and counted the
+    votes itself."""
     return any(map(corosync.sections, ("service", "amf", "aisexec")))
 
 
 def _with_votes(corosync: Corosync) -> str:
-    counted = "expected_votes" if corosync.target.before("3.0") else "a nodelist"
-    return f"set provider: {USUAL}, and add {counted}"
+    vote_source = "expected_votes" if corosync.target.before("3.0") else "a nodelist"
+    return f"set provider: {USUAL}, and add {vote_source}"
 
 
 def _added(corosync: Corosync) -> tuple[Edit, ...]:
-    """A line in the quorum section, or a section at the end of the file."""
+    """Returns the edits that add the provider: a line in the quorum section, or a new section at the end of
+    the file."""
     data = corosync.source.data
     end = Span(corosync.source, len(data), len(data))
-    new = newline(corosync.source)
-    begin = "" if not data or data.endswith(b"\n") else new
-    section = f"{begin}quorum {{{new}    provider: {USUAL}{new}}}{new}"
+    eol = newline(corosync.source)
+    prefix = "" if not data or data.endswith(b"\n") else eol
+    section = f"{prefix}quorum {{{eol}    provider: {USUAL}{eol}}}{eol}"
     return with_value(corosync, "quorum.provider", USUAL) or (Edit(end, section),)

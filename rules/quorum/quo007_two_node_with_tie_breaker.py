@@ -47,16 +47,16 @@ from hadoctor.rule import Findings, rule
 @rule("QUO007", severity=Severity.ERROR)
 def two_node_with_tie_breaker(corosync: Corosync) -> Findings:
     votes = corosync.votes
-    two_node, tie = corosync.entry("quorum.two_node"), corosync.entry("quorum.auto_tie_breaker")
+    two_node, breaker = corosync.entry("quorum.two_node"), corosync.entry("quorum.auto_tie_breaker")
     if not votes.counted or not votes.two_node or not votes.auto_tie_breaker or votes.device:
         return
-    if two_node and tie:
-        two = votes.nodes == 2
-        keys = ("auto_tie_breaker", "auto_tie_breaker_node") if two else ("two_node",)
+    if two_node and breaker:
+        has_two_nodes = votes.nodes == 2
+        keys = ("auto_tie_breaker", "auto_tie_breaker_node") if has_two_nodes else ("two_node",)
         yield Finding(
             "two_node cannot be combined with auto_tie_breaker",
             at=two_node.span,
-            notes=(Note(tie.span, "the tie breaker"),),
+            notes=(Note(breaker.span, "the tie breaker"),),
             why="corosync turns two_node off, and reports it only in its log",
             fix=Fix(
                 f"remove {keys[0]}",

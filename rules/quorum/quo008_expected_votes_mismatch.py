@@ -47,14 +47,15 @@ def expected_votes_mismatch(corosync: Corosync) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.expected_votes")
     if not votes.counted or not votes.nodes or not corosync.absent("nodelist.node.quorum_votes"):
         return
-    # Tracking brings numbers from the disk into it; what the device makes impossible: QUO022.
+    # expected_votes_tracking adds numbers from the disk. QUO022 reports a device that leaves the nodes too
+    # few votes.
     if not entry or not votes.expected_votes or votes.tracking or votes.nodes_starved:
         return
-    expected, own = votes.expected_votes, votes.node_votes
-    total = own + (votes.device_votes or 0 if votes.device else 0)
-    if (votes.device and votes.device_votes is None) or expected in (own, total):
+    expected, node_votes = votes.expected_votes, votes.node_votes
+    total = node_votes + (votes.device_votes or 0 if votes.device else 0)
+    if (votes.device and votes.device_votes is None) or expected in (node_votes, total):
         return
-    quorum, device = votes.quorum, " and the quorum device" if total != own else ""
+    quorum, device = votes.quorum, " and the quorum device" if total != node_votes else ""
     severity, why = Severity.WARNING, f"quorum is {quorum} instead of {(total + 2) // 2}"
     if quorum > total or (votes.wait_for_all and expected > total):
         severity, why = Severity.ERROR, "the cluster never becomes quorate"

@@ -44,12 +44,12 @@ def expected_votes_redundant(corosync: Corosync) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.expected_votes")
     if not votes.counted or not votes.nodes or not corosync.absent("nodelist.node.quorum_votes"):
         return
-    # Without it a device that has no votes of its own would get some.
+    # Without expected_votes, corosync would calculate votes for a device that has none configured.
     if not entry or votes.tracking or (votes.device and votes.device_votes is None):
         return
     if votes.expected_votes and votes.expected_votes == votes.node_votes:
-        # 2.x takes the number also where it does not find itself in the nodelist.
-        sure = corosync.target.since("3.0") or corosync.local is not None
+        # Corosync 2 also uses expected_votes on a node that does not find itself in the nodelist.
+        is_safe = corosync.target.since("3.0") or corosync.local is not None
         yield Finding(
             "expected_votes is redundant: corosync counts the nodelist",
             at=entry.span,
@@ -57,6 +57,6 @@ def expected_votes_redundant(corosync: Corosync) -> Findings:
             fix=Fix(
                 "remove expected_votes",
                 without(corosync, "quorum.expected_votes"),
-                Applicability.SAFE if sure else Applicability.UNSAFE,
+                Applicability.SAFE if is_safe else Applicability.UNSAFE,
             ),
         )

@@ -44,14 +44,14 @@ from hadoctor.rule import Findings, rule
 @rule("QUO010", severity=Severity.WARNING)
 def even_nodes_no_tie_breaker(corosync: Corosync, proxmox: Proxmox) -> Findings:
     votes = corosync.votes
-    # If one of these is set, other rules judge it.
-    others = ("auto_tie_breaker", "two_node", "device.model")
-    if not votes.counted or any(corosync.entry(f"quorum.{key}") for key in others):
+    # If one of these keys is set, other rules check it.
+    remedies = ("auto_tie_breaker", "two_node", "device.model")
+    if not votes.counted or any(corosync.entry(f"quorum.{key}") for key in remedies):
         return
-    if not all(corosync.absent(f"quorum.{key}") for key in others):
+    if not all(corosync.absent(f"quorum.{key}") for key in remedies):
         return
-    each = {node.votes for node in corosync.nodes}
-    if votes.nodes >= 4 and votes.nodes % 2 == 0 and len(each) == 1 and 0 not in each:
+    vote_counts = {node.votes for node in corosync.nodes}
+    if votes.nodes >= 4 and votes.nodes % 2 == 0 and len(vote_counts) == 1 and 0 not in vote_counts:
         if votes.expected != votes.node_votes:
             return
         half = votes.nodes // 2

@@ -54,37 +54,37 @@ from hadoctor.rule import Findings, rule
 @rule("QUO011", severity=Severity.WARNING)
 def tie_breaker_misuse(corosync: Corosync) -> Findings:
     votes = corosync.votes
-    tie = corosync.entry("quorum.auto_tie_breaker")
-    node = corosync.entry("quorum.auto_tie_breaker_node")
+    breaker = corosync.entry("quorum.auto_tie_breaker")
+    breaker_node = corosync.entry("quorum.auto_tie_breaker_node")
     if not votes.counted:
         return
-    if tie and tie.value and votes.tie_breaker_dropped:
+    if breaker and breaker.value and votes.tie_breaker_dropped:
         lms = corosync.entry("quorum.last_man_standing") if votes.last_man_standing else None
         edits = with_value(corosync, "quorum.wait_for_all", "1")
-        # With a device the tie breaker has to go, not to be made to work.
+        # With a quorum device, the tie breaker must be removed, not repaired.
         fix = Fix("set wait_for_all: 1", edits, Applicability.UNSAFE) if edits else None
         yield Finding(
             f"auto_tie_breaker{' with last_man_standing' if lms else ''} requires wait_for_all,"
             f" as the number of votes is odd ({votes.node_votes})",
-            at=tie.span,
+            at=breaker.span,
             notes=(Note(lms.span, "last_man_standing"),) if lms else (),
             why="corosync does not start" if lms else "corosync turns the tie breaker off",
             blocks=Blocks.START if lms else None,
             severity=Severity.ERROR if lms else None,
             fix=None if votes.device else fix,
         )
-    if node and tie and tie.value:
-        yield from _node(corosync, node)
-    elif node and (tie or corosync.absent("quorum.auto_tie_breaker")):
+    if breaker_node and breaker and breaker.value:
+        yield from _node(corosync, breaker_node)
+    elif breaker_node and (breaker or corosync.absent("quorum.auto_tie_breaker")):
         yield Finding(
             "auto_tie_breaker_node is set, but auto_tie_breaker is off",
-            at=node.span,
+            at=breaker_node.span,
             why="corosync ignores auto_tie_breaker_node",
         )
 
 
 def _node(corosync: Corosync, node: Entry) -> Findings:
-    """What is wrong with the choice of the node that breaks ties."""
+    """Yields findings for an invalid value of auto_tie_breaker_node."""
     key = "auto_tie_breaker_node"
     if not corosync.votes.auto_tie_breaker:
         yield Finding(
@@ -98,18 +98,18 @@ def _node(corosync: Corosync, node: Entry) -> Findings:
     ids = tie_breaker_ids(node.text)
     parts = node.text.split()
     if len(ids) != len(parts) or not all(part.isdigit() for part in parts):
-        read = " ".join(map(str, ids))
+        parsed = " ".join(map(str, ids))
         yield Finding(
-            f"invalid node id in {key} '{node.text}'; corosync reads only {read}",
+            f"invalid node id in {key} '{node.text}'; corosync reads only {parsed}",
             at=node.span,
             why="it must be lowest, highest or node ids separated by spaces",
         )
-    known = {node.nodeid for node in corosync.nodes}
-    strangers = [str(i) for i in ids if i not in known]
-    # An id of a node may also be generated, and then only the daemon knows it.
-    if strangers and known and None not in known and 0 not in known:
+    nodeids = {node.nodeid for node in corosync.nodes}
+    unknown_ids = [str(i) for i in ids if i not in nodeids]
+    # Corosync may also generate a node ID, which only the daemon knows.
+    if unknown_ids and nodeids and None not in nodeids and 0 not in nodeids:
         yield Finding(
-            f"{key} has {', '.join(strangers)}, but no node has this nodeid",
+            f"{key} has {', '.join(unknown_ids)}, but no node has this nodeid",
             at=node.span,
             why="the id of a missing node cannot break a tie",
         )

@@ -64,16 +64,16 @@ def last_man_standing_misuse(corosync: Corosync) -> Findings:
         return
     if not lms or not votes.last_man_standing:
         return
-    many = [node.keys["quorum_votes"] for node in corosync.nodes if node.votes > 1]
-    if many:
+    multiple_votes = [node.keys["quorum_votes"] for node in corosync.nodes if node.votes > 1]
+    if multiple_votes:
         yield Finding(
             "last_man_standing requires exactly one vote per node",
             at=lms.span,
-            notes=tuple(Note(entry.span, f"{entry.text} votes") for entry in many[:3]),
+            notes=tuple(Note(entry.span, f"{entry.text} votes") for entry in multiple_votes[:3]),
             why="corosync turns it off when it sees a node with more than one vote",
         )
-    # With a tie breaker and odd votes that is worse: QUO011.
-    if not votes.wait_for_all and not votes.tie_breaker_dropped and not many:
+    # With a tie breaker and an odd number of votes, this is worse. QUO011 reports it.
+    if not votes.wait_for_all and not votes.tie_breaker_dropped and not multiple_votes:
         edits = with_value(corosync, "quorum.wait_for_all", "1")
         yield Finding(
             "last_man_standing without wait_for_all",

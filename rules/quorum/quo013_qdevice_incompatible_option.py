@@ -60,6 +60,7 @@ COMPANIONS = {
     "auto_tie_breaker": "auto_tie_breaker_node",
     "allow_downscale": "",
 }
+"""The options that exclude a quorum device, each with a related key that the fix removes too."""
 
 
 @rule("QUO013", severity=Severity.ERROR)
@@ -67,16 +68,16 @@ def qdevice_incompatible_option(corosync: Corosync) -> Findings:
     votes, model = corosync.votes, corosync.entry("quorum.device.model")
     if not votes.counted or not votes.device or model is None:
         return
-    on = {
+    enabled = {
         "last_man_standing": votes.last_man_standing,
-        # A tie breaker that corosync turns off first is no conflict.
+        # A tie breaker that corosync has already turned off does not conflict.
         "auto_tie_breaker": votes.tie_breaking,
         "allow_downscale": votes.allow_downscale,
     }
-    for key, companion in COMPANIONS.items():
+    for key, related_key in COMPANIONS.items():
         entry = corosync.entry(f"quorum.{key}")
-        if entry and on[key]:
-            edits = without(corosync, f"quorum.{key}", f"quorum.{companion}")
+        if entry and enabled[key]:
+            edits = without(corosync, f"quorum.{key}", f"quorum.{related_key}")
             yield Finding(
                 f"{key} cannot be combined with a quorum device (model {model.text})",
                 at=entry.span,

@@ -58,7 +58,7 @@ from hadoctor.rule import Condition, Findings, rule
 
 WHY = "corosync starts, but corosync-qdevice does not"
 ANY_CASE = ("tls", "mode", "keep_active_partition_tie_breaker")
-"""corosync-qdevice ignores upper and lower case in these values only."""
+"""The only keys whose values corosync-qdevice reads case-insensitively."""
 
 
 @rule("QUO015", severity=Severity.ERROR, causes=Condition.QDEVICE_LOST, explains=("RUN021",))
@@ -75,12 +75,12 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
                 why="corosync ignores the whole section, so there is no quorum device",
             )
         return
-    inside = corosync.sections("quorum.device.net") or sections
-    needs = {
-        "quorum.device.net.host": inside[0].head_span,
+    net_sections = corosync.sections("quorum.device.net") or sections
+    required = {
+        "quorum.device.net.host": net_sections[0].head_span,
         "totem.cluster_name": corosync.place("totem"),
     }
-    for path, place in needs.items() if corosync.votes.device == "net" else ():
+    for path, place in required.items() if corosync.votes.device == "net" else ():
         if corosync.absent(path):
             yield Finding(
                 f"{path} is not set",
@@ -91,25 +91,23 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
         option = entry.option
         if option is None or not entry.schema_path.startswith("quorum.device."):
             continue
-        wanted, why = _expected(option, entry.text), WHY
+        expected, why = _expected(option, entry.text), WHY
         if option.key == "host" and not entry.text:
-            wanted, why = "the address of the server", "corosync-qdevice never finds its server"
-        if wanted:
+            expected, why = "the address of the server", "corosync-qdevice never finds its server"
+        if expected:
             yield Finding(
-                must_be(option.path, wanted, entry.text),
+                must_be(option.path, expected, entry.text),
                 at=entry.span if entry.text else entry.pair.span,
                 why=why,
             )
     mode = corosync.entry("quorum.device.heuristics.mode")
-    checks = [
-        entry
-        for entry in corosync.cmap.entries
-        if entry.startswith("quorum.device.heuristics.exec_")
+    exec_keys = [
+        key for key in corosync.cmap.entries if key.startswith("quorum.device.heuristics.exec_")
     ]
     if (
         mode
         and mode.option
-        and not checks
+        and not exec_keys
         and not off(mode.text)
         and not _expected(mode.option, mode.text)
     ):
@@ -122,12 +120,13 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
 
 
 def _expected(option: Option, text: str) -> str:
-    """What corosync-qdevice expects instead of a value; empty if it accepts the value. corosync itself
-    stores nearly all of them unread."""
+    """Returns what corosync-qdevice expects instead of `text`, or an empty string if it accepts the value.
+
+    Corosync itself stores nearly all of these values without checking them."""
     if option.key == "tie_breaker":
         number = strtol(text)
-        fine = text in option.words or (number is not None and 1 <= number <= 0xFFFFFFFF)
-        return "" if fine else "lowest, highest or the id of a node"
+        valid = text in option.words or (number is not None and 1 <= number <= 0xFFFFFFFF)
+        return "" if valid else "lowest, highest or the id of a node"
     if option.key == "force_ip_version":
         return "" if strtol(text) in (0, 4, 6) else "0, 4 or 6"
     if option.key == "algorithm" and text == "test":
@@ -143,6 +142,7 @@ def _expected(option: Option, text: str) -> str:
 
 
 def _either(option: Option) -> str:
+    """Returns the allowed words of an option as a phrase, without the aliases and test algorithms."""
     words = [
         word for word in option.words if word not in ("2nodelms", "test", "yes", "no", "1", "0")
     ]

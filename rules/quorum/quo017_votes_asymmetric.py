@@ -65,44 +65,44 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
     votes, nodes = corosync.votes, corosync.nodes
     if not votes.counted or not nodes or not corosync.absent("nodelist.node.quorum_votes"):
         return
-    given = [node.keys["quorum_votes"] for node in nodes if "quorum_votes" in node.keys]
+    entries = [node.keys["quorum_votes"] for node in nodes if "quorum_votes" in node.keys]
     total = sum(node.votes for node in nodes)
-    none = [e for e in given if e.value == 0]
+    zero_votes = [entry for entry in entries if entry.value == 0]
     if total > 0xFFFFFFFF:
         yield Finding(
             f"too many votes: {total} (maximum 4294967295)",
-            at=max(given, key=lambda e: e.number or 0).span,
+            at=max(entries, key=lambda entry: entry.number or 0).span,
             why=f"corosync adds them in 32 bits and gets {votes.node_votes}",
             severity=Severity.ERROR,
         )
     elif total == 0:
         yield Finding(
             "no node has a vote",
-            at=none[0].span,
-            notes=tuple(Note(e.span, "") for e in none[1:4]),
+            at=zero_votes[0].span,
+            notes=tuple(Note(entry.span, "") for entry in zero_votes[1:4]),
             why="the cluster never becomes quorate",
             fix=ONE_EACH,
             severity=Severity.ERROR,
         )
-    elif none:
+    elif zero_votes:
         yield Finding(
-            f"quorum_votes is 0 for {len(none)} of {len(nodes)} nodes",
-            at=none[0].span,
-            notes=tuple(Note(e.span, "") for e in none[1:4]),
+            f"quorum_votes is 0 for {len(zero_votes)} of {len(nodes)} nodes",
+            at=zero_votes[0].span,
+            notes=tuple(Note(entry.span, "") for entry in zero_votes[1:4]),
             why="these nodes do not count towards quorum",
             severity=Severity.INFO,
         )
-    most = max(nodes, key=lambda node: node.votes)
-    entry = most.keys.get("quorum_votes") or next(iter(none), None)
+    heaviest = max(nodes, key=lambda node: node.votes)
+    entry = heaviest.keys.get("quorum_votes") or next(iter(zero_votes), None)
     if entry and 0 < total <= 0xFFFFFFFF and len(nodes) > 1 and not votes.device:
-        rest = total - most.votes
-        if most.votes >= rest and (most.votes > 1 or rest == 0):
-            alone = most.votes > rest
+        other_votes = total - heaviest.votes
+        if heaviest.votes >= other_votes and (heaviest.votes > 1 or other_votes == 0):
+            quorate_alone = heaviest.votes > other_votes
             yield Finding(
-                f"node '{most.label}' has {most.votes} of {total} votes",
+                f"node '{heaviest.label}' has {heaviest.votes} of {total} votes",
                 at=entry.span,
                 why="it is quorate alone, and the other nodes never are without it"
-                if alone
+                if quorate_alone
                 else "the other nodes are never quorate without it",
                 fix=ONE_EACH,
             )

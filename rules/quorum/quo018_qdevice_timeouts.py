@@ -72,9 +72,9 @@ from hadoctor.model.corosync import Corosync, off
 from hadoctor.rule import Findings, rule
 
 TIMEOUT, SYNC_TIMEOUT = 10_000, 30_000
-"""Milliseconds, where nothing is set."""
+"""The defaults of timeout and sync_timeout, in milliseconds."""
 HEARTBEAT = 1000, 120_000
-"""Milliseconds: corosync-qdevice sends its sign of life no more and no less often."""
+"""The shortest and longest heartbeat interval of corosync-qdevice, in milliseconds."""
 HEURISTICS = "quorum.device.heuristics"
 
 
@@ -82,32 +82,38 @@ HEURISTICS = "quorum.device.heuristics"
 def qdevice_timeouts(corosync: Corosync) -> Findings:
     if not corosync.votes.counted or corosync.votes.device != "net":
         return
-    entry = corosync.entry("quorum.device.sync_timeout")
-    wait = corosync.number("quorum.device.sync_timeout")
-    wait = SYNC_TIMEOUT if wait is None else wait
+    sync_entry = corosync.entry("quorum.device.sync_timeout")
+    sync_timeout = corosync.number("quorum.device.sync_timeout")
+    sync_timeout = SYNC_TIMEOUT if sync_timeout is None else sync_timeout
     timeout = corosync.number("quorum.device.timeout")
-    beat = min(max((TIMEOUT if timeout is None else timeout) * 8 // 10, HEARTBEAT[0]), HEARTBEAT[1])
-    noticed, timers = beat * 12 // 10, corosync.timers
-    other = corosync.entry("quorum.device.timeout")
-    place = entry or other
-    if place and timers.token + timers.consensus + wait < noticed:
-        given = "" if entry else " by default"
+    heartbeat = min(
+        max((TIMEOUT if timeout is None else timeout) * 8 // 10, HEARTBEAT[0]), HEARTBEAT[1]
+    )
+    detection_ms, timers = heartbeat * 12 // 10, corosync.timers
+    timeout_entry = corosync.entry("quorum.device.timeout")
+    place = sync_entry or timeout_entry
+    if place and timers.token + timers.consensus + sync_timeout < detection_ms:
+        default_hint = "" if sync_entry else " by default"
         yield Finding(
-            f"sync_timeout is {wait} ms{given}, but the server may need {noticed} ms to notice a lost node",
+            f"sync_timeout is {sync_timeout} ms{default_hint}, but the server may need {detection_ms} ms to notice a lost node",
             at=place.span,
-            notes=(Note(other.span, "the time that the server needs depends on this"),)
-            if other and entry
+            notes=(Note(timeout_entry.span, "the time that the server needs depends on this"),)
+            if timeout_entry and sync_entry
             else (),
             why="the remaining nodes can lose quorum until the vote arrives",
         )
-    checks = corosync.entry(f"{HEURISTICS}.sync_timeout")
+    heuristics_entry = corosync.entry(f"{HEURISTICS}.sync_timeout")
     mode = corosync.entry(f"{HEURISTICS}.mode")
-    longest = int(checks.text) if checks and checks.text.isdecimal() else 0
-    if checks and mode and not off(mode.text) and longest >= wait:
+    heuristics_ms = (
+        int(heuristics_entry.text) if heuristics_entry and heuristics_entry.text.isdecimal() else 0
+    )
+    if heuristics_entry and mode and not off(mode.text) and heuristics_ms >= sync_timeout:
         yield Finding(
-            f"heuristics.sync_timeout is {longest} ms, but sync_timeout is only {wait} ms"
-            + ("" if entry else " by default"),
-            at=checks.span,
-            notes=(Note(entry.span, "corosync waits this long for the vote"),) if entry else (),
+            f"heuristics.sync_timeout is {heuristics_ms} ms, but sync_timeout is only {sync_timeout} ms"
+            + ("" if sync_entry else " by default"),
+            at=heuristics_entry.span,
+            notes=(Note(sync_entry.span, "corosync waits this long for the vote"),)
+            if sync_entry
+            else (),
             why="the vote waits for the heuristics: if one hangs, it arrives too late",
         )

@@ -45,7 +45,7 @@ from hadoctor.rule import Findings, rule
 @rule("QUO019", severity=Severity.WARNING)
 def allow_downscale(corosync: Corosync) -> Findings:
     votes = corosync.votes
-    # With a device it does not start at all: QUO013.
+    # With a quorum device, corosync does not start at all. QUO013 reports that.
     if not votes.counted or (votes.device and votes.allow_downscale):
         return
     for key, why in (

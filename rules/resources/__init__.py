@@ -1,1 +1,3 @@
+"""Rules that check resources: their agents, parameters and meta attributes."""
+
 SCOPE = "pacemaker"

@@ -1,5 +1,6 @@
-"""Whether the agent IPaddr2 finds a network and an interface for its address on this node. Follows
-its findif.sh (resource-agents 4.12, tested with `ip route list match`)."""
+"""Checks whether the agent IPaddr2 finds a network and an interface for its address on this node.
+
+The logic follows the agent's findif.sh (resource-agents 4.12, tested with `ip route list match`)."""
 
 from __future__ import annotations
 
@@ -14,50 +15,58 @@ from hadoctor.model.pacemaker.agent_info import Address, plain
 
 
 class Fault(NamedTuple):
+    """The reason why IPaddr2 cannot start an address on this node."""
+
     message: str
     line: str
-    """The output that shows it."""
+    """The command output that shows the fault."""
 
 
 def fault(vip: Address, interfaces: Interfaces, routes: NetworkRoutes) -> Fault | None:
-    """What prevents the agent from starting here; None also if unknown."""
+    """Returns what prevents the agent from starting the address here, or None if nothing does or that is
+    unknown."""
     literal, nic = vip.literal, plain(vip.nic).partition(":")[0]
-    # An address that is already here has an interface.
+    # An address that this node already has also has an interface.
     if literal is None or literal.loopback or interfaces.own(literal) is not None:
         return None
     names: dict[str, str] = {}
     if nic:
         names = {interface.name: interface.name for interface in interfaces.interfaces}
         names |= {
-            other: interface.name
+            alias: interface.name
             for interface in interfaces.interfaces
-            for other in interface.others
+            for alias in interface.others
         }
     if nic and nic not in names:
         return Fault(f"this node has no interface '{nic}'", ", ".join(names.values()))
-    written = plain(vip.mask) != ""
-    if (nic and written) or (written and vip.length is None):
+    has_mask = plain(vip.mask) != ""
+    if (nic and has_mask) or (has_mask and vip.length is None):
         return None
-    longest = vip.length if vip.length is not None else BITS[literal.family]
-    here = _networks(routes, literal.family)
-    for one, device in here:
-        if one.length <= longest and one.holds(literal) and (not nic or device == names[nic]):
+    max_length = vip.length if vip.length is not None else BITS[literal.family]
+    networks = _networks(routes, literal.family)
+    for subnet, device in networks:
+        if (
+            subnet.length <= max_length
+            and subnet.holds(literal)
+            and (not nic or device == names[nic])
+        ):
             return None
     shown = f"{literal}/{vip.length}" if vip.length is not None else str(literal)
-    on = f" on '{nic}'" if nic else ""
-    line = ", ".join(f"{n} ({device})" for n, device in here) or "none"
-    return Fault(f"this node has no network{on} that contains {shown}", line)
+    on_nic = f" on '{nic}'" if nic else ""
+    line = ", ".join(f"{subnet} ({device})" for subnet, device in networks) or "none"
+    return Fault(f"this node has no network{on_nic} that contains {shown}", line)
 
 
 @lru_cache(maxsize=64)
 def _networks(routes: NetworkRoutes, family: int) -> tuple[tuple[Network, str], ...]:
-    found = []
+    """Returns the routed networks of one address family, each with its interface."""
+    networks = []
     for route in routes.routes:
         text, _, length = route.network.partition("/")
         literal = parse(text)
-        size = int(length) if length.isdecimal() and len(length) < 4 else None
+        prefix = int(length) if length.isdecimal() and len(length) < 4 else None
         if not isinstance(literal, Literal) or literal.family != family:
             continue
-        if size is not None and size <= BITS[family]:
-            found.append((network(literal, size), route.interface))
-    return tuple(found)
+        if prefix is not None and prefix <= BITS[family]:
+            networks.append((network(literal, prefix), route.interface))
+    return tuple(networks)

@@ -62,35 +62,35 @@ def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown)
         agent = resource.agent
         if agent is None or agent.class_ not in ("ocf", "stonith") or agent.name in seen:
             continue
-        here = None
-        # Of a bundle the agent is in the container.
+        is_installed = None
+        # The agent of a bundled resource is in the container.
         if isinstance(installed, InstalledAgents) and resource.top.kind != "bundle":
-            here = installed.has(agent.class_, agent.provider or "", agent.type)
+            is_installed = installed.has(agent.class_, agent.provider or "", agent.type)
         facts = known(resource)
-        copy = facts is not None and facts.presumed
-        usual = (facts is not None and not copy) or agent.name in RETIRED
-        if (here and not copy) or (usual and here is None):
+        is_copy = facts is not None and facts.presumed
+        is_standard = (facts is not None and not is_copy) or agent.name in RETIRED
+        if (is_installed and not is_copy) or (is_standard and is_installed is None):
             continue
         seen.add(agent.name)
         owner = resource.template or resource.element
         at = owner.place("type")
-        if usual:
+        if is_standard:
             yield _not_here(resource.id, agent.name, at)
             continue
         meant = agent_history.misspelt(agent.class_, agent.provider or "", agent.type)
-        meant = meant if meant is None or copy or _could_be(resource, meant) else None
-        if meant is None and here is False:
+        meant = meant if meant is None or is_copy or _could_be(resource, meant) else None
+        if meant is None and is_installed is False:
             yield _not_here(resource.id, agent.name, at)
             continue
-        if copy and (here or meant is None):
+        if is_copy and (is_installed or meant is None):
             yield Unchecked(f"{agent.name} is assumed to be a copy of {agent.original}", at)
             continue
         if meant is None:
             yield Unchecked(f"hadoctor has no data about the agent {agent.name}", at)
             continue
         *_, type_ = meant.split(":")
-        same_place = meant.rpartition(":")[0] == agent.name.rpartition(":")[0]
-        edit = set_value(owner, "type", type_) if same_place else None
+        same_provider = meant.rpartition(":")[0] == agent.name.rpartition(":")[0]
+        edit = set_value(owner, "type", type_) if same_provider else None
         yield Finding(
             f"'{resource.id}': unknown agent '{agent.name}'{did_you_mean(meant)}",
             at,
@@ -101,7 +101,9 @@ def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown)
 
 
 def _could_be(resource: Resource, meant: str) -> bool:
-    """A similar name alone proves little if none of the parameters fits that agent."""
+    """Returns whether the resource may have meant the agent `meant`.
+
+    A similar name alone proves little if none of the parameters fits that agent."""
     class_, *provider, type_ = meant.split(":")
     agent, names = agents.agent(class_, "".join(provider), type_), list(resource.own_params.names())
     if (

@@ -48,7 +48,7 @@ from hadoctor.thing import resources
 )
 def missing_required_parameter(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
-        return  # A part of a statement that was not understood may have it.
+        return  # A part of a statement that could not be parsed may set the parameter.
     for resource in pacemaker.services:
         agent = resource.agent
         if agent is None or resource.facts is None:
@@ -56,8 +56,8 @@ def missing_required_parameter(pacemaker: EachResource) -> Findings:
         if agent_history.rewritten(resource.facts, resource.own_params.names()):
             continue
         needed = agent_history.required(agent.class_, agent.provider or "", agent.type)
-        missing = [n for n in needed if not _has(resource, agent.type, n)]
-        if missing and not any(dangling(one) for one in resource.lineage):
+        missing = [name for name in needed if not _has(resource, agent.type, name)]
+        if missing and not any(dangling(holder) for holder in resource.lineage):
             yield Finding(
                 f"'{resource.id}': {resource.facts.label} requires {quoted(missing, len(missing))}",
                 resource.agent_at,
@@ -70,4 +70,6 @@ def missing_required_parameter(pacemaker: EachResource) -> Findings:
 
 def _has(resource: Resource, agent: str, name: str) -> bool:
     former = agent_history.FORMER_NAMES.get((agent, name), name)
-    return any(name in one.own_params or former in one.own_params for one in resource.lineage)
+    return any(
+        name in holder.own_params or former in holder.own_params for holder in resource.lineage
+    )

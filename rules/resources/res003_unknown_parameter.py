@@ -56,12 +56,12 @@ def unknown_parameter(pacemaker: EachResource) -> Findings:
             continue
         if agent_history.rewritten(agent, resource.own_params.names()):
             continue
-        there = meant is not None and meant in resource.own_params.names()
+        already_set = meant is not None and meant in resource.own_params.names()
         yield Finding(
             f"'{resource.id}': unknown parameter '{name}'{did_you_mean(meant)}",
             setting.name_at,
             why=f"{agent.label} ignores it",
             fix=fix(f"rename it to {meant}", rename(setting, meant))
-            if meant and not there
+            if meant and not already_set
             else None,
         )

@@ -48,11 +48,11 @@ from hadoctor.phrase import NOT_USED, did_you_mean, quoted
 from hadoctor.rule import Findings, rule
 
 IGNORED = ("CRM_meta_", "hawk", "sap", "pcs", "trace_", "OCF_", "#")
-"""Other programs keep notes under names that begin so."""
+"""Other programs store their own data under names with these prefixes."""
 HARMLESS = frozenset({"description", "comment", "interval-origin"})
-"""Names that shells write without an effect."""
+"""Names that the shells write and that have no effect."""
 OUTERMOST = "allow-unhealthy-nodes"
-"""The scheduler does not look for it in the members of a group or clone."""
+"""A meta attribute that the scheduler does not read from the members of a group or clone."""
 
 
 Owner = tuple[Resource | None, Setting]
@@ -62,7 +62,7 @@ Owner = tuple[Resource | None, Setting]
 @rule("RES004", severity=Severity.WARNING, reach=Reach.WORD)
 def unknown_meta_attribute(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
-    found: dict[tuple[str, str, str | None], list[Owner]] = {}
+    unknown: dict[tuple[str, str, str | None], list[Owner]] = {}
     for resource, setting in _metas(pacemaker):
         name = setting.name
         if id(setting.pair) in seen or name.startswith(IGNORED) or name in HARMLESS:
@@ -72,64 +72,78 @@ def unknown_meta_attribute(pacemaker: EachResource) -> Findings:
         if any(_known(pacemaker, place, name) for place in places):
             continue
         if resource is not None and belongs_to_operations(name):
-            continue  # RES012 says so.
-        near = (options.near(place, name, pacemaker.target) for place in places)
-        meant = next((n for n in near if n is not None), None)
+            continue  # RES012 reports it.
+        suggestions = (options.near(place, name, pacemaker.target) for place in places)
+        meant = next((suggestion for suggestion in suggestions if suggestion is not None), None)
         kind = "" if resource is None else resource.kind
-        found.setdefault((kind, name, meant), []).append((resource, setting))
-    for (_, name, meant), owners in found.items():
+        unknown.setdefault((kind, name, meant), []).append((resource, setting))
+    for (_, name, meant), owners in unknown.items():
         yield _finding(name, meant, owners)
     for resource in pacemaker.resources.values():
-        own, top = resource.own_meta.get(OUTERMOST) if resource.parent else None, resource.top
-        if own is None or not values.boolean(plain(own)) or top.meta_depends(OUTERMOST):
+        own_setting, top = (
+            resource.own_meta.get(OUTERMOST) if resource.parent else None,
+            resource.top,
+        )
+        if (
+            own_setting is None
+            or not values.boolean(plain(own_setting))
+            or top.meta_depends(OUTERMOST)
+        ):
             continue
         if not values.boolean(plain(top.meta(OUTERMOST))):
             yield Finding(
                 f"'{resource.id}': meta attribute '{OUTERMOST}' works only on '{top.id}', which contains it",
-                own.name_at,
+                own_setting.name_at,
                 why="the resource is still stopped on an unhealthy node",
                 fix=fix(f"move it to '{top.id}'"),
             )
 
 
 def _finding(name: str, meant: str | None, owners: list[Owner]) -> Finding:
-    """One mistake, in all resources that have it."""
-    ids = [one.id or one.kind for one, _ in owners if one is not None]
-    who, first = quoted(ids) if ids else "rsc_defaults", owners[0][1]
+    """Returns one finding for all resources that have the same unknown attribute."""
+    ids = [resource.id or resource.kind for resource, _ in owners if resource is not None]
+    subject, first_setting = quoted(ids) if ids else "rsc_defaults", owners[0][1]
     notes = also([setting.name_at for _, setting in owners], "this one, too")
-    others = _purpose(name)
-    if meant is None and others:
-        clones = [one.clone.id for one, _ in owners if one and one.clone and others == "clones"]
+    valid_for = _purpose(name)
+    if meant is None and valid_for:
+        clones = [
+            resource.clone.id
+            for resource, _ in owners
+            if resource and resource.clone and valid_for == "clones"
+        ]
         return Finding(
-            f"{who}: meta attribute '{name}' works only for {others}",
-            first.name_at,
+            f"{subject}: meta attribute '{name}' works only for {valid_for}",
+            first_setting.name_at,
             notes,
             why=NOT_USED,
             fix=fix(f"move it to {quoted([*dict.fromkeys(clones)])}") if clones else None,
         )
-    there = any(
+    already_set = any(
         pair.get("name") == meant for _, setting in owners for pair in setting.set.all("nvpair")
     )
     return Finding(
-        f"{who}: unknown meta attribute '{name}'{did_you_mean(meant)}",
-        first.name_at,
+        f"{subject}: unknown meta attribute '{name}'{did_you_mean(meant)}",
+        first_setting.name_at,
         notes,
         why=NOT_USED,
         severity=None if meant else Severity.INFO,
         fix=fix(f"rename it to {meant}", *(rename(setting, meant) for _, setting in owners))
-        if meant and not there
+        if meant and not already_set
         else None,
     )
 
 
 def _purpose(name: str) -> str:
-    """The kind of resources that a meta attribute is for, if only one kind has it."""
+    """Returns "clones" or "groups" if only that kind of resource has the meta attribute, otherwise an empty
+    string."""
     if options.rows(Place.CLONE, name):
         return "clones"
     return "groups" if options.rows(Place.GROUP, name) else ""
 
 
 def _metas(pacemaker: Pacemaker) -> Iterator[tuple[Resource | None, Setting]]:
+    """Yields the meta attributes of all resources and of rsc_defaults, except those that are parameters of
+    the agent."""
     for resource in pacemaker.resources.values():
         agent = known(resource)
         for setting in resource.own_meta.all:
@@ -140,11 +154,12 @@ def _metas(pacemaker: Pacemaker) -> Iterator[tuple[Resource | None, Setting]]:
 
 
 def _known(pacemaker: Pacemaker, place: Place, name: str) -> bool:
-    """Returns whether any release reads it: other rules report what only other releases read."""
+    """Returns whether any release reads the attribute. Other rules report attributes that only other
+    releases read."""
     if options.option(place, name, pacemaker.target) is not None or name == "container":
         return True
     if place is Place.BUNDLE and options.rows(Place.CLONE, name):
-        return True  # The clone that Pacemaker makes in a bundle takes them from it.
+        return True  # The implicit clone in a bundle inherits the bundle's attributes.
     if options.instead(Place.RESOURCE, name) or options.rows(Place.RESOURCE, name):
         return True
     return bool(options.rows(place, name))

@@ -44,11 +44,11 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 LABEL = 15
-"""Bytes of the name of an interface, the alias included."""
+"""The maximum length of an interface name, including the alias, in bytes."""
 OCTETS = re.compile(r"[1-9][0-9]{0,2}(?:\.[0-9]{1,3}){3}", re.ASCII)
 CLEAR = re.compile(r"[0-9a-fA-F.:/]*", re.ASCII)
 MASKED = re.compile(r"[$<{%]|[xX*#?]{1,3}\.|\.[xX*#?]{1,3}\Z|\A\*+\Z")
-"""Variables of scripts, and addresses that somebody made unreadable before publishing the text."""
+"""Matches script variables, and addresses that somebody masked before publishing the text."""
 USELESS = "no other host can reach it"
 
 
@@ -82,20 +82,20 @@ def _ip(address: Address, ip: Setting) -> Iterator[Finding]:
         kind = "a loopback" if literal.loopback else kind
         yield _finding(address, ip, f"ip '{text}' is {kind} address", USELESS)
     elif literal.family == 4 and address.length is not None and 8 <= address.length <= 30:
-        whole = network(literal, address.length)
-        name = "network" if literal == whole.first else "broadcast"
-        if literal in (whole.first, whole.broadcast):
-            yield _finding(address, ip, f"ip '{text}' is the {name} address of {whole}", USELESS)
+        subnet = network(literal, address.length)
+        name = "network" if literal == subnet.first else "broadcast"
+        if literal in (subnet.first, subnet.broadcast):
+            yield _finding(address, ip, f"ip '{text}' is the {name} address of {subnet}", USELESS)
 
 
 def _mask(address: Address, mask: Setting) -> Iterator[Finding]:
     text = plain(mask)
-    most = 128 if ":" in address.text else 32
-    if DOTTED.fullmatch(text) and most == 32:
+    max_length = 128 if ":" in address.text else 32
+    if DOTTED.fullmatch(text) and max_length == 32:
         if not dotted(text):
             yield _finding(address, mask, must_be(mask.name, "a valid netmask", text))
-    elif address.length is None or not 1 <= address.length <= most:
-        yield _finding(address, mask, must_be(mask.name, f"a number from 1 to {most}", text))
+    elif address.length is None or not 1 <= address.length <= max_length:
+        yield _finding(address, mask, must_be(mask.name, f"a number from 1 to {max_length}", text))
 
 
 def _interface(address: Address) -> Iterator[Finding]:
@@ -121,10 +121,10 @@ def _finding(address: Address, setting: Setting, message: str, why: str = AGENT_
 
 
 def _split(address: Address, setting: Setting) -> Fix | None:
-    """Moves the length of the prefix from `ip` to `cidr_netmask`."""
+    """Returns a fix that moves the prefix length from `ip` to `cidr_netmask`, or None if `ip` has none."""
     text, slash, length = (setting.value or "").partition("/")
     if not slash or setting.name != "ip":
         return None
-    same = address.length is not None and length == str(address.length)
-    title = f"set ip={text}" + ("" if same else f" and cidr_netmask={length}")
-    return fix(title, set_value(setting.pair, "value", text) if same else None)
+    same_length = address.length is not None and length == str(address.length)
+    title = f"set ip={text}" + ("" if same_length else f" and cidr_netmask={length}")
+    return fix(title, set_value(setting.pair, "value", text) if same_length else None)

@@ -52,7 +52,7 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
     if not complete(pacemaker):
         return
     tied = named(pacemaker, Colocation) | placed_by_rule(pacemaker)
-    lone = [
+    lone_vips = [
         service
         for service in pacemaker.services
         if is_address(service)
@@ -62,21 +62,21 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
         and not passive(service)
         and not Address(service).lvs
     ]
-    if not lone:
+    if not lone_vips:
         return
-    others = any(not is_address(service) for service in pacemaker.services)
-    names = quoted([one.id for one in lone])
-    verb = "is" if len(lone) == 1 else "are"
+    has_services = any(not is_address(service) for service in pacemaker.services)
+    names = quoted([vip.id for vip in lone_vips])
+    verb = "is" if len(lone_vips) == 1 else "are"
     yield Finding(
         f"{names} {verb} not tied to a service by a group or colocation"
-        if others
+        if has_services
         else f"the cluster manages only the virtual IP {names}, not the service behind it",
-        lone[0].id_at,
-        tuple(Note(one.id_at, "this one, too") for one in lone[1:]),
+        lone_vips[0].id_at,
+        tuple(Note(vip.id_at, "this one, too") for vip in lone_vips[1:]),
         why="the address does not move when the service fails",
         fix=fix(
             "put the address and its service in one group"
-            if others
+            if has_services
             else "let the cluster manage the service, too, in one group with the address"
         ),
     )

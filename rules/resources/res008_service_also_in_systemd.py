@@ -59,7 +59,7 @@ from hadoctor.thing import resources
 @rule("RES008", severity=Severity.ERROR, explains=("RUN043", "RUN106"))
 def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Findings:
     for resource in pacemaker.services:
-        starters = [s for unit in units(resource) for s in unit_files.at_boot(unit)]
+        starters = [starter for unit in units(resource) for starter in unit_files.at_boot(unit)]
         if not starters or passive(resource):
             continue
         name = starters[0]

@@ -45,49 +45,52 @@ from hadoctor.thing import resources
 
 @rule("RES009", severity=Severity.WARNING, covers=("OPS009",))
 def failure_timeout_short(pacemaker: EachResource) -> Findings:
-    most = longest(pacemaker)
-    found: dict[str, list[Expiry]] = {}
-    for one in expiries(pacemaker):
-        if _is_from_vendor(one):
+    slowest = longest(pacemaker)
+    by_value: dict[str, list[Expiry]] = {}
+    for expiry in expiries(pacemaker):
+        if _is_from_vendor(expiry):
             continue
-        if one.milliseconds < LEAST or (most and one.milliseconds <= most.milliseconds):
-            found.setdefault(one.setting.value or "", []).append(one)
-    for value, (expiry, *others) in found.items():
+        if expiry.milliseconds < LEAST or (slowest and expiry.milliseconds <= slowest.milliseconds):
+            by_value.setdefault(expiry.setting.value or "", []).append(expiry)
+    for value, (expiry, *others) in by_value.items():
         notes = tuple(Note(other.setting.at, "this one, too") for other in others)
-        said = f"failure-timeout '{value}' {_whose(pacemaker, [expiry, *others])} is too short"
-        if most is not None and expiry.milliseconds <= most.milliseconds:
-            size = seconds(most.milliseconds)
-            said += f": the {most.action} timeout of '{most.resource.id}' is {size}"
-            notes += (Note(most.at, "the longest timeout"),) if most.written else ()
-        own = most is not None and most.resource in expiry.resources
-        hour = most is None or most.milliseconds < 3_600_000
-        edits = (set_value(one.setting.pair, "value", "1h") for one in (expiry, *others))
+        message = f"failure-timeout '{value}' {_whose(pacemaker, [expiry, *others])} is too short"
+        if slowest is not None and expiry.milliseconds <= slowest.milliseconds:
+            duration = seconds(slowest.milliseconds)
+            message += f": the {slowest.action} timeout of '{slowest.resource.id}' is {duration}"
+            notes += (Note(slowest.at, "the longest timeout"),) if slowest.written else ()
+        same_resource = slowest is not None and slowest.resource in expiry.resources
+        hour_suffices = slowest is None or slowest.milliseconds < 3_600_000
+        edits = (set_value(entry.setting.pair, "value", "1h") for entry in (expiry, *others))
         yield Finding(
-            said,
+            message,
             expiry.setting.at,
             notes,
             why="a busy cluster ignores failures that expire before it can react",
             about=resources(
-                *(resource.id for one in (expiry, *others) for resource in one.resources)
+                *(resource.id for entry in (expiry, *others) for resource in entry.resources)
             ),
-            severity=None if expiry.milliseconds < LEAST or own else Severity.INFO,
+            severity=None if expiry.milliseconds < LEAST or same_resource else Severity.INFO,
             fix=fix(
-                "set failure-timeout=1h" if hour else "set a longer time", *(edits if hour else ())
+                "set failure-timeout=1h" if hour_suffices else "set a longer time",
+                *(edits if hour_suffices else ()),
             ),
         )
 
 
-def _whose(pacemaker: Pacemaker, found: list[Expiry]) -> str:
-    if any(one.setting == pacemaker.rsc_defaults.get(one.setting.name) for one in found):
+def _whose(pacemaker: Pacemaker, entries: list[Expiry]) -> str:
+    if any(expiry.setting == pacemaker.rsc_defaults.get(expiry.setting.name) for expiry in entries):
         return "in rsc_defaults"
-    return f"of {quoted([resource.id for one in found for resource in one.resources])}"
+    return f"of {quoted([resource.id for expiry in entries for resource in expiry.resources])}"
 
 
-def _is_from_vendor(one: Expiry) -> bool:
-    """Returns whether all resources with this value have agents whose guides set it, or a shorter one. A
-    vendor's tool also sets it for the other resources of its cluster."""
-    traits = [resource.traits for resource in one.resources]
+def _is_from_vendor(expiry: Expiry) -> bool:
+    """Returns whether the vendor guides of all these resources' agents set this failure-timeout or a
+    shorter one.
+
+    A vendor's tool also sets it for the other resources of its cluster."""
+    traits = [resource.traits for resource in expiry.resources]
     times = {
-        each.failure_timeout for each in [trait for trait in traits if trait.generated] or traits
+        trait.failure_timeout for trait in [trait for trait in traits if trait.generated] or traits
     }
-    return bool(times) and all(time is not None and one.milliseconds >= time for time in times)
+    return bool(times) and all(time is not None and expiry.milliseconds >= time for time in times)

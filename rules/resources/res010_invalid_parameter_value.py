@@ -65,7 +65,7 @@ PATHS = {
 }
 """Parameters that need an absolute path."""
 YES = {"yes", "true", "1", "YES", "TRUE", "True", "ja", "on", "ON"}
-"""What `ocf_is_true` of the agents accepts. Everything else means no, even `Yes`."""
+"""The values that `ocf_is_true` of the agents accepts. Everything else means no, even `Yes`."""
 NO = {"no", "false", "0", "off", "nein", "n", "f", ""}
 OWN_BOOLEANS = ("azure-events", "gcp-", "dummypy", "storage-mon", "ldirectord")
 """Agents that are not shell scripts and read a boolean in their own way."""
@@ -78,21 +78,25 @@ def invalid_parameter_value(pacemaker: Pacemaker) -> Findings:
     for resource, setting in parameters(pacemaker.primitives):
         agent = known(resource)
         if agent is not None and setting.value is not None:
-            found = _check(agent, resource, setting, setting.value)
-            if found is not None:
-                yield found._replace(about=resources(resource.id))
+            finding = _check(agent, resource, setting, setting.value)
+            if finding is not None:
+                yield finding._replace(about=resources(resource.id))
 
 
 def _check(agent: Agent, resource: Resource, setting: Setting, value: str) -> Finding | None:
     name, parameter = setting.name, agent.parameters.get(setting.name)
     if parameter is None or "$" in value or "{" in value:
         return None
-    words = WORDS.get((agent.name, name))
-    if words is not None and value not in words:
-        message = f"'{resource.id}': {must_be(name, either(words), value)}"
-        better = _write(setting, _meant(value, words))
-        return Finding(message, setting.at, why=AGENT_ERROR, fix=better)
-    if value != value.strip() and value.strip() and not any(t in name.lower() for t in FREE_TEXT):
+    choices = WORDS.get((agent.name, name))
+    if choices is not None and value not in choices:
+        message = f"'{resource.id}': {must_be(name, either(choices), value)}"
+        correction = _write(setting, _meant(value, choices))
+        return Finding(message, setting.at, why=AGENT_ERROR, fix=correction)
+    if (
+        value != value.strip()
+        and value.strip()
+        and not any(word in name.lower() for word in FREE_TEXT)
+    ):
         return Finding(
             f"'{resource.id}': {name} begins or ends with a space: '{value}'",
             setting.at,
@@ -105,9 +109,9 @@ def _check(agent: Agent, resource: Resource, setting: Setting, value: str) -> Fi
         return Finding(message, setting.at, why="the agent does not find it")
     if parameter.type == "select" and parameter.words and agent.name.startswith("stonith:"):
         if value and value not in parameter.words:
-            words = tuple(word for word in parameter.words if word)
+            choices = tuple(word for word in parameter.words if word)
             return Finding(
-                f"'{resource.id}': {must_be(name, either(words), value)}",
+                f"'{resource.id}': {must_be(name, either(choices), value)}",
                 setting.at,
                 why="the fence agent exits with an error: the device cannot fence",
             )
@@ -137,8 +141,9 @@ def _looks_like_yes(value: str) -> bool:
 
 
 def _meant(value: str, words: tuple[str, ...]) -> str | None:
-    plain = value.lower().replace("-", "_")
-    same = next((word for word in words if word.replace("-", "_") == plain), None)
+    """Returns the word that `value` is probably a misspelling of, or None."""
+    normalized = value.lower().replace("-", "_")
+    same = next((word for word in words if word.replace("-", "_") == normalized), None)
     return same or suggest(value, list(words), distance=1)
 
 

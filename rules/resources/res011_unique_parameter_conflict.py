@@ -60,7 +60,7 @@ def unique_parameter_conflict(pacemaker: Pacemaker) -> Findings:
         yield Finding(
             f"{quoted([resource.id for resource, _ in holders])} have the same {name}{value}",
             others[-1][1].at,
-            tuple(Note(one.at, f"'{resource.id}'") for resource, one in holders[:-1]),
+            tuple(Note(held.at, f"'{resource.id}'") for resource, held in holders[:-1]),
             why=f"both manage the same thing: {agent} requires different values"
             if len(holders) == 2
             else f"all manage the same thing: {agent} requires different values",
@@ -70,8 +70,8 @@ def unique_parameter_conflict(pacemaker: Pacemaker) -> Findings:
 
 
 def _conflicts(pacemaker: Pacemaker) -> Iterator[tuple[str, str, list[Holder]]]:
-    """Agent, parameter, and the resources that share one value of it."""
-    found: dict[tuple[str, str, str], list[Holder]] = {}
+    """Yields the agent, the name of a unique parameter, and the resources that share one value of it."""
+    by_value: dict[tuple[str, str, str], list[Holder]] = {}
     for resource in pacemaker.services:
         agent = known(resource)
         if agent is None or passive(resource) or _isolated(resource):
@@ -82,14 +82,14 @@ def _conflicts(pacemaker: Pacemaker) -> Iterator[tuple[str, str, list[Holder]]]:
             setting = resource.param(parameter.name)
             if setting is not None and setting.value and not _depends(resource, parameter.name):
                 key = agent.name, parameter.name, setting.value
-                found.setdefault(key, []).append((resource, setting))
-    for (agent_name, name, _), holders in found.items():
+                by_value.setdefault(key, []).append((resource, setting))
+    for (agent_name, name, _), holders in by_value.items():
         if len({resource.id for resource, _ in holders}) > 1:
             yield agent_name, name, holders
 
 
 def _depends(resource: Resource, name: str) -> bool:
-    return any(one.own_params.depends(name) for one in resource.lineage)
+    return any(holder.own_params.depends(name) for holder in resource.lineage)
 
 
 def _isolated(resource: Resource) -> bool:

@@ -49,38 +49,46 @@ from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
 KINDS = {"meta": "meta attribute", "params": "parameter", "op": "operation option"}
-"""What the crm shell's words for the lists of a resource contain."""
+"""The name of an entry in each list of a resource, by the crm shell's keyword for the list."""
 Misplaced = tuple[Setting, str, str, str]
-"""The setting, its right name, the list that it is in, and the one where it belongs."""
+"""A setting, its correct name, the list that it is in, and the list where it belongs."""
 
 
 @rule("RES012", severity=Severity.WARNING, reach=Reach.WORD)
 def meta_param_mixup(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     for resource in pacemaker.resources.values():
-        found: dict[tuple[str, str], dict[str, Setting]] = {}
+        by_move: dict[tuple[str, str], dict[str, Setting]] = {}
         misplaced = (*_in_params(resource), *_in_meta(resource), *_in_operations(resource))
-        for setting, name, here, there in misplaced:
+        for setting, name, source, target in misplaced:
             if id(setting.pair) not in seen:
                 seen.add(id(setting.pair))
-                found.setdefault((here, there), {}).setdefault(name, setting)
-        for (here, there), settings in found.items():
-            yield _finding(resource, here, there, settings)
+                by_move.setdefault((source, target), {}).setdefault(name, setting)
+        for (source, target), settings in by_move.items():
+            yield _finding(resource, source, target, settings)
 
 
-def _finding(resource: Resource, here: str, there: str, settings: dict[str, Setting]) -> Finding:
-    """Settings of one resource, by their right names, that are all in the same wrong list."""
+def _finding(resource: Resource, source: str, target: str, settings: dict[str, Setting]) -> Finding:
+    """Returns one finding for the settings of a resource that are in the list `source` but belong in
+    `target`.
+
+    `settings` is keyed by the correct names."""
     names, places = quoted([*settings]), [setting.name_at for setting in settings.values()]
     if len(settings) > 1:
-        message, title = f"{names} are {KINDS[there]}s, not {KINDS[here]}s", f"move them to {there}"
+        message, title = (
+            f"{names} are {KINDS[target]}s, not {KINDS[source]}s",
+            f"move them to {target}",
+        )
         why = "they have no effect here"
     else:
         message, title = (
-            f"{names} is {_a(KINDS[there])}, not {_a(KINDS[here])}",
-            f"move it to {there}",
+            f"{names} is {_a(KINDS[target])}, not {_a(KINDS[source])}",
+            f"move it to {target}",
         )
         why = "it has no effect here"
-    edits = (_to_meta(resource, one) if there == "meta" else None for one in settings.values())
+    edits = (
+        _to_meta(resource, setting) if target == "meta" else None for setting in settings.values()
+    )
     return Finding(
         f"'{resource.id}': {message}",
         places[0],
@@ -97,7 +105,7 @@ def _a(noun: str) -> str:
 def _in_params(resource: Resource) -> Iterator[Misplaced]:
     if not resource.own_params.sets:
         return
-    agents = [known(one) for one in resource.primitives()]
+    agents = [known(primitive) for primitive in resource.primitives()]
     certain = all(agent is not None and complete(agent) for agent in agents)
     for setting in resource.own_params.all:
         meant = meta_name(setting.name, certain=certain)
@@ -129,22 +137,23 @@ def _in_operations(resource: Resource) -> Iterator[Misplaced]:
 
 
 def _to_meta(resource: Resource, setting: Setting) -> Edit | None:
-    """Turns a list of parameters in crm text or a pcs command into meta attributes, if it has nothing else and the
-    resource has no other meta attributes yet."""
-    around = setting.set
-    pairs = list(around.all("nvpair"))
-    text = around.source.text
-    if around not in resource.element.children or around.first("rule") is not None:
+    """Returns an edit that turns a list of parameters in crm text or a pcs command into meta attributes.
+
+    Returns None unless the list has only meta attributes and the resource has no others yet."""
+    nvset = setting.set
+    pairs = list(nvset.all("nvpair"))
+    text = nvset.source.text
+    if nvset not in resource.element.children or nvset.first("rule") is not None:
         return None
-    if text.startswith("<", max(around.start, 0)) or resource.element.first("meta_attributes"):
+    if text.startswith("<", max(nvset.start, 0)) or resource.element.first("meta_attributes"):
         return None
     names = [pair.get("name") or "" for pair in pairs]
     if not all(options.option(PLACES[resource.kind], name) is not None for name in names):
         return None
-    if text.startswith("params ", around.start):
-        return Edit(Span(around.source, around.start, around.start + len("params")), "meta")
-    # pcs sorts a list, and several commands can fill it.
-    first = min(pair.start for pair in pairs)
-    if around.end <= around.start and any(pair.end > around.head_end for pair in pairs):
+    if text.startswith("params ", nvset.start):
+        return Edit(Span(nvset.source, nvset.start, nvset.start + len("params")), "meta")
+    # pcs sorts a list, and several commands can add to it.
+    start = min(pair.start for pair in pairs)
+    if nvset.end <= nvset.start and any(pair.end > nvset.head_end for pair in pairs):
         return None
-    return Edit(Span(around.source, first, first), "meta ")
+    return Edit(Span(nvset.source, start, start), "meta ")

@@ -60,27 +60,30 @@ def invalid_meta_value(pacemaker: EachResource) -> Findings:
         if option is None:
             continue
         if not option.reads(setting.value, pacemaker.target):
-            instead = option.unreadable or option.default.partition(";")[0]
+            fallback = option.unreadable or option.default.partition(";")[0]
             meant = _meant(option, setting.value)
             message = must_be(setting.name, option.expected, setting.value)
-            found = _finding(owner, setting, message, instead, meant)
-            yield found._replace(about=() if resource is None else resources(resource.id))
+            finding = _finding(owner, setting, message, fallback, meant)
+            yield finding._replace(about=() if resource is None else resources(resource.id))
         elif setting.name == "target-role" and resource is not None:
             role = setting.value.lower()
             if role in (*PROMOTED, *UNPROMOTED) and not _may_promote(resource):
                 message = f"target-role '{setting.value}' requires a promotable clone"
-                found = _finding(owner, setting, message, "Started")
-                yield found._replace(about=resources(resource.id))
+                finding = _finding(owner, setting, message, "Started")
+                yield finding._replace(about=resources(resource.id))
 
 
 def _finding(
-    owner: str, setting: Setting, message: str, instead: str, meant: str | None = None
+    owner: str, setting: Setting, message: str, fallback: str, meant: str | None = None
 ) -> Finding:
-    """`instead`: the value that Pacemaker uses; empty where it ignores the option."""
+    """Returns the finding for an invalid value.
+
+    `fallback` is the value that Pacemaker uses instead, and is empty if Pacemaker ignores the option.
+    `meant` is the value that the fix sets."""
     return Finding(
         f"{owner}: {message}",
         setting.at,
-        why=f"Pacemaker uses {instead} instead" if instead else NOT_USED,
+        why=f"Pacemaker uses {fallback} instead" if fallback else NOT_USED,
         fix=None
         if meant is None
         else fix(f"set {setting.name}={meant}", set_value(setting.pair, "value", meant)),
@@ -88,6 +91,8 @@ def _finding(
 
 
 def _settings(pacemaker: Pacemaker) -> Iterator[tuple[str, Place, Setting, Resource | None]]:
+    """Yields each meta attribute with the label of its owner, its kind of place, and its resource (None in
+    rsc_defaults)."""
     for resource in pacemaker.resources.values():
         for setting in resource.own_meta.all:
             yield f"'{resource.id}'", PLACES[resource.kind], setting, resource
@@ -100,14 +105,14 @@ def _settings(pacemaker: Pacemaker) -> Iterator[tuple[str, Place, Setting, Resou
 
 def _may_promote(resource: Resource) -> bool:
     """Returns whether the resource, or one that contains it or that it contains, can be promoted."""
-    return any(one.promotable is not False for one in resource.walk())
+    return any(member.promotable is not False for member in resource.walk())
 
 
 def _meant(option: Option, text: str) -> str | None:
     if option.type is Type.WORD:
-        plain = text.lower().replace("-", "_")
+        normalized = text.lower().replace("-", "_")
         same = next(
-            (word for word in option.words if word.lower().replace("-", "_") == plain), None
+            (word for word in option.words if word.lower().replace("-", "_") == normalized), None
         )
         return same or suggest(text, option.words)
     if option.type is Type.BOOLEAN:

@@ -85,22 +85,24 @@ def vip_outside_subnets(
     identity: Identity,
     running: RunningMap | Unknown,
 ) -> Findings:
-    own = None if isinstance(running, Unknown) else running.own
-    here = {identity.hostname.lower(), *(() if own is None else (own.name.lower(),))}
-    kept = kept_from(pacemaker, here)
-    made = {service.agent.type for service in pacemaker.services if service.agent is not None}
-    if any(type_.startswith(("iface-", "VLAN", "ethmonitor-")) for type_ in made):
-        return  # The cluster makes interfaces itself.
+    own_node = None if isinstance(running, Unknown) else running.own
+    own_names = {identity.hostname.lower(), *(() if own_node is None else (own_node.name.lower(),))}
+    is_banned = kept_from(pacemaker, own_names)
+    agent_types = {
+        service.agent.type for service in pacemaker.services if service.agent is not None
+    }
+    if any(type_.startswith(("iface-", "VLAN", "ethmonitor-")) for type_ in agent_types):
+        return  # The cluster creates interfaces itself.
     for vip in addresses(pacemaker):
-        found = fault(vip, interfaces, routes)
-        if found is None or vip.lvs or vip.ip is None or vip.resource.param("table") is not None:
+        problem = fault(vip, interfaces, routes)
+        if problem is None or vip.lvs or vip.ip is None or vip.resource.param("table") is not None:
             continue
-        if kept(vip.resource):
+        if is_banned(vip.resource):
             continue
         yield Finding(
-            f"'{vip.resource.id}': {found.message}",
+            f"'{vip.resource.id}': {problem.message}",
             vip.ip.at if vip.nic is None else vip.nic.at,
-            (Note(evidence("ip route", found.line), f"on {identity.hostname}"),),
+            (Note(evidence("ip route", problem.line), f"on {identity.hostname}"),),
             why="the agent finds no interface: the address cannot start here",
             fix=FIX,
             about=resources(vip.resource.id),

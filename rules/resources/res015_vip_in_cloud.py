@@ -92,10 +92,10 @@ def _updates_cloud(resources: Iterable[Resource]) -> bool:
     )
 
 
-def _routed(one: Resource) -> bool:
+def _routed(resource: Resource) -> bool:
     """Returns whether the address is in the cloud's network, not in a tunnel or on the loopback
     interface."""
-    literal = parse(plain(one.param("ip")))
-    nic = plain(one.param("nic"))
-    usual = not nic or re.match(r"(?:eth|en)[\w.]*(?::|$)", nic) is not None
-    return usual and isinstance(literal, Literal) and not literal.loopback
+    literal = parse(plain(resource.param("ip")))
+    nic = plain(resource.param("nic"))
+    on_ethernet = not nic or re.match(r"(?:eth|en)[\w.]*(?::|$)", nic) is not None
+    return on_ethernet and isinstance(literal, Literal) and not literal.loopback

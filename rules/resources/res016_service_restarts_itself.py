@@ -57,15 +57,15 @@ from hadoctor.rule import Findings, rule
 @rule("RES016", severity=Severity.WARNING)
 def service_restarts_itself(pacemaker: Pacemaker, restarts: Restarts) -> Findings:
     for resource, unit in beside(pacemaker.services):
-        found = restarts.get(unit)
-        if found is not None:
+        policy = restarts.get(unit)
+        if policy is not None:
             yield Finding(
-                f"'{unit}' has Restart={found.restart}, although the cluster manages it as"
+                f"'{unit}' has Restart={policy.restart}, although the cluster manages it as"
                 f" '{resource.id}'",
                 at=resource.agent_at,
                 notes=(
                     Note(
-                        evidence(sh("systemctl show -- {}", unit), f"Restart={found.restart}"),
+                        evidence(sh("systemctl show -- {}", unit), f"Restart={policy.restart}"),
                         "the unit",
                     ),
                 ),

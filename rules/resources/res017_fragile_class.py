@@ -36,19 +36,19 @@ from hadoctor.rule import Findings, rule
 
 @rule("RES017", severity=Severity.INFO)
 def fragile_class(pacemaker: Pacemaker) -> Findings:
-    found = [
+    scripts = [
         service
         for service in pacemaker.services
         if service.agent and service.agent.class_ in ("lsb", "heartbeat")
     ]
-    if found:
-        first, *others = found
+    if scripts:
+        first, *others = scripts
         assert first.agent is not None
         yield Finding(
             f"'{first.id}' and {len(others)} more are init scripts, not resource agents"
             if others
             else f"'{first.id}' is an init script ({first.agent.name}), not a resource agent",
             first.agent_at,
-            tuple(Note(r.agent_at, f"'{r.agent.name}'") for r in others if r.agent),
+            tuple(Note(other.agent_at, f"'{other.agent.name}'") for other in others if other.agent),
             why="a wrong exit code of status or stop causes needless restarts, failovers or fencing",
         )

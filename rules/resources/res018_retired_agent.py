@@ -47,69 +47,72 @@ from hadoctor.thing import resources
 
 @rule("RES018", severity=Severity.WARNING, reach=Reach.WORD)
 def retired_agent(pacemaker: Pacemaker) -> Findings:
-    missing = set()
+    reported = set()
     for name, finding in _dropped(pacemaker) if pacemaker.target.distribution else ():
-        missing.add(name)
+        reported.add(name)
         yield finding
     for name in dict.fromkeys(
         primitive.agent.name for primitive in pacemaker.primitives if primitive.agent
     ):
         retired = RETIRED.get(name)
-        if retired is None or name in missing:
+        if retired is None or name in reported:
             continue
         first, *others = [
             primitive
             for primitive in pacemaker.primitives
             if primitive.agent and primitive.agent.name == name
         ]
-        gone = bool(retired.gone) and pacemaker.target.since(retired.gone)
+        is_removed = bool(retired.gone) and pacemaker.target.since(retired.gone)
         yield Finding(
             f"'{first.id}': agent {name} no longer exists"
-            if gone
+            if is_removed
             else f"'{first.id}': obsolete agent {name}",
             first.agent_at,
-            tuple(Note(r.agent_at, f"'{r.id}'") for r in others),
+            tuple(Note(other.agent_at, f"'{other.id}'") for other in others),
             why=retired.why,
-            severity=Severity.ERROR if gone and retired.gone != "0" else None,
+            severity=Severity.ERROR if is_removed and retired.gone != "0" else None,
             fix=fix(f"use {retired.instead}") if retired.instead else None,
             data=Dated("pacemaker", proof=from_before(pacemaker, "2")),
         )
 
 
 def _dropped(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
+    """Yields each agent that the target distribution has dropped, with its finding."""
     from hadoctor.model.pacemaker.agent_history import dropped
 
     distribution = pacemaker.target.distribution
-    gone = dropped(distribution)
-    # Of a bundle the agent is in the container.
+    removed = dropped(distribution)
+    # The agent of a bundled resource is in the container.
     used = [
         (primitive.agent.name, primitive)
         for primitive in pacemaker.primitives
         if primitive.agent and primitive.top.kind != "bundle"
     ]
     for name in dict(used):
-        instead = gone.instead_of(name)
-        if instead is None:
+        successor = removed.instead_of(name)
+        if successor is None:
             continue
-        instead = instead or (RETIRED[name].instead if name in RETIRED else "")
-        first, *others = users = [r for agent, r in used if agent == name]
+        successor = successor or (RETIRED[name].instead if name in RETIRED else "")
+        first, *others = users = [primitive for agent, primitive in used if agent == name]
         edits = (_to_successor(user, RETIRED.get(name)) for user in users)
         finding = Finding(
             f"'{first.id}': {DISTRIBUTIONS[distribution].title} has dropped the agent {name}",
             first.agent_at,
-            tuple(Note(r.agent_at, f"'{r.id}'") for r in others),
+            tuple(Note(other.agent_at, f"'{other.id}'") for other in others),
             why="the device cannot fence" if first.is_fencing else "the resource cannot start",
             severity=Severity.ERROR,
-            fix=fix(f"use {instead}" if instead else "replace or remove the resource", *edits),
+            fix=fix(f"use {successor}" if successor else "replace or remove the resource", *edits),
             about=resources(*(user.id for user in users)),
             data=Dated("pacemaker", proof=False),
         )
         yield name, finding
 
 
-def _to_successor(one: Resource, retired: Retired | None) -> Edit | None:
-    """None if its parameters need a change too, or if the agent is in a template."""
-    names = {pair.name for around in one.lineage for pair in around.own_params.all}
+def _to_successor(resource: Resource, retired: Retired | None) -> Edit | None:
+    """Returns the edit that switches a resource to the agent's successor.
+
+    Returns None if the parameters need a change too, or if the agent is set in a template."""
+    names = {pair.name for holder in resource.lineage for pair in holder.own_params.all}
     if not retired or not retired.shared or not names <= retired.shared:
         return None
-    return set_value(one.element, "type", retired.instead.rpartition(":")[2])
+    return set_value(resource.element, "type", retired.instead.rpartition(":")[2])

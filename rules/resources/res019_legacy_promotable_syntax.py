@@ -61,21 +61,21 @@ class Legacy(NamedTuple):
 
 @rule("RES019", severity=Severity.INFO, reach=Reach.STATEMENT)
 def legacy_promotable_syntax(pacemaker: EachResource, file: PacemakerFile) -> Findings:
-    found = sorted(_legacy(pacemaker), key=lambda word: word.at.start)
+    uses = sorted(_legacy(pacemaker), key=lambda use: use.at.start)
     old_pcs = file.notation == "pcs" and file.targets.pcs.before("0.11")
     if old_pcs or pacemaker.target.before("2.1"):  # Both store the roles with their old names.
-        found = [word for word in found if word.new not in ROLES.values()]
-    if not found:
+        uses = [use for use in uses if use.new not in ROLES.values()]
+    if not uses:
         return
-    words = ", ".join(dict.fromkeys(word.old for word in found))
-    edits = [edit for word in found for edit in word.edits] if _has_roles(file) else [None]
-    again = pacemaker.target.since("3.0")
+    words = ", ".join(dict.fromkeys(use.old for use in uses))
+    edits = [edit for use in uses for edit in use.edits] if _has_roles(file) else [None]
+    is_version_3 = pacemaker.target.since("3.0")
     yield Finding(
         f"deprecated names for promotable clones: {words}",
-        found[0].at,
-        tuple(Note(w.at, f"'{w.old}' is now '{w.new}'") for w in found[1 : SHOWN + 1]),
-        why="Pacemaker 3 warns about them" + ("" if again else ", and so does 2.1.10"),
-        severity=Severity.WARNING if again else None,
+        uses[0].at,
+        tuple(Note(use.at, f"'{use.old}' is now '{use.new}'") for use in uses[1 : SHOWN + 1]),
+        why="Pacemaker 3 warns about them" + ("" if is_version_3 else ", and so does 2.1.10"),
+        severity=Severity.WARNING if is_version_3 else None,
         fix=fix("use the new names", *edits, applicability=Applicability.SAFE),
     )
 
@@ -90,8 +90,8 @@ def _legacy(pacemaker: Pacemaker) -> Iterator[Legacy]:
     for resource in pacemaker.resources.values():
         if resource.kind == "master":
             yield _master(resource, pacemaker.notation)
-        for one in resource.own_meta.sets:
-            for pair in one.all("nvpair"):
+        for nvset in resource.own_meta.sets:
+            for pair in nvset.all("nvpair"):
                 yield from _meta(resource, pair)
     for element in pacemaker.elements:
         if not element.attributes.keys().isdisjoint(ROLE_NAMES) and (
@@ -112,7 +112,7 @@ def _master(resource: Resource, notation: str) -> Legacy:
     edits: tuple[Edit | None, ...] = (Edit(at, "clone"),)
     setting = resource.own_meta.get("promotable")
     if setting is None:
-        sets = [one for one in element.all("meta_attributes") if one.first("rule") is None]
+        sets = [nvset for nvset in element.all("meta_attributes") if nvset.first("rule") is None]
         if sets and any(True for _ in sets[0].all("nvpair")):
             edits += (add_pair(sets[0], "promotable", "true"),)
         elif text[element.end - 1 : element.end] not in ("\\", "\n"):

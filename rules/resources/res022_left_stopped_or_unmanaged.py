@@ -62,7 +62,7 @@ from hadoctor.thing import option, resources
 
 
 class State(NamedTuple):
-    """What a setting does to a resource."""
+    """The state in which a setting leaves a resource, and its consequence."""
 
     text: str
     why: str
@@ -81,48 +81,51 @@ class Switch(NamedTuple):
 
     setting: Setting
     guest: bool
-    """Whether the resource is a virtual machine: some of those are usually off."""
+    """Whether the resource is a virtual machine. Some virtual machines are usually off."""
     resource: str
-    """Its id; empty for the defaults of all."""
+    """The id of the resource; empty for rsc_defaults."""
     applies_to: tuple[Resource, ...]
-    """The resources that do not override it."""
+    """The resources that do not override the setting."""
 
 
 @rule("RES022", severity=Severity.WARNING, when=When.NOW, explains=("RUN108",))
 def left_stopped_or_unmanaged(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, reasons: Reasons
 ) -> Findings:
-    known = corosync if isinstance(corosync, Corosync) else None
-    for (state, default), found in _switches(pacemaker, known).items():
-        first, *others = found
-        names = quoted([one.resource for one in found])
-        who = "resources are" if default else f"{names} {'are' if others else 'is'}"
-        where = " in rsc_defaults" if default else ""
-        guests = all(one.guest for one in found)
-        said, why = f"{who} {state.text}", state.why
-        affected = [resource for one in found for resource in one.applies_to]
-        if affected and all(one.children for one in affected):
-            verb, whose = ("are", "their") if affected[1:] else ("is", "its")
-            said = f"{quoted([one.id for one in affected])} {verb} {state.text}, unlike {whose} members"
+    conf = corosync if isinstance(corosync, Corosync) else None
+    for (state, in_defaults), switches in _switches(pacemaker, conf).items():
+        first, *others = switches
+        names = quoted([switch.resource for switch in switches])
+        subject = "resources are" if in_defaults else f"{names} {'are' if others else 'is'}"
+        where = " in rsc_defaults" if in_defaults else ""
+        only_guests = all(switch.guest for switch in switches)
+        message, why = f"{subject} {state.text}", state.why
+        affected = [resource for switch in switches for resource in switch.applies_to]
+        if affected and all(resource.children for resource in affected):
+            verb, possessive = ("are", "their") if affected[1:] else ("is", "its")
+            message = f"{quoted([resource.id for resource in affected])} {verb} {state.text}, unlike {possessive} members"
             why = "the members depend on their group or clone: they cannot start, recover or fail over"
-        further = (
-            f"; '{one.id}' would not start without that either: {reason.words}"
-            for one in (affected if state is STOPPED else ())
-            for reason in reasons.of(Question(one.id)).reasons
+        other_reasons = (
+            f"; '{resource.id}' would not start without that either: {reason.words}"
+            for resource in (affected if state is STOPPED else ())
+            for reason in reasons.of(Question(resource.id)).reasons
             if "target-role" not in reason.ids
         )
-        why += next(further, "")
+        why += next(other_reasons, "")
         yield Finding(
-            f"{said}: {first.setting.name} is '{first.setting.value}'{where}",
+            f"{message}: {first.setting.name} is '{first.setting.value}'{where}",
             first.setting.at,
-            tuple(Note(one.setting.at, f"'{one.resource}'") for one in others),
+            tuple(Note(switch.setting.at, f"'{switch.resource}'") for switch in others),
             why=why,
-            severity=Severity.INFO if guests else None,
-            fix=fix(f"remove {first.setting.name}", *(remove_pair(one.setting) for one in found)),
+            severity=Severity.INFO if only_guests else None,
+            fix=fix(
+                f"remove {first.setting.name}",
+                *(remove_pair(switch.setting) for switch in switches),
+            ),
             about=(option(first.setting.name),)
-            if default
-            else resources(*(one.resource for one in found)),
-            intents=tuple(_intent(switch, state) for switch in found),
+            if in_defaults
+            else resources(*(switch.resource for switch in switches)),
+            intents=tuple(_intent(switch, state) for switch in switches),
         )
     for resource, operation in _disabled_monitors(pacemaker):
         yield Finding(
@@ -135,45 +138,47 @@ def left_stopped_or_unmanaged(
 
 def _intent(switch: Switch, state: State) -> Intent:
     subject = f"'{switch.resource}'" if switch.resource else "resources"
-    unwatched = state in (UNMANAGED, MAINTENANCE)
-    return Intent(switch.setting.pair.id, f"{subject} {state.text}", unwatched)
+    is_unmanaged = state in (UNMANAGED, MAINTENANCE)
+    return Intent(switch.setting.pair.id, f"{subject} {state.text}", is_unmanaged)
 
 
 def _switches(
     pacemaker: Pacemaker, corosync: Corosync | None
 ) -> dict[tuple[State, bool], list[Switch]]:
-    """By state, those of the defaults apart."""
-    found: dict[tuple[State, bool], list[Switch]] = {}
-    everywhere: list[tuple[Settings, Resource | None]] = [
-        *((r.own_meta, r) for r in pacemaker.resources.values()),
+    """Returns the switches, grouped by their state and by whether they are in rsc_defaults."""
+    switches: dict[tuple[State, bool], list[Switch]] = {}
+    meta_sets: list[tuple[Settings, Resource | None]] = [
+        *((owner.own_meta, owner) for owner in pacemaker.resources.values()),
         (pacemaker.rsc_defaults, None),
     ]
-    others = [one for one in pacemaker.resources.values() if not one.is_fencing]
-    needed = {one.device.resource for one in unusable_devices(pacemaker, corosync)}
+    non_fencing = [member for member in pacemaker.resources.values() if not member.is_fencing]
+    fence_devices = {unusable.device.resource for unusable in unusable_devices(pacemaker, corosync)}
     seen: set[int] = set()
-    for settings, resource in everywhere:
+    for settings, resource in meta_sets:
         for setting in settings:
             state = None if settings.depends(setting.name) else _state(setting, resource)
             if state is None or id(setting.pair) in seen:
                 continue
-            below = list(resource.walk()) if resource else others
-            affected = [one for one in below if _inherits(one, setting)]
+            members = list(resource.walk()) if resource else non_fencing
+            affected = [member for member in members if _inherits(member, setting)]
             if state is STOPPED:
-                affected = [one for one in affected if one not in needed]  # FEN008 says more.
+                affected = [
+                    member for member in affected if member not in fence_devices
+                ]  # FEN008 reports these.
             elif state is DEMOTED:
-                affected = [one for one in affected if not _is_standby(pacemaker, one)]
-            # Without any resource, a default applies to those to come.
-            if affected or not below:
+                affected = [member for member in affected if not _is_standby(pacemaker, member)]
+            # If there are no resources yet, a default applies to future ones.
+            if affected or not members:
                 seen.add(id(setting.pair))
                 name = resource.id if resource else ""
                 switch = Switch(setting, _is_guest(resource), name, tuple(affected))
-                found.setdefault((state, resource is None), []).append(switch)
-    return found
+                switches.setdefault((state, resource is None), []).append(switch)
+    return switches
 
 
 def _inherits(resource: Resource, setting: Setting) -> bool:
-    """Returns whether the setting has an effect on the resource. Only the roles of its members count for a
-    group or clone."""
+    """Returns whether the setting has an effect on the resource. For a group or clone, only the target-role
+    of its members counts."""
     if setting.name == "target-role" and resource.children and resource.kind != "bundle":
         return False
     effective = resource.meta(setting.name)
@@ -181,8 +186,8 @@ def _inherits(resource: Resource, setting: Setting) -> bool:
 
 
 def _is_standby(pacemaker: Pacemaker, resource: Resource) -> bool:
-    """Returns whether it is DRBD with its primary at another site: it has no peer here, or nothing needs it
-    promoted. Promoting it would cause a split brain."""
+    """Returns whether the resource is DRBD with its primary at another site: it has no peer here, or
+    nothing needs it promoted. Promoting it would cause a split brain."""
     clone = resource.clone
     if clone is None or not is_agent(resource, DRBD):
         return False
@@ -190,6 +195,7 @@ def _is_standby(pacemaker: Pacemaker, resource: Resource) -> bool:
 
 
 def _needed_promoted(pacemaker: Pacemaker) -> set[Resource]:
+    """Returns the resources whose promoted instance another resource is colocated with."""
     return {tie.leader.top for tie in pacemaker.once(colocated) if is_promoted(tie.as_leader.role)}
 
 
@@ -198,7 +204,7 @@ def _state(setting: Setting, resource: Resource | None) -> State | None:
     if setting.name == "target-role" and text.lower() == "stopped":
         return STOPPED
     if setting.name == "target-role" and text.lower() in UNPROMOTED:
-        promotable = resource is not None and any(r.promotable for r in resource.walk())
+        promotable = resource is not None and any(member.promotable for member in resource.walk())
         return DEMOTED if promotable else None
     if setting.name == "is-managed" and values.boolean(text) is False:
         return UNMANAGED
@@ -212,7 +218,7 @@ def _is_guest(resource: Resource | None) -> bool:
 
 
 def _disabled_monitors(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Operation]]:
-    """Disabled recurring monitors; one that several resources share is reported once."""
+    """Yields the disabled recurring monitors. A monitor that several resources share is yielded once."""
     seen: set[int] = set()
     for resource in pacemaker.services:
         for operation in resource.operations:

@@ -45,22 +45,24 @@ from hadoctor.rule import Findings, rule
 
 @rule("RES023", severity=Severity.INFO)
 def threshold_without_expiry(pacemaker: EachResource) -> Findings:
-    found = [
-        (threshold.setting, kept)
+    unexpiring = [
+        (threshold.setting, affected)
         for threshold in thresholds(pacemaker)
         if pacemaker.whole or threshold.setting in tuple(pacemaker.rsc_defaults)
         if (
-            kept := [resource for resource in threshold.resources if _for_ever(pacemaker, resource)]
+            affected := [
+                resource for resource in threshold.resources if _for_ever(pacemaker, resource)
+            ]
         )
     ]
-    if found:
-        (setting, kept), *others = found
-        names = f"'{kept[0].id}'" + (f" and {len(kept) - 1} more" if kept[1:] else "")
-        edits = (add_pair(one.set, "failure-timeout", "1h") for one, _ in found)
+    if unexpiring:
+        (setting, affected), *others = unexpiring
+        names = f"'{affected[0].id}'" + (f" and {len(affected) - 1} more" if affected[1:] else "")
+        edits = (add_pair(threshold.set, "failure-timeout", "1h") for threshold, _ in unexpiring)
         yield Finding(
             f"migration-threshold '{setting.value}' without failure-timeout for {names}",
             setting.at,
-            tuple(Note(one.at, f"'{resources[0].id}'") for one, resources in others),
+            tuple(Note(threshold.at, f"'{resources[0].id}'") for threshold, resources in others),
             why="failures never expire: after too many, a node stays excluded until someone cleans up",
             fix=fix("add failure-timeout=1h", *edits),
         )

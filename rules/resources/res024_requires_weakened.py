@@ -42,7 +42,7 @@ TWICE = "it may start while a lost node still runs it"
 @rule("RES024", severity=Severity.WARNING)
 def requires_weakened(pacemaker: Pacemaker) -> Findings:
     seen: set[int] = set()
-    fencing, switch = pacemaker.fencing, pacemaker.fencing_switch
+    fencing, fencing_setting = pacemaker.fencing, pacemaker.fencing_switch
     for resource in pacemaker.services:
         setting = resource.meta("requires")
         if setting is None or resource.meta_depends("requires") or id(setting.pair) in seen:
@@ -53,15 +53,17 @@ def requires_weakened(pacemaker: Pacemaker) -> Findings:
             if value == "quorum" and not (fencing and has_data(resource)):
                 continue
             seen.add(id(setting.pair))
-            said = f"'{resource.id}' does not wait for fencing: requires is '{setting.value}'"
-            yield Finding(said, setting.at, why=TWICE, fix=repair)
-        elif value in ("fencing", "unfencing") and fencing is False and switch is not None:
+            message = f"'{resource.id}' does not wait for fencing: requires is '{setting.value}'"
+            yield Finding(message, setting.at, why=TWICE, fix=repair)
+        elif value in ("fencing", "unfencing") and fencing is False and fencing_setting is not None:
             seen.add(id(setting.pair))
-            said = f"'{resource.id}': requires '{setting.value}' has no effect while fencing is off"
+            message = (
+                f"'{resource.id}': requires '{setting.value}' has no effect while fencing is off"
+            )
             yield Finding(
-                said,
+                message,
                 setting.at,
-                (Note(switch.at, "fencing is off"),),
+                (Note(fencing_setting.at, "fencing is off"),),
                 why="it starts without waiting for fencing",
                 severity=Severity.INFO,
             )

@@ -79,23 +79,24 @@ def drbd_wiring(pacemaker: Pacemaker) -> Findings:
             yield from _clone(pacemaker, service, clone)
 
 
-def _clone(pacemaker: Pacemaker, one: Resource, clone: Resource) -> Iterator[Finding]:
-    """What the agent of drbd-utils 9.22 requires of its clone."""
-    for need, setting, _ in unmet(pacemaker, one):
+def _clone(pacemaker: Pacemaker, drbd: Resource, clone: Resource) -> Iterator[Finding]:
+    """Yields findings for clone settings that the agent of drbd-utils 9.22 rejects, and for a needless dual
+    primary."""
+    for need, setting, _ in unmet(pacemaker, drbd):
         if setting is None or need.name == "notify":
             message = f"'{clone.id}': DRBD requires notify=true"
             yield _finding(clone, clone.own_meta.get("notify"), message, missing="notify")
             continue
         limit = f"{setting.name}={max(need.values)}"
-        says = f"allows {limit} at most" if need.values[1:] else f"requires {limit}"
-        yield _finding(clone, setting, f"'{clone.id}': DRBD {says}, not '{setting.value}'")
-    most = clone.meta("promoted-max") or clone.meta("master-max")
-    size = values.integer(plain(most)) or 1
-    if most is not None and size == 2 and pacemaker.whole and not _allows_two(pacemaker):
+        requirement = f"allows {limit} at most" if need.values[1:] else f"requires {limit}"
+        yield _finding(clone, setting, f"'{clone.id}': DRBD {requirement}, not '{setting.value}'")
+    promoted_max = clone.meta("promoted-max") or clone.meta("master-max")
+    count = values.integer(plain(promoted_max)) or 1
+    if promoted_max is not None and count == 2 and pacemaker.whole and not _allows_two(pacemaker):
         yield _finding(
             clone,
-            most,
-            f"'{clone.id}': {most.name} is 2, but no resource here supports two writable nodes",
+            promoted_max,
+            f"'{clone.id}': {promoted_max.name} is 2, but no resource here supports two writable nodes",
             "mounting an ordinary file system on two nodes corrupts it",
             Severity.WARNING,
         )
@@ -109,7 +110,9 @@ def _finding(
     severity: Severity | None = None,
     missing: str = "",
 ) -> Finding:
-    """`missing`: the boolean option that must be true."""
+    """Returns a finding at the setting, or at its owner if it is not set.
+
+    `missing` names the boolean meta attribute that the fix sets to true."""
     repair = set_meta(owner, missing, "true") if missing else None
     at = owner.id_at if setting is None else setting.at
     return Finding(message, at, why=why, severity=severity, fix=repair)

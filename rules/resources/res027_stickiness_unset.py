@@ -47,16 +47,16 @@ NAME = "resource-stickiness"
 def stickiness_unset(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole or len(pacemaker.nodes) == 1:
         return
-    moving = [service for service in pacemaker.services if service.clone is None]
+    movable = [service for service in pacemaker.services if service.clone is None]
     # An upgrade moves the old property to rsc_defaults.
-    old = f"default-{NAME}" in pacemaker.properties
-    if not moving or old or NAME in pacemaker.rsc_defaults:
+    has_old_default = f"default-{NAME}" in pacemaker.properties
+    if not movable or has_old_default or NAME in pacemaker.rsc_defaults:
         return
-    if any(NAME in one.own_meta for one in pacemaker.resources.values()):
+    if any(NAME in resource.own_meta for resource in pacemaker.resources.values()):
         return
     yield Finding(
         f"{NAME} is not set",
-        moving[0].id_at,
+        movable[0].id_at,
         why="resources may move again when a node returns, which interrupts them needlessly",
         fix=fix(f"set {NAME}=1", add_default(pacemaker, "rsc_defaults", NAME, "1")),
     )

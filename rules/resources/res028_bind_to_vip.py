@@ -98,7 +98,7 @@ def bind_to_vip(
     interfaces: Interfaces | Unknown,
     unit_files: UnitFiles | Unknown,
 ) -> Findings:
-    # Of several ports the first tells it all.
+    # If a program binds several ports of one address, the first is enough.
     for bind in {(bind.program, bind.address): bind for bind in reversed(binds.binds)}.values():
         literal = parse(bind.address)
         family = 6 if ":" in bind.address else 4
@@ -108,7 +108,7 @@ def bind_to_vip(
         for vip in addresses(pacemaker):
             if vip.literal != literal or vip.lvs or vip.resource.clone is not None:
                 continue
-            here = isinstance(interfaces, Unknown) or interfaces.own(literal) is not None
+            has_address = isinstance(interfaces, Unknown) or interfaces.own(literal) is not None
             for why, at in _reasons(pacemaker, vip.resource, bind, unit_files):
                 yield Finding(
                     f"{bind.program} binds {bind.address} ('{vip.resource.id}') but can start without"
@@ -117,7 +117,7 @@ def bind_to_vip(
                     notes=(Note(at, "the service"),) if at is not None else (),
                     why=f"without the address the start fails, as {name} is 0",
                     fix=guided(f"set {name}=1 on all nodes, with sysctl and in /etc/sysctl.d"),
-                    severity=Severity.ERROR if at is not None and not here else None,
+                    severity=Severity.ERROR if at is not None and not has_address else None,
                     about=(
                         option(name),
                         *resources(
@@ -132,19 +132,19 @@ def _reasons(
     pacemaker: Pacemaker, vip: Resource, bind: ServiceBind, unit_files: UnitFiles | Unknown
 ) -> Iterator[Reason]:
     """Yields why the service starts without the address, and the resource that starts it."""
-    own = [service for service in pacemaker.services if _program(service) == bind.program]
-    for one in own:
-        if passive(one) or not _reads(one, bind.path):
+    services = [service for service in pacemaker.services if _program(service) == bind.program]
+    for service in services:
+        if passive(service) or not _reads(service, bind.path):
             continue
-        if one.clone is not None:
-            yield f"'{one.clone.id}' runs on several nodes", one.id_at
-        elif _is_earlier(one, vip):
-            yield f"'{one.id}' is before '{vip.id}' in group '{one.top.id}'", one.id_at
+        if service.clone is not None:
+            yield f"'{service.clone.id}' runs on several nodes", service.id_at
+        elif _is_earlier(service, vip):
+            yield f"'{service.id}' is before '{vip.id}' in group '{service.top.id}'", service.id_at
         else:
-            order = _order(pacemaker, one, vip)
+            order = _order(pacemaker, service, vip)
             if order is not None:
-                yield f"'{one.id}' starts before '{vip.id}' (order '{order.id}')", one.id_at
-    if own or isinstance(unit_files, Unknown):
+                yield f"'{service.id}' starts before '{vip.id}' (order '{order.id}')", service.id_at
+    if services or isinstance(unit_files, Unknown):
         return
     for unit in (unit for unit, name in UNITS.items() if name == bind.program):
         for starter in unit_files.at_boot(f"{unit}.service"):
@@ -152,7 +152,7 @@ def _reasons(
 
 
 def _program(resource: Resource) -> str:
-    """The program of `UNITS` that a resource runs; empty for any other."""
+    """Returns the program that a resource runs, or an empty string if its binds are not checked."""
     agent = resource.agent
     if agent is None:
         return ""
@@ -163,34 +163,34 @@ def _program(resource: Resource) -> str:
 
 
 def _reads(resource: Resource, path: str) -> bool:
-    """Returns whether the resource uses the distribution's configuration. `configfile` can name another
-    one."""
+    """Returns whether the resource uses the configuration file at `path`. Its parameter `configfile` can
+    name another one."""
     configured = plain(resource.param("configfile"))
     return not configured or path.startswith(f"{configured.rpartition('/')[0]}/")
 
 
-def _is_earlier(one: Resource, vip: Resource) -> bool:
-    group = one.parent
+def _is_earlier(resource: Resource, vip: Resource) -> bool:
+    group = resource.parent
     if group is None or group.kind != "group" or vip.parent is not group:
         return False
-    return group.children.index(one) < group.children.index(vip)
+    return group.children.index(resource) < group.children.index(vip)
 
 
-def _order(pacemaker: Pacemaker, one: Resource, vip: Resource) -> Order | None:
-    """The constraint that starts a resource before the address."""
-    starts, ids, vip_ids = (None, "start"), _ids(one), _ids(vip)
+def _order(pacemaker: Pacemaker, resource: Resource, vip: Resource) -> Order | None:
+    """Returns the constraint that starts a resource before the address, or None."""
+    starts, ids, vip_ids = (None, "start"), _ids(resource), _ids(vip)
     for order in pacemaker.orders:
         if order.mode == "Mandatory" and any(
             first.name in ids
-            and then.name in vip_ids
+            and second.name in vip_ids
             and first.role in starts
-            and then.role in starts
-            for first, then in order.pairs()
+            and second.role in starts
+            for first, second in order.pairs()
         ):
             return order
     return None
 
 
 def _ids(resource: Resource) -> frozenset[str]:
-    """The ids of a resource and of those that contain it."""
-    return frozenset(each.id for each in resource.lineage)
+    """Returns the ids of a resource and of the resources that contain it."""
+    return frozenset(holder.id for holder in resource.lineage)

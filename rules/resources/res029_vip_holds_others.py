@@ -87,39 +87,45 @@ NAME = "net.ipv4.conf.all.promote_secondaries"
 def vip_holds_others(interfaces: Interfaces, sysctls: Sysctls, pacemaker: Pacemaker) -> Findings:
     vips = {vip.literal: vip for vip in addresses(pacemaker) if vip.literal is not None}
     for vip in vips.values():
-        here = interfaces.own(vip.literal)
-        if here is None or here.secondary or sysctls.promotes(here.interface) is not False:
+        primary = interfaces.own(vip.literal)
+        if primary is None or primary.secondary or sysctls.promotes(primary.interface) is not False:
             continue
-        held = [one for one in _held(interfaces, here) if not _along(vip, vips.get(one.literal))]
-        if not held:
+        secondaries = [
+            address
+            for address in _held(interfaces, primary)
+            if not _along(vip, vips.get(address.literal))
+        ]
+        if not secondaries:
             continue
-        static = [one for one in held if one.literal not in vips]
-        names = listed(str(one.literal) for one in static or held)
+        static = [address for address in secondaries if address.literal not in vips]
+        names = listed(str(address.literal) for address in static or secondaries)
         yield Finding(
-            f"when '{vip.resource.id}' ({here.literal}) moves away, {here.interface} also loses {names}",
+            f"when '{vip.resource.id}' ({primary.literal}) moves away, {primary.interface} also loses {names}",
             at=evidence(
-                "ip addr", f"inet {held[0].literal}/{held[0].length} secondary {here.interface}"
+                "ip addr",
+                f"inet {secondaries[0].literal}/{secondaries[0].length} secondary {primary.interface}",
             ),
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),
-            why=f"{here.literal} was the first address in {here.network}, and {NAME} is 0",
+            why=f"{primary.literal} was the first address in {primary.network}, and {NAME} is 0",
             severity=Severity.ERROR if static else None,
             fix=guided(f"set {NAME}=1 on all nodes, with sysctl and in /etc/sysctl.d"),
             about=(option(NAME), *resources(vip.resource.id)),
         )
 
 
-def _held(interfaces: Interfaces, first: Local) -> Iterator[Local]:
+def _held(interfaces: Interfaces, primary: Local) -> Iterator[Local]:
+    """Yields the secondary addresses that the kernel removes together with `primary`."""
     for address in interfaces.addresses:
         if address.secondary and (address.interface, address.network) == (
-            first.interface,
-            first.network,
+            primary.interface,
+            primary.network,
         ):
             yield address
 
 
 def _along(vip: Address, other: Address | None) -> bool:
-    """Returns whether another address of the cluster is always stopped before this one: it stands behind it
-    in a group."""
+    """Returns whether another address of the cluster is always stopped before this one, because it comes
+    later in their group."""
     group = vip.resource.parent
     if other is None or group is None or other.resource.parent is not group:
         return False

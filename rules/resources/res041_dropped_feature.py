@@ -45,24 +45,24 @@ def dropped_feature(pacemaker: Pacemaker) -> Findings:
         return
     from hadoctor.model.pacemaker.agent_history import dropped
 
-    gone = dropped(name)
+    removed = dropped(name)
     users: dict[tuple[str, str], list[tuple[Resource, Span]]] = {}
     for primitive in pacemaker.primitives:
         if primitive.agent is None:
             continue
-        if (class_ := primitive.agent.class_) in gone.classes:
-            key = f"resource class '{class_}'", gone.classes[class_]
+        if (class_ := primitive.agent.class_) in removed.classes:
+            key = f"resource class '{class_}'", removed.classes[class_]
             users.setdefault(key, []).append((primitive, primitive.agent_at))
         fstype = primitive.param("fstype") if primitive.agent.type == "Filesystem" else None
-        if fstype and (kind := (fstype.value or "").lower()) in gone.file_systems:
-            key = f"file system '{kind}'", gone.file_systems[kind]
+        if fstype and (kind := (fstype.value or "").lower()) in removed.file_systems:
+            key = f"file system '{kind}'", removed.file_systems[kind]
             users.setdefault(key, []).append((primitive, fstype.at))
-    for (what, instead), ((first, at), *others) in users.items():
+    for (feature, successor), ((first, at), *others) in users.items():
         yield Finding(
-            f"'{first.id}': {DISTRIBUTIONS[name].title} does not support the {what}",
+            f"'{first.id}': {DISTRIBUTIONS[name].title} does not support the {feature}",
             at,
-            tuple(Note(place, f"'{one.id}'") for one, place in others),
+            tuple(Note(place, f"'{other.id}'") for other, place in others),
             why="the resource cannot be expected to start after the upgrade",
-            fix=guided(f"use {instead}" if instead else "move the data to other storage"),
-            about=resources(first.id, *(one.id for one, _ in others)),
+            fix=guided(f"use {successor}" if successor else "move the data to other storage"),
+            about=resources(first.id, *(other.id for other, _ in others)),
         )

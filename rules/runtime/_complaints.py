@@ -1,4 +1,4 @@
-"""Findings for what went wrong in pasted log lines."""
+"""Turns the error messages in pasted log lines into findings."""
 
 import time
 from collections.abc import Iterator
@@ -23,59 +23,67 @@ LAYERS = (
 
 
 def understood(log: Log) -> Iterator[tuple[Complaint, Explanation]]:
+    """Yields the error messages that hadoctor knows, each with its explanation. Skips mere hints."""
     for complaint in log.complaints:
-        meant = explanation(complaint.kind, complaint.values, log.names)
-        if meant and complaint.kind not in (LEAD, AGENT_LEAD):
-            yield complaint, meant
+        meaning = explanation(complaint.kind, complaint.values, log.names)
+        if meaning and complaint.kind not in (LEAD, AGENT_LEAD):
+            yield complaint, meaning
 
 
-def finding(one: Complaint, meant: Explanation, log: Log) -> Finding:
-    """An error if the message gives a reason, a warning if it only reports a symptom or the resource
+def finding(complaint: Complaint, meaning: Explanation, log: Log) -> Finding:
+    """Returns the finding for a logged error message.
+
+    It is an error if the message gives a reason, and a warning if it only reports a symptom or the resource
     has started since."""
-    resource, target = one.values.get("resource"), one.values.get("target")
-    state = meant.causes | meant.shows
-    started = (event for event in log.events if event.kind == "started" and event.time > one.last)
-    recovered = any(e.values.get("resource") == resource for e in started)
+    resource, target = complaint.values.get("resource"), complaint.values.get("target")
+    conditions = meaning.causes | meaning.shows
+    started = (
+        event for event in log.events if event.kind == "started" and event.time > complaint.last
+    )
+    recovered = any(event.values.get("resource") == resource for event in started)
     return Finding(
         # Several nodes log the same failure, and the scheduler repeats it.
-        meant.says + ("" if resource or target else _how_often(one)),
-        at=quoted(one),
-        notes=tuple(_own_words(resource, meant, log)),
+        meaning.says + ("" if resource or target else _how_often(complaint)),
+        at=quoted(complaint),
+        notes=tuple(_own_words(resource, meaning, log)),
         why=f"'{resource}' has started again since" if recovered else "",
-        severity=Severity.ERROR if meant.causes and not recovered else Severity.WARNING,
-        fix=guided(meant.do),
+        severity=Severity.ERROR if meaning.causes and not recovered else Severity.WARNING,
+        fix=guided(meaning.do),
         about=(*(resources(resource) if resource else ()), *((node(target),) if target else ())),
-        layer=next((layer for conditions, layer in LAYERS if conditions & state), "corosync"),
-        causes=meant.causes,
-        shows=state,
+        layer=next((layer for mask, layer in LAYERS if mask & conditions), "corosync"),
+        causes=meaning.causes,
+        shows=conditions,
     )
 
 
-def quoted(one: Complaint) -> Span:
-    when = time.strftime(" at %b %d %H:%M:%S", time.gmtime(one.last)) if one.last else ""
-    return evidence(f"the log{when}", one.line)
+def quoted(complaint: Complaint) -> Span:
+    """Returns the log line of a message as evidence."""
+    when = (
+        time.strftime(" at %b %d %H:%M:%S", time.gmtime(complaint.last)) if complaint.last else ""
+    )
+    return evidence(f"the log{when}", complaint.line)
 
 
-def _own_words(resource: str | None, meant: Explanation, log: Log) -> Iterator[Note]:
-    """What the program that failed said last."""
-    if meant.name == "exited" and log.failed_exit:
+def _own_words(resource: str | None, meaning: Explanation, log: Log) -> Iterator[Note]:
+    """Yields the last messages of the program that failed."""
+    if meaning.name == "exited" and log.failed_exit:
         yield from (
             Note(evidence("the log", line), "before that") for line in log.failed_exit.lines
         )
-    for said in log.complaints:
-        if said.kind == AGENT_LEAD and resource and said.values.get("resource") == resource:
-            yield Note(quoted(said), f"its agent's last error: {said.values.get('text')}")
-    for one in log.symptoms if meant.shows & Condition.FENCING_BROKEN else ():
-        if one.kind == "fence-agent":
-            yield Note(evidence("the log", one.line), "the message of the fence agent")
+    for logged in log.complaints:
+        if logged.kind == AGENT_LEAD and resource and logged.values.get("resource") == resource:
+            yield Note(quoted(logged), f"its agent's last error: {logged.values.get('text')}")
+    for symptom in log.symptoms if meaning.shows & Condition.FENCING_BROKEN else ():
+        if symptom.kind == "fence-agent":
+            yield Note(evidence("the log", symptom.line), "the message of the fence agent")
 
 
-def _how_often(one: Complaint) -> str:
-    seconds = one.last - one.first
-    if one.times == 1 or (one.first and seconds < 5):
+def _how_often(complaint: Complaint) -> str:
+    seconds = complaint.last - complaint.first
+    if complaint.times == 1 or (complaint.first and seconds < 5):
         return ""
-    if not one.first:
-        return f" (logged {one.times} times)"
+    if not complaint.first:
+        return f" (logged {complaint.times} times)"
     units = (("days", 86400), ("hours", 3600), ("min", 60), ("s", 1))
-    unit, size = next(pair for pair in units if seconds >= 2 * pair[1])
-    return f" (logged {one.times} times in {seconds / size:.0f} {unit})"
+    unit, unit_seconds = next(pair for pair in units if seconds >= 2 * pair[1])
+    return f" (logged {complaint.times} times in {seconds / unit_seconds:.0f} {unit})"

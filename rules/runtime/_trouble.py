@@ -1,4 +1,4 @@
-"""What is wrong with a resource or fence device, as Pacemaker reports it."""
+"""Classifies what is wrong with a resource or fence device, as Pacemaker reports it."""
 
 from __future__ import annotations
 
@@ -34,21 +34,21 @@ from hadoctor.source import Span
 from hadoctor.thing import resources
 
 NO_PERMISSION = 4
-"""OCF_ERR_PERM: also if the agent itself is not executable."""
+"""OCF_ERR_PERM, which Pacemaker also reports if the agent itself is not executable."""
 
 UNABLE = (2, 3, NO_PERMISSION, 5, 6)
-"""Results of an agent that could not look at its service, for example as it is not installed."""
+"""The exit codes of an agent that could not check its service, for example because it is not installed."""
 
 PACKAGES = {
     "ocf:heartbeat": "resource-agents",
     "ocf:linbit": "drbd-pacemaker or drbd-utils",
     "ocf:suse": "SAPHanaSR",
 }
-"""By the class and provider of an agent."""
+"""The package that contains an agent, by its class and provider."""
 
 
 class State(Enum):
-    """The worst state first: a resource has only one."""
+    """The kinds of trouble, the worst first. A resource is in only one of these states."""
 
     BLOCKED = "is blocked"
     TWICE = "is active on several nodes"
@@ -61,31 +61,42 @@ class State(Enum):
 
 
 class Trouble(NamedTuple):
-    copies: Instances
+    """A resource with all its instances, and the kind of trouble that it is in."""
+
+    instances: Instances
     state: State
     agent: str = ""
-    """From the configuration: a status does not show the agent of a clone."""
+    """The agent according to the configuration. A status does not show the agent of a clone."""
 
     @property
     def failures(self) -> tuple[Failure, ...]:
-        """The one that explains the state first: a failed stop, if the resource is blocked."""
+        """Returns the failures, first the one that explains the state: a failed stop, if the resource is
+        blocked."""
         blocked = self.state is State.BLOCKED
-        return tuple(sorted(self.copies.failures, key=lambda f: not (blocked and f.task == "stop")))
+        return tuple(
+            sorted(
+                self.instances.failures,
+                key=lambda failure: not (blocked and failure.task == "stop"),
+            )
+        )
 
-    def finding(self, what: str, why: str = "", severity: Severity | None = None) -> Finding:
-        """`what` is wrong, with the failures and how to clean them up. Without `why`, the meaning of the
-        first failure."""
+    def finding(self, message: str, why: str = "", severity: Severity | None = None) -> Finding:
+        """Returns a finding with the message, the failures, and the command that cleans them up.
+
+        `why` defaults to the meaning of the first failure."""
         failures = combined(self.failures)
         nodes = dict.fromkeys(
-            one.node for some in (self.failures, self.copies.counts) for one in some
+            record.node for records in (self.failures, self.instances.counts) for record in records
         )
-        cleanup = sh("crm_resource --cleanup --resource={}", self.copies.id)
-        known = self._explained
-        cause = known.says if known else meaning(failures[0]) if failures else ""
-        named = not self.copies.nodes and (known or any(map(lacks_agent, failures)))
+        cleanup = sh("crm_resource --cleanup --resource={}", self.instances.id)
+        explanation = self._explanation
+        cause = explanation.says if explanation else meaning(failures[0]) if failures else ""
+        explains_stop = not self.instances.nodes and (
+            explanation or any(map(lacks_agent, failures))
+        )
         return Finding(
-            what + (f": {told(failures[0])}" if failures else ""),
-            at=shown(f'id="{self.copies.id}"'),
+            message + (f": {told(failures[0])}" if failures else ""),
+            at=shown(f'id="{self.instances.id}"'),
             notes=tuple(Note(shown("failures"), told(failure)) for failure in failures[1:]),
             why=why or cause,
             severity=severity,
@@ -95,38 +106,41 @@ class Trouble(NamedTuple):
             )
             if nodes
             else None,
-            about=resources(self.copies.id),
+            about=resources(self.instances.id),
             data=FailedOn(tuple(nodes)),
-            causes=Condition.RESOURCE_STOPPED if named else Condition.NONE,
+            causes=Condition.RESOURCE_STOPPED if explains_stop else Condition.NONE,
         )
 
     @property
-    def _explained(self) -> Explanation | None:
-        """What the agent logged before its exit reason is nearer to the cause."""
-        found = (
-            explained(line, self.copies.id, first.node)
-            for first in combined(self.failures)[:1]
-            for line in (*first.logged, first.reason)
+    def _explanation(self) -> Explanation | None:
+        """Returns the explanation of the first failure, if hadoctor knows its message.
+
+        What the agent logged comes before its exit reason, because it is closer to the cause."""
+        explanations = (
+            explained(line, self.instances.id, failure.node)
+            for failure in combined(self.failures)[:1]
+            for line in (*failure.logged, failure.reason)
             if line
         )
-        return next(filter(None, found), None)
+        return next(filter(None, explanations), None)
 
     @property
     def _correction(self) -> str:
-        name = self.copies.first.agent or self.agent
+        """Returns what to do before the cleanup."""
+        name = self.instances.first.agent or self.agent
         agent = name.split(":")
-        if known := self._explained:
-            return known.do
+        if explanation := self._explanation:
+            return explanation.do
         if lacking := [failure.node for failure in self.failures if lacks_agent(failure)]:
-            what = "the unit" if agent[0] == "systemd" else "the agent"
+            noun = "the unit" if agent[0] == "systemd" else "the agent"
             package = PACKAGES.get(name.rpartition(":")[0])
             return (
-                f"install {f'{what} {name}' if name else 'its agent'}"
+                f"install {f'{noun} {name}' if name else 'its agent'}"
                 + (f" (package {package})" if package else "")
                 + f" on {listed([*dict.fromkeys(lacking)])}"
             )
-        if self.copies.is_fencing:
-            test = sh("stonith_admin --query={} && echo works", self.copies.id)
+        if self.instances.is_fencing:
+            test = sh("stonith_admin --query={} && echo works", self.instances.id)
             return f"correct the device or its settings, and test it: {test}"
         if self.failures and result(self.failures[0]) == NO_PERMISSION and agent[0] == "ocf":
             path = "/".join(("/usr/lib/ocf/resource.d", *agent[1:]))
@@ -139,81 +153,99 @@ class Trouble(NamedTuple):
 
 
 def troubles(cluster: ClusterState, *states: State, fencing: bool = False) -> Iterator[Trouble]:
-    """The resources in one of these states; `fencing`: the fence devices instead."""
-    for copies in by_resource(cluster):
-        if copies.is_fencing == fencing:
-            state = _state(copies, cluster)
+    """Yields the resources that are in one of these states. With `fencing`, yields the fence devices
+    instead."""
+    for instances in by_resource(cluster):
+        if instances.is_fencing == fencing:
+            state = _state(instances, cluster)
             if state in states:
-                yield Trouble(copies, state)
+                yield Trouble(instances, state)
 
 
-def with_agent_error(found: Finding, failures: Sequence[Failure], log: Log | Unknown) -> Finding:
-    """Many agents give Pacemaker no reason for a failure, or only a symptom. The log has more."""
+def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | Unknown) -> Finding:
+    """Returns the finding with a note that quotes what the agent logged.
+
+    Many agents give Pacemaker no reason for a failure, or only a symptom."""
     for failure in failures:
         if failure.logged:
             at = evidence(failure.log, " | ".join(failure.logged))
             note = Note(at, f"logged by the failed {failure.task} on {failure.node}")
-            found = found.quoting(failure.node, gist(failure.logged))
-            return found._replace(notes=(note, *found.notes))
-    wanted = {
+            finding = finding.quoting(failure.node, gist(failure.logged))
+            return finding._replace(notes=(note, *finding.notes))
+    unexplained = {
         (plain(failure.resource), failure.task.replace("probe", "monitor"))
         for failure in failures
         if not failure.reason
     }
-    for one in () if isinstance(log, Unknown) else log.agent_errors:
-        if (one.resource, one.action) in wanted:
-            note = Note(evidence(one.origin, one.line), "the message of its agent on this node")
-            return found._replace(notes=(note, *found.notes))
-    return found
+    for error in () if isinstance(log, Unknown) else log.agent_errors:
+        if (error.resource, error.action) in unexplained:
+            note = Note(evidence(error.origin, error.line), "the message of its agent on this node")
+            return finding._replace(notes=(note, *finding.notes))
+    return finding
 
 
 def waits(waiting: Waiting, name: str) -> Note:
-    """For the finding on the resource that this one waits for."""
+    """Returns a note that the resource `name` waits, for the finding about the resource that it waits
+    for."""
     return Note(shown(f'id="{name}" role="Stopped"'), f"'{name}' waits for it: {waiting.of(name)}")
 
 
 def shown(line: str) -> Span:
-    """What crm_mon prints of a resource, a node or the cluster."""
+    """Returns a line of crm_mon's output as evidence."""
     return evidence("crm_mon -1 -r --output-as=xml", line)
 
 
-def _state(copies: Instances, cluster: ClusterState) -> State | None:
-    if not copies.first.role:
+def _state(resource: Instances, cluster: ClusterState) -> State | None:
+    """Returns the worst state that applies to a resource, or None if there is nothing to report."""
+    if not resource.first.role:
         return State.UNLISTED
     # Without quorum the cluster starts nothing. A pasted status does not show the policy.
     quorate = cluster.quorate or cluster.no_quorum_policy in ("ignore", "")
-    starts = quorate and not cluster.stopped and not cluster.maintenance
+    may_start = quorate and not cluster.stopped and not cluster.maintenance
     # Pacemaker counts a resource as active where its agent cannot tell.
-    sure = cluster.sure - {failure.node for failure in copies.failures if result(failure) in UNABLE}
-    # Whether it could, nobody knows if a pasted status ends before its failed actions.
-    cut = cluster.unshown and not copies.failures
-    twice = any(
-        _twice(instance, sure) for instance in copies.instances if not (cut and instance.failed)
+    known_nodes = cluster.sure - {
+        failure.node for failure in resource.failures if result(failure) in UNABLE
+    }
+    # If a pasted status ends before its failed actions, it is unknown whether the agent could tell.
+    is_truncated = cluster.unshown and not resource.failures
+    active_twice = any(
+        _twice(instance, known_nodes)
+        for instance in resource.instances
+        if not (is_truncated and instance.failed)
     )
-    # multiple-active=block also blocks it.
-    if any(instance.blocked for instance in copies.instances) and (copies.failures or not twice):
+    # With multiple-active=block, a resource that is active twice is also blocked.
+    if any(instance.blocked for instance in resource.instances) and (
+        resource.failures or not active_twice
+    ):
         return State.BLOCKED
-    if twice:
+    if active_twice:
         return State.TWICE
-    if any(instance.failed and not instance.ignored for instance in copies.instances):
+    if any(instance.failed and not instance.ignored for instance in resource.instances):
         return State.FAILED
-    if copies.wanted and starts and not copies.nodes and (copies.banned or copies.failures):
+    if (
+        resource.wanted
+        and may_start
+        and not resource.nodes
+        and (resource.banned or resource.failures)
+    ):
         return State.STOPPED
-    if copies.first.orphaned and copies.nodes:
+    if resource.first.orphaned and resource.nodes:
         return State.ORPHANED
-    if copies.banned:
+    if resource.banned:
         return State.BANNED
-    # It has not recovered while no instance is promoted: RUN280 quotes that failure.
-    waits = (
+    # A resource has not recovered while no instance is promoted. RUN280 quotes that failure.
+    awaits_promotion = (
         cluster.unshown
-        and copies.unpromoted
-        and any(failure.task == "promote" for failure in copies.failures)
+        and resource.unpromoted
+        and any(failure.task == "promote" for failure in resource.failures)
     )
-    return State.RECOVERED if copies.failures and not waits else None
+    return State.RECOVERED if resource.failures and not awaits_promotion else None
 
 
-def _twice(one: ResourceState, sure: frozenset[str]) -> bool:
-    """`sure`: the nodes whose state the cluster knows. Several nodes may use a fence device."""
-    moving = one.role.lower() == "migrating"
-    fencing = one.agent.startswith("stonith:")
-    return not (one.copied or fencing or moving) and len(sure & set(one.nodes)) > 1
+def _twice(instance: ResourceState, known_nodes: frozenset[str]) -> bool:
+    """Returns whether an instance that may run only once is active on several nodes.
+
+    `known_nodes` are the nodes whose state the cluster knows. Several nodes may use a fence device."""
+    moving = instance.role.lower() == "migrating"
+    fencing = instance.agent.startswith("stonith:")
+    return not (instance.copied or fencing or moving) and len(known_nodes & set(instance.nodes)) > 1

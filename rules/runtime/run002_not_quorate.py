@@ -67,37 +67,40 @@ def not_quorate(
     if not (quorum.expected and quorum.total and quorum.quorum) and not quorum.voters:
         yield Finding("this node has no quorum", evidence(COMMAND, "Quorate: No"), why=why)
         return
-    known = RunningMap({}) if isinstance(running, Unknown) else running
-    first, *others = _reasons(quorum, known, device)
+    cmap = RunningMap({}) if isinstance(running, Unknown) else running
+    main_reason, *others = _reasons(quorum, cmap, device)
     yield Finding(
-        f"this node has no quorum: {first}",
+        f"this node has no quorum: {main_reason}",
         at=evidence(COMMAND, "Quorate: No"),
         notes=tuple(
-            Note(evidence(COMMAND, f"Expected votes: {quorum.expected}"), o) for o in others
+            Note(evidence(COMMAND, f"Expected votes: {quorum.expected}"), reason)
+            for reason in others
         ),
         why=why,
-        about=links(*known.links),
+        about=links(*cmap.links),
     )
 
 
 def _reasons(
     quorum: QuorumState, running: RunningMap, device: QdeviceState | Unknown
 ) -> Iterator[str]:
-    """The main one first."""
-    here = {voter.nodeid for voter in quorum.voters}
-    missing = [node.name for node in running.nodes if node.nodeid and node.nodeid not in here]
-    who = f"; missing: {', '.join(missing)}" if missing else ""
+    """Yields the reasons why the node has no quorum, the main one first."""
+    present = {voter.nodeid for voter in quorum.voters}
+    missing = [node.name for node in running.nodes if node.nodeid and node.nodeid not in present]
+    missing_text = f"; missing: {', '.join(missing)}" if missing else ""
     if quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags:
-        yield f"it has just started and waits until it has seen all nodes (wait_for_all){who}"
+        yield f"it has just started and waits until it has seen all nodes (wait_for_all){missing_text}"
     else:
-        plain = not {"Qdevice", "AutoTieBreaker", "2Node"} & {*quorum.flags}
-        both = plain and (len(running.nodes) or 2) == quorum.expected == quorum.quorum == 2
-        why = ", as there is neither two_node nor a quorum device" if both else ""
-        yield f"it has {quorum.total} of {quorum.expected} votes and needs {quorum.quorum}{why}{who}"
+        simple_majority = not {"Qdevice", "AutoTieBreaker", "2Node"} & {*quorum.flags}
+        needs_both = (
+            simple_majority and (len(running.nodes) or 2) == quorum.expected == quorum.quorum == 2
+        )
+        why = ", as there is neither two_node nor a quorum device" if needs_both else ""
+        yield f"it has {quorum.total} of {quorum.expected} votes and needs {quorum.quorum}{why}{missing_text}"
     if "Qdevice" not in quorum.flags:
-        listed = sum(node.votes for node in running.nodes)
-        if running.nodes and quorum.expected > listed:
-            yield f"{quorum.expected} votes are expected, but the nodes in the nodelist have only {listed}"
+        nodelist_votes = sum(node.votes for node in running.nodes)
+        if running.nodes and quorum.expected > nodelist_votes:
+            yield f"{quorum.expected} votes are expected, but the nodes in the nodelist have only {nodelist_votes}"
     elif quorum.voters and not any(voter.nodeid == 0 and voter.votes for voter in quorum.voters):
         if isinstance(device, Unknown) or not device.state:
             yield "the quorum device gives no vote"

@@ -81,28 +81,34 @@ def duplicate_vip(
 ) -> Findings:
     if cluster.at_work:
         return
-    own = cluster.name_of(running.own_id)
-    found = {copies.id: copies for copies in by_resource(cluster)}
+    own_name = cluster.name_of(running.own_id)
+    by_id = {instances.id: instances for instances in by_resource(cluster)}
     for vip in addresses(pacemaker):
-        copies = found.get(vip.resource.id)
-        here = interfaces.own(vip.literal)
-        if not (own and here and copies) or vip.lvs or vip.resource.clone:
+        instances = by_id.get(vip.resource.id)
+        local = interfaces.own(vip.literal)
+        if not (own_name and local and instances) or vip.lvs or vip.resource.clone:
             continue
-        sure = copies.first.managed and not cluster.maintenance and not copies.first.failed
-        if not sure or own in copies.nodes or copies.first.role.lower() not in STEADY:
+        is_reliable = (
+            instances.first.managed and not cluster.maintenance and not instances.first.failed
+        )
+        if (
+            not is_reliable
+            or own_name in instances.nodes
+            or instances.first.role.lower() not in STEADY
+        ):
             continue
-        if not cluster.sure.issuperset(copies.nodes):
+        if not cluster.sure.issuperset(instances.nodes):
             continue
-        where = f"on {', '.join(copies.nodes)}" if copies.nodes else "on no node"
-        remove = sh("ip addr del {}/{} dev {}", str(here.literal), here.length, here.interface)
+        where = f"on {', '.join(instances.nodes)}" if instances.nodes else "on no node"
+        remove = sh("ip addr del {}/{} dev {}", str(local.literal), local.length, local.interface)
         yield Finding(
-            f"this node has the address {here.literal}, but the cluster runs '{copies.id}' {where}",
-            at=evidence("ip -j addr", str(here)),
+            f"this node has the address {local.literal}, but the cluster runs '{instances.id}' {where}",
+            at=evidence("ip -j addr", str(local)),
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),
             why="two hosts answer for the same address: connections break"
-            if copies.nodes
+            if instances.nodes
             else "the address was left behind: it collides when the resource starts elsewhere",
-            severity=Severity.ERROR if copies.nodes else Severity.WARNING,
+            severity=Severity.ERROR if instances.nodes else Severity.WARNING,
             fix=guided(f"if no service here uses it: {remove}"),
-            about=resources(copies.id),
+            about=resources(instances.id),
         )

@@ -47,7 +47,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
 RECENT = 60.0
-"""Seconds. The other node sends several packets a second."""
+"""A log message counts as current for this many seconds. The other node sends several packets a second."""
 
 
 @rule(
@@ -67,7 +67,7 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
         return
     address = symptom.values.get("sender")
     sender = running.owner(address) if address else None
-    if address and (sender is None or sender.name not in {one.name for one in missing}):
+    if address and (sender is None or sender.name not in {peer.name for peer in missing}):
         return  # Another host sends them. That does not keep the node away.
     name = sender.name if sender is not None else missing[0].name
     if any(

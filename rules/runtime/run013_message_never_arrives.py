@@ -48,9 +48,11 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
 LEAST = 10
-"""Times in a row. If a third of all packets is lost by chance, that happens once in 60,000 messages."""
+"""The number of retransmissions in a row that is reported. If a third of all packets is lost by chance,
+that happens once in 60,000 messages."""
 RECENT = 10.0
-"""Seconds. Corosync repeats it several times a second."""
+"""A log message counts as current for this many seconds. Corosync repeats a lost message several times a
+second."""
 
 
 @rule(
@@ -69,25 +71,27 @@ def message_never_arrives(
         return
     if stuck.last is None or log.now - stuck.last > RECENT:
         return
-    span = f" in {stuck.last - stuck.first:.0f} s" if stuck.first is not None else ""
-    own = {}
+    duration = f" in {stuck.last - stuck.first:.0f} s" if stuck.first is not None else ""
+    by_link = {}
     if not isinstance(running, Unknown) and not isinstance(interfaces, Unknown):
-        own = own_interfaces(running, interfaces)
-    here = ", ".join(f"{i.name}: {i.mtu}" for i in own.values() if i.mtu)
+        by_link = own_interfaces(running, interfaces)
+    mtus = ", ".join(
+        f"{interface.name}: {interface.mtu}" for interface in by_link.values() if interface.mtu
+    )
     netmtu = 0
     if not isinstance(running, Unknown) and running.transport != "knet":
         netmtu = number(running.keys.get("totem.netmtu"))
-    mtu = min((i.mtu for i in own.values() if i.mtu), default=netmtu)
+    mtu = min((interface.mtu for interface in by_link.values() if interface.mtu), default=netmtu)
     fragments = f"netmtu is {netmtu} with an MTU of {mtu}, and the network loses the fragments"
     test = sh(
         "compare the MTU on all nodes (ip link) and of the switch. To test it: ping -M do -s {} PEER",
-        max((i.mtu for i in own.values()), default=1500) - 28,
+        max((interface.mtu for interface in by_link.values()), default=1500) - 28,
     )
     yield Finding(
-        f"corosync repeated message {stuck.message} {stuck.times} times{span}, but a member still lacks it",
+        f"corosync repeated message {stuck.message} {stuck.times} times{duration}, but a member still lacks it",
         at=evidence(stuck.origin, stuck.line),
         why="it is probably longer than the MTU on the way"
-        + (f" ({here})" if here else "")
+        + (f" ({mtus})" if mtus else "")
         + "; all later messages wait for it",
         fix=guided(
             f"lower netmtu to {mtu} on all nodes, and restart corosync" if netmtu > mtu else test

@@ -45,7 +45,8 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
 RECENT = 120.0
-"""Seconds since the ring broke last: about the time that a fenced node needs to come back."""
+"""The ring must have broken within this many seconds: about the time that a fenced node needs to come
+back."""
 
 
 @rule(
@@ -59,17 +60,17 @@ RECENT = 120.0
     advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
 )
 def ring_unstable(log: Log) -> Findings:
-    often = {symptom.kind: symptom for symptom in log.symptoms if _often(symptom)}
-    broken, again = often.get("node-lost"), often.get("retransmits")
-    late = often.get("link-flaps") or often.get("token-late")
-    if broken is None or again is None or late is None:
+    frequent = {symptom.kind: symptom for symptom in log.symptoms if _often(symptom)}
+    broken, retransmits = frequent.get("node-lost"), frequent.get("retransmits")
+    late = frequent.get("link-flaps") or frequent.get("token-late")
+    if broken is None or retransmits is None or late is None:
         return
     if broken.last is None or log.now - broken.last > RECENT:
         return
-    ways = "links went down" if late.kind == "link-flaps" else "the token was late"
+    late_text = "links went down" if late.kind == "link-flaps" else "the token was late"
     yield Finding(
-        f"the corosync ring broke {broken.times} times{_span(broken)}; {ways} {late.times} times, and"
-        f" messages were repeated {again.times} times",
+        f"the corosync ring broke {broken.times} times{_span(broken)}; {late_text} {late.times} times, and"
+        f" messages were repeated {retransmits.times} times",
         at=evidence(broken.origin, broken.line),
         why="packets are lost or late on all links: check the switch, the cables and the load of the hosts;"
         " the nodes are alive",

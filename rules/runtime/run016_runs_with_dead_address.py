@@ -72,28 +72,31 @@ def runs_with_dead_address(
     if member is None or len(running.nodes) < 2:
         return
     knet = running.keys.get("totem.transport", "knet") == "knet"
-    listed: dict[int, Literal | Unknown | None] = {}
+    configured: dict[int, Literal | Unknown | None] = {}
     if not isinstance(corosync, Unknown | None) and not isinstance(identity, Unknown):
-        here = Here(interfaces, identity, Names(()) if isinstance(names, Unknown) else names)
-        node = here.node(corosync)
+        host = Here(interfaces, identity, Names(()) if isinstance(names, Unknown) else names)
+        node = host.node(corosync)
         if isinstance(node, Node):
-            listed = {n: here.address(e, corosync.families) for n, e in node.addresses.items()}
+            configured = {
+                link: host.address(entry, corosync.families)
+                for link, entry in node.addresses.items()
+            }
     for link, text in member.addresses.items():
         literal = parse(text)
         if not isinstance(literal, Literal) or interfaces.own(literal):
             continue
         if not knet and not literal.loopback and interfaces.near(literal):
             continue  # It uses the address of the host in that network.
-        now = interfaces.own(listed.get(link))
+        current = interfaces.own(configured.get(link))
         yield Finding(
             f"corosync uses the address {text} on link {link}, "
             + ("a loopback address" if literal.loopback else "which no interface of this host has"),
             at=evidence(
                 "corosync-cmapctl", f"runtime.members.{member.nodeid}.ip = {member.address}"
             ),
-            why=f"it resolved its name when it started; now the name points to {now.literal}"
-            if now
+            why=f"it resolved its name when it started; now the name points to {current.literal}"
+            if current
             else "the other nodes cannot reach this node",
-            fix=guided("restart corosync, on this node only") if now else None,
+            fix=guided("restart corosync, on this node only") if current else None,
             about=links(link),
         )

@@ -61,7 +61,7 @@ from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
 
 LOGGED = "cib-discarded"
-"""The log line of it, in `facts/logs/messages.txt`."""
+"""The kind of log line, in `facts/logs/messages.txt`, that reports a discarded CIB."""
 
 
 @rule(
@@ -86,7 +86,10 @@ def configuration_discarded(
         "Pacemaker discarded its configuration and continues with an empty one:"
         f" none of its {newest.resources} resources is running",
         at=evidence(newest.path, f"{newest.resources} resources"),
-        notes=tuple(Note(evidence(s.origin, s.line), "when Pacemaker started") for s in logged),
+        notes=tuple(
+            Note(evidence(symptom.origin, symptom.line), "when Pacemaker started")
+            for symptom in logged
+        ),
         why="the checksum of cib.xml was wrong when Pacemaker started, and there was no usable backup",
         fix=guided(
             f"read {newest.path}, then load it on one node: {load}"

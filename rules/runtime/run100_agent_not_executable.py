@@ -50,27 +50,29 @@ from hadoctor.thing import file, resources
     causes=Condition.RESOURCE_DOWN,
 )
 def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknown) -> Findings:
-    known = () if isinstance(cluster, Unknown) else cluster.resources
-    for one in agents.broken:
+    states = () if isinstance(cluster, Unknown) else cluster.resources
+    for broken in agents.broken:
         # Pacemaker 2.0 prints ocf::heartbeat:Dummy.
-        users = dict.fromkeys(plain(r.id) for r in known if r.agent.replace("::", ":") == one.agent)
-        reason, remedy = _reason(one)
+        users = dict.fromkeys(
+            plain(state.id) for state in states if state.agent.replace("::", ":") == broken.agent
+        )
+        reason, remedy = _reason(broken)
         yield Finding(
-            f"agent {one.agent} cannot be executed: {one.path} {reason}",
-            at=evidence(one.path),
+            f"agent {broken.agent} cannot be executed: {broken.path} {reason}",
+            at=evidence(broken.path),
             why="each of its actions fails on this node",
             fix=guided(remedy),
-            about=(file(one.path), *resources(*users)),
-            data=one,
-            layer="fencing" if one.agent.startswith("stonith:") else "",
+            about=(file(broken.path), *resources(*users)),
+            data=broken,
+            layer="fencing" if broken.agent.startswith("stonith:") else "",
         )
 
 
-def _reason(one: BrokenAgent) -> tuple[str, str]:
-    """What is wrong with the file, and what to do."""
-    if one.interpreter.endswith("\r"):
-        return "has Windows line endings", sh("convert it: sed -i 's/\\r$//' -- {}", one.path)
-    if one.interpreter:
-        missing = f"needs {one.interpreter}, which does not exist"
-        return missing, f"install {one.interpreter}, or correct the first line of the agent"
-    return f"has mode {one.mode:04o}", sh("make it executable: chmod 755 -- {}", one.path)
+def _reason(broken: BrokenAgent) -> tuple[str, str]:
+    """Returns what is wrong with the agent's file, and what to do about it."""
+    if broken.interpreter.endswith("\r"):
+        return "has Windows line endings", sh("convert it: sed -i 's/\\r$//' -- {}", broken.path)
+    if broken.interpreter:
+        missing = f"needs {broken.interpreter}, which does not exist"
+        return missing, f"install {broken.interpreter}, or correct the first line of the agent"
+    return f"has mode {broken.mode:04o}", sh("make it executable: chmod 755 -- {}", broken.path)

@@ -57,16 +57,16 @@ from hadoctor.thing import resources
 def resource_unit_masked(
     pacemaker: Pacemaker, files: UnitFiles, cluster: ClusterState, running: RunningMap
 ) -> Findings:
-    own = cluster.name_of(running.own_id)
+    own_name = cluster.name_of(running.own_id)
     masked = {unit for unit, state in files.states.items() if state.startswith("masked")}
-    if own is None or not masked:
+    if own_name is None or not masked:
         return
     for resource in pacemaker.services:
         # An OCF agent starts the program itself.
         if resource.agent is None or resource.agent.class_ != "systemd":
             continue
         (unit,) = units(resource)
-        if unit in masked and not kept_from(pacemaker, {own.lower()})(resource):
+        if unit in masked and not kept_from(pacemaker, {own_name.lower()})(resource):
             failed = any(count.resource == resource.id for count in cluster.fail_counts)
             yield Finding(
                 f"the unit {unit} of resource '{resource.id}' is masked on this node",

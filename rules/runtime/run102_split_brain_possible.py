@@ -57,19 +57,19 @@ from hadoctor.thing import links, node
 def split_brain_possible(
     membership: Membership, running: RunningMap, cluster: ClusterState, log: Log
 ) -> Findings:
-    carries_on = running.keys.get("quorum.two_node") == "1" or cluster.no_quorum_policy == "ignore"
+    runs_alone = running.keys.get("quorum.two_node") == "1" or cluster.no_quorum_policy == "ignore"
     lost = next((symptom for symptom in log.symptoms if symptom.kind == "node-lost"), None)
-    gone = [one.name for one in membership.absent]
-    if cluster.fencing or cluster.maintenance or not (carries_on and lost and gone):
+    absent = [peer.name for peer in membership.absent]
+    if cluster.fencing or cluster.maintenance or not (runs_alone and lost and absent):
         return
     if any(
         resource.active and not resource.agent.startswith("stonith:")
         for resource in cluster.resources
     ):
         yield Finding(
-            f"possible split brain: fencing is off, so {listed(gone)} may run the resources too",
+            f"possible split brain: fencing is off, so {listed(absent)} may run the resources too",
             at=evidence(lost.origin, lost.line),
             why="two nodes with the same address or file system break connections and corrupt data",
-            fix=guided(f"stop the resources on {listed(gone)}, or cut the power there"),
-            about=(*map(node, gone), *links(*running.links)),
+            fix=guided(f"stop the resources on {listed(absent)}, or cut the power there"),
+            about=(*map(node, absent), *links(*running.links)),
         )

@@ -38,7 +38,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
 CONFIGURED = ("quorum.expected_votes", "quorum.device.")
-"""With these, corosync.conf decides the number; see QUO008."""
+"""With these keys, corosync.conf decides the number of expected votes; see QUO008."""
 
 
 @rule("RUN103", severity=Severity.WARNING, layer="quorum", when=When.NOW)
@@ -48,18 +48,18 @@ def too_many_votes_expected(
     if "Qdevice" in quorum.flags:
         return
     if isinstance(running, Unknown):
-        # A pasted status has all its nodes if it goes on with the resources.
+        # A pasted status lists all nodes if the resources follow them.
         if isinstance(cluster, ClusterState) and not {"nodes", "resources"} & {*cluster.unshown}:
             yield from _more_than_nodes(quorum, cluster)
         return
     if any(key.startswith(CONFIGURED) for key in running.keys):
         return
-    listed = sum(node.votes for node in running.nodes)
+    nodelist_votes = sum(node.votes for node in running.nodes)
     # Lowering the number is only safe while no node is missing.
-    if 0 < listed == quorum.total < quorum.expected:
-        step = sh("if all nodes have the same nodelist: corosync-quorumtool -e {}", listed)
+    if 0 < nodelist_votes == quorum.total < quorum.expected:
+        step = sh("if all nodes have the same nodelist: corosync-quorumtool -e {}", nodelist_votes)
         yield Finding(
-            f"the cluster expects {quorum.expected} votes, but its nodes have {listed}",
+            f"the cluster expects {quorum.expected} votes, but its nodes have {nodelist_votes}",
             at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
             why=f"quorum needs {quorum.quorum} votes",
             fix=guided(step),
@@ -67,21 +67,23 @@ def too_many_votes_expected(
 
 
 def _more_than_nodes(quorum: QuorumState, cluster: ClusterState) -> Findings:
-    """Without the running nodelist, only the members tell that each node has one vote."""
+    """Yields a finding if more votes are expected than the status has nodes.
+
+    Without the running nodelist, only the list of members shows that each node has one vote."""
     nodes = sum(node.type == "member" for node in cluster.nodes)
     offline = [node.name for node in cluster.nodes if node.type == "member" and not node.online]
-    back = f"bring {', '.join(offline)} back; or " if offline else ""
-    plain = all(voter.nodeid and voter.votes == 1 for voter in quorum.voters)
-    if plain and 0 < len(quorum.voters) == quorum.total <= nodes < quorum.expected:
-        decisive = not quorum.quorate and 2 * quorum.total > nodes
+    first_step = f"bring {', '.join(offline)} back; or " if offline else ""
+    one_vote_each = all(voter.nodeid and voter.votes == 1 for voter in quorum.voters)
+    if one_vote_each and 0 < len(quorum.voters) == quorum.total <= nodes < quorum.expected:
+        costs_quorum = not quorum.quorate and 2 * quorum.total > nodes
         yield Finding(
             f"corosync expects {quorum.expected} votes, but the cluster has only {nodes} nodes",
             at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
             why=f"quorum needs {quorum.quorum} votes: a removed node still counts, or a quorum device"
             " that does not run",
             fix=guided(
-                f"{back}take the removed node out of corosync.conf on all nodes, and run corosync-cfgtool -R"
+                f"{first_step}take the removed node out of corosync.conf on all nodes, and run corosync-cfgtool -R"
             ),
-            severity=Severity.ERROR if decisive else None,
-            causes=Condition.NO_QUORUM | Condition.NODE_ABSENT if decisive else Condition.NONE,
+            severity=Severity.ERROR if costs_quorum else None,
+            causes=Condition.NO_QUORUM | Condition.NODE_ABSENT if costs_quorum else Condition.NONE,
         )

@@ -39,24 +39,24 @@ from hadoctor.thing import resources
 from ._trouble import shown
 
 LONG = 20
-"""Seconds: Pacemaker's default timeout."""
+"""Pacemaker's default operation timeout."""
 
 
 @rule("RUN105", severity=Severity.WARNING, layer="resources", when=When.NOW)
 def operation_takes_long(cluster: ClusterState) -> Findings:
-    for one in cluster.operations if cluster.at_work else ():
+    for operation in cluster.operations if cluster.at_work else ():
         # The operations of a lost node stay pending until it is fenced.
-        if one.seconds > LONG and one.node in cluster.sure:
-            name = plain(one.resource)
-            step = f"see what it waits for, on {one.node}: ps axf; systemctl list-jobs"
-            unfinished = f"the {one.task} of '{name}' on {one.node} has not finished"
+        if operation.seconds > LONG and operation.node in cluster.sure:
+            name = plain(operation.resource)
+            step = f"see what it waits for, on {operation.node}: ps axf; systemctl list-jobs"
+            unfinished = f"the {operation.task} of '{name}' on {operation.node} has not finished"
             yield Finding(
-                f"{unfinished} after {one.seconds} s",
-                at=shown(f'id="{name}" task="{one.task}" rc="193"'),
+                f"{unfinished} after {operation.seconds} s",
+                at=shown(f'id="{name}" task="{operation.task}" rc="193"'),
                 why="the cluster waits until it ends or times out"
-                + ("; a failed stop can get the node fenced" if one.task == "stop" else ""),
+                + ("; a failed stop can get the node fenced" if operation.task == "stop" else ""),
                 fix=guided(step),
                 about=resources(name),
-                data=FailedOn((one.node,)),
+                data=FailedOn((operation.node,)),
                 common=unfinished,
             )

@@ -43,10 +43,10 @@ from hadoctor.thing import resources
 
 @rule("RUN106", severity=Severity.WARNING, layer="resources", when=When.NOW)
 def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: RunningMap) -> Findings:
-    own = cluster.name_of(running.own.nodeid) if running.own else None
-    if own not in cluster.sure or cluster.maintenance or cluster.at_work:
+    own_name = cluster.name_of(running.own.nodeid) if running.own else None
+    if own_name not in cluster.sure or cluster.maintenance or cluster.at_work:
         return
-    expected = {_unit(resource) for resource in cluster.resources if own in resource.nodes}
+    expected = {_unit(resource) for resource in cluster.resources if own_name in resource.nodes}
     for resource in cluster.resources:
         unit = _unit(resource)
         elsewhere = (

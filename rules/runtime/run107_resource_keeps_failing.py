@@ -49,19 +49,20 @@ from ._trouble import State, troubles, with_agent_error
 
 OFTEN = 3
 RECENT = 300
-"""Seconds."""
 
 
 @rule("RUN107", severity=Severity.WARNING, layer="resources", when=When.NOW)
 def resource_keeps_failing(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for one in troubles(cluster, State.RECOVERED):
-        for count in one.copies.counts:
+    for trouble in troubles(cluster, State.RECOVERED):
+        for count in trouble.instances.counts:
             if count.failures >= OFTEN and count.age is not None and 0 <= count.age <= RECENT:
-                there = tuple(failure for failure in one.failures if failure.node == count.node)
-                copies = one.copies._replace(failures=there, counts=(count,))
-                found = one._replace(copies=copies).finding(
-                    f"resource '{one.copies.id}' has failed {count.failures} times on {count.node},"
+                failures = tuple(
+                    failure for failure in trouble.failures if failure.node == count.node
+                )
+                instances = trouble.instances._replace(failures=failures, counts=(count,))
+                finding = trouble._replace(instances=instances).finding(
+                    f"resource '{trouble.instances.id}' has failed {count.failures} times on {count.node},"
                     f" the last time {ago(count.age)}",
                     "the cluster restarts it each time, which interrupts the service",
                 )
-                yield with_agent_error(found, there, log)
+                yield with_agent_error(finding, failures, log)

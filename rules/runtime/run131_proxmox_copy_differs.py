@@ -39,8 +39,8 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
     state = files.pmxcfs
     if state is None or not state.differs:
         return
-    local, restore = state.local_version, f"cp {CONF} {LOCAL}"
-    if local is None:
+    local_version, restore = state.local_version, f"cp {CONF} {LOCAL}"
+    if local_version is None:
         yield Finding(
             f"{CONF} exists, but its copy {LOCAL} is gone",
             at=evidence(f"ls {LOCAL}"),
@@ -50,13 +50,13 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
         )
         return
     yield Finding(
-        f"{LOCAL} (version {local}) differs from {CONF} (version {state.version})",
+        f"{LOCAL} (version {local_version}) differs from {CONF} (version {state.version})",
         at=evidence(f"diff {CONF} {LOCAL}"),
         why="this node no longer gets changes from Proxmox VE"
-        if local > state.version or not state.version
+        if local_version > state.version or not state.version
         else "Proxmox VE will overwrite the local file",
         fix=guided(
             f"if the local file is right, put it in {CONF} with config_version"
-            f" {max(local, state.version) + 1}; otherwise: {restore}"
+            f" {max(local_version, state.version) + 1}; otherwise: {restore}"
         ),
     )

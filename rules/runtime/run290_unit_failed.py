@@ -51,11 +51,11 @@ NEEDED = {
 
 @rule("RUN290", severity=Severity.WARNING, layer="host", when=When.NOW)
 def unit_failed(daemons: Daemons) -> Findings:
-    names = (*(unit.name for unit in daemons.units), *(one.unit for one in daemons.unreachable))
+    names = (*(unit.name for unit in daemons.units), *(tool.unit for tool in daemons.unreachable))
     for name in dict.fromkeys(names):
         if name not in WITH_OWN_RULE and daemons.failed(name):
-            found = reported_down(name, daemons, NEEDED.get(name, "what needs it does not work"))
-            yield found._replace(
+            finding = reported_down(name, daemons, NEEDED.get(name, "what needs it does not work"))
+            yield finding._replace(
                 severity=Severity.ERROR if name in NEEDED else None,
                 about=(daemon("pmxcfs" if name == "pve-cluster" else name), unit(name)),
             )

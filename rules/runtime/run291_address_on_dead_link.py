@@ -62,16 +62,16 @@ from hadoctor.thing import interface, resources
 
 
 @rule("RUN291", severity=Severity.ERROR, layer="network", when=When.NOW)
-def address_on_dead_link(known: SomeInterfaces, pacemaker: Pacemaker | Unknown) -> Findings:
+def address_on_dead_link(host: SomeInterfaces, pacemaker: Pacemaker | Unknown) -> Findings:
     vips = () if isinstance(pacemaker, Unknown) else addresses(pacemaker)
     owners = {vip.literal: vip.resource.id for vip in vips}
     for local in (
-        address
-        for interface in known.interfaces
-        if "NO-CARRIER" in interface.flags
-        for address in interface.addresses
+        address for nic in host.interfaces if "NO-CARRIER" in nic.flags for address in nic.addresses
     ):
-        at, lost = evidence("ip addr", f"{local.interface}: NO-CARRIER"), interface(local.interface)
+        at, dead_interface = (
+            evidence("ip addr", f"{local.interface}: NO-CARRIER"),
+            interface(local.interface),
+        )
         if owner := owners.get(local.literal):
             yield Finding(
                 f"address {local.literal} of resource '{owner}' stays on {local.interface}, which has no carrier",
@@ -81,7 +81,7 @@ def address_on_dead_link(known: SomeInterfaces, pacemaker: Pacemaker | Unknown) 
                     "check the cable; to move the address in such a case, add a clone of ethmonitor or"
                     " ping with a location rule"
                 ),
-                about=(lost, *resources(owner)),
+                about=(dead_interface, *resources(owner)),
             )
         elif local.secondary and isinstance(pacemaker, Unknown):
             yield Finding(
@@ -89,5 +89,5 @@ def address_on_dead_link(known: SomeInterfaces, pacemaker: Pacemaker | Unknown) 
                 at=at,
                 why="nobody reaches it, and a cluster only moves it if it monitors the link",
                 fix=guided("check the cable and the switch port"),
-                about=(lost,),
+                about=(dead_interface,),
             )

@@ -46,18 +46,20 @@ from hadoctor.thing import node
     may_cause=Condition.RESOURCE_STOPPED,
 )
 def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findings:
-    # Without quorum, /etc/pve is read-only, and all times get old.
+    # Without quorum, /etc/pve is read-only, so the timestamps of all managers get old.
     if isinstance(quorate, Quorate) and not quorate.value:
         return
-    for name, one in {manager.node: manager for manager in status.managers if manager.dead}.items():
+    for name, dead in {
+        manager.node: manager for manager in status.managers if manager.dead
+    }.items():
         waiting = any(
             service.node == name and service.state in ("fence", "recovery")
             for service in status.services
         )
-        service = "pve-ha-lrm" if one.kind == "lrm" else "pve-ha-crm"
+        service = "pve-ha-lrm" if dead.kind == "lrm" else "pve-ha-crm"
         yield Finding(
             f"the HA manager on {name} has stopped writing its status",
-            at=evidence("ha-manager status", f"{one.kind} {name} ({one.state})"),
+            at=evidence("ha-manager status", f"{dead.kind} {name} ({dead.state})"),
             why=f"the node is off or cut off, {service} does not run there, or its clock is wrong",
             fix=guided(f"on {name}: " + sh("pvecm status; systemctl status {}", service)),
             severity=Severity.ERROR if waiting else None,

@@ -50,11 +50,11 @@ from hadoctor.thing import links
     advice="look for the node's name in /etc/hosts, and compare corosync.conf with: ip addr",
 )
 def ring_on_loopback(
-    own: RingAddresses, corosync: Corosync | Unknown, interfaces: Interfaces | Unknown
+    rings: RingAddresses, corosync: Corosync | Unknown, interfaces: Interfaces | Unknown
 ) -> Findings:
     if isinstance(corosync, Corosync) and isinstance(interfaces, Interfaces):
         return
-    for ring in own.links:
+    for ring in rings.links:
         if isinstance(literal := parse(ring.address), Literal) and literal.loopback:
             yield Finding(
                 f"corosync runs on the loopback address {literal}",

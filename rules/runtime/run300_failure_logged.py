@@ -44,4 +44,8 @@ from ._complaints import finding, understood
 
 @rule("RUN300", severity=Severity.ERROR, when=When.NOW)
 def failure_logged(log: Log) -> Findings:
-    yield from (finding(one, meant, log) for one, meant in understood(log) if not meant.owned)
+    yield from (
+        finding(complaint, meaning, log)
+        for complaint, meaning in understood(log)
+        if not meaning.owned
+    )

@@ -41,27 +41,31 @@ from ._complaints import quoted, understood
 
 DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN | Condition.SBD_DOWN
 LAST_MOMENT = 10.0
-"""Seconds before its end in which a daemon logs why it gives up."""
+"""A daemon logs why it gives up within this many seconds before it exits."""
 
 
 @rule("RUN301", severity=Severity.WARNING, when=When.PAST)
 def unknown_error_logged(log: Log) -> Findings:
     known = list(understood(log))
-    if any(meant.causes for _, meant in known):
+    if any(meaning.causes for _, meaning in known):
         return
     # The finding for a failed action already quotes its agent.
-    failed = {one.values.get("resource") for one, _ in known} - {None}
-    for lead in log.complaints:
-        meant = explanation(lead.kind, lead.values) if lead.kind in (LEAD, AGENT_LEAD) else None
-        if meant and lead.values.get("resource") not in failed:
-            after = (m.shows for one, m in known if 0 <= one.first - lead.last <= LAST_MOMENT)
-            ended = next(filter(None, (shows & DOWN for shows in after)), Condition.NONE)
+    failed = {complaint.values.get("resource") for complaint, _ in known} - {None}
+    for hint in log.complaints:
+        meaning = explanation(hint.kind, hint.values) if hint.kind in (LEAD, AGENT_LEAD) else None
+        if meaning and hint.values.get("resource") not in failed:
+            conditions = (
+                later.shows
+                for complaint, later in known
+                if 0 <= complaint.first - hint.last <= LAST_MOMENT
+            )
+            ended = next(filter(None, (shows & DOWN for shows in conditions)), Condition.NONE)
             yield Finding(
-                meant.says,
-                at=quoted(lead),
+                meaning.says,
+                at=quoted(hint),
                 why="hadoctor does not know this message, so it may be harmless",
-                fix=guided(meant.do),
-                layer="resources" if lead.kind == AGENT_LEAD else "",
+                fix=guided(meaning.do),
+                layer="resources" if hint.kind == AGENT_LEAD else "",
                 causes=ended,
                 shows=ended,
             )

@@ -39,14 +39,14 @@ from hadoctor.thing import daemon
 
 @rule("RUN380", severity=Severity.ERROR, layer="host", when=When.NOW)
 def out_of_descriptors(files: OpenFiles) -> Findings:
-    for one in (daemon for daemon in files.daemons if daemon.used >= daemon.limit):
-        name = Process(one.name, one.pid).full_name
-        raised = sh("prlimit --pid={} --nofile={}", one.pid, max(65536, 2 * one.limit))
+    for process in (usage for usage in files.daemons if usage.used >= usage.limit):
+        name = Process(process.name, process.pid).full_name
+        command = sh("prlimit --pid={} --nofile={}", process.pid, max(65536, 2 * process.limit))
         yield Finding(
-            f"{name} is out of file descriptors: {one.used} are open, and its limit is {one.limit}",
-            at=evidence(f"/proc/{one.pid}/limits", f"Max open files {one.limit}"),
+            f"{name} is out of file descriptors: {process.used} are open, and its limit is {process.limit}",
+            at=evidence(f"/proc/{process.pid}/limits", f"Max open files {process.limit}"),
             why="it accepts no more clients",
-            fix=guided(f"raise the limit: {raised}, and keep it as LimitNOFILE in its unit"),
+            fix=guided(f"raise the limit: {command}, and keep it as LimitNOFILE in its unit"),
             about=(daemon(name),),
             causes=Condition.COROSYNC_SILENT
             if name == "corosync"

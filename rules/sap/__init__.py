@@ -1,1 +1,3 @@
+"""Rules that check clusters for SAP HANA and for the SAP enqueue server (ASCS and ERS)."""
+
 SCOPE = "sap"

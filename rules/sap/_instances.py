@@ -24,7 +24,7 @@ class Instance(NamedTuple):
 
 
 def instances(pacemaker: Pacemaker) -> Iterator[Instance]:
-    """Without clones, in which one resource is both ASCS and ERS."""
+    """Yields the SAPInstance resources. Skips clones, in which one resource is both ASCS and ERS."""
     for service in pacemaker.services:
         name = service.param("InstanceName")
         if name and not service.clone and is_agent(service, "ocf:heartbeat:SAPInstance"):
@@ -34,17 +34,17 @@ def instances(pacemaker: Pacemaker) -> Iterator[Instance]:
 
 
 def enqueue_pairs(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Resource]]:
-    """The ASCS (or SCS) and the ERS of each system that has exactly one of each."""
+    """Yields the ASCS (or SCS) and the ERS of each system that has exactly one of each."""
     systems: dict[str, list[Instance]] = {}
-    for one in instances(pacemaker):
-        systems.setdefault(one.sid, []).append(one)
+    for instance in instances(pacemaker):
+        systems.setdefault(instance.sid, []).append(instance)
     for system in systems.values():
-        servers = [one.resource for one in system if one.kind in ("ASCS", "SCS")]
-        replicators = [one.resource for one in system if one.kind == "ERS"]
+        servers = [instance.resource for instance in system if instance.kind in ("ASCS", "SCS")]
+        replicators = [instance.resource for instance in system if instance.kind == "ERS"]
         if len(servers) == len(replicators) == 1:
             yield servers[0], replicators[0]
 
 
-def between(ties: tuple[Tie, ...], one: Resource, other: Resource) -> list[Tie]:
-    """The ties between two resources or their groups, in either direction."""
-    return [tie for tie in ties if {tie.follower.top, tie.leader.top} == {one.top, other.top}]
+def between(ties: tuple[Tie, ...], first: Resource, second: Resource) -> list[Tie]:
+    """Returns the ties between two resources or their groups, in either direction."""
+    return [tie for tie in ties if {tie.follower.top, tie.leader.top} == {first.top, second.top}]

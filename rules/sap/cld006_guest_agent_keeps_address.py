@@ -61,7 +61,8 @@ from hadoctor.thing import resources
 from ._instances import enqueue_pairs
 
 LISTENERS = re.compile(r"haproxy|anything|gcp-ilb")
-"""The agents that answer the health checks of a load balancer. Alias addresses need the routes."""
+"""The agents that answer the health checks of a load balancer. Clusters with alias addresses instead need
+the guest agent's routes."""
 
 
 @rule("CLD006", severity=Severity.WARNING, layer="network")
@@ -76,7 +77,7 @@ def guest_agent_keeps_address(
         if isinstance(identity, Identity) and identity.cloud == "gcp":
             yield Unchecked(agent.why, pair[0].id_at)
         return
-    floating = {str(one.literal) for one in addresses(pacemaker)}
+    floating = {str(vip.literal) for vip in addresses(pacemaker)}
     routes = [route for route in agent.routes if route.network in floating]
     steps = []
     if agent.forwards:

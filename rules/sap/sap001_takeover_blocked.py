@@ -59,27 +59,28 @@ from hadoctor.rule import Findings, rule
 LEAD = 10
 """The promotion score of a secondary in sync, minus that of a failed primary."""
 SCALE_OUT_LEAD = 30
+"""The difference between these promotion scores in a scale-out system."""
 
 
 @rule("SAP001", severity=Severity.WARNING, covers=("CON162",))
 def takeover_blocked(pacemaker: Pacemaker) -> Findings:
-    pulls: dict[Resource, list[tuple[int, Tie]]] = {}
+    by_database: dict[Resource, list[tuple[int, Tie]]] = {}
     for tie in pacemaker.once(colocated):
         if tie.score > 0 and is_promoted(tie.as_leader.role) and _has_influence(tie):
-            pulls.setdefault(tie.leader.top, []).append((_pull(pacemaker, tie), tie))
+            by_database.setdefault(tie.leader.top, []).append((_pull(pacemaker, tie), tie))
     for database in pacemaker.services:
-        wanted = plain(database.param("PREFER_SITE_TAKEOVER")).lower() not in (
+        prefers_takeover = plain(database.param("PREFER_SITE_TAKEOVER")).lower() not in (
             "false",
             "no",
             "0",
             "never",
         )
-        if not is_agent(database, *DATABASES) or not wanted:
+        if not is_agent(database, *DATABASES) or not prefers_takeover:
             continue
-        found = pulls.get(database.top, [])
+        bonuses = by_database.get(database.top, [])
         scale_up = is_agent(database, "ocf:suse:SAPHana") or len(pacemaker.nodes) in (2, 3)
-        if sum(pull for pull, _ in found) >= (LEAD if scale_up else SCALE_OUT_LEAD):
-            yield _finding(max(found, key=lambda one: one[0])[1])
+        if sum(bonus for bonus, _ in bonuses) >= (LEAD if scale_up else SCALE_OUT_LEAD):
+            yield _finding(max(bonuses, key=lambda entry: entry[0])[1])
 
 
 def _has_influence(tie: Tie) -> bool:
@@ -88,33 +89,37 @@ def _has_influence(tie: Tie) -> bool:
 
 
 def _pull(pacemaker: Pacemaker, tie: Tie) -> int:
-    """What the follower adds to the promotion score of its node. Both tested releases count it twice,
-    but they weigh the members of a group differently. For other releases, the lower result is used."""
+    """Returns what the colocated resource adds to the promotion score of its node.
 
-    def share(size: int) -> int:
-        return max(1, (size * tie.score + INFINITY // 2) // INFINITY) if size > 0 else 0
+    Both tested releases count it twice, but they weigh the members of a group differently. For other
+    releases, the lower result is used."""
 
-    sizes = stickiness(tie.follower) or [0]
-    older = share(sizes[0]) + sum(sizes[1:])
-    newer = sum(map(share, accumulate(reversed(sizes))))
+    def share(value: int) -> int:
+        return max(1, (value * tie.score + INFINITY // 2) // INFINITY) if value > 0 else 0
+
+    scores = stickiness(tie.follower) or [0]
+    older = share(scores[0]) + sum(scores[1:])
+    newer = sum(map(share, accumulate(reversed(scores))))
     if pacemaker.target.release == (2, 1, 5):
         return 2 * older
     return 2 * (newer if pacemaker.target.since("3.0") else min(older, newer))
 
 
 def _finding(tie: Tie) -> Finding:
-    element, sizes = tie.constraint.element, stickiness(tie.follower)
+    element, scores = tie.constraint.element, stickiness(tie.follower)
     later = [
-        one.id for one, size in zip(tie.follower.children[1:], sizes[1:], strict=True) if size > 1
+        member.id
+        for member, score in zip(tie.follower.children[1:], scores[1:], strict=True)
+        if score > 1
     ]
     if tie.score > 4000:
-        better = fix("use the score 2000", set_value(element, "score", "2000"))
+        remedy = fix("use the score 2000", set_value(element, "score", "2000"))
     else:
-        better = fix(f"set resource-stickiness=0 for {quoted(later or [tie.follower.id])}")
+        remedy = fix(f"set resource-stickiness=0 for {quoted(later or [tie.follower.id])}")
     return Finding(
         f"'{tie.follower.id}' prevents a takeover of '{tie.leader.id}':"
-        f" stickiness {' + '.join(map(str, sizes))} with colocation score {tie.constraint.score_text}",
+        f" stickiness {' + '.join(map(str, scores))} with colocation score {tie.constraint.score_text}",
         element.place("score"),
         why="when the database fails, its node still scores higher than the secondary",
-        fix=better,
+        fix=remedy,
     )

@@ -56,9 +56,9 @@ def hana_ids_differ(pacemaker: Pacemaker) -> Findings:
         helpers = {
             _sid(service): service for service in pacemaker.services if is_agent(service, agent)
         }
-        spare = (one for sid, one in helpers.items() if sid not in databases)
+        unmatched = (helper for sid, helper in helpers.items() if sid not in databases)
         for sid, database in databases.items():
-            helper = helpers.get(sid) or next(spare, None)
+            helper = helpers.get(sid) or next(unmatched, None)
             if helper is not None:
                 yield from _differences(database, helper)
             elif agent == TOPOLOGY and pacemaker.whole:
@@ -77,11 +77,11 @@ def _sid(resource: Resource) -> str:
 
 def _differences(database: Resource, helper: Resource) -> Findings:
     for name in NAMES:
-        one, other = database.param(name), helper.param(name)
-        if one and other and plain(one).upper() != plain(other).upper():
+        setting, other = database.param(name), helper.param(name)
+        if setting and other and plain(setting).upper() != plain(other).upper():
             yield Finding(
-                f"{name} is '{one.value}' for '{database.id}', but '{other.value}' for '{helper.id}'",
-                one.at,
+                f"{name} is '{setting.value}' for '{database.id}', but '{other.value}' for '{helper.id}'",
+                setting.at,
                 (Note(other.at, f"'{helper.id}'"),),
                 why=WHY,
                 about=resources(database.id, helper.id),

@@ -46,37 +46,41 @@ WHY = "the agent manages the wrong instance, or fails to start"
 
 @rule("SAP003", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def instance_names_differ(pacemaker: Pacemaker) -> Findings:
-    found = {one.resource: one for one in instances(pacemaker)}
-    for one in found.values():
-        yield from _parameters(one)
+    by_resource = {instance.resource: instance for instance in instances(pacemaker)}
+    for instance in by_resource.values():
+        yield from _parameters(instance)
     for group in pacemaker.top:
-        inside = {
-            plain(found[child].name): found[child] for child in group.children if child in found
+        in_group = {
+            plain(by_resource[child].name): by_resource[child]
+            for child in group.children
+            if child in by_resource
         }
-        for service in group.children if inside else ():
+        for service in group.children if in_group else ():
             name = service.param("InstanceName")
-            if name and is_agent(service, "ocf:suse:SAPStartSrv") and name.value not in inside:
+            if name and is_agent(service, "ocf:suse:SAPStartSrv") and name.value not in in_group:
                 yield _finding(
-                    next(iter(inside.values())),
+                    next(iter(in_group.values())),
                     name,
                     f"'{service.id}' in its group is for '{name.value}'",
                 )
     for ascs, ers in enqueue_pairs(pacemaker):
-        if found[ascs].number == found[ers].number:
+        if by_resource[ascs].number == by_resource[ers].number:
             why = "they use the same ports, so they cannot run on one node"
-            yield _finding(found[ascs], found[ers].name, f"'{ers.id}' has the same number", why)
+            yield _finding(
+                by_resource[ascs], by_resource[ers].name, f"'{ers.id}' has the same number", why
+            )
 
 
-def _parameters(one: Instance) -> Findings:
-    profile, flag = one.resource.param("START_PROFILE"), one.resource.param("IS_ERS")
-    named = re.match(r"[A-Z][A-Z0-9]{2}_[A-Z]+[0-9]{2}_", plain(profile).rpartition("/")[2])
-    if profile and named and not plain(one.name).startswith(named[0]):
-        yield _finding(one, profile, f"START_PROFILE is for '{named[0][:-1]}'")
-    if flag and values.boolean(plain(flag)) and one.kind != "ERS":
+def _parameters(instance: Instance) -> Findings:
+    profile, is_ers = instance.resource.param("START_PROFILE"), instance.resource.param("IS_ERS")
+    match = re.match(r"[A-Z][A-Z0-9]{2}_[A-Z]+[0-9]{2}_", plain(profile).rpartition("/")[2])
+    if profile and match and not plain(instance.name).startswith(match[0]):
+        yield _finding(instance, profile, f"START_PROFILE is for '{match[0][:-1]}'")
+    if is_ers and values.boolean(plain(is_ers)) and instance.kind != "ERS":
         why = "the agent marks the wrong node as the one with the copy of the locks"
-        yield _finding(one, flag, f"IS_ERS is '{flag.value}'", why)
+        yield _finding(instance, is_ers, f"IS_ERS is '{is_ers.value}'", why)
 
 
-def _finding(one: Instance, setting: Setting, but: str, why: str = WHY) -> Finding:
-    message = f"'{one.resource.id}' is the instance '{one.name.value}', but {but}"
-    return Finding(message, setting.at, (Note(one.name.at, "the instance"),), why=why)
+def _finding(instance: Instance, setting: Setting, conflict: str, why: str = WHY) -> Finding:
+    message = f"'{instance.resource.id}' is the instance '{instance.name.value}', but {conflict}"
+    return Finding(message, setting.at, (Note(instance.name.at, "the instance"),), why=why)

@@ -53,51 +53,54 @@ TOGETHER = "the loss of their node destroys both the locks and their copy"
 @rule("SAP004", severity=Severity.WARNING, covers=("CON162",))
 def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker):
-        both = f"ASCS '{ascs.id}' and ERS '{ers.id}'"
-        right = fix(f"colocate '{ers.top.id}' with '{ascs.top.id}' with the score -5000")
+        pair = f"ASCS '{ascs.id}' and ERS '{ers.id}'"
+        colocation_fix = fix(f"colocate '{ers.top.id}' with '{ascs.top.id}' with the score -5000")
         ties = between(pacemaker.once(colocated), ascs, ers)
         if ascs.top is ers.top:
             yield Finding(
-                f"{both} are in the same group",
+                f"{pair} are in the same group",
                 ers.top.id_at,
                 why=TOGETHER,
                 fix=fix("give each its own group"),
             )
         elif not ties and pacemaker.whole and not _in_other_colocation(pacemaker, ers):
             yield Finding(
-                f"no colocation keeps {both} apart",
+                f"no colocation keeps {pair} apart",
                 ers.id_at,
                 why="after a failover, both stay on one node",
-                fix=right,
+                fix=colocation_fix,
             )
         for tie in ties:
             element, score = tie.constraint.element, tie.constraint.score_text
-            at, better = (
+            at, score_fix = (
                 element.place("score"),
                 fix("use the score -5000", set_value(element, "score", "-5000")),
             )
             if tie.score == -INFINITY:
                 why = "if only the node of the ERS is left, the ASCS stays down or loses its locks"
                 yield Finding(
-                    f"{both} can never share a node: the score is {score}", at, why=why, fix=better
+                    f"{pair} can never share a node: the score is {score}",
+                    at,
+                    why=why,
+                    fix=score_fix,
                 )
             elif tie.score >= 0:
                 yield Finding(
-                    f"{both} never separate: the score is {score}", at, why=TOGETHER, fix=better
+                    f"{pair} never separate: the score is {score}", at, why=TOGETHER, fix=score_fix
                 )
             elif tie.follower.top is ascs.top and len(ties) == 1 and pacemaker.target.before("3.0"):
                 message = f"ASCS '{ascs.id}' avoids ERS '{ers.id}', instead of the other way round"
                 why = "after a failed start, the ASCS does not move to the node of the ERS"
-                yield Finding(message, tie.as_follower.at, why=why, fix=right)
+                yield Finding(message, tie.as_follower.at, why=why, fix=colocation_fix)
 
 
 def _in_other_colocation(pacemaker: Pacemaker, ers: Resource) -> bool:
-    """Returns whether a negative colocation names it in another way: in a larger set, by a tag, or by
+    """Returns whether a negative colocation names the ERS in another way: in a larger set, by a tag, or by
     site."""
     return any(
-        one.top is ers.top
+        resource.top is ers.top
         for colocation in pacemaker.colocations
         if (colocation.score or 0) < 0
         for member in colocation.members()
-        for one in pacemaker.named(member.name)
+        for resource in pacemaker.named(member.name)
     )

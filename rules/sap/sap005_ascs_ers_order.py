@@ -50,12 +50,12 @@ from ._instances import between, enqueue_pairs
 def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker) if pacemaker.sure else ():
         ties = between(pacemaker.once(ordered), ascs, ers)
-        right = [
-            ty.constraint
-            for ty in ties
-            if ty.leader.top is ascs.top and ty.actions == ("start", "stop")
+        correct_orders = [
+            tie.constraint
+            for tie in ties
+            if tie.leader.top is ascs.top and tie.actions == ("start", "stop")
         ]
-        for order in right:
+        for order in correct_orders:
             if isinstance(order, Order) and order.symmetrical:
                 edit = set_value(order.element, "symmetrical", "false") or add_attribute(
                     order.element, "symmetrical", "false"
@@ -66,7 +66,7 @@ def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
                     why="when both have to swap nodes, each waits for the other",
                     fix=fix("set symmetrical=false", edit),
                 )
-        if not right and ascs.top is not ers.top and (ties or pacemaker.whole):
+        if not correct_orders and ascs.top is not ers.top and (ties or pacemaker.whole):
             yield Finding(
                 f"no order starts ASCS '{ascs.id}' before ERS '{ers.id}' stops",
                 ties[0].as_follower.at if ties else ers.id_at,

@@ -85,6 +85,7 @@ def hana_hook_missing(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fi
 
 
 def _usual(resource: Resource) -> tuple[str, str]:
+    """Returns the provider and the path of the hook that belongs to the resource's agent."""
     suse = resource.agent is not None and resource.agent.provider == "suse"
     if is_classic(resource):
         return CLASSIC, "/usr/share/SAPHanaSR" if suse else "/usr/share/SAPHanaSR/srHook"

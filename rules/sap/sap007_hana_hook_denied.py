@@ -62,10 +62,12 @@ ENTRY = "{}adm ALL=(ALL) NOPASSWD: /usr/sbin/crm_attribute -n hana_{}_site_srHoo
 def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Findings:
     for resource, database in on_this_node(pacemaker, hana):
         hooks = reporting(database.hooks or ())
-        known = is_classic(resource) or any(hook.provider in (ANGI, RED_HAT) for hook in hooks)
+        command_known = is_classic(resource) or any(
+            hook.provider in (ANGI, RED_HAT) for hook in hooks
+        )
         if database.refused is None:
             yield Unchecked(database.unasked, resource.id_at)
-        elif database.refused and not known:
+        elif database.refused and not command_known:
             why = (
                 "without a hook of angi, this may be classic scale-out, which sets other attributes"
             )

@@ -1,1 +1,3 @@
+"""Rules that check the encryption, authentication and keys of corosync."""
+
 SCOPE = "corosync"

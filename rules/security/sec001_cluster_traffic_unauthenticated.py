@@ -55,11 +55,11 @@ KEYS = ("crypto_cipher", "crypto_hash", "secauth")
 
 @rule("SEC001", severity=Severity.WARNING, covers=("SEC013",), deliberate=True)
 def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
-    # Newer releases refuse it (SEC013). What cannot be read says nothing about what is meant.
+    # Newer releases reject such a file (SEC013). An unreadable value does not show what was meant.
     if corosync.crypto.on or corosync.target.since("3.1.11") or not corosync.crypto.known:
         return
     cipher, hash_, secauth = (corosync.entry(f"totem.{key}") for key in KEYS)
-    if not all(corosync.entry(f"totem.{k}") or corosync.absent(f"totem.{k}") for k in KEYS):
+    if not all(corosync.entry(f"totem.{key}") or corosync.absent(f"totem.{key}") for key in KEYS):
         return
     entry = cipher or hash_ or secauth
     why = "encryption is off by default"
@@ -69,9 +69,9 @@ def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
         why = must_be("secauth", "exactly 'on' to enable encryption", secauth.text)
     elif entry:
         why = f"{entry.pair.key} is '{entry.text}', and no other setting enables encryption"
-    encrypts = corosync.target.before("3.0") or corosync.transport == "knet"
+    can_encrypt = corosync.target.before("3.0") or corosync.transport == "knet"
     fix = None
-    if encrypts and corosync.sections("totem"):
+    if can_encrypt and corosync.sections("totem"):
         values = (("totem.crypto_cipher", "aes256"), ("totem.crypto_hash", "sha256"))
         edits = tuple(edit for path, value in values for edit in with_value(corosync, path, value))
         title = "enable aes256 and sha256 on all nodes at once (copy the same authkey to all nodes first)"
@@ -79,6 +79,6 @@ def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
     yield Finding(
         "cluster traffic is neither encrypted nor authenticated",
         at=entry.span if entry and entry.text else corosync.place("totem"),
-        why=why if encrypts else f"{why}, and {corosync.transport} does not support it",
+        why=why if can_encrypt else f"{why}, and {corosync.transport} does not support it",
         fix=fix,
     )

@@ -64,7 +64,7 @@ def authkey_missing(
     if corosync.transport != "knet" and corosync.target.since("3.0"):
         return  # TOT005: without knet, no key helps
     if isinstance(key, Authkey):
-        return  # it is there, on the node itself
+        return  # The key exists on the node.
     if key.kind is Missing.NOT_A_FILE:
         yield Finding(
             f"encryption is on, but the key cannot be read: {key.why}",

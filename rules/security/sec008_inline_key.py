@@ -54,7 +54,7 @@ from hadoctor.rule import Findings, rule
 def inline_key(corosync: CorosyncFile) -> Findings:
     key = corosync.entry("totem.key")
     if key and key.text:
-        # The place is the section, not the line: the key must not come into a report.
+        # The finding points at the section, not the line, so that the key never appears in a report.
         yield Finding(
             f"line {key.span.line} contains the cluster key itself",
             at=key.section.head_span,

@@ -55,25 +55,31 @@ NO = ("no", "off", "0", "false", "disabled", "none", "")
 @rule("SEC009", severity=Severity.ERROR, reach=Reach.PLACES)
 def secauth_dialect(corosync: Corosync) -> Findings:
     secauth = corosync.entry("totem.secauth")
-    # Where cipher and hash are both given, secauth decides nothing. Newer releases: SEC013.
-    chosen = [corosync.entry(f"totem.crypto_{key}") for key in ("cipher", "hash")]
-    if secauth is None or secauth.text in ("on", "off") or all(chosen):
+    # If both cipher and hash are set, secauth has no effect. SEC013 covers newer releases.
+    crypto_entries = [corosync.entry(f"totem.crypto_{key}") for key in ("cipher", "hash")]
+    if secauth is None or secauth.text in ("on", "off") or all(crypto_entries):
         return
     if corosync.target.since("3.1.11") or not corosync.crypto.known:
         return
-    old = corosync.target.before("3.0")
-    meaning = "on" if old else "off"
-    value = "on" if old or secauth.text.lower().strip("\"'") not in NO else "off"
-    same = value == meaning
+    is_v2 = corosync.target.before("3.0")
+    read_as = "on" if is_v2 else "off"
+    intended = "on" if is_v2 or secauth.text.lower().strip("\"'") not in NO else "off"
+    as_intended = intended == read_as
     fix = Fix(
-        f"set secauth: {value}"
-        + ("" if same else " on all nodes at once (copy the same authkey to all nodes first)"),
-        (set_value(secauth.pair, value),),
-        Applicability.SAFE if same else Applicability.UNSAFE,
+        f"set secauth: {intended}"
+        + (
+            ""
+            if as_intended
+            else " on all nodes at once (copy the same authkey to all nodes first)"
+        ),
+        (set_value(secauth.pair, intended),),
+        Applicability.SAFE if as_intended else Applicability.UNSAFE,
     )
     yield Finding(
-        f"{must_be('secauth', 'on or off', secauth.text)}; corosync {corosync.target.name} reads it as {meaning}",
+        f"{must_be('secauth', 'on or off', secauth.text)}; corosync {corosync.target.name} reads it as {read_as}",
         at=secauth.span if secauth.text else secauth.pair.span,
         why="corosync 2 reads such a word as on, corosync 3 as off",
-        fix=fix if same or (corosync.transport == "knet" and not any(chosen)) else None,
+        fix=fix
+        if as_intended or (corosync.transport == "knet" and not any(crypto_entries))
+        else None,
     )

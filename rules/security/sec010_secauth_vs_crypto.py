@@ -57,17 +57,17 @@ def secauth_vs_crypto(corosync: Corosync) -> Findings:
     cipher, hash_ = corosync.entry("totem.crypto_cipher"), corosync.entry("totem.crypto_hash")
     if secauth is None or secauth.text not in ("on", "off") or not corosync.crypto.known:
         return
-    # A hash beside secauth: off only adds authentication; the cipher is what secauth is about.
+    # A hash together with secauth: off only adds authentication. Only the cipher can contradict secauth.
     clash = (not crypto.encrypted) if secauth.text == "on" else crypto.encrypted
     if not clash or cipher is None:
         return
     texts = cipher.text, hash_.text if hash_ else None
-    alone = effective(None, *texts, corosync.target)
+    without_secauth = effective(None, *texts, corosync.target)
     edits = without(corosync, "totem.secauth")
     yield Finding(
         f"secauth is '{secauth.text}', but crypto_cipher is '{cipher.text}'",
         at=secauth.span,
         notes=(Note(cipher.span, "this one is used"),),
         why=f"the effective cipher is {crypto.cipher}, the effective hash {crypto.hash}",
-        fix=Fix("remove secauth", edits, Applicability.SAFE) if alone == crypto else None,
+        fix=Fix("remove secauth", edits, Applicability.SAFE) if without_secauth == crypto else None,
     )

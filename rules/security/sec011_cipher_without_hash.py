@@ -57,15 +57,15 @@ def cipher_without_hash(corosync: Corosync) -> Findings:
     cipher, hash_ = corosync.entry("totem.crypto_cipher"), corosync.entry("totem.crypto_hash")
     entry = hash_ or cipher or corosync.entry("totem.secauth")
     edits = with_value(corosync, "totem.crypto_hash", "sha256")
-    encrypts = corosync.target.before("3.0") or corosync.transport == "knet"
-    known = hash_ is None or hash_.text == "none"
-    if entry and known and (hash_ or corosync.absent("totem.crypto_hash")):
+    can_encrypt = corosync.target.before("3.0") or corosync.transport == "knet"
+    hash_is_none = hash_ is None or hash_.text == "none"
+    if entry and hash_is_none and (hash_ or corosync.absent("totem.crypto_hash")):
         yield Finding(
             f"cipher {crypto.cipher} without a hash: crypto_hash is {'none' if hash_ else 'not set'}",
             at=entry.span,
             why="corosync requires a hash with a cipher, and rejects the whole file",
             blocks=Blocks.LOAD,
             fix=Fix("set crypto_hash: sha256", edits, Applicability.UNSAFE)
-            if edits and encrypts
+            if edits and can_encrypt
             else None,
         )

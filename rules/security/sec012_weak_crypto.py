@@ -58,12 +58,12 @@ def weak_crypto(corosync: Corosync) -> Findings:
         return  # There is no traffic, as corosync rejects the file (TOT005).
     cipher, hash_ = corosync.entry("totem.crypto_cipher"), corosync.entry("totem.crypto_hash")
     if crypto.hash in ("md5", "sha1"):
-        usual = crypto.hash == "sha1" and corosync.target.before("3.0")
+        is_default = crypto.hash == "sha1" and corosync.target.before("3.0")
         yield Finding(
             f"weak hash {crypto.hash}" + ("" if hash_ else ", the default of this release"),
             at=hash_.span if hash_ else corosync.place("totem"),
             why="it is outdated, and security audits reject it",
-            severity=None if hash_ and not usual else Severity.INFO,
+            severity=None if hash_ and not is_default else Severity.INFO,
             fix=_fix(corosync, "totem.crypto_hash", "sha256"),
         )
     if crypto.cipher == "3des" and cipher:
@@ -73,7 +73,7 @@ def weak_crypto(corosync: Corosync) -> Findings:
             why="it is outdated, and corosync 3 rejects it",
             fix=_fix(corosync, "totem.crypto_cipher", "aes256"),
         )
-    # Newer releases refuse that: SEC013.
+    # Newer releases reject a hash without a cipher (SEC013).
     if not crypto.encrypted and corosync.target.before("3.1.11"):
         entry = cipher or hash_
         yield Finding(

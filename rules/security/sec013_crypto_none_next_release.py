@@ -50,31 +50,31 @@ KEYS = ("crypto_cipher", "crypto_hash", "secauth")
 def crypto_none_next_release(corosync: Corosync) -> Findings:
     crypto = corosync.crypto
     cipher, hash_, secauth = (corosync.entry(f"totem.{key}") for key in KEYS)
-    written = [entry for entry in (cipher, hash_) if entry and entry.text == "none"]
+    set_to_none = [entry for entry in (cipher, hash_) if entry and entry.text == "none"]
     if corosync.target.before("3.1.11"):
-        if corosync.target.since("3.0") and written:
+        if corosync.target.since("3.0") and set_to_none:
             yield Finding(
-                " and ".join(e.pair.key for e in written)
-                + (" are" if written[1:] else " is")
+                " and ".join(entry.pair.key for entry in set_to_none)
+                + (" are" if set_to_none[1:] else " is")
                 + " none",
-                at=written[0].span,
-                notes=tuple(Note(entry.span, "") for entry in written[1:]),
+                at=set_to_none[0].span,
+                notes=tuple(Note(entry.span, "") for entry in set_to_none[1:]),
                 why="releases after 3.1.10 reject it unless they are built to allow it",
             )
         return
-    entry = written[0] if written else secauth
+    entry = set_to_none[0] if set_to_none else secauth
     if entry is None or "none" not in (crypto.cipher, crypto.hash):
         return
-    off = "secauth" if entry is secauth else entry.pair.key
+    off_key = "secauth" if entry is secauth else entry.pair.key
     values = (("totem.crypto_cipher", "aes256", cipher), ("totem.crypto_hash", "sha256", hash_))
     edits = tuple(
         edit
-        for path, value, given in values
-        if given is None or given.text == "none"
+        for path, value, current in values
+        if current is None or current.text == "none"
         for edit in with_value(corosync, path, value)
     )
     yield Finding(
-        f"{off} is '{entry.text}', so the cipher is {crypto.cipher} and the hash {crypto.hash}",
+        f"{off_key} is '{entry.text}', so the cipher is {crypto.cipher} and the hash {crypto.hash}",
         at=entry.span if entry.text else entry.pair.span,
         why="this release requires both, and rejects the whole file",
         blocks=Blocks.LOAD,

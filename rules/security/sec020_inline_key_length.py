@@ -52,7 +52,7 @@ from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 
 CHARACTERS = 127
-"""With the NUL behind it that is the 128 bytes that both generations have in common."""
+"""With the terminating NUL, this is 128 bytes: the only key length that both corosync 2 and 3 accept."""
 
 
 @rule("SEC020", severity=Severity.ERROR)
@@ -60,12 +60,12 @@ def inline_key_length(corosync: Corosync) -> Findings:
     key = corosync.entry("totem.key")
     if key is None or not corosync.crypto.on or corosync.entry("totem.keyfile"):
         return
-    old, length = corosync.target.before("3.0"), len(key.text)
-    if length > CHARACTERS if old else length < CHARACTERS:
-        takes = "at most" if old else "at least"
-        # The place is the section, not the line: the key must not come into a report.
+    is_v2, length = corosync.target.before("3.0"), len(key.text)
+    if length > CHARACTERS if is_v2 else length < CHARACTERS:
+        bound = "at most" if is_v2 else "at least"
+        # The finding points at the section, not the line, so that the key never appears in a report.
         yield Finding(
-            f"the key on line {key.span.line} has {length} characters; it must have {takes} {CHARACTERS}",
+            f"the key on line {key.span.line} has {length} characters; it must have {bound} {CHARACTERS}",
             at=key.section.head_span,
             why=REJECTED,
             blocks=Blocks.LOAD,

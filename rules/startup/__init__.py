@@ -1,1 +1,3 @@
+"""Rules that check the startup settings of corosync and SBD."""
+
 SCOPE = "corosync"

@@ -76,16 +76,16 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 DEFAULT = 30_000
-"""sync_timeout in milliseconds."""
+"""The default of sync_timeout in milliseconds."""
 MARGIN = 5
 EFFECT = ("refuses to start", "ignores quorum, and resets the node if it loses its disks")
-"""Without and with disks."""
+"""What a newer SBD does with a watchdog timeout that is too short: without disks, and with disks."""
 
 
 @rule("FEN021", severity=Severity.WARNING, may_cause=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN)
 def sbd_vs_qdevice_timing(
     corosync: Corosync,
-    sbd: SbdFile | Unknown,
+    file: SbdFile | Unknown,
     services: Services | Unknown,
     disks: SbdDisks | Unknown,
     cluster: SbdInUse | Unknown,
@@ -93,54 +93,54 @@ def sbd_vs_qdevice_timing(
     if not corosync.votes.counted or not corosync.votes.device:
         return
     place = corosync.place("quorum.device")
-    if isinstance(sbd, Unknown):
-        yield Unchecked(sbd.why, place)
+    if isinstance(file, Unknown):
+        yield Unchecked(file.why, place)
         return
     unit = services.get("sbd") if isinstance(services, Services) else None
     if isinstance(services, Services) and (unit is None or unit.enabled is False):
         return
-    found = _watchdog(sbd.sbd, disks)
-    used = unit is not None or sbd.sbd.devices or isinstance(cluster, SbdInUse)
-    if found is None or not used:
+    watchdog = _watchdog(file.sbd, disks)
+    used = unit is not None or file.sbd.devices or isinstance(cluster, SbdInUse)
+    if watchdog is None or not used:
         yield Unchecked("needs the node: whether it uses SBD, and the timeouts on its disks", place)
         return
-    name, time, at = found
+    name, timeout, at = watchdog
     entry = corosync.entry("quorum.device.sync_timeout")
-    wait = (corosync.number("quorum.device.sync_timeout") or DEFAULT) // 1000
+    sync_timeout = (corosync.number("quorum.device.sync_timeout") or DEFAULT) // 1000
     why = "the watchdog can reset the surviving node just before the vote arrives"
-    if time < wait:
-        why = (
-            f"SBD before 1.4.2 resets the surviving node; newer SBD {EFFECT[bool(sbd.sbd.devices)]}"
-        )
-    if time <= wait:
+    if timeout < sync_timeout:
+        why = f"SBD before 1.4.2 resets the surviving node; newer SBD {EFFECT[bool(file.sbd.devices)]}"
+    if timeout <= sync_timeout:
         yield Finding(
-            f"{name} is {time} s, but corosync may wait {wait} s for its quorum device",
+            f"{name} is {timeout} s, but corosync may wait {sync_timeout} s for its quorum device",
             at=at,
-            notes=(Note(entry.span if entry else place, f"sync_timeout: {wait} s"),),
+            notes=(Note(entry.span if entry else place, f"sync_timeout: {sync_timeout} s"),),
             why=why,
-            fix=guided(_advice(sbd.sbd, cluster, wait + MARGIN)),
-            severity=Severity.ERROR if time < wait and not sbd.sbd.devices else None,
-            data=wait + MARGIN,
+            fix=guided(_advice(file.sbd, cluster, sync_timeout + MARGIN)),
+            severity=Severity.ERROR if timeout < sync_timeout and not file.sbd.devices else None,
+            data=sync_timeout + MARGIN,
         )
 
 
 def _advice(sbd: Sbd, cluster: SbdInUse | Unknown, seconds: int) -> str:
-    """Pacemaker must wait twice as long as the watchdog before it considers a node reset."""
+    """Returns how to raise the watchdog timeout to `seconds`.
+
+    Pacemaker must wait twice as long as the watchdog before it considers a node reset."""
     if sbd.devices:
         return f"create the disks again with a watchdog timeout of {seconds} s and a msgwait of {2 * seconds} s"
     name = cluster.timeout_name if isinstance(cluster, SbdInUse) else "stonith-watchdog-timeout"
-    own = f"SBD_WATCHDOG_TIMEOUT={seconds} on all nodes"
-    return f"set {name}={2 * seconds}, then {own}" if name else f"set {own}"
+    sbd_step = f"SBD_WATCHDOG_TIMEOUT={seconds} on all nodes"
+    return f"set {name}={2 * seconds}, then {sbd_step}" if name else f"set {sbd_step}"
 
 
 def _watchdog(sbd: Sbd, disks: SbdDisks | Unknown) -> tuple[str, int, Span] | None:
-    """The watchdog timeout: its name, seconds and place."""
+    """Returns the name, the seconds and the place of the watchdog timeout, or None if it is unknown."""
     if not sbd.devices:
-        own = sbd.get("SBD_WATCHDOG_TIMEOUT")
-        at = own.at if own is not None else sbd.source.span(0, 0)
+        setting = sbd.get("SBD_WATCHDOG_TIMEOUT")
+        at = setting.at if setting is not None else sbd.source.span(0, 0)
         return "SBD_WATCHDOG_TIMEOUT", sbd.watchdog_timeout // 1000, at
-    first = disks.first if isinstance(disks, SbdDisks) else None
-    if first is None:
+    disk = disks.first if isinstance(disks, SbdDisks) else None
+    if disk is None:
         return None
-    at = evidence(sh("sbd -d {} dump", first.path), f"Timeout (watchdog) : {first.watchdog}")
-    return f"the watchdog timeout of '{first.path}'", first.watchdog, at
+    at = evidence(sh("sbd -d {} dump", disk.path), f"Timeout (watchdog) : {disk.watchdog}")
+    return f"the watchdog timeout of '{disk.path}'", disk.watchdog, at

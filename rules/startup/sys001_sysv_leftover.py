@@ -39,11 +39,11 @@ START = r"(?m)^[ \t]*START[ \t]*=[ \t]*[\"']?(\w*)"
 
 @rule("SYS001", severity=Severity.INFO)
 def sysv_leftover(defaults: DefaultsFile) -> Findings:
-    found = re.search(START, defaults.source.text)
-    if found:
+    match = re.search(START, defaults.source.text)
+    if match:
         yield Finding(
-            f"START='{found[1]}' has no effect: only old init scripts read it",
-            at=defaults.source.span(found.start(), found.end()),
+            f"START='{match[1]}' has no effect: only old init scripts read it",
+            at=defaults.source.span(match.start(), match.end()),
             why="to see whether corosync starts at boot: systemctl is-enabled corosync",
             fix=guided("remove the line"),
         )

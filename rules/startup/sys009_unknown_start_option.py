@@ -39,19 +39,19 @@ from hadoctor.rule import Condition, Findings, rule
 
 OPTIONS = r"(?m)^[ \t]*COROSYNC_OPTIONS=[\"']?([^\"'\n]*)"
 KNOWN = "ftv"
-"""The options without a value."""
+"""Corosync's command-line options that take no value."""
 
 
 @rule("SYS009", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
 def unknown_start_option(defaults: DefaultsFile, corosync: Corosync) -> Findings:
-    found = [*re.finditer(OPTIONS, defaults.source.text)]
-    if not found or corosync.target.before("3.0"):
+    matches = [*re.finditer(OPTIONS, defaults.source.text)]
+    if not matches or corosync.target.before("3.0"):
         return
     with_value = "cl" if corosync.target.since("3.1.9") else "c"
-    for option in _unknown(found[-1][1].split(), with_value):
+    for option in _unknown(matches[-1][1].split(), with_value):
         yield Finding(
             f"unknown option {option} for corosync {corosync.target.words} in COROSYNC_OPTIONS",
-            at=defaults.source.span(*found[-1].span(1)),
+            at=defaults.source.span(*matches[-1].span(1)),
             why="corosync exits at once, and no log shows why",
             fix=guided(f"remove {option}"),
         )
@@ -59,13 +59,13 @@ def unknown_start_option(defaults: DefaultsFile, corosync: Corosync) -> Findings
 
 
 def _unknown(words: list[str], with_value: str) -> Iterator[str]:
-    """The unknown options. One word can contain several, as for getopt(3)."""
-    rest = iter(words)
-    for word in rest:
-        for place, letter in enumerate(word[1:] if word.startswith("-") else "", 2):
+    """Yields the unknown options. One word can contain several, as for getopt(3)."""
+    remaining = iter(words)
+    for word in remaining:
+        for end, letter in enumerate(word[1:] if word.startswith("-") else "", 2):
             if letter in with_value:
-                if place == len(word):
-                    next(rest, "")
+                if end == len(word):
+                    next(remaining, "")
                 break
             if letter not in KNOWN:
                 yield word if letter == "-" else f"-{letter}"

@@ -44,7 +44,7 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 
 BEST = ("chrony", "ntp", "openntpd", "timesyncd")
-"""The best one first. The fix keeps it and disables the others."""
+"""The time daemons, the best one first. The fix keeps the best one and disables the others."""
 
 
 @rule("TIM002", severity=Severity.WARNING, when=When.STATE)
@@ -77,9 +77,9 @@ def _rank(daemon: TimeDaemon) -> int:
 
 
 def _exclusive(daemons: list[TimeDaemon]) -> bool:
-    """Returns whether systemd lets only one of them run."""
+    """Returns whether systemd lets only one of these daemons run."""
     return all(
-        f"{one.unit}.service" in other.conflicts or f"{other.unit}.service" in one.conflicts
-        for n, one in enumerate(daemons)
+        f"{daemon.unit}.service" in other.conflicts or f"{other.unit}.service" in daemon.conflicts
+        for n, daemon in enumerate(daemons)
         for other in daemons[n + 1 :]
     )

@@ -44,7 +44,7 @@ KINDS = {
     "job": ("a cron job sets the clock", "remove the job"),
     "panic": ("ntpd accepts any offset", "remove the line"),
 }
-"""What a line does, and the fix."""
+"""The effect and the fix for each kind of line that steps the clock."""
 
 
 @rule("TIM004", severity=Severity.WARNING)

@@ -1,1 +1,3 @@
+"""Rules that check the totem section of corosync.conf: transport, links and timers."""
+
 SCOPE = "corosync"

@@ -50,22 +50,24 @@ def deprecated_transport(corosync: Corosync) -> Findings:
     entry = corosync.entry("totem.transport")
     if entry is None or entry.value not in ("udp", "udpu") or corosync.target.before("3.0"):
         return
-    gone = corosync.target.since("3.1.11")
-    # knet needs what the others can do without.
-    ready = bool(corosync.nodes) and all(node.nodeid and node.name for node in corosync.nodes)
+    is_removed = corosync.target.since("3.1.11")
+    # knet needs a name and a nodeid for every node, unlike udp and udpu.
+    ready_for_knet = bool(corosync.nodes) and all(
+        node.nodeid and node.name for node in corosync.nodes
+    )
     yield Finding(
         f"transport {entry.text} is no longer built by default"
-        if gone
+        if is_removed
         else f"transport {entry.text} supports no encryption and only one link",
         at=entry.span,
         why="default builds of corosync reject the whole file"
-        if gone
+        if is_removed
         else "releases after 3.1.10 are built without it",
-        blocks=Blocks.LOAD if gone else None,
-        severity=Severity.ERROR if gone else None,
+        blocks=Blocks.LOAD if is_removed else None,
+        severity=Severity.ERROR if is_removed else None,
         about=(option("totem.transport"),),
         fix=Fix(TO_KNET, (set_value(entry.pair, "knet"),), Applicability.UNSAFE)
-        if ready
+        if ready_for_knet
         else guided(f"{TO_KNET}, after adding a name and nodeid to every node"),
         data=Dated("corosync", proof="ringnumber" in corosync.source.text),
     )

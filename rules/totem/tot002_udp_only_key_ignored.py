@@ -55,7 +55,7 @@ from hadoctor.model.outline import also
 from hadoctor.rule import Findings, rule
 
 ELSEWHERE = ("bindnetaddr", "ttl", "memberaddr")
-"""NET002, TOT008, COR025."""
+"""The keys that NET002, TOT008 and COR025 report."""
 
 
 @rule("TOT002", severity=Severity.INFO, covers=("TOT003", "TOT004"))
@@ -98,8 +98,10 @@ def _ignored(corosync: Corosync, entries: list[Entry]) -> Iterator[Finding]:
 
 
 def _changes_something(corosync: Corosync) -> bool:
-    """broadcast moves the default ports of further links; 2.x asks for a node id where the multicast
-    address is an IPv6 one, be it in use or not."""
+    """Returns whether removing the keys may change how corosync behaves.
+
+    broadcast moves the default ports of further links. Corosync 2 requires a node ID if the multicast
+    address is IPv6, even if that address is not in use."""
     if any(keys.get("broadcast") for keys in corosync.interfaces.values()) and any(
         link.number > 0 and link.port_entry is None for link in corosync.links
     ):

@@ -93,18 +93,22 @@ def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
 def _wrong(
     corosync: Corosync, literal: address.Literal, link: Link | None
 ) -> tuple[str, Blocks | None]:
-    """What is wrong with the address, and whether corosync rejects it. `link` is None if its section has no
-    effect."""
-    old, udp = corosync.target.before("3.0"), corosync.transport == "udp"
+    """Returns what is wrong with the address (empty if nothing is), and whether corosync rejects it.
+
+    `link` is None if the interface section has no effect."""
+    is_v2, udp = corosync.target.before("3.0"), corosync.transport == "udp"
     broadcast = any(other.broadcast for other in corosync.links)
     used = link is not None and udp and not broadcast
     if literal.family not in corosync.families:
         message = f"mcastaddr is an IPv{literal.family} address, but ip_version does not allow it"
-        return message, Blocks.LOAD if used or (link is not None and not old) else None
+        return message, Blocks.LOAD if used or (link is not None and not is_v2) else None
     bind = link.local or link.keys.get("bindnetaddr") if link else None
-    own = address.parse(bind.text) if bind else None
-    if used and isinstance(own, address.Literal) and own.family != literal.family:
-        return f"mcastaddr is an IPv{literal.family} address, but '{own}' is not", Blocks.LOAD
+    bind_address = address.parse(bind.text) if bind else None
+    if used and isinstance(bind_address, address.Literal) and bind_address.family != literal.family:
+        return (
+            f"mcastaddr is an IPv{literal.family} address, but '{bind_address}' is not",
+            Blocks.LOAD,
+        )
     if literal.multicast:
         return "", None
     message = f"mcastaddr '{literal}' is not a multicast address"

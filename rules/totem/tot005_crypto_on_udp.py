@@ -55,7 +55,9 @@ def crypto_on_udp(corosync: Corosync) -> Findings:
     if corosync.target.before("3.0") or corosync.target.since("3.1.11"):
         return  # TOT001
     keys = ("totem.crypto_cipher", "totem.crypto_hash", "totem.secauth")
-    causes = [e for e in map(corosync.entry, keys) if e and e.value not in ("none", "off")]
+    causes = [
+        entry for entry in map(corosync.entry, keys) if entry and entry.value not in ("none", "off")
+    ]
     yield Finding(
         f"transport {transport.text} does not support encryption (cipher {corosync.crypto.cipher}, hash"
         f" {corosync.crypto.hash})",

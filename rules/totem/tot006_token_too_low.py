@@ -46,9 +46,9 @@ LOW, LEAST = 1000, 30
 def token_too_low(corosync: Corosync) -> Findings:
     entry, token = corosync.entry("totem.token"), corosync.timers.token
     if entry and entry.number and LEAST <= token < LOW:
-        grown = "" if token == entry.number else f", or {token} ms with these nodes"
+        effective = "" if token == entry.number else f", or {token} ms with these nodes"
         yield Finding(
-            f"token is only {entry.number} ms{grown}",
+            f"token is only {entry.number} ms{effective}",
             at=entry.span,
             why="a host that pauses for that long is considered dead and fenced",
             fix=Fix("set token: 3000", (set_value(entry.pair, "3000"),), Applicability.UNSAFE),

@@ -53,21 +53,23 @@ def implicit_transport(corosync: Corosync) -> Findings:
     totem = corosync.sections("totem")
     if not totem or not corosync.absent("totem.transport"):
         return
-    old = corosync.target.before("3.0")
-    signs = [
+    is_v2 = corosync.target.before("3.0")
+    multicast_entries = [
         entry
         for keys in corosync.interfaces.values()
         for key, entry in keys.items()
         if key in MULTICAST or (key == "bindnetaddr" and not corosync.nodes)
     ]
-    if not old and not signs:
+    if not is_v2 and not multicast_entries:
         return
-    here = corosync.transport
-    other = "3 to knet" if old else "2 to udp"
+    default = corosync.transport
+    other_default = "3 to knet" if is_v2 else "2 to udp"
     yield Finding(
-        f"no transport set: this corosync defaults to {here}, corosync {other}",
+        f"no transport set: this corosync defaults to {default}, corosync {other_default}",
         at=totem[0].head_span,
-        notes=tuple(Note(entry.pair.key_span, "this is for multicast") for entry in signs[:1]),
+        notes=tuple(
+            Note(entry.pair.key_span, "this is for multicast") for entry in multicast_entries[:1]
+        ),
         why="an upgrade changes how the nodes communicate",
-        fix=Fix(f"set transport: {here}", (prepend(totem[0], f"transport: {here}"),)),
+        fix=Fix(f"set transport: {default}", (prepend(totem[0], f"transport: {default}"),)),
     )

@@ -75,7 +75,7 @@ from hadoctor.model.links import Link
 from hadoctor.rule import Findings, rule
 
 MAX = 8
-"""More links than that are TOT012's."""
+"""TOT012 reports more links than this."""
 FIX = guided("use different ports or addresses")
 
 
@@ -90,17 +90,17 @@ def port_overlap(corosync: Corosync) -> Findings:
 def _rings(corosync: Corosync) -> Iterator[Finding]:
     rings = corosync.links[:MAX] if corosync.transport == "udp" else ()
     broadcast = any(ring.broadcast for ring in rings)
-    for one, two in combinations(rings, 2):
-        same = broadcast or (_group(one) is not None and _group(one) == _group(two))
-        if same and abs(one.port - two.port) <= 1:
-            place = two.port_entry or one.port_entry or two.mcastaddr or two.broadcast
+    for first, second in combinations(rings, 2):
+        same_group = broadcast or (_group(first) is not None and _group(first) == _group(second))
+        if same_group and abs(first.port - second.port) <= 1:
+            place = second.port_entry or first.port_entry or second.mcastaddr or second.broadcast
             if place:
                 yield Finding(
-                    f"rings {one.number} and {two.number} have the same multicast address and"
-                    f" overlapping ports, {one.port} and {two.port}",
+                    f"rings {first.number} and {second.number} have the same multicast address and"
+                    f" overlapping ports, {first.port} and {second.port}",
                     at=place.span,
-                    notes=(Note(one.port_entry.span, "the other one"),)
-                    if one.port_entry and one.port_entry is not place
+                    notes=(Note(first.port_entry.span, "the other one"),)
+                    if first.port_entry and first.port_entry is not place
                     else (),
                     why="udp also uses the port below, so the ports must be at least two apart",
                     blocks=Blocks.LOAD,
@@ -109,21 +109,27 @@ def _rings(corosync: Corosync) -> Iterator[Finding]:
 
 
 def _group(ring: Link) -> address.Literal | None:
-    """The multicast address; those that come from cluster_name differ by themselves."""
+    """Returns the configured multicast address of a ring. Addresses that corosync derives from cluster_name
+    always differ."""
     parsed = address.parse(ring.mcastaddr.text) if ring.mcastaddr else None
     return parsed if isinstance(parsed, address.Literal) else None
 
 
 def _links(corosync: Corosync) -> Iterator[Finding]:
-    for one, two in combinations(corosync.links[:MAX], 2):
-        mine = {member.node.position: member for member in one.members}
-        for member in two.members:
-            other = mine.get(member.node.position)
-            same = isinstance(member.address, address.Literal) and other is not None
-            if same and other and other.address == member.address and one.port == two.port > 0:
+    for first, second in combinations(corosync.links[:MAX], 2):
+        by_position = {member.node.position: member for member in first.members}
+        for member in second.members:
+            other = by_position.get(member.node.position)
+            comparable = isinstance(member.address, address.Literal) and other is not None
+            if (
+                comparable
+                and other
+                and other.address == member.address
+                and first.port == second.port > 0
+            ):
                 yield Finding(
-                    f"links {one.number} and {two.number} of '{member.node.label}' both use"
-                    f" '{member.entry.text}', port {two.port}",
+                    f"links {first.number} and {second.number} of '{member.node.label}' both use"
+                    f" '{member.entry.text}', port {second.port}",
                     at=member.entry.span,
                     notes=(Note(other.entry.span, "the other one"),),
                     why="two links on one address fail together",

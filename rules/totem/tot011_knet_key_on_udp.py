@@ -49,7 +49,7 @@ from hadoctor.model.outline import also
 from hadoctor.rule import Findings, rule
 
 CRYPTO = ("secauth", "crypto_cipher", "crypto_hash", "crypto_model", "key", "keyfile")
-"""TOT005 and SEC002."""
+"""The keys that TOT005 and SEC002 report."""
 
 
 @rule("TOT011", severity=Severity.WARNING)
@@ -62,8 +62,12 @@ def knet_key_on_udp(corosync: Corosync) -> Findings:
         for link in corosync.links
         if link.priority != 1 and "knet_link_priority" in link.keys
     ]
-    idle = [e for e in corosync.cmap.entries.values() if _idle(e, transport) and e not in refused]
-    for entries, blocks in ((refused, Blocks.LOAD), (idle, None)):
+    ignored = [
+        entry
+        for entry in corosync.cmap.entries.values()
+        if _idle(entry, transport) and entry not in refused
+    ]
+    for entries, blocks in ((refused, Blocks.LOAD), (ignored, None)):
         if entries:
             entries.sort(key=lambda entry: entry.pair.start)
             first = entries[0]
@@ -89,6 +93,7 @@ def knet_key_on_udp(corosync: Corosync) -> Findings:
 
 
 def _idle(entry: Entry, transport: str) -> bool:
+    """Returns whether the entry is for knet and has no effect with `transport`."""
     option = entry.option
     if option is None or option.dead or option.key in CRYPTO:
         return False

@@ -66,11 +66,11 @@ MANY = guided("remove the extra links")
 
 @rule("TOT012", severity=Severity.ERROR, covers=("TOT001",))
 def too_many_links(corosync: Corosync) -> Findings:
-    old = corosync.target.before("3.0")
-    yield from _numbers(corosync, 1 if old else 7)
+    is_v2 = corosync.target.before("3.0")
+    yield from _numbers(corosync, 1 if is_v2 else 7)
     used = [link for link in corosync.links if _addressed(corosync, link)]
     places = [_place(corosync, link) for link in used]
-    if old and used and [link.number for link in used] != list(range(len(used))):
+    if is_v2 and used and [link.number for link in used] != list(range(len(used))):
         yield Finding(
             f"ring {used[-1].number} without ring {len(used) - 1}",
             at=places[-1],
@@ -79,48 +79,50 @@ def too_many_links(corosync: Corosync) -> Findings:
             fix=guided("number the rings 0 and 1"),
             about=(option("nodelist.node.ringX_addr"),),
         )
-    elif len(used) > 1 and (old or corosync.transport != "knet"):
+    elif len(used) > 1 and (is_v2 or corosync.transport != "knet"):
         mode = corosync.entry("totem.rrp_mode")
-        if old and mode and mode.text != "none":
+        if is_v2 and mode and mode.text != "none":
             return
         extra = ", ".join(f"ring{link.number}_addr" for link in used[1:])
         limit = f"{corosync.transport} supports only one"
-        if old:
+        if is_v2:
             limit = f"rrp_mode is {mode.text if mode else 'not set'}"
         yield Finding(
-            f"{len(used)} {'rings' if old else 'links'}, but {limit}",
+            f"{len(used)} {'rings' if is_v2 else 'links'}, but {limit}",
             at=places[1],
             notes=(Note(places[0], "the first one"),),
             why=REJECTED,
             blocks=Blocks.LOAD,
             fix=guided(
-                "set rrp_mode: passive" if old else f"remove {extra} from each node, or {TO_KNET}"
+                "set rrp_mode: passive" if is_v2 else f"remove {extra} from each node, or {TO_KNET}"
             ),
             about=(option("totem.transport"),),
         )
 
 
 def _numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
-    """Link numbers that do not exist. Those of other nodes alone are seen since 3.1."""
-    high: dict[int, list[Span]] = {}
+    """Yields a finding for each link number that is out of range.
+
+    Corosync checks the numbers that only other nodes use since 3.1."""
+    by_number: dict[int, list[Span]] = {}
     for node in corosync.nodes:
         for number, entry in node.addresses.items():
-            high.setdefault(number, []).append(entry.pair.key_span)
+            by_number.setdefault(number, []).append(entry.pair.key_span)
     for number, keys in corosync.interfaces.items():
         if corosync.target.since("3.0") or "bindnetaddr" in keys:
-            high.setdefault(number, []).append(next(iter(keys.values())).section.head_span)
+            by_number.setdefault(number, []).append(next(iter(keys.values())).section.head_span)
     configured = {link.number for link in corosync.links}
-    seen = {link.number for link in corosync.links if link.keys or link.local}
-    for number, places in sorted(high.items()):
+    used_here = {link.number for link in corosync.links if link.keys or link.local}
+    for number, places in sorted(by_number.items()):
         if 0 <= number <= highest:
             continue
-        refused = number in (configured if corosync.target.since("3.1") else seen)
+        refused = number in (configured if corosync.target.since("3.1") else used_here)
         ignored = number not in configured and not any(
             number in node.addresses for node in corosync.nodes
         )
-        what = "ring" if corosync.target.before("3.0") else "link"
+        noun = "ring" if corosync.target.before("3.0") else "link"
         yield Finding(
-            f"invalid {what} number {number} (maximum {highest})",
+            f"invalid {noun} number {number} (maximum {highest})",
             at=places[0],
             notes=also(places, "here too"),
             why=REJECTED
@@ -136,9 +138,11 @@ def _numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
 
 
 def _addressed(corosync: Corosync, link: Link) -> bool:
-    """Returns whether there is more to the link than an interface section, which is COR027's."""
-    own = [link.number in node.addresses for node in corosync.candidates]
-    return bool(link.members) or "bindnetaddr" in link.keys or (bool(own) and all(own))
+    """Returns whether the link has addresses. COR027 reports a link that has only an interface section."""
+    has_address = [link.number in node.addresses for node in corosync.candidates]
+    return (
+        bool(link.members) or "bindnetaddr" in link.keys or (bool(has_address) and all(has_address))
+    )
 
 
 def _place(corosync: Corosync, link: Link) -> Span:

@@ -71,25 +71,25 @@ def uneven_links(corosync: Corosync) -> Findings:
         return
     lacking = [
         (node, link)
-        for node in sorted(corosync.nodes, key=lambda n: n.position)
+        for node in sorted(corosync.nodes, key=lambda node: node.position)
         for link in links
-        if node.addresses and link.number not in node.addresses  # without any: COR022
+        if node.addresses and link.number not in node.addresses  # COR022: no address at all
     ]
     if not lacking:
         return
     blocks = None
-    own = [link for node, link in lacking if node is corosync.local]
+    lacking_here = [link for node, link in lacking if node is corosync.local]
     portless = {link.number for link in links if link.port == 0}
     if len({len(link.members) for link in links}) > 1 or all(
         portless - set(node.addresses) for node in corosync.candidates
     ):
         blocks = Blocks.LOAD
-    elif own and corosync.target.since("3.1.8"):
+    elif lacking_here and corosync.target.since("3.1.8"):
         blocks = Blocks.START
-    first, link = lacking[0]
+    first_node, link = lacking[0]
     yield Finding(
-        f"node '{first.label}' has no ring{link.number}_addr, but other nodes do",
-        at=first.span,
+        f"node '{first_node.label}' has no ring{link.number}_addr, but other nodes do",
+        at=first_node.span,
         notes=also([node.span for node, _ in lacking], "here too"),
         why=REJECTED
         if blocks is Blocks.LOAD

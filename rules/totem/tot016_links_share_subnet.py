@@ -72,7 +72,7 @@ from hadoctor.model.links import LINKS_MAX, Link
 from hadoctor.rule import Findings, rule
 
 USUAL = {4: 24, 6: 64}
-"""Networks that are larger than this are not concluded from addresses alone."""
+"""The usual prefix length of each IP version. A larger network is not inferred from addresses alone."""
 
 
 @rule("TOT016", severity=Severity.WARNING)
@@ -81,24 +81,24 @@ def links_share_subnet(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
         return
     masks = interfaces if isinstance(interfaces, Interfaces) else None
     links = [link for link in corosync.links if len(link.members) > 1][:LINKS_MAX]
-    for one, other in combinations(links, 2):
-        if set(_literals(one)) & set(_literals(other)):
+    for link, other in combinations(links, 2):
+        if set(_literals(link)) & set(_literals(other)):
             continue  # COR010
-        first, second = one.members[0], other.members[0]
-        both = f"'{first.entry.text}' of link {one.number} and '{second.entry.text}' of link {other.number}"
-        if masks and (known := _known(one, masks)) and (beside := _known(other, masks)):
-            shared = known if known == beside else None
+        first, second = link.members[0], other.members[0]
+        pair = f"'{first.entry.text}' of link {link.number} and '{second.entry.text}' of link {other.number}"
+        if masks and (network := _known(link, masks)) and (other_network := _known(other, masks)):
+            shared = network if network == other_network else None
         else:
-            shared = _concluded(one, other)
-            if shared is None and _near(one, other):
+            shared = _concluded(link, other)
+            if shared is None and _near(link, other):
                 yield Unchecked(
-                    f"needs the node: whether {both} are in the same network", second.entry.span
+                    f"needs the node: whether {pair} are in the same network", second.entry.span
                 )
         if shared is not None:
             yield Finding(
-                f"{both} are in the same network, {shared}",
+                f"{pair} are in the same network, {shared}",
                 at=second.entry.span,
-                notes=(Note(first.entry.span, f"link {one.number}"),),
+                notes=(Note(first.entry.span, f"link {link.number}"),),
                 why="both links use the same interface, so they fail together",
                 fix=guided("use a separate network for each link"),
             )
@@ -110,22 +110,28 @@ def _literals(link: Link) -> list[Literal]:
 
 
 def _known(link: Link, interfaces: Interfaces) -> Network | None:
-    """The network of the link on this host."""
-    found = (interfaces.own(literal) for literal in _literals(link))
-    return next((local.network for local in found if local), None)
+    """Returns the network of the link on this host, or None if the host has none of its addresses."""
+    own_addresses = (interfaces.own(literal) for literal in _literals(link))
+    return next((local.network for local in own_addresses if local), None)
 
 
-def _concluded(one: Link, other: Link) -> Network | None:
-    """The smallest network of one link, where it is small and holds an address of the other."""
-    for link, beside in ((one, other), (other, one)):
-        whole, literals = common(_literals(link)), _literals(link)
-        if whole is None or whole.length < USUAL[whole.family] or len(literals) < len(link.members):
+def _concluded(first: Link, second: Link) -> Network | None:
+    """Returns the smallest network around one link's addresses, if it is small and contains an address of
+    the other link."""
+    for link, other in ((first, second), (second, first)):
+        network, literals = common(_literals(link)), _literals(link)
+        if (
+            network is None
+            or network.length < USUAL[network.family]
+            or len(literals) < len(link.members)
+        ):
             continue
-        if any(whole.holds(literal) for literal in _literals(beside)):
-            return whole
+        if any(network.holds(literal) for literal in _literals(other)):
+            return network
     return None
 
 
-def _near(one: Link, other: Link) -> bool:
-    whole = common([*_literals(one), *_literals(other)])
-    return whole is not None and whole.length >= USUAL[whole.family]
+def _near(first: Link, second: Link) -> bool:
+    """Returns whether the addresses of both links fit into one network of the usual size."""
+    network = common([*_literals(first), *_literals(second)])
+    return network is not None and network.length >= USUAL[network.family]

@@ -76,11 +76,11 @@ def consensus_below_token(corosync: Corosync) -> Findings:
         return
     token = corosync.entry("totem.token")
     added = timers.token - token.number if token and token.number else 0
-    wanted = timers.token * 6 // 5
-    if written and corosync.counted_members > 2 and timers.consensus < wanted:
+    minimum = timers.token * 6 // 5
+    if written and corosync.counted_members > 2 and timers.consensus < minimum:
         yield Finding(
             f"consensus is {timers.consensus} ms, but with {corosync.counted_members} nodes"
-            f" it should be at least {wanted} ms"
+            f" it should be at least {minimum} ms"
             + (f": corosync adds {added} ms to token" if added > 0 else ""),
             at=written.span,
             why="nodes can give up a membership while it forms; the minimum is 1.2 times"

@@ -43,9 +43,10 @@ from hadoctor.phrase import use_default
 from hadoctor.rule import Condition, Findings, rule
 
 LOW, LOW_2X, HIGH = 91, 200, 1_049_000
-"""Outside the daemon never starts. 2.x needs up to 500 by its encryption, and near the upper end it
-is a matter of luck."""
+"""Outside these limits, corosync never starts. Corosync 2 needs up to 500, depending on its encryption, and
+near the upper limit it starts only sometimes."""
 SMALL, LUCKY, FRAME = 576, 1_000_000, 1500
+"""Corosync may abort with a netmtu outside the safe range."""
 
 
 @rule("TOT019", severity=Severity.WARNING)
@@ -53,23 +54,23 @@ def mtu_keys(corosync: Corosync) -> Findings:
     entry = corosync.entry("totem.netmtu")
     if entry is None or not entry.number:
         return
-    number, knet = entry.number, corosync.transport == "knet"
-    low = LOW_2X if corosync.target.before("3.0") else LOW
+    netmtu, knet = entry.number, corosync.transport == "knet"
+    minimum = LOW_2X if corosync.target.before("3.0") else LOW
     message, why, blocks = "", "corosync aborts on startup", None
     causes = Condition.NONE
-    if number < low or number > HIGH:
-        message, blocks = f"netmtu is {number}, but must be at least {low}", Blocks.START
-        if number > HIGH:
-            message = f"netmtu is {number}, more than corosync can queue"
-    elif number < SMALL or number > LUCKY:
-        size = "small" if number < SMALL else "large"
-        message = f"netmtu is {number}, so {size} that corosync may abort"
+    if netmtu < minimum or netmtu > HIGH:
+        message, blocks = f"netmtu is {netmtu}, but must be at least {minimum}", Blocks.START
+        if netmtu > HIGH:
+            message = f"netmtu is {netmtu}, more than corosync can queue"
+    elif netmtu < SMALL or netmtu > LUCKY:
+        size = "small" if netmtu < SMALL else "large"
+        message = f"netmtu is {netmtu}, so {size} that corosync may abort"
         why = "corosync calculates the size of its queues from netmtu"
-    elif number > FRAME and not knet:
-        message = f"netmtu is {number}, but most networks carry only {FRAME}"
+    elif netmtu > FRAME and not knet:
+        message = f"netmtu is {netmtu}, but most networks carry only {FRAME}"
         why = "larger packets are lost if a device on the way does not support them"
         causes = Condition.LARGE_PACKETS_LOST
-    elif knet and number <= FRAME:
+    elif knet and netmtu <= FRAME:
         message = "netmtu does not set the MTU of knet"
         why = "knet detects the MTU itself; knet_mtu overrides it"
     if message:

@@ -69,35 +69,38 @@ TICK = 200
 @rule("TOT020", severity=Severity.ERROR)
 def knet_ping_pair(corosync: Corosync) -> Findings:
     used = [link for link in corosync.links if link.members]
-    # With link_mode passive one link is used, and the last in the order replaces no other.
+    # With link_mode passive, only one link is used at a time. The last link in the order has no other to
+    # fail over to.
     passive = (corosync.text("totem.link_mode") or "passive") == "passive"
-    last = min(used, key=lambda one: (one.priority, -one.number), default=None)
+    last = min(used, key=lambda link: (link.priority, -link.number), default=None)
     for link in used if corosync.transport == "knet" else ():
-        given = {key: link.keys[key] for key in reversed(KEYS) if key in link.keys}
-        given = {key: entry for key, entry in given.items() if entry.number}
-        if not given:
-            continue  # both follow from the token
+        entries = {key: link.keys[key] for key in reversed(KEYS) if key in link.keys}
+        entries = {key: entry for key, entry in entries.items() if entry.number}
+        if not entries:
+            continue  # Corosync derives both from the token timeout.
         token = corosync.timers.token
         times = pings(link.keys, token)
-        at, *others = (entry.span for entry in given.values())
-        said = [
-            f"{key} of link {link.number} is {time} ms" + ("" if key in given else " by default")
+        at, *others = (entry.span for entry in entries.values())
+        descriptions = [
+            f"{key} of link {link.number} is {time} ms" + ("" if key in entries else " by default")
             for key, time in zip(KEYS, times, strict=True)
         ]
         if times.interval >= times.timeout:
             why, severity = "the link goes down between two pings, although it works", None
-            message = f"{said[0]}, but {TIMEOUT} is only {times.timeout} ms"
+            message = f"{descriptions[0]}, but {TIMEOUT} is only {times.timeout} ms"
         elif times.timeout >= token and passive and link is not last and len(corosync.nodes) > 1:
             why, severity = "the token is lost before another link takes over", Severity.WARNING
-            message = f"{said[1]}, but the token timeout is {token} ms"
-        elif short := [key for key, entry in given.items() if (entry.number or 0) < TICK]:
-            at, *others = (given[key].span for key in short)
+            message = f"{descriptions[1]}, but the token timeout is {token} ms"
+        elif short := [key for key, entry in entries.items() if (entry.number or 0) < TICK]:
+            at, *others = (entries[key].span for key in short)
             effect = "the link is unstable" if TIMEOUT in short else "knet cannot ping that often"
             why, severity = (
                 f"{effect}, and newer releases of pcs refuse the value",
                 Severity.WARNING,
             )
-            message = f"{said[KEYS.index(short[0])]}, but knet's timers tick only every {TICK} ms"
+            message = (
+                f"{descriptions[KEYS.index(short[0])]}, but knet's timers tick only every {TICK} ms"
+            )
         else:
             continue
         interval = max(token // 4, TICK)

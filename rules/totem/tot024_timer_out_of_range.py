@@ -68,6 +68,7 @@ def timer_out_of_range(corosync: Corosync) -> Findings:
 
 
 def _bad(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
+    """Yields each entry that puts a timer out of range, with the message for it."""
     timers = corosync.timers
     written = set()
     entries = corosync.cmap.entries
@@ -93,16 +94,20 @@ def _bad(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
             yield cause, f"the token timeout is {timers.token} ms (minimum {LEAST} ms)"
         return
     tries = corosync.entry("totem.token_retransmits_before_loss_const")
-    causes = [e for e in (corosync.entry("totem.token_retransmit"), tries, token) if e and e.number]
+    causes = [
+        entry
+        for entry in (corosync.entry("totem.token_retransmit"), tries, token)
+        if entry and entry.number
+    ]
     if not causes:
         return
-    least_hold = corosync.schema.options["totem.hold"].low or 0
+    min_hold = corosync.schema.options["totem.hold"].low or 0
     if timers.token_retransmit < LEAST:
         if "token_retransmit" not in written:
             yield causes[0], _computed("token_retransmit", timers.token_retransmit, LEAST)
-    elif timers.hold < least_hold and "hold" not in written:
-        yield causes[0], _computed("hold", timers.hold, least_hold)
+    elif timers.hold < min_hold and "hold" not in written:
+        yield causes[0], _computed("hold", timers.hold, min_hold)
 
 
-def _computed(key: str, number: int, least: int) -> str:
-    return f"with this value {key} becomes {number} ms (minimum {least} ms)"
+def _computed(key: str, number: int, minimum: int) -> str:
+    return f"with this value {key} becomes {number} ms (minimum {minimum} ms)"

@@ -55,13 +55,13 @@ def pong_count_overflow(corosync: Corosync) -> Findings:
         number = entry.number if entry else None
         if entry is None or number is None or number < 256:
             continue
-        left = number & 0xFF
-        fatal = left == 0 and bool(link.members) and corosync.target.since("3.1.8")
+        truncated = number & 0xFF
+        fatal = truncated == 0 and bool(link.members) and corosync.target.since("3.1.8")
         yield Finding(
-            f"knet_pong_count is {number}, but knet reads it as {left}",
+            f"knet_pong_count is {number}, but knet reads it as {truncated}",
             at=entry.span,
             why="knet uses only the lowest 8 bits"
-            if left
+            if truncated
             else "knet rejects 0, and corosync does not start"
             if fatal
             else "knet rejects 0 and uses its own default",

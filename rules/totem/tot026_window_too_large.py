@@ -50,10 +50,10 @@ def window_too_large(corosync: Corosync) -> Findings:
     messages_entry = corosync.entry("totem.max_messages")
     window = corosync.number("totem.window_size") or DEFAULT_WINDOW
     messages = min(corosync.number("totem.max_messages") or DEFAULT_MESSAGES, window)
-    # The daemon counts in 32 bits: sums beyond those wrap around and pass.
-    left = (QUEUE - window - messages) & 0xFFFFFFFF
+    # The daemon calculates in 32 bits, so larger sums wrap around and pass its check.
+    room = (QUEUE - window - messages) & 0xFFFFFFFF
     entry = window_entry or messages_entry
-    if entry is None or left < 1 << 31:
+    if entry is None or room < 1 << 31:
         return
     yield Finding(
         f"window_size and max_messages are too large: {window} + {messages} messages (maximum {QUEUE})",

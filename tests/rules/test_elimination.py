@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 from functools import partial
-from importlib import import_module
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.membership import Absent
 from hadoctor.facts.node.network import Route
@@ -17,11 +15,9 @@ from hadoctor.facts.node.packet_paths import Trail, Trails
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.traffic import CLOSED, Flow, Refusal
+from rules.runtime.run004_membership_incomplete._elimination import Case
 from tests.extent import rounds
 
-RULE = rule_of("RUN029")
-assert RULE is not None
-Case = import_module(RULE.module.rpartition(".")[0] + "._elimination").Case
 PEER = "10.0.0.2"
 ROUTE = Route(0, "10.0.0.1", PEER, "eth0")
 REFUSED = Refusal(CLOSED, PEER, PEER, 5405)

@@ -16,7 +16,8 @@ IGNORE = ("ignore", "nothing")
 
 
 def with_on_fail(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Operation, str]]:
-    """The operations with an `on-fail` of their own, each once, and its value."""
+    """Yields each operation that sets `on-fail` itself, with its resource and that value. An operation that
+    several resources share is yielded once."""
     seen: set[int] = set()
     for resource in pacemaker.services:
         for operation in resource.operations:
@@ -28,6 +29,7 @@ def with_on_fail(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Operation, st
 
 
 def remove_on_fail(operation: Operation) -> Edit | None:
+    """Returns the edit that removes `on-fail` from an operation, or None if that is not possible."""
     setting = operation.meta.get("on-fail")
     value = operation.element.attributes.get("on-fail")
     if value is None:

@@ -47,18 +47,20 @@ def on_fail_impossible(pacemaker: EachResource) -> Findings:
     for resource, operation, text in with_on_fail(pacemaker):
         value, name = text.lower(), operation.name
         if name == "stop" and value in NOT_FOR_STOP:
-            what = "is not possible for stop"
+            problem = "is not possible for stop"
             why = "Pacemaker uses the default instead: fence, or block without fencing"
         elif value == "demote" and not _may_demote(pacemaker, operation):
-            what = f"is not possible for {name}, only for promote and monitors of the role Promoted"
+            problem = (
+                f"is not possible for {name}, only for promote and monitors of the role Promoted"
+            )
             why = "Pacemaker uses the default instead"
         elif value == "fence" and pacemaker.fencing is False:
-            what = f"of {name} requires fencing, which is off"
+            problem = f"of {name} requires fencing, which is off"
             why = "Pacemaker uses 'stop' instead: the resource stays stopped"
         else:
             continue
         yield Finding(
-            f"'{resource.id}': on-fail '{text}' {what}",
+            f"'{resource.id}': on-fail '{text}' {problem}",
             operation.place("on-fail"),
             why=why,
             fix=fix("remove on-fail", remove_on_fail(operation)),

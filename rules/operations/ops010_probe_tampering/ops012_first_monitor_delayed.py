@@ -45,10 +45,10 @@ def first_monitor_delayed(pacemaker: EachResource) -> Findings:
     }
     if delayed:
         (resource, operation), *others = delayed.values()
-        names = quoted([*dict.fromkeys((resource.id, *(r.id for r, _ in others)))])
+        names = quoted([*dict.fromkeys((resource.id, *(owner.id for owner, _ in others)))])
         yield Finding(
             f"{names}: start-delay '{operation.get('start-delay')}' postpones the first monitor",
             operation.place("start-delay"),
-            tuple(Note(o.place("start-delay"), f"'{r.id}'") for r, o in others),
+            tuple(Note(monitor.place("start-delay"), f"'{owner.id}'") for owner, monitor in others),
             why="the cluster notices an unsuccessful start that much later",
         )

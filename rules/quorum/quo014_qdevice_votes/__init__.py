@@ -19,27 +19,28 @@ class Device(NamedTuple):
 
     votes: Votes
     model: Entry
-    given: Entry | None
-    """`quorum.device.votes`."""
+    votes_entry: Entry | None
+    """The entry `quorum.device.votes`, if it is set."""
     expected: Entry | None
-    """`quorum.expected_votes`, if it counts."""
+    """The entry `quorum.expected_votes`, if corosync uses it."""
     algorithm: str
-    """Empty unless the model is net."""
+    """The algorithm of the device; empty unless the model is net."""
 
     @property
     def incalculable(self) -> bool:
-        """Returns whether corosync would have to calculate its votes but cannot."""
+        """Returns whether corosync would have to calculate the votes of the device but cannot."""
         return self.votes.device_votes is None and (
             self.expected is not None or self.votes.nodes != self.votes.node_votes
         )
 
     @property
     def starves_nodes(self) -> bool:
+        """Returns whether expected_votes leaves too few votes for the nodes after those of the device."""
         return not self.incalculable and self.votes.nodes_starved and self.expected is not None
 
     @property
-    def lets_start(self) -> bool:
-        """Returns whether corosync starts with its votes."""
+    def allows_start(self) -> bool:
+        """Returns whether corosync starts with the votes of the device."""
         return not (self.incalculable or self.starves_nodes)
 
     @property
@@ -48,24 +49,25 @@ class Device(NamedTuple):
 
     @property
     def place(self) -> Entry:
-        return self.given or self.model
+        """Returns the entry at which a finding about the votes points."""
+        return self.votes_entry or self.model
 
 
 def device(corosync: Corosync) -> Device | None:
-    """None also if the votes are unknown."""
+    """Returns the quorum device, or None if there is none or its votes are unknown."""
     votes, model = corosync.votes, corosync.entry("quorum.device.model")
-    given = corosync.entry("quorum.device.votes")
+    votes_entry = corosync.entry("quorum.device.votes")
     if not votes.counted or not votes.device or model is None:
         return None
-    if given is None and not corosync.absent("quorum.device.votes"):
+    if votes_entry is None and not corosync.absent("quorum.device.votes"):
         return None
     expected = corosync.entry("quorum.expected_votes") if votes.expected_votes else None
     algorithm = corosync.text("quorum.device.net.algorithm") or ALGORITHM
-    return Device(votes, model, given, expected, algorithm if votes.device == "net" else "")
+    return Device(votes, model, votes_entry, expected, algorithm if votes.device == "net" else "")
 
 
 def one_vote(corosync: Corosync, applicability: Applicability) -> Fix | None:
-    """Gives the device one vote, if that leaves enough to the nodes."""
+    """Returns a fix that gives the device one vote, or None if that leaves too few for the nodes."""
     if corosync.votes._replace(device_votes=1).nodes_starved:
         return None
     edits = with_value(corosync, "quorum.device.votes", "1")
@@ -73,6 +75,6 @@ def one_vote(corosync: Corosync, applicability: Applicability) -> Fix | None:
 
 
 def uneven(corosync: Corosync) -> tuple[Note, ...]:
-    """The nodes that don't have one vote."""
+    """Returns notes for up to three nodes that do not have exactly one vote."""
     entries = [node.keys["quorum_votes"] for node in corosync.nodes if node.votes != 1]
     return tuple(Note(entry.span, f"votes: {entry.text}") for entry in entries[:3])

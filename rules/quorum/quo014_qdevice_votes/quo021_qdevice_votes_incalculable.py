@@ -56,17 +56,17 @@ from . import device, one_vote, uneven
 
 @rule("QUO021", severity=Severity.ERROR)
 def qdevice_votes_incalculable(corosync: Corosync) -> Findings:
-    found = device(corosync)
-    if found is None or not found.incalculable:
+    qdevice = device(corosync)
+    if qdevice is None or not qdevice.incalculable:
         return
-    expected = found.expected
+    expected = qdevice.expected
     reason = f"expected_votes is {expected.text}" if expected else "not every node has one vote"
     yield Finding(
         f"the quorum device has no votes, but {reason}",
-        at=found.place.span,
+        at=qdevice.place.span,
         notes=(Note(expected.span, "expected_votes"),) if expected else uneven(corosync),
         why="corosync cannot calculate the votes of the device and doesn't start",
         blocks=Blocks.START,
-        # ffsplit takes nothing else; for lms somebody has to count.
-        fix=one_vote(corosync, Applicability.SAFE) if found.algorithm == "ffsplit" else None,
+        # ffsplit accepts only one vote. For lms, an administrator has to work out the number.
+        fix=one_vote(corosync, Applicability.SAFE) if qdevice.algorithm == "ffsplit" else None,
     )

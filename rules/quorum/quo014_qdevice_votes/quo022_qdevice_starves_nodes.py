@@ -58,14 +58,16 @@ from . import device
 
 @rule("QUO022", severity=Severity.ERROR)
 def qdevice_starves_nodes(corosync: Corosync) -> Findings:
-    found = device(corosync)
-    if found is None or not found.starves_nodes or found.expected is None:
+    qdevice = device(corosync)
+    if qdevice is None or not qdevice.starves_nodes or qdevice.expected is None:
         return
     yield Finding(
-        f"expected_votes is {found.expected.text}, but the quorum device already has"
-        f" {found.votes.device_votes} of them",
-        at=found.expected.span,
-        notes=(Note(found.given.span, "the votes of the device"),) if found.given else (),
+        f"expected_votes is {qdevice.expected.text}, but the quorum device already has"
+        f" {qdevice.votes.device_votes} of them",
+        at=qdevice.expected.span,
+        notes=(Note(qdevice.votes_entry.span, "the votes of the device"),)
+        if qdevice.votes_entry
+        else (),
         why="fewer than 2 votes remain for the nodes, and corosync doesn't start",
         blocks=Blocks.START,
     )

@@ -57,18 +57,18 @@ from . import device, one_vote
 
 @rule("QUO023", severity=Severity.ERROR, causes=Condition.QDEVICE_LOST, explains=("RUN021",))
 def ffsplit_device_votes(corosync: Corosync) -> Findings:
-    found = device(corosync)
-    if found is None or not found.lets_start or found.algorithm != "ffsplit":
+    qdevice = device(corosync)
+    if qdevice is None or not qdevice.allows_start or qdevice.algorithm != "ffsplit":
         return
-    if found.votes.device_votes != 1:
-        now = (
-            f"the quorum device has votes: {found.given.text}"
-            if found.given
+    if qdevice.votes.device_votes != 1:
+        current = (
+            f"the quorum device has votes: {qdevice.votes_entry.text}"
+            if qdevice.votes_entry
             else "votes is not set"
         )
         yield Finding(
-            f"{now}, but ffsplit requires votes: 1",
-            at=found.place.span,
+            f"{current}, but ffsplit requires votes: 1",
+            at=qdevice.place.span,
             why="corosync starts, but corosync-qdevice doesn't",
             fix=one_vote(corosync, Applicability.UNSAFE),
         )

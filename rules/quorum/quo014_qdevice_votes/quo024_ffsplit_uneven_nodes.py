@@ -77,13 +77,13 @@ from . import device, uneven
 
 @rule("QUO024", severity=Severity.ERROR)
 def ffsplit_uneven_nodes(corosync: Corosync) -> Findings:
-    found = device(corosync)
-    if found is None or found.algorithm != "ffsplit":
+    qdevice = device(corosync)
+    if qdevice is None or qdevice.algorithm != "ffsplit":
         return
     if any(node.votes != 1 for node in corosync.nodes):
         yield Finding(
             "ffsplit requires one vote per node",
-            at=found.model.span,
+            at=qdevice.model.span,
             notes=uneven(corosync),
             why="corosync starts, but corosync-qdevice doesn't",
         )

@@ -58,18 +58,23 @@ from . import device
 
 @rule("QUO025", severity=Severity.WARNING)
 def lms_device_votes(corosync: Corosync) -> Findings:
-    found = device(corosync)
-    if found is None or not found.lets_start or found.given is None or not found.is_lms:
+    qdevice = device(corosync)
+    if (
+        qdevice is None
+        or not qdevice.allows_start
+        or qdevice.votes_entry is None
+        or not qdevice.is_lms
+    ):
         return
-    votes, needed = found.votes, found.votes.node_votes - 1
+    votes, needed = qdevice.votes, qdevice.votes.node_votes - 1
     if (votes.device_votes or 0) == needed:
         return
     calculable = not votes.expected_votes and votes.nodes == votes.node_votes
     edits = without(corosync, "quorum.device.votes")
     yield Finding(
-        f"the quorum device has {votes.device_votes or 0} votes, but {found.algorithm} requires {needed}"
+        f"the quorum device has {votes.device_votes or 0} votes, but {qdevice.algorithm} requires {needed}"
         " (one less than all nodes together)",
-        at=found.given.span,
+        at=qdevice.votes_entry.span,
         why="the last node loses quorum, or the device outvotes all nodes",
         fix=Fix("let corosync calculate the votes", edits, Applicability.UNSAFE)
         if calculable

@@ -54,15 +54,15 @@ from . import device
 
 @rule("QUO026", severity=Severity.WARNING)
 def qdevice_outvotes_nodes(corosync: Corosync) -> Findings:
-    found = device(corosync)
-    if found is None or not found.lets_start or found.given is None:
+    qdevice = device(corosync)
+    if qdevice is None or not qdevice.allows_start or qdevice.votes_entry is None:
         return
-    given, nodes = found.votes.device_votes or 0, found.votes.node_votes
-    # Other wrong numbers with these algorithms: QUO023 and QUO025.
-    wrong = found.is_lms or (found.algorithm == "ffsplit" and given != 1)
-    if given and given >= nodes and not wrong:
+    device_votes, node_votes = qdevice.votes.device_votes or 0, qdevice.votes.node_votes
+    # QUO023 and QUO025 report wrong votes for these algorithms.
+    reported_elsewhere = qdevice.is_lms or (qdevice.algorithm == "ffsplit" and device_votes != 1)
+    if device_votes and device_votes >= node_votes and not reported_elsewhere:
         yield Finding(
-            f"the quorum device has {given} votes, but all nodes together only {nodes}",
-            at=found.given.span,
+            f"the quorum device has {device_votes} votes, but all nodes together only {node_votes}",
+            at=qdevice.votes_entry.span,
             why="without the device the nodes have no quorum, even if all are online",
         )

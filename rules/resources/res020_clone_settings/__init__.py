@@ -11,11 +11,13 @@ from hadoctor.model.pacemaker.resources import Resource
 
 
 def clones(pacemaker: Pacemaker) -> Iterator[Resource]:
-    return (one for one in pacemaker.top if one.kind in ("clone", "master"))
+    return (resource for resource in pacemaker.top if resource.kind in ("clone", "master"))
 
 
 def is_unique(clone: Resource) -> bool | None:
-    """globally-unique; None where it is not set. True where a rule decides, so that nothing is reported."""
+    """Returns the value of globally-unique, or None if it is not set.
+
+    Returns True if a rule decides the value, so that nothing is reported."""
     setting = clone.meta("globally-unique")
     if setting is None:
         return True if clone.meta_depends("globally-unique") else None

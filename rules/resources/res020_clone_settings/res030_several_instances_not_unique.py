@@ -44,8 +44,8 @@ from . import clones, is_unique
 def several_instances_not_unique(pacemaker: Pacemaker) -> Findings:
     for clone in clones(pacemaker):
         per_node, unique = clone.meta("clone-node-max"), is_unique(clone)
-        size = values.integer(plain(per_node) or "1", pacemaker.target)
-        if per_node is None or size is None or size < 2 or unique:
+        count = values.integer(plain(per_node) or "1", pacemaker.target)
+        if per_node is None or count is None or count < 2 or unique:
             continue
         if unique is not None:
             why = "each node runs only one instance"

@@ -40,12 +40,12 @@ from . import clones
 @rule("RES031", severity=Severity.WARNING)
 def clone_without_instances(pacemaker: Pacemaker) -> Findings:
     for clone in clones(pacemaker):
-        most = clone.meta("clone-max")
-        number = values.integer(plain(most) or "1", pacemaker.target)
-        if most is None or number is None or number > 0 or clone.meta_depends("clone-max"):
+        clone_max = clone.meta("clone-max")
+        number = values.integer(plain(clone_max) or "1", pacemaker.target)
+        if clone_max is None or number is None or number > 0 or clone.meta_depends("clone-max"):
             continue
         yield Finding(
-            f"'{clone.id}' has no instances: clone-max is '{most.value}'",
-            most.at,
+            f"'{clone.id}' has no instances: clone-max is '{clone_max.value}'",
+            clone_max.at,
             why="the resource runs nowhere",
         )

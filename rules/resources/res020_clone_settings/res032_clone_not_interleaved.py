@@ -47,7 +47,8 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
 
 MAX_PAIRS = 10_000
-"""Limit for the pairs of one order: large sets have the product of their sizes."""
+"""The maximum number of pairs to check in one order constraint. Two sets give the product of their
+sizes."""
 
 
 @rule("RES032", severity=Severity.WARNING)
@@ -56,32 +57,32 @@ def clone_not_interleaved(pacemaker: Pacemaker) -> Findings:
     for order in pacemaker.orders:
         if order.mode != "Mandatory":
             continue
-        for first, then in islice(order.pairs(), MAX_PAIRS):
-            for one in (r.top for r in pacemaker.named(first.name)):
-                for other in (r.top for r in pacemaker.named(then.name)):
-                    if other.id not in seen and one.id != other.id and _waits(one, other):
-                        seen.add(other.id)
-                        yield _finding(one, other, order)
+        for first_member, then_member in islice(order.pairs(), MAX_PAIRS):
+            for earlier in (resource.top for resource in pacemaker.named(first_member.name)):
+                for later in (resource.top for resource in pacemaker.named(then_member.name)):
+                    if later.id not in seen and earlier.id != later.id and _waits(earlier, later):
+                        seen.add(later.id)
+                        yield _finding(earlier, later, order)
 
 
-def _waits(one: Resource, other: Resource) -> bool:
+def _waits(earlier: Resource, later: Resource) -> bool:
     return (
-        {one.kind, other.kind} <= {"clone", "master"}
-        and not other.meta_depends("interleave")
-        and values.boolean(plain(other.meta("interleave")) or "false") is not True
-        and values.integer(plain(other.meta("clone-max"))) != 1
+        {earlier.kind, later.kind} <= {"clone", "master"}
+        and not later.meta_depends("interleave")
+        and values.boolean(plain(later.meta("interleave")) or "false") is not True
+        and values.integer(plain(later.meta("clone-max"))) != 1
     )
 
 
-def _finding(one: Resource, other: Resource, order: Order) -> Finding:
-    sets, setting = other.own_meta.sets, other.own_meta.get("interleave")
+def _finding(earlier: Resource, later: Resource, order: Order) -> Finding:
+    sets, setting = later.own_meta.sets, later.own_meta.get("interleave")
     edit = add_pair(sets[0], "interleave", "true") if sets else None
     if setting is not None:
         edit = set_value(setting.pair, "value", "true")
     return Finding(
-        f"'{other.id}' starts after clone '{one.id}' but is not interleaved",
-        other.id_at if setting is None else setting.at,
+        f"'{later.id}' starts after clone '{earlier.id}' but is not interleaved",
+        later.id_at if setting is None else setting.at,
         (Note(order.id_at, "the order constraint"),),
-        why=f"it waits for '{one.id}' on all nodes, and restarts everywhere when one instance of it does",
+        why=f"it waits for '{earlier.id}' on all nodes, and restarts everywhere when one instance of it does",
         fix=fix("set interleave=true", edit),
     )

@@ -44,14 +44,15 @@ def unique_service_clone(pacemaker: Pacemaker) -> Findings:
         if setting is None or not is_unique(clone):
             continue
         services = (
-            one
-            for one in clone.primitives()
-            if one.agent is not None and one.agent.class_ in ("systemd", "lsb", "service")
+            primitive
+            for primitive in clone.primitives()
+            if primitive.agent is not None
+            and primitive.agent.class_ in ("systemd", "lsb", "service")
         )
-        one = next(services, None)
-        if one is not None and one.agent is not None:
+        service = next(services, None)
+        if service is not None and service.agent is not None:
             yield Finding(
-                f"'{clone.id}': globally-unique has no effect on '{one.id}' ({one.agent.class_})",
+                f"'{clone.id}': globally-unique has no effect on '{service.id}' ({service.agent.class_})",
                 setting.at,
                 why="such a service has only one instance on each node",
                 fix=fix(f"remove {setting.name}", remove_pair(setting)),

@@ -39,14 +39,14 @@ from hadoctor.rule import Findings, rule
 
 @rule("RES039", severity=Severity.ERROR, reach=Reach.PLACES)
 def remote_node_inside(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    rejected = {refusal.at.line for refusal in file.refusals}
+    rejected_lines = {refusal.at.line for refusal in file.refusals}
     for resource in pacemaker.primitives:
-        around = resource.parent
-        if around is None or not is_agent(resource, "ocf:pacemaker:remote"):
+        parent = resource.parent
+        if parent is None or not is_agent(resource, "ocf:pacemaker:remote"):
             continue
-        if not rejected & {around.id_at.line, resource.id_at.line}:
+        if not rejected_lines & {parent.id_at.line, resource.id_at.line}:
             yield Finding(
-                f"remote node connection '{resource.id}' cannot be in a {around.kind} ('{around.id}')",
+                f"remote node connection '{resource.id}' cannot be in a {parent.kind} ('{parent.id}')",
                 resource.id_at,
                 why="the scheduler cannot place it: the remote node never joins the cluster",
             )

@@ -11,17 +11,17 @@ from hadoctor.model.pacemaker.resources import Resource
 
 
 def file_systems(pacemaker: Pacemaker) -> Iterator[Resource]:
-    """The resources that mount a file system. Not those whose device depends on a rule."""
+    """Yields the resources that mount a file system, except those whose device depends on a rule."""
     for service in pacemaker.services:
         if is_agent(service, "ocf:heartbeat:Filesystem") and not any(
-            each.own_params.depends("device") for each in service.lineage
+            holder.own_params.depends("device") for holder in service.lineage
         ):
             yield service
 
 
-def kind(one: Resource) -> str:
-    return plain(one.param("fstype")).lower()
+def kind(resource: Resource) -> str:
+    return plain(resource.param("fstype")).lower()
 
 
-def options(one: Resource) -> set[str]:
-    return set(plain(one.param("options")).split(","))
+def options(resource: Resource) -> set[str]:
+    return set(plain(resource.param("options")).split(","))

@@ -45,18 +45,23 @@ NOT_IN_CLONES = frozenset("ext3 ext4 ext4dev xfs jfs reiserfs reiser4".split())
 
 @rule("RES034", severity=Severity.ERROR, reach=Reach.PLACES)
 def local_file_system_cloned(pacemaker: Pacemaker) -> Findings:
-    for one in file_systems(pacemaker):
-        clone, setting = one.clone, one.param("fstype")
-        if clone is None or clone.kind == "bundle" or setting is None or kind(one) not in LOCAL:
+    for resource in file_systems(pacemaker):
+        clone, setting = resource.clone, resource.param("fstype")
+        if (
+            clone is None
+            or clone.kind == "bundle"
+            or setting is None
+            or kind(resource) not in LOCAL
+        ):
             continue
-        if values.boolean(plain(one.param("force_clones"))) is True:
+        if values.boolean(plain(resource.param("force_clones"))) is True:
             continue
         if values.integer(plain(clone.meta("clone-max")) or "2") == 1:
             continue
-        if "ro" in options(one) and kind(one) not in NOT_IN_CLONES:
+        if "ro" in options(resource) and kind(resource) not in NOT_IN_CLONES:
             continue
         yield Finding(
-            f"'{one.id}' mounts {setting.value} on several nodes (clone '{clone.id}')",
+            f"'{resource.id}' mounts {setting.value} on several nodes (clone '{clone.id}')",
             setting.at,
             why="this would corrupt the file system, so the agent refuses to start",
             fix=fix("remove the clone, or use a cluster file system such as GFS2"),

@@ -41,21 +41,28 @@ from . import file_systems, kind, options
 
 @rule("RES035", severity=Severity.ERROR)
 def device_mounted_twice(pacemaker: Pacemaker) -> Findings:
-    found: dict[str, Resource] = {}
-    for one in file_systems(pacemaker):
-        device = one.param("device")
+    by_device: dict[str, Resource] = {}
+    for resource in file_systems(pacemaker):
+        device = resource.param("device")
         name = plain(device)
-        if not name.startswith("/dev/") or kind(one) not in LOCAL or one.clone or passive(one):
+        if (
+            not name.startswith("/dev/")
+            or kind(resource) not in LOCAL
+            or resource.clone
+            or passive(resource)
+        ):
             continue
-        if options(one) & {"bind", "ro"} or any("subvol" in word for word in options(one)):
+        if options(resource) & {"bind", "ro"} or any(
+            "subvol" in word for word in options(resource)
+        ):
             continue
-        other = found.setdefault(name, one)
-        if other is one or other.top.id == one.top.id or device is None:
+        other = by_device.setdefault(name, resource)
+        if other is resource or other.top.id == resource.top.id or device is None:
             continue
-        at = other.param("device")
+        other_device = other.param("device")
         yield Finding(
-            f"'{other.id}' and '{one.id}' mount the same device '{name}'",
+            f"'{other.id}' and '{resource.id}' mount the same device '{name}'",
             device.at,
-            () if at is None else (Note(at.at, f"'{other.id}'"),),
+            () if other_device is None else (Note(other_device.at, f"'{other.id}'"),),
             why="two nodes can mount it at the same time, which corrupts it",
         )

@@ -43,12 +43,12 @@ DISK = re.compile(r"/dev/sd[a-z]+[0-9]*", re.ASCII)
 @rule("RES036", severity=Severity.WARNING)
 def unstable_device_name(pacemaker: Pacemaker) -> Findings:
     seen: set[str] = set()
-    for one in file_systems(pacemaker):
-        device = one.param("device")
+    for resource in file_systems(pacemaker):
+        device = resource.param("device")
         if device is not None and DISK.fullmatch(plain(device)) and plain(device) not in seen:
             seen.add(plain(device))
             yield Finding(
-                f"'{one.id}': '{device.value}' can be another disk after a reboot",
+                f"'{resource.id}': '{device.value}' can be another disk after a reboot",
                 device.at,
                 why="the kernel names disks in the order it finds them; /dev/disk/by-id is stable",
             )

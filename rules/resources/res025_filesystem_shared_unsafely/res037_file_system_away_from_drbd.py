@@ -53,13 +53,18 @@ def file_system_away_from_drbd(pacemaker: Pacemaker) -> Findings:
     if not replicas or not pacemaker.whole:
         return
     tied = named(pacemaker, Colocation)
-    for one in file_systems(pacemaker):
-        device = one.param("device")
-        if device is None or not plain(device).startswith("/dev/drbd") or one.clone or passive(one):
+    for resource in file_systems(pacemaker):
+        device = resource.param("device")
+        if (
+            device is None
+            or not plain(device).startswith("/dev/drbd")
+            or resource.clone
+            or passive(resource)
+        ):
             continue
-        if one.top.id not in tied and kind(one) in LOCAL:
+        if resource.top.id not in tied and kind(resource) in LOCAL:
             yield Finding(
-                f"'{one.id}' is on '{device.value}' but has no colocation with the promoted DRBD",
+                f"'{resource.id}' is on '{device.value}' but has no colocation with the promoted DRBD",
                 device.at,
                 (Note(replicas[0].id_at, "the DRBD resource"),),
                 why="it can start on a node where the device is not writable",

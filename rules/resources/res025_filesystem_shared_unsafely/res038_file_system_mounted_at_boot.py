@@ -54,19 +54,19 @@ from hadoctor.rule import Findings, rule
 
 @rule("RES038", severity=Severity.ERROR)
 def file_system_mounted_at_boot(pacemaker: Pacemaker, boot: BootMounts) -> Findings:
-    for one in twice(pacemaker, boot.mounts):
-        unit = one.mount.unit
-        what = (
+    for conflict in twice(pacemaker, boot.mounts):
+        unit = conflict.mount.unit
+        remedy = (
             sh("systemctl disable -- {} (without --now)", unit)
             if unit
             else "add noauto in /etc/fstab"
         )
         yield Finding(
-            one.message,
-            one.resource.agent_at,
-            (Note(evidence(unit or FSTAB, one.mount.text), "mounts it at boot"),),
+            conflict.message,
+            conflict.resource.agent_at,
+            (Note(evidence(unit or FSTAB, conflict.mount.text), "mounts it at boot"),),
             "a booting node mounts it even if another node has it mounted",
-            severity=Severity.WARNING if one.resource.clone else None,
-            fix=guided(f"on every node: {what}"),
-            data=one,
+            severity=Severity.WARNING if conflict.resource.clone else None,
+            fix=guided(f"on every node: {remedy}"),
+            data=conflict,
         )

@@ -23,7 +23,7 @@ STATUS = {
     203: ", 203: systemd cannot execute its program",
     217: ", 217: its user does not exist",
 }
-"""Exit codes that systemd itself gives, systemd.exec(5)."""
+"""The exit codes that systemd itself assigns, from systemd.exec(5)."""
 
 
 def not_running(
@@ -37,8 +37,11 @@ def not_running(
     notes: tuple[Note, ...] = (),
     logged: tuple[str, ...] = (),
 ) -> Finding:
-    """`more`: what to add to the state of the unit; `remedy`: what to do, if not to start it;
-    `start`: the service to start, if that starts this one as well; `logged`: its last lines."""
+    """Returns the finding that the daemon `name` is not running, with what systemd knows about it.
+
+    `more` is appended to the message. `remedy` replaces the advice to start the daemon. `start` is the
+    service to start, if that starts this daemon as well. `logged` holds the last log lines of the
+    daemon."""
     unit = None if isinstance(services, Unknown) or not services.systemd else services.get(name)
     at, state = evidence("/proc", f"no process of {name}"), ""
     if unit is not None and unit.active:
@@ -46,12 +49,12 @@ def not_running(
         at = evidence(
             unit.origin or sh("systemctl show -- {}", name), f"ActiveState={unit.active}{result}"
         )
-        known = tuple(line for line in unit.last_lines if explained(line))
-        logged = logged or known or tuple(complaints_in(unit.last_lines))
-        state = _state(unit, told=bool(gist(logged)))
+        known_lines = tuple(line for line in unit.last_lines if explained(line))
+        logged = logged or known_lines or tuple(complaints_in(unit.last_lines))
+        state = _state(unit, cause_logged=bool(gist(logged)))
         notes = (*(notes or _last_lines(unit)), *_drop_ins(unit))
-    if said := gist(logged):
-        more += f"; it logged {said}"
+    if summary := gist(logged):
+        more += f"; it logged {summary}"
     return Finding(
         f"{name} is not running{state}{more}",
         at=at,
@@ -64,17 +67,18 @@ def not_running(
 
 
 def reported_down(name: str, daemons: Daemons, why: str, more: str = "") -> Finding:
-    """Where only systemd or a tool tells, as the processes are unknown."""
-    found = not_running(name, daemons.services, why, more=more)
+    """Returns the finding for a daemon that only systemd or a tool reports as down, because the processes
+    are unknown."""
+    finding = not_running(name, daemons.services, why, more=more)
     tool = daemons.complaint(name)
     if tool is None or daemons.services.get(name):
-        return found
+        return finding
     message = f"{name} is not running, or its tools cannot reach it{more}"
-    return found._replace(message=message, at=evidence(tool.command, tool.line))
+    return finding._replace(message=message, at=evidence(tool.command, tool.line))
 
 
 def stopped_by_pacemaker(services: Services | Unknown) -> bool:
-    """After a fatal error, Pacemaker also tells corosync to shut down."""
+    """Returns whether Pacemaker has shut corosync down, as it does after a fatal error."""
     if isinstance(services, Unknown):
         return False
     pacemaker, corosync = services.get("pacemaker"), services.get("corosync")
@@ -87,15 +91,17 @@ def _last_lines(unit: Service) -> Iterator[Note]:
 
 
 def last_words(origin: str, line: str) -> Note:
-    """A line of a daemon that is down, with its meaning if that is known."""
-    meant = explained(line)
+    """Returns a note with a log line of a daemon that is down, and its meaning if that is known."""
+    meaning = explained(line)
     return Note(
-        evidence(origin, bare(line)), f"{meant.says}; {meant.do}" if meant else "before it exited"
+        evidence(origin, bare(line)),
+        f"{meaning.says}; {meaning.do}" if meaning else "before it exited",
     )
 
 
 def _drop_ins(unit: Service) -> Iterator[Note]:
-    """They only matter if it has tried to start."""
+    """Yields a note for each drop-in that changes the unit. Drop-ins only matter if the unit has tried to
+    start."""
     tried = (
         unit.active != "inactive"
         or unit.gave_up
@@ -137,12 +143,13 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
     )
 
 
-def _state(unit: Service, *, told: bool) -> str:
-    """What systemd says of it, to follow "is not running". `told`: whether it logged why."""
-    changed = f", with {', '.join(unit.drop_ins)}" if unit.drop_ins else ""
-    how = f"{unit.result or 'failed'}{STATUS.get(unit.status, '')}"
+def _state(unit: Service, *, cause_logged: bool) -> str:
+    """Returns the state of the unit as text to follow "is not running". `cause_logged` says whether the
+    daemon logged why it exited."""
+    drop_ins = f", with {', '.join(unit.drop_ins)}" if unit.drop_ins else ""
+    result = f"{unit.result or 'failed'}{STATUS.get(unit.status, '')}"
     if unit.refused:
-        return f": systemd rejects its unit file{changed}"
+        return f": systemd rejects its unit file{drop_ins}"
     if unit.masked:
         return ": its unit is masked"
     if unit.gave_up:
@@ -153,12 +160,12 @@ def _state(unit: Service, *, told: bool) -> str:
         return ": systemd skipped its start, because a condition was not met"
     if unit.result == "start-limit-hit":
         return ": systemd gave up after several failed starts (start-limit-hit)"
-    if unit.active == "failed" and told and how == "exit-code":
-        return f": it has failed{changed}"
+    if unit.active == "failed" and cause_logged and result == "exit-code":
+        return f": it has failed{drop_ins}"
     if unit.active == "failed":
-        return f": its unit has failed ({how}){changed}"
+        return f": its unit has failed ({result}){drop_ins}"
     if unit.active == "activating" and unit.sub == "auto-restart":
-        return f": it exits each time systemd starts it ({how}){changed}"
+        return f": it exits each time systemd starts it ({result}){drop_ins}"
     if unit.active == "activating":
         return ": systemd is still starting it"
     if unit.failed_requirements:
@@ -167,7 +174,6 @@ def _state(unit: Service, *, told: bool) -> str:
 
 
 def lacks_certificates(stack: Stack, corosync: Corosync) -> bool:
-    """Returns whether the daemon of the quorum device would have to show certificates that are not
-    there."""
+    """Returns whether corosync-qdevice needs TLS certificates but has none."""
     encrypted = not off(corosync.text("quorum.device.net.tls") or "")
     return encrypted and not stack.device_certified

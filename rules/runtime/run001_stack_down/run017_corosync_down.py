@@ -61,7 +61,7 @@ EXITS = {
     16: "; exit code 16 means that it cannot use /var/lib/corosync",
     18: "; exit code 18 means that another corosync runs, which systemd has not started",
 }
-"""corosync's exec/util.h."""
+"""The meaning of corosync's exit codes, from its exec/util.h."""
 
 
 @rule(
@@ -77,10 +77,10 @@ def corosync_down(daemons: Daemons, services: Services | Unknown, log: Log | Unk
     if stack is None:
         if daemons.stopped("corosync"):
             unit = daemons.services.get("corosync")
-            found = reported_down(
+            finding = reported_down(
                 "corosync", daemons, why, EXITS.get(unit.status if unit else 0, "")
             )
-            yield found._replace(about=about, notes=tuple(_refused(log)) or found.notes)
+            yield finding._replace(about=about, notes=tuple(_refused(log)) or finding.notes)
     elif stack.corosync is None and stack.configured:
         yield not_running(
             "corosync",
@@ -94,18 +94,18 @@ def corosync_down(daemons: Daemons, services: Services | Unknown, log: Log | Unk
 
 
 def _refused(log: Log | Unknown) -> Iterator[Note]:
-    """What corosync itself wrote about its last start."""
+    """Yields notes with what corosync itself logged about its last start."""
     if isinstance(log, Unknown):
         return
-    told = False
+    has_notes = False
     for symptom in log.symptoms:
         kind = known(symptom.kind)
         if kind is not None and kind.stopped:
-            told = True
+            has_notes = True
             when = f", {ago(log.now - symptom.last)}" if symptom.last is not None else ""
             if log.conf_changed_after(symptom):
                 when += "; corosync.conf has been changed since, so this may be fixed"
             yield Note(evidence(symptom.origin, bare(symptom.line)), f"{kind.meaning}{when}")
-    if log.failed_exit and not told:
+    if log.failed_exit and not has_notes:
         for line in log.failed_exit.lines:
             yield last_words(log.failed_exit.origin, line)

@@ -54,23 +54,25 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
             yield reported_down("pacemaker", daemons, "the node runs and monitors no resources")
         return
     units = Services() if isinstance(services, Unknown) else services
-    own, sbd = units.get("pacemaker"), units.get("sbd")
-    # Its program may be gone, while its unit still says that it should run. That it is enabled says
-    # nothing of a node that never used it: Debian's package enables it.
+    pacemaker, sbd = units.get("pacemaker"), units.get("sbd")
+    # Its program may be gone while its unit still says that it should run. An enabled unit alone does not
+    # prove that the node ever used Pacemaker, because Debian's package enables it.
     installed = stack.pacemaker_installed or (
-        own is not None and (own.active == "failed" or bool(own.enabled))
+        pacemaker is not None and (pacemaker.active == "failed" or bool(pacemaker.enabled))
     )
     if not stack.configured or stack.pacemaker is not None:
         return
     if stack.corosync is None:
         if stopped_by_pacemaker(services):
-            found = not_running("pacemaker", services, "it then stops corosync too")
-            yield found._replace(about=(*found.about, daemon("corosync")))
+            finding = not_running("pacemaker", services, "it then stops corosync too")
+            yield finding._replace(about=(*finding.about, daemon("corosync")))
         return
     if installed and stack.pacemaker_used:
-        # Its unit requires that of sbd.
-        more = ", and cannot start because sbd has failed" if sbd and sbd.active == "failed" else ""
+        # Pacemaker's unit requires that of sbd.
+        detail = (
+            ", and cannot start because sbd has failed" if sbd and sbd.active == "failed" else ""
+        )
         if any(process.name in DAEMONS for process in stack.processes):
-            more += ", but its subdaemons still run"
+            detail += ", but its subdaemons still run"
         why = "the node is a member, but runs and monitors no resources"
-        yield not_running("pacemaker", services, why, more=more)
+        yield not_running("pacemaker", services, why, more=detail)

@@ -63,7 +63,7 @@ def sbd_down(daemons: Daemons, disks: SbdDisks | Unknown) -> Findings:
             "sbd",
             services,
             "this node neither receives fencing requests from its devices nor feeds a watchdog",
-            # Its unit refuses to be started by hand.
+            # The unit of sbd refuses a manual start.
             remedy="it starts only with corosync: put the node on standby, then restart corosync"
             " and pacemaker",
         )

@@ -57,13 +57,13 @@ from hadoctor.thing import daemon
     advice="read their last messages: journalctl -u pacemaker -n 50",
 )
 def pacemaker_silent(stack: Stack, cluster: ClusterState | Unknown) -> Findings:
-    master = stack.pacemaker
-    if master is None or stack.missing or stack.corosync is None:
+    pacemakerd = stack.pacemaker
+    if pacemakerd is None or stack.missing or stack.corosync is None:
         return
     suspended = any(process.stopped for process in stack.processes)
     if isinstance(cluster, Unknown) and cluster.kind is Missing.NO_ANSWER and not suspended:
         yield Finding(
-            f"pacemakerd runs (process {master.pid}), but its subdaemons do not answer",
+            f"pacemakerd runs (process {pacemakerd.pid}), but its subdaemons do not answer",
             at=evidence("crm_mon -1 -r --output-as=xml", cluster.why),
             why="a subdaemon hangs, or the host is overloaded",
             about=(daemon("pacemaker"),),

@@ -55,19 +55,21 @@ def configuration_gone(
             about=(daemon("corosync"), file(CONF)),
         )
     elif stack.pacemaker_used or not isinstance(key, Unknown):
-        left = (
+        leftover = (
             "Pacemaker has a stored configuration"
             if stack.pacemaker_used
             else "there is an authkey"
         )
         # A node whose daemons are not enabled at boot may have been taken out of its cluster.
         units = () if isinstance(services, Unknown) else services.services
-        boots = any(unit.name in ("corosync", "pacemaker") and unit.enabled for unit in units)
+        starts_at_boot = any(
+            unit.name in ("corosync", "pacemaker") and unit.enabled for unit in units
+        )
         yield Finding(
-            f"corosync cannot start: {CONF} is gone, but {left} here",
+            f"corosync cannot start: {CONF} is gone, but {leftover} here",
             at=evidence(CONF, f"no file {CONF}"),
             why="this node was set up for a cluster and cannot join it",
-            severity=None if boots else Severity.WARNING,
+            severity=None if starts_at_boot else Severity.WARNING,
             fix=fix,
             about=(daemon("corosync"), file(CONF)),
         )

@@ -50,14 +50,14 @@ def status_refused(
 ) -> Findings:
     if not refusal.line:
         return
-    found = Finding(
+    finding = Finding(
         "Pacemaker is not running on this node",
         at=evidence("crm_mon", refusal.line),
         why="the message does not show whether it failed or was never started",
     )
     if isinstance(daemons, Daemons) and daemons.stopped("corosync"):
-        found = found._replace(shows=Condition.COROSYNC_DOWN)
+        finding = finding._replace(shows=Condition.COROSYNC_DOWN)
     elif isinstance(quorum, QuorumState):
         # Corosync answers, so this does not explain a lost link or member.
-        found = found._replace(shows=Condition.PACEMAKER_DOWN)
-    yield found
+        finding = finding._replace(shows=Condition.PACEMAKER_DOWN)
+    yield finding

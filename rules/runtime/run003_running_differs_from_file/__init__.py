@@ -13,4 +13,5 @@ MAP = "corosync-cmapctl"
 
 
 def alone(corosync: Corosync, running: RunningMap) -> bool:
+    """Returns whether this node is the only member, although the nodelist has more nodes."""
     return len(running.joined) == 1 < len(corosync.nodes)

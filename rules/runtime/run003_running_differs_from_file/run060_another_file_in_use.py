@@ -56,11 +56,11 @@ def another_file_in_use(corosync: Corosync, running: RunningMap, stack: Stack) -
     process = stack.corosync
     if process and process.configuration not in ("", CONF):
         line = f"{process.pid}: corosync reads {process.configuration}"
-        apart = alone(corosync, running) and differences(corosync, running)
+        is_isolated = alone(corosync, running) and differences(corosync, running)
         yield Finding(
             f"corosync uses {process.configuration} instead of this file",
             at=corosync.source.whole if not corosync.source.data else corosync.place("totem"),
             notes=(Note(evidence("ps", line), "set by its environment or its arguments"),),
             why="changes of this file have no effect",
-            severity=Severity.ERROR if apart else None,
+            severity=Severity.ERROR if is_isolated else None,
         )

@@ -82,30 +82,34 @@ def settings_not_applied(
     process = None if isinstance(stack, Unknown) else stack.corosync
     if process and process.configuration not in ("", CONF):
         return
-    found = sorted(
-        differences(corosync, running, sockets), key=lambda one: one.needs < Needs.FULL_STOP
+    changes = sorted(
+        differences(corosync, running, sockets), key=lambda change: change.needs < Needs.FULL_STOP
     )
-    if found:
+    if changes:
         # If the other nodes run with what the file says, they cannot work with this one.
-        apart = alone(corosync, running) and any(one.needs is Needs.FULL_STOP for one in found)
+        is_isolated = alone(corosync, running) and any(
+            change.needs is Needs.FULL_STOP for change in changes
+        )
         # Corosync drops the packets of a node that it does not know.
-        added = () if apart else _added(corosync, running)
-        causes = Condition.CUT_OFF | Condition.PACKETS_REJECTED if apart else Condition.NONE
+        added = () if is_isolated else _added(corosync, running)
+        causes = Condition.CUT_OFF | Condition.PACKETS_REJECTED if is_isolated else Condition.NONE
         why = "the cluster will behave differently after the next restart"
-        if apart:
+        if is_isolated:
             why = "this node is alone, and cannot work with nodes that run with the settings in the file"
         elif added:
             why = f"the running corosync does not know {listed(added)}, which therefore cannot join"
             causes = Condition.NODE_ABSENT
-        places = [_place(d, running) for d in found]
-        more = f" (and {len(found) - 1} more)" if len(found) > 1 else ""
+        places = [_place(change, running) for change in changes]
+        more = f" (and {len(changes) - 1} more)" if len(changes) > 1 else ""
         yield Finding(
-            f"corosync does not run with the settings in this file: {found[0]}{more}",
+            f"corosync does not run with the settings in this file: {changes[0]}{more}",
             at=places[0],
-            notes=tuple(Note(at, str(d)) for d, at in zip(found, places, strict=True))[1:MOST],
+            notes=tuple(Note(at, str(change)) for change, at in zip(changes, places, strict=True))[
+                1:MOST
+            ],
             why=why,
             fix=Fix(
-                _remedy(all(d.reloadable for d in found), proxmox),
+                _remedy(all(change.reloadable for change in changes), proxmox),
                 (),
                 Applicability.GUIDED,
             ),
@@ -116,12 +120,12 @@ def settings_not_applied(
 
 
 def _added(corosync: Corosync, running: RunningMap) -> tuple[str, ...]:
-    """The nodes that are only in the file."""
+    """Returns the names of the nodes that are in the file but unknown to the running corosync."""
     if corosync.transport == "udp" or not running.nodes:
         return ()
     ids, names = {node.nodeid for node in running.nodes}, {node.name for node in running.nodes}
     new = (node for node in corosync.nodes if node.nodeid and node.nodeid not in ids)
-    return tuple(one.name.text for one in new if one.name and one.name.text not in names)
+    return tuple(added.name.text for added in new if added.name and added.name.text not in names)
 
 
 def _place(difference: Difference, running: RunningMap) -> Span:
@@ -133,12 +137,12 @@ def _place(difference: Difference, running: RunningMap) -> Span:
 
 
 def _remedy(reloadable: bool, proxmox: Proxmox) -> str:
-    spread = (
+    distribute = (
         f"save it as {SHARED} with a higher config_version"
         if proxmox.present
         else "copy it to all nodes"
     )
     if reloadable:
-        return f"if the file is right, {spread}, then run corosync-cfgtool -R once, on one node"
-    first = f"; before that, {PAUSE_HA}" if proxmox.present else ""
-    return f"if the file is right, {spread}, then stop corosync on all and start it again{first}"
+        return f"if the file is right, {distribute}, then run corosync-cfgtool -R once, on one node"
+    precaution = f"; before that, {PAUSE_HA}" if proxmox.present else ""
+    return f"if the file is right, {distribute}, then stop corosync on all and start it again{precaution}"

@@ -48,7 +48,8 @@ READING = "config.totemconfig_reload_in_progress"
     shows=Condition.STALE_SETTINGS,
 )
 def reload_rejected(running: RunningMap) -> Findings:
-    # 3.1.7 leaves this mark if it cannot read the file. During a reload it is set for some milliseconds only.
+    # Corosync 3.1.7 leaves this key set if it cannot read the file. A successful reload sets it for some
+    # milliseconds only.
     if (
         running.keys.get(READING) != "1"
         or running.keys.get("config.reload_in_progress", "0") != "0"

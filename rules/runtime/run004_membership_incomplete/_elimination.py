@@ -1,4 +1,4 @@
-"""Why a node is missing: what is ruled out, what is left, and where to look next."""
+"""Explains why a node is missing: which causes are ruled out, which remain, and where to look next."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
@@ -20,15 +20,17 @@ from ._evidence import Evidence, doubted, gathered, twin
 from ._suspects import COMPARE, SUPPORTED, Suspect, Verdict, eliminate
 
 NOTICED = 30.0
-"""Seconds within which the links to a node go down when it is fenced."""
+"""The links to a fenced node go down within this many seconds."""
 WIDTH = 108
-"""Of a note with its origin."""
+"""The maximum width of a note, including its origin."""
 SPELLED = 2
-"""So many further causes are named."""
+"""The number of causes that are named after the likeliest one."""
 PROBE = "to rule out more: hadoctor diagnose --probe"
 
 
 class Reason(NamedTuple):
+    """Why nodes are missing, and the next step to take."""
+
     why: str
     step: str
     notes: tuple[Note, ...] = ()
@@ -36,13 +38,15 @@ class Reason(NamedTuple):
     guess: str = ""
     """The likeliest cause, if there is evidence for it."""
     repeated: frozenset[str] = frozenset()
-    """The nodes whose details would add nothing."""
+    """The nodes whose details would repeat those of another node."""
 
 
 def forming(running: RunningMap, log: Log | Unknown) -> Reason | None:
-    """Right after its start, corosync is alone until its links are up and the others agree."""
+    """Returns a reason if corosync has only just started, otherwise None.
+
+    Right after its start, corosync is alone until its links are up and the others agree."""
     timers = (running.keys.get(f"runtime.config.totem.{name}") for name in ("token", "consensus"))
-    # The period of the log begins a second before the start.
+    # The period of the log begins one second before corosync's start.
     if (
         isinstance(log, Unknown)
         or not 0 < log.now - log.since <= 2 + sum(map(number, timers)) / 1000
@@ -54,124 +58,151 @@ def forming(running: RunningMap, log: Log | Unknown) -> Reason | None:
     )
 
 
-def fenced(gone: Absent, history: FenceHistory | Unknown, log: Log | Unknown) -> Reason | None:
-    """Only within the period of the log, which also shows whether the node was back meanwhile."""
+def fenced(absent: Absent, history: FenceHistory | Unknown, log: Log | Unknown) -> Reason | None:
+    """Returns a reason if the node was fenced and has not been back since, otherwise None.
+
+    Only fencing within the period of the log counts, because the log shows whether the node was back."""
     if isinstance(history, Unknown) or isinstance(log, Unknown):
         return None
-    last = next((event for event in history.events if event.target == gone.name), None)
+    last = next((event for event in history.events if event.target == absent.name), None)
     if last is None or not last.took_down or last.time is None or last.time < log.since:
         return None
     if any((down.last or 0) > last.time + NOTICED for down in log.downs):
         return None
     return Reason(
-        f"the cluster has fenced {gone.name} ({last.action}, {last.completed})",
-        f"see whether {gone.name} has started corosync since; then look for the reason: {COMPARE}",
+        f"the cluster has fenced {absent.name} ({last.action}, {last.completed})",
+        f"see whether {absent.name} has started corosync since; then look for the reason: {COMPARE}",
     )
 
 
 class Case(NamedTuple):
-    """The facts that say something about missing nodes."""
+    """The facts from which the cause of a missing node is worked out."""
 
     running: RunningMap
-    trails: Trails | Unknown
+    paths: Trails | Unknown
     pings: Pings | Unknown
     hosts: Hosts | Unknown
     key: Authkey | Unknown
     interfaces: Interfaces | Unknown
 
-    def about(self, gone: Absent) -> Evidence:
+    def evidence_for(self, absent: Absent) -> Evidence:
+        """Returns all the evidence about one missing node."""
         running = self.running
-        trails = Trails() if isinstance(self.trails, Unknown) else self.trails
-        plain = running.keys and running.transport == "knet" and not running.encrypts
-        return gathered(gone, trails, self.pings, running.group)._replace(
-            other_address=doubted(gone, self.hosts)[0],
-            twin=twin(gone, trails, self.interfaces),
-            unused_key="yes" if plain and isinstance(self.key, Authkey) else "",
+        paths = Trails() if isinstance(self.paths, Unknown) else self.paths
+        unencrypted = running.keys and running.transport == "knet" and not running.encrypts
+        return gathered(absent, paths, self.pings, running.group)._replace(
+            other_address=doubted(absent, self.hosts)[0],
+            same_mac_node=twin(absent, paths, self.interfaces),
+            unused_key="yes" if unencrypted and isinstance(self.key, Authkey) else "",
         )
 
-    def _together(self, gone: Sequence[Absent]) -> list[tuple[Absent, Evidence]]:
-        """The evidence for each node in the light of the others. A node that only stays away
-        because of another one is left out."""
-        running, names = self.running, {one.name for one in gone}
+    def _combined_evidence(self, absent: Sequence[Absent]) -> list[tuple[Absent, Evidence]]:
+        """Returns the evidence for each missing node, combined with what the other nodes show.
+
+        A node that is only missing because of another one is left out."""
+        running, names = self.running, {peer.name for peer in absent}
         peers = {
             node.name: node.nodeid in running.joined
             for node in running.nodes
             if node != running.own
         }
         members = [name for name, joined in peers.items() if joined and name not in names]
-        each = [(one, self.about(one)) for one in gone]
-        witnesses = [one.name for one in gone if one.connected and not peers.get(one.name)]
-        unreached = [(one, seen) for one, seen in each if not (seen.answers or seen.closed)]
-        if witnesses and unreached:
-            return [(one, seen._replace(witness=listed(witnesses))) for one, seen in unreached]
-        alone = len(gone) > 1 and not members and len({seen.kind for _, seen in each}) == 1
+        pairs = [(peer, self.evidence_for(peer)) for peer in absent]
+        outsiders = [peer.name for peer in absent if peer.connected and not peers.get(peer.name)]
+        unreached = [
+            (peer, signs) for peer, signs in pairs if not (signs.answers or signs.port_closed)
+        ]
+        if outsiders and unreached:
+            return [
+                (peer, signs._replace(connected_outsiders=listed(outsiders)))
+                for peer, signs in unreached
+            ]
+        alone = (
+            len(absent) > 1
+            and not members
+            and len({signs.failure_pattern for _, signs in pairs}) == 1
+        )
         if alone:
             # The kernel's entries for the neighbours do not all expire at the same moment.
-            telling = max((seen for _, seen in each), key=lambda e: (e.mute, e.late, e.silent))
-            return [(one, telling._replace(alone=True)) for one in gone]
+            strongest = max(
+                (signs for _, signs in pairs),
+                key=lambda signs: (signs.host_unreachable, signs.answers_late, signs.silent),
+            )
+            return [(peer, strongest._replace(all_fail_alike=True)) for peer in absent]
         others = members[0] if len(members) == 1 else "another member" if members else ""
-        return [(one, seen._replace(members=others)) for one, seen in each]
+        return [(peer, signs._replace(members=others)) for peer, signs in pairs]
 
-    def reason(self, gone: Sequence[Absent]) -> Reason:
-        """In full for the first node and those like it; for others, only the likeliest cause."""
-        alike: dict[Suspect, list[tuple[Absent, Evidence]]] = {}
-        for one, seen in self._together(gone):
-            alike.setdefault(eliminate(seen).left[0], []).append((one, seen))
-        (best, group), *others = alike.items()
-        (first, seen), names = group[0], [one.name for one, _ in group]
-        verdict = eliminate(seen)
-        notes = _notes(verdict, seen, names)
-        if seen.mute:
+    def reason(self, absent: Sequence[Absent]) -> Reason:
+        """Returns why these nodes are missing.
+
+        The first node and those that fail like it are explained in full. The others get only their
+        likeliest cause."""
+        by_cause: dict[Suspect, list[tuple[Absent, Evidence]]] = {}
+        for peer, signs in self._combined_evidence(absent):
+            by_cause.setdefault(eliminate(signs).remaining[0], []).append((peer, signs))
+        (best, group), *others = by_cause.items()
+        (first, signs), names = group[0], [peer.name for peer, _ in group]
+        result = eliminate(signs)
+        notes = _notes(result, signs, names)
+        if signs.host_unreachable:
             notes += doubted(first, self.hosts)[1]
-        for suspect, some in others:
-            more = [one.name for one, _ in some]
-            text = _text(suspect, some[0][1], more)
-            notes.append(Note(evidence(listed(more)), f"most likely {text}"))
-        guess, *rest = (_text(one, seen, names) for one in verdict.left[: SPELLED + 1])
-        alive = tuple(one.name for one in gone if self.about(one).alive)
+        for cause, nodes in others:
+            other_names = [peer.name for peer, _ in nodes]
+            text = _text(cause, nodes[0][1], other_names)
+            notes.append(Note(evidence(listed(other_names)), f"most likely {text}"))
+        likeliest, *alternatives = (
+            _text(cause, signs, names) for cause in result.remaining[: SPELLED + 1]
+        )
+        alive = tuple(peer.name for peer in absent if self.evidence_for(peer).alive)
         step = best.step.format(node=listed(names))
         return Reason(
-            f"most likely {guess}" + (f". Otherwise: {'; '.join(rest)}" if rest else ""),
-            f"{step}; {PROBE}" if self._probe_helps(verdict, seen) else step,
+            f"most likely {likeliest}"
+            + (f". Otherwise: {'; '.join(alternatives)}" if alternatives else ""),
+            f"{step}; {PROBE}" if self._probe_helps(result, signs) else step,
             tuple(notes),
-            Alive(alive) if len(alive) == len(gone) else None,
-            guess if best.weight(seen) >= SUPPORTED else "",
-            frozenset(one.name for one in gone) - {some[0][0].name for some in alike.values()},
+            Alive(alive) if len(alive) == len(absent) else None,
+            likeliest if best.weight(signs) >= SUPPORTED else "",
+            frozenset(peer.name for peer in absent)
+            - {nodes[0][0].name for nodes in by_cause.values()},
         )
 
-    def _probe_helps(self, verdict: Verdict, seen: Evidence) -> bool:
-        live = not _not_given(self.trails)
-        open_ = any(one.measurable for one in verdict.left) and not seen.down
-        return live and open_ and _not_given(self.pings)
+    def _probe_helps(self, result: Verdict, signs: Evidence) -> bool:
+        """Returns whether --probe was not used and could confirm or rule out a remaining cause."""
+        live = not _not_given(self.paths)
+        measurable = any(cause.measurable for cause in result.remaining) and not signs.peer_down
+        return live and measurable and _not_given(self.pings)
 
 
 def _not_given(fact: object) -> bool:
     return isinstance(fact, Unknown) and fact.kind is Missing.NOT_GIVEN
 
 
-def _text(suspect: Suspect, seen: Evidence, names: Sequence[str]) -> str:
-    if "{twin}" in suspect.text:
+def _text(cause: Suspect, signs: Evidence, names: Sequence[str]) -> str:
+    if "{same_mac_node}" in cause.text:
         names = names[:1]
     are = "are" if names[1:] else "is"
-    return suspect.text.format(node=listed(names), are=are, **seen._asdict())
+    return cause.text.format(node=listed(names), are=are, **signs._asdict())
 
 
-def _notes(verdict: Verdict, seen: Evidence, names: Sequence[str]) -> list[Note]:
-    """What was seen, and what that rules out."""
-    signs = [
-        seen.late or seen.answers,
-        *verdict.ruled_out.values(),
-        "" if seen.alive else seen.deaf,
+def _notes(result: Verdict, signs: Evidence, names: Sequence[str]) -> list[Note]:
+    """Returns notes that say what was observed, and which causes that rules out."""
+    observations = [
+        signs.answers_late or signs.answers,
+        *result.ruled_out.values(),
+        "" if signs.alive else signs.ignores_probes,
     ]
-    told = (sign for sign in signs if sign and not (seen.late and sign == seen.answers))
-    who = f"each of {listed(names)}" if names[1:] else names[0]
-    notes = [*_lines(who, dict.fromkeys(told), "; ")]
-    if seen.witness:
-        notes.append(Note(evidence(seen.witness), "connected, but in another ring"))
-    return [*notes, *_lines("ruled out", verdict.ruled_out, ", ")]
+    relevant = (
+        text for text in observations if text and not (signs.answers_late and text == signs.answers)
+    )
+    subject = f"each of {listed(names)}" if names[1:] else names[0]
+    notes = [*_lines(subject, dict.fromkeys(relevant), "; ")]
+    if signs.connected_outsiders:
+        notes.append(Note(evidence(signs.connected_outsiders), "connected, but in another ring"))
+    return [*notes, *_lines("ruled out", result.ruled_out, ", ")]
 
 
 def _lines(origin: str, parts: Iterable[str], separator: str) -> Iterator[Note]:
+    """Joins `parts` into as few notes as fit the width."""
     lines: list[str] = []
     for part in parts:
         if lines and len(f"{origin}: {lines[-1]}{separator}{part}") <= WIDTH:

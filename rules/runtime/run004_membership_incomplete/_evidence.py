@@ -1,4 +1,4 @@
-"""What this node knows about one that it misses. Each field says what was seen, or is empty."""
+"""Collects what this node can observe about a peer that is missing from the cluster."""
 
 from collections.abc import Iterable
 from itertools import product
@@ -15,97 +15,115 @@ from hadoctor.facts.node.traffic import CLOSED, UNREACHABLE
 from hadoctor.finding import Note
 
 FAST = 50.0
-"""Milliseconds. No usual timeout is that short."""
+"""A round trip from this many milliseconds on counts as slow. No usual timeout is that short."""
 AZURE = "12:34:56:78:9a:bc"
-"""The hardware address of all neighbours there."""
+"""The hardware address that all neighbours have on Azure."""
 
 
 class Evidence(NamedTuple):
+    """The observations about one missing peer.
+
+    Each text field describes what was observed, for the report, and is empty if it was not observed."""
+
     answers: str = ""
-    """Its corosync answers ours: small packets pass in both directions."""
+    """The peer's corosync answers ours, so small packets pass in both directions."""
     accepted: str = ""
-    """Our corosync accepts its packets."""
-    arrive: str = ""
-    """Its packets arrive at our interface, for the right address and port."""
+    """Our corosync accepts the peer's packets."""
+    packets_arrive: str = ""
+    """The peer's packets arrive at our interface, for the right address and port."""
     rejected: bool = False
-    """Whether knet gets them, but accepts none. The other transports do not tell."""
-    astray: str = ""
-    """Its corosync sends to another port or group, or from another address."""
+    """Whether knet receives the peer's packets but accepts none. The other transports do not show this."""
+    misdirected: str = ""
+    """The peer's corosync sends to another port or multicast group, or from another address."""
     silent: str = ""
-    closed: str = ""
-    """Its host says that nothing listens on the port."""
+    port_closed: str = ""
+    """The peer's host reports that nothing listens on the port."""
     no_route: str = ""
-    host: str = ""
-    """A host answers for its address now."""
-    recent: str = ""
-    """One did within the last minute."""
-    nobody: str = ""
-    unhindered: str = ""
-    """Our packets leave, and this node drops none of its packets."""
-    hindered: str = ""
-    clean: str = ""
-    """Pings show no loss, delay or limit of size."""
-    disturbed: str = ""
-    single: str = ""
-    """Only one host answers for its address in time. A proxy may take longer."""
-    contested: str = ""
-    group: str = ""
+    host_answers: str = ""
+    """A host answers for the peer's address now."""
+    host_answered_recently: str = ""
+    """A host answered for the peer's address within the last minute."""
+    arp_unanswered: str = ""
+    not_dropped_here: str = ""
+    """Our packets leave, and this node drops none of the peer's packets."""
+    dropped_here: str = ""
+    pings_clean: str = ""
+    """Pings show no loss, delay or size limit."""
+    pings_degraded: str = ""
+    single_mac: str = ""
+    """Only one host answers for the peer's address in time. A proxy may take longer."""
+    several_macs: str = ""
+    multicast_group: str = ""
     """Our multicast address, if we use one."""
-    multicast: str = ""
-    """Its multicast arrives. That says nothing about ours."""
+    multicast_arrives: str = ""
+    """The peer's multicast arrives. That says nothing about ours."""
     router: str = ""
-    """The next hop on the way to it."""
-    stranger: str = ""
-    """A host outside the nodelist sends to us."""
+    """The next hop on the way to the peer."""
+    unlisted_sender: str = ""
+    """The address of a host outside the nodelist that sends to us."""
     other_address: str = ""
-    """The hosts file gives a reason to doubt its address."""
+    """The reason, from the hosts file, why the peer's address may be wrong."""
     unused_key: str = ""
-    late: str = ""
-    """Its corosync answers, but knet keeps the link down."""
-    deaf: str = ""
-    """It answers neither pings nor ARP probes; some clouds filter both."""
-    twin: str = ""
-    """Another node with its hardware address."""
+    answers_late: str = ""
+    """The peer's corosync answers, but knet keeps the link down."""
+    ignores_probes: str = ""
+    """The peer answers neither pings nor ARP probes. Some clouds filter both."""
+    same_mac_node: str = ""
+    """The name of another node with the peer's hardware address."""
     members: str = ""
     """The other members of our ring."""
-    witness: str = ""
+    connected_outsiders: str = ""
     """Nodes that we are connected to, but that stay out of our ring."""
-    alone: bool = False
+    all_fail_alike: bool = False
     """Whether there are several other nodes, and all fail in the same way."""
 
     @property
-    def runs(self) -> str:
-        """Returns why its corosync must be running."""
-        return self.answers or self.accepted or self.arrive or self.astray
+    def corosync_runs(self) -> str:
+        """Returns the evidence that the peer's corosync is running."""
+        return self.answers or self.accepted or self.packets_arrive or self.misdirected
 
     @property
     def alive(self) -> str:
-        return self.runs or self.closed or self.host
+        """Returns the evidence that the peer's host is up."""
+        return self.corosync_runs or self.port_closed or self.host_answers
 
     @property
-    def mute(self) -> str:
-        """Returns why nothing above the link can be to blame."""
-        return "" if self.alive else self.nobody or self.no_route
+    def host_unreachable(self) -> str:
+        """Returns the evidence that the peer's host cannot be reached, which rules out all causes above the
+        link."""
+        return "" if self.alive else self.arp_unanswered or self.no_route
 
     @property
-    def only_udp(self) -> bool:
-        """Returns whether corosync's packets suffer, but pings do not."""
-        return bool(self.late and self.clean)
+    def only_udp_affected(self) -> bool:
+        """Returns whether corosync's packets are delayed or lost, but pings are not."""
+        return bool(self.answers_late and self.pings_clean)
 
     @property
-    def translated(self) -> bool:
-        """Returns whether the router on the way to it sends to our corosync in its place."""
-        return bool(self.router) and self.router == self.stranger
+    def behind_nat(self) -> bool:
+        """Returns whether the peer's packets seem to come from the router on the way to it."""
+        return bool(self.router) and self.router == self.unlisted_sender
 
     @property
-    def kind(self) -> tuple[bool, ...]:
-        """Equal for nodes that fail in the same way."""
-        return tuple(map(bool, (self.answers, self.accepted, self.runs, self.closed, self.host)))
+    def failure_pattern(self) -> tuple[bool, ...]:
+        """Returns a value that is equal for peers that fail in the same way."""
+        return tuple(
+            map(
+                bool,
+                (
+                    self.answers,
+                    self.accepted,
+                    self.corosync_runs,
+                    self.port_closed,
+                    self.host_answers,
+                ),
+            )
+        )
 
     @property
-    def down(self) -> str:
-        """Returns why nothing between the daemons can be to blame."""
-        return self.mute or ("" if self.runs else self.closed)
+    def peer_down(self) -> str:
+        """Returns the evidence that the peer or its corosync is down, which rules out all causes between
+        the daemons."""
+        return self.host_unreachable or ("" if self.corosync_runs else self.port_closed)
 
 
 def _first(texts: Iterable[str]) -> str:
@@ -116,110 +134,131 @@ def _if(condition: object, text: str) -> str:
     return text if condition else ""
 
 
-def gathered(gone: Absent, trails: Trails, pings: Pings | Unknown, group: str) -> Evidence:
-    own = trails.to(gone.name)
-    peers = dict.fromkeys(route.peer for route in (*gone.routes, *(one.route for one in own)))
-    paths = [] if isinstance(pings, Unknown) else [p for p in map(pings.to, peers) if p]
+def gathered(absent: Absent, all_paths: Trails, pings: Pings | Unknown, group: str) -> Evidence:
+    """Returns the evidence from the packet capture, the routes and the pings. `group` is our multicast
+    address."""
+    paths = all_paths.to(absent.name)
+    peers = dict.fromkeys(route.peer for route in (*absent.routes, *(path.route for path in paths)))
+    results = [] if isinstance(pings, Unknown) else [ping for ping in map(pings.to, peers) if ping]
     # Some clouds answer the kernel's ARP requests, but no ARP probes.
-    reachable = [route.peer for route in gone.routes if route.neighbour == "REACHABLE"]
-    empty = {path.peer for path in paths if path.macs == () and path.peer not in reachable}
-    refusals = [one.refusal for one in own if one.refusal]
-    # Errors of other kinds are findings of their own.
+    reachable = [route.peer for route in absent.routes if route.neighbour == "REACHABLE"]
+    no_arp_reply = {ping.peer for ping in results if ping.macs == () and ping.peer not in reachable}
+    refusals = [path.refusal for path in paths if path.refusal]
+    # Other rules report the other kinds of ICMP errors.
     closed = (
         refusal
         for refusal in refusals
         if refusal.kind == CLOSED and refusal.sender == refusal.target
     )
     return Evidence(
-        answers=_if(gone.connected or any(one.answered for one in own), "its corosync answers"),
-        accepted=_if(gone.one_way or any(o.accepted for o in own), "knet accepts its packets"),
-        arrive=_if(any(one.arrived for one in own), "its packets arrive here"),
-        rejected=any(one.rejected for one in own),
-        astray=_if(any(one.astray or one.alias for one in own), "its corosync sends"),
-        silent=_if(own and all(one.silent for one in own), "nothing comes from its address"),
-        closed=_first(f"it says that port {one.port} is closed" for one in closed),
+        answers=_if(
+            absent.connected or any(path.answered for path in paths), "its corosync answers"
+        ),
+        accepted=_if(
+            absent.one_way or any(path.accepted for path in paths), "knet accepts its packets"
+        ),
+        packets_arrive=_if(any(path.arrived for path in paths), "its packets arrive here"),
+        rejected=any(path.rejected for path in paths),
+        misdirected=_if(any(path.astray or path.alias for path in paths), "its corosync sends"),
+        silent=_if(paths and all(path.silent for path in paths), "nothing comes from its address"),
+        port_closed=_first(f"it says that port {refusal.port} is closed" for refusal in closed),
         no_route=_first(
             f"the router {refusal.sender} cannot reach it"
             for refusal in refusals
             if refusal.kind == UNREACHABLE
         ),
-        host=_first(
-            f"its host answers {'pings' if path.answered else 'ARP'}"
-            for path in paths
-            if path.answered or path.macs
+        host_answers=_first(
+            f"its host answers {'pings' if ping.answered else 'ARP'}"
+            for ping in results
+            if ping.answered or ping.macs
         ),
-        recent=_first(reachable),
-        nobody=_if(
-            gone.routes and all(route.unanswered or route.peer in empty for route in gone.routes),
+        host_answered_recently=_first(reachable),
+        arp_unanswered=_if(
+            absent.routes
+            and all(route.unanswered or route.peer in no_arp_reply for route in absent.routes),
             "nobody answers for its address",
         ),
-        unhindered=_if(own and all(map(_unhindered, own)), "this node drops none of the packets"),
-        hindered=_if(any(o.dropped > 1 or o.left == 0 for o in own), "this node drops packets"),
-        clean=_if(paths and all(map(_clean, paths)), "pings of all sizes come back at once"),
-        disturbed=_if(any(map(_disturbed, paths)), "pings suffer too"),
-        single=_if(
-            paths and all(len(path.macs or ()) == 1 for path in paths), "only one host answers"
+        not_dropped_here=_if(
+            paths and all(map(_unhindered, paths)), "this node drops none of the packets"
         ),
-        contested=_if(any(path.contested for path in paths), "several hosts answer"),
-        group=group,
-        multicast=_if(any(one.multicast for one in own), "its multicast arrives here"),
-        router=_first(one.route.gateway for one in own if one.route.gateway),
-        stranger=_first(stranger.source for stranger in trails.strangers),
-        late=_if(
-            not gone.connected and any(one.answered for one in own),
+        dropped_here=_if(
+            any(path.dropped > 1 or path.left == 0 for path in paths), "this node drops packets"
+        ),
+        pings_clean=_if(
+            results and all(map(_clean, results)), "pings of all sizes come back at once"
+        ),
+        pings_degraded=_if(any(map(_disturbed, results)), "pings suffer too"),
+        single_mac=_if(
+            results and all(len(ping.macs or ()) == 1 for ping in results), "only one host answers"
+        ),
+        several_macs=_if(any(ping.contested for ping in results), "several hosts answer"),
+        multicast_group=group,
+        multicast_arrives=_if(any(path.multicast for path in paths), "its multicast arrives here"),
+        router=_first(path.route.gateway for path in paths if path.route.gateway),
+        unlisted_sender=_first(flow.source for flow in all_paths.strangers),
+        answers_late=_if(
+            not absent.connected and any(path.answered for path in paths),
             "its corosync answers, but knet keeps the link down",
         ),
-        deaf=_if(
-            paths and all(path.macs == () for path in paths), "it answers neither pings nor ARP"
+        ignores_probes=_if(
+            results and all(ping.macs == () for ping in results), "it answers neither pings nor ARP"
         ),
     )
 
 
-def twin(gone: Absent, trails: Trails, interfaces: Interfaces | Unknown) -> str:
-    """Another node with its hardware address. If there are more, a router answers for them."""
-    own = () if isinstance(interfaces, Unknown) else interfaces.interfaces
-    for route in (route for route in gone.routes if route.mac and route.mac != AZURE):
+def twin(absent: Absent, paths: Trails, interfaces: Interfaces | Unknown) -> str:
+    """Returns the name of another node with the peer's hardware address, or an empty string.
+
+    If more nodes share the address, a router answers for them."""
+    own_interfaces = () if isinstance(interfaces, Unknown) else interfaces.interfaces
+    for route in (route for route in absent.routes if route.mac and route.mac != AZURE):
         same = {
-            trail.name
-            for trail in trails.trails
-            if trail.name != gone.name and trail.route.mac == route.mac and not trail.route.gateway
+            path.name
+            for path in paths.trails
+            if path.name != absent.name and path.route.mac == route.mac and not path.route.gateway
         }
-        if any(one.mac == route.mac and one.name == route.interface for one in own):
+        if any(
+            interface.mac == route.mac and interface.name == route.interface
+            for interface in own_interfaces
+        ):
             same.add("this node")
         if len(same) == 1:
             return same.pop()
     return ""
 
 
-def _unhindered(one: Trail) -> bool:
-    return bool(one.left) and not one.rewritten and one.passed is not None and not one.dropped
+def _unhindered(path: Trail) -> bool:
+    return bool(path.left) and not path.rewritten and path.passed is not None and not path.dropped
 
 
-def _clean(one: Ping) -> bool:
-    return 0 < one.sent == one.received and not (one.limited or _disturbed(one))
+def _clean(ping: Ping) -> bool:
+    return 0 < ping.sent == ping.received and not (ping.limited or _disturbed(ping))
 
 
-def _disturbed(one: Ping) -> bool:
-    return one.lossy or one.large_lost or one.round_trip >= FAST
+def _disturbed(ping: Ping) -> bool:
+    return ping.lossy or ping.large_lost or ping.round_trip >= FAST
 
 
-def doubted(gone: Absent, hosts: Hosts | Unknown) -> tuple[str, tuple[Note, ...]]:
-    """What the hosts file says against the address that corosync uses."""
+def doubted(absent: Absent, hosts: Hosts | Unknown) -> tuple[str, tuple[Note, ...]]:
+    """Returns what the hosts file says against the address that corosync uses, and a note with that
+    line."""
     if isinstance(hosts, Unknown):
         return "", ()
-    for route in gone.routes:
+    for route in absent.routes:
         for line in hosts.mappings(route.written):
             if str(line.literal) == route.peer:
                 note = Note(line.address, f"the address of '{route.written}' comes from here")
                 return "its address in the hosts file is out of date", (note,)
-    for line, route in product(hosts.mappings(gone.name), gone.routes):
+    for line, route in product(hosts.mappings(absent.name), absent.routes):
         other = str(line.literal)
-        if _beside(other, route) and all(other != route.peer for route in gone.routes):
+        if _beside(other, route) and all(other != route.peer for route in absent.routes):
             text = f"it is {route.peer} in corosync.conf, but {other} in the hosts file"
             return text, (Note(line.address, "the other address"),)
     return "", ()
 
 
 def _beside(address: str, route: Route) -> bool:
-    """An address in another network proves nothing, as many clusters have a separate network."""
+    """Returns whether the address differs from the peer's only in its last part.
+
+    An address in another network proves nothing, as many clusters have a separate network."""
     return address.rstrip(hexdigits) == route.peer.rstrip(hexdigits)

@@ -1,4 +1,5 @@
-"""The possible causes of a missing node, each with the evidence against it and for it."""
+"""The possible causes of a missing node, each with the evidence that rules it out and a weight for
+ranking."""
 
 from collections.abc import Callable
 from typing import NamedTuple
@@ -7,57 +8,64 @@ from ._evidence import Evidence
 
 COMPARE = "hadoctor diagnose --all"
 SUPPORTED = 50
+"""The weight from which a cause counts as supported by evidence."""
 
 
 class Suspect(NamedTuple):
+    """A possible reason why a peer is missing."""
+
     label: str
-    """For the list of what is ruled out. Empty if it is too rare for that list, or if the evidence
-    against it covers only one direction."""
+    """The name in the list of causes that are ruled out. Empty if the cause is too rare for that list, or
+    if the evidence against it covers only one direction."""
     text: str
-    """`{node}`, `{are}`, and the fields of `Evidence`, are filled in."""
+    """The description. `{node}`, `{are}` and the fields of `PeerEvidence` are filled in."""
     step: str
-    against: Callable[[Evidence], str]
-    """What rules it out."""
+    ruled_out_by: Callable[[Evidence], str]
+    """Returns the evidence that rules the cause out, or an empty string."""
     weight: Callable[[Evidence], int]
-    """About 10 without evidence, by how common it is; at least SUPPORTED with it. 0: it does not apply."""
+    """Returns how likely the cause is: about 10 without evidence, depending on how common it is; at least
+    SUPPORTED_WEIGHT with evidence; 0 if it does not apply."""
     measurable: bool = False
-    """Whether --probe can confirm it or rule it out."""
+    """Whether --probe can confirm the cause or rule it out."""
 
 
-def _power(seen: Evidence) -> int:
-    if seen.alone or seen.witness:
+def _power(signs: Evidence) -> int:
+    if signs.all_fail_alike or signs.connected_outsiders:
         return 13
-    if seen.mute or (seen.silent and seen.deaf):
+    if signs.host_unreachable or (signs.silent and signs.ignores_probes):
         return 60
-    return 45 if seen.silent else 14 if seen.recent else 17
+    return 45 if signs.silent else 14 if signs.host_answered_recently else 17
 
 
-def _cut_off(seen: Evidence) -> int:
-    if not seen.alone:
-        return 10 if seen.mute and not (seen.members or seen.witness) else 0
-    return 76 if seen.mute or seen.deaf else 48 if seen.silent else 18
+def _cut_off(signs: Evidence) -> int:
+    if not signs.all_fail_alike:
+        return (
+            10 if signs.host_unreachable and not (signs.members or signs.connected_outsiders) else 0
+        )
+    return 76 if signs.host_unreachable or signs.ignores_probes else 48 if signs.silent else 18
 
 
-def _path(seen: Evidence) -> int:
-    if seen.accepted:
+def _path(signs: Evidence) -> int:
+    if signs.accepted:
         return 60
-    if seen.arrive and not seen.rejected:
+    if signs.packets_arrive and not signs.rejected:
         return 45
-    return 50 if seen.silent and (seen.host or seen.recent) else 15
+    return 50 if signs.silent and (signs.host_answers or signs.host_answered_recently) else 15
 
 
-def _multicast(seen: Evidence) -> int:
-    """If its multicast arrives, ours may still be filtered."""
-    if not seen.group:
+def _multicast(signs: Evidence) -> int:
+    """Returns the weight of a multicast filter. If the peer's multicast arrives, ours may still be
+    filtered."""
+    if not signs.multicast_group:
         return 0
-    return 48 if seen.multicast else 60 if seen.arrive else 18
+    return 48 if signs.multicast_arrives else 60 if signs.packets_arrive else 18
 
 
-def _loss(seen: Evidence) -> int:
-    if seen.clean and seen.runs:
-        # Its corosync sends, so the pings may pass where some of its packets do not.
+def _loss(signs: Evidence) -> int:
+    if signs.pings_clean and signs.corosync_runs:
+        # The peer's corosync sends, so pings may pass although some of its packets do not.
         return 0
-    return 85 if seen.disturbed else 49 if seen.answers else 6
+    return 85 if signs.pings_degraded else 49 if signs.answers else 6
 
 
 SUSPECTS = (
@@ -65,7 +73,7 @@ SUSPECTS = (
         "",
         "this node is cut off by its cable, switch port, VLAN or the network",
         "check this node's cable and switch port (VLAN, port security, isolation), and its address",
-        lambda e: e.alive,
+        lambda signs: signs.alive,
         _cut_off,
         measurable=True,
     ),
@@ -73,30 +81,36 @@ SUSPECTS = (
         "",
         "only the path between this node and {node} is broken",
         "test the paths between all nodes: " + COMPARE,
-        lambda e: "",
-        # If it were off, the witness would form a ring with us.
-        lambda e: 77 if e.witness else 0,
+        lambda signs: "",
+        # If the peer were off, the nodes that we are connected to would form a ring with us.
+        lambda signs: 77 if signs.connected_outsiders else 0,
     ),
     Suspect(
         "",
-        "{node} and {twin} have the same MAC address",
+        "{node} and {same_mac_node} have the same MAC address",
         "unless a router answers for both, give each its own; compare 'ip link' on them",
-        lambda e: e.closed,
-        lambda e: 89 if e.twin else 0,
+        lambda signs: signs.port_closed,
+        lambda signs: 89 if signs.same_mac_node else 0,
     ),
     Suspect(
         "",
         "the network filters UDP to this node, or the others do not have it in their nodelist",
         "check security groups and the other nodes' firewalls; compare the running nodelists: "
         + COMPARE,
-        lambda e: e.down,
-        lambda e: 65 if e.alone and e.silent and (e.host or e.recent) else 0,
+        lambda signs: signs.peer_down,
+        lambda signs: (
+            65
+            if signs.all_fail_alike
+            and signs.silent
+            and (signs.host_answers or signs.host_answered_recently)
+            else 0
+        ),
     ),
     Suspect(
         "power or cable",
         "{node} {are} off or cut off from this node",
         "check the power and network of {node}; if it is up, compare the addresses: " + COMPARE,
-        lambda e: e.alive,
+        lambda signs: signs.alive,
         _power,
         measurable=True,
     ),
@@ -104,101 +118,127 @@ SUSPECTS = (
         "a wrong address",
         "the nodelist has a wrong address for {node}",
         "compare its address in the nodelist with the output of 'ip address' on {node}",
-        lambda e: e.answers or e.accepted or e.arrive,
-        lambda e: 0 if e.mute and (e.stranger or e.other_address) else 12 if e.mute else 3,
+        lambda signs: signs.answers or signs.accepted or signs.packets_arrive,
+        lambda signs: (
+            0
+            if signs.host_unreachable and (signs.unlisted_sender or signs.other_address)
+            else 12
+            if signs.host_unreachable
+            else 3
+        ),
     ),
     Suspect(
         "a wrong address",
-        "{node} has the address {stranger}, which sends to this corosync but is not in the nodelist",
+        "{node} has the address {unlisted_sender}, which sends to this corosync but is not in the nodelist",
         "if that is so, correct the nodelist or the hosts file",
-        lambda e: e.answers or e.accepted or e.arrive,
-        lambda e: 0 if e.translated or not e.stranger else 70 if e.mute else 40,
+        lambda signs: signs.answers or signs.accepted or signs.packets_arrive,
+        lambda signs: (
+            0
+            if signs.behind_nat or not signs.unlisted_sender
+            else 70
+            if signs.host_unreachable
+            else 40
+        ),
     ),
     Suspect(
         "",
         "the router {router} replaces the source address of packets from {node} (NAT)",
         "exempt the cluster's addresses from NAT on that router",
-        lambda e: e.answers or e.accepted or e.arrive or e.down,
-        lambda e: 70 if e.translated else 0,
+        lambda signs: signs.answers or signs.accepted or signs.packets_arrive or signs.peer_down,
+        lambda signs: 70 if signs.behind_nat else 0,
     ),
     Suspect(
         "a wrong address",
         "{other_address}",
         "compare that address with the output of 'ip address' on {node}",
-        lambda e: e.answers or e.accepted or e.arrive,
-        lambda e: 0 if not e.other_address else 75 if e.mute else 4,
+        lambda signs: signs.answers or signs.accepted or signs.packets_arrive,
+        lambda signs: 0 if not signs.other_address else 75 if signs.host_unreachable else 4,
     ),
     Suspect(
         "a stopped corosync",
         "corosync is not running on {node}",
         "find out why, on {node}: hadoctor diagnose; or from here: " + COMPARE,
-        lambda e: e.runs or e.mute,
-        # Its host would say that the port is closed, unless a firewall keeps it from that.
-        lambda e: 80 if e.closed else 12 if e.silent else 20,
+        lambda signs: signs.corosync_runs or signs.host_unreachable,
+        # The peer's host would report a closed port, unless a firewall prevents that.
+        lambda signs: 80 if signs.port_closed else 12 if signs.silent else 20,
     ),
     Suspect(
         "a filter here",
         "a firewall or filter on this node drops the packets",
         "check the firewall of this node; as root, hadoctor diagnose sees where they are dropped",
-        lambda e: "" if e.hindered else e.answers or e.down or e.unhindered,
-        lambda e: 90 if e.hindered else 8,
+        lambda signs: (
+            "" if signs.dropped_here else signs.answers or signs.peer_down or signs.not_dropped_here
+        ),
+        lambda signs: 90 if signs.dropped_here else 8,
     ),
     Suspect(
         "a filter elsewhere",
         "a firewall on {node} or the network drops corosync's packets",
         "compare the firewalls of the nodes: " + COMPARE,
-        lambda e: e.answers or e.mute,
-        # A filter that lets some packets pass is the suspect further down, and is not ruled out.
-        lambda e: 0 if e.answers else 5 if e.down else _path(e),
+        lambda signs: signs.answers or signs.host_unreachable,
+        # A filter that lets some packets pass is a separate cause below, and is not ruled out.
+        lambda signs: 0 if signs.answers else 5 if signs.peer_down else _path(signs),
     ),
     Suspect(
         "a multicast filter",
-        "a firewall or a switch may filter the multicast address {group} (IGMP snooping without a querier)",
+        "a firewall or a switch may filter the multicast address {multicast_group} (IGMP snooping without a querier)",
         "compare the daemons, multicast addresses and firewalls of the nodes: " + COMPARE,
-        lambda e: e.down,
+        lambda signs: signs.peer_down,
         _multicast,
     ),
     Suspect(
         "",
-        "the router {router} does not forward the multicast address {group}",
+        "the router {router} does not forward the multicast address {multicast_group}",
         "use a transport without multicast (knet or udpu) on all nodes",
-        lambda e: e.down,
-        lambda e: 0 if not (e.group and e.router) else 18 if e.multicast else 62,
+        lambda signs: signs.peer_down,
+        lambda signs: (
+            0
+            if not (signs.multicast_group and signs.router)
+            else 18
+            if signs.multicast_arrives
+            else 62
+        ),
     ),
     Suspect(
         "different keys",
         "the nodes have different keys, crypto settings or transports",
         "compare the keys and files of the nodes: " + COMPARE,
-        lambda e: e.answers or e.accepted or e.down or e.silent,
-        lambda e: 55 if e.rejected else 40 if e.arrive else 11,
+        lambda signs: signs.answers or signs.accepted or signs.peer_down or signs.silent,
+        lambda signs: 55 if signs.rejected else 40 if signs.packets_arrive else 11,
     ),
     Suspect(
         "different keys",
         "this node has an authkey but does not use it, while {node} does",
         "compare the crypto settings of the nodes: " + COMPARE,
-        lambda e: e.answers or e.accepted or e.down or e.silent,
-        lambda e: 56 if e.unused_key else 0,
+        lambda signs: signs.answers or signs.accepted or signs.peer_down or signs.silent,
+        lambda signs: 56 if signs.unused_key else 0,
     ),
     Suspect(
         "different ports",
         "the nodes use different ports or multicast addresses",
         "compare corosync.conf on the nodes: " + COMPARE,
-        lambda e: e.answers or e.accepted or e.arrive or e.mute or e.silent,
-        lambda e: 90 if e.astray else 7,
+        lambda signs: (
+            signs.answers
+            or signs.accepted
+            or signs.packets_arrive
+            or signs.host_unreachable
+            or signs.silent
+        ),
+        lambda signs: 90 if signs.misdirected else 7,
     ),
     Suspect(
         "",
         "the nodelist on {node} differs",
         "compare corosync.conf on the nodes: " + COMPARE,
         # A corosync that is bound to another address leaves the port closed on this one.
-        lambda e: e.mute,
-        lambda e: 30 if e.accepted or e.silent else 9,
+        lambda signs: signs.host_unreachable,
+        lambda signs: 30 if signs.accepted or signs.silent else 9,
     ),
     Suspect(
         "general loss or delay",
         "the network delays or loses packets, or drops large ones",
         "test the paths between all nodes: " + COMPARE,
-        lambda e: e.clean or e.down,
+        lambda signs: signs.pings_clean or signs.peer_down,
         _loss,
         measurable=True,
     ),
@@ -206,66 +246,97 @@ SUSPECTS = (
         "general loss or delay",
         "the path to {node} is congested or too slow: knet's pings are answered too late",
         "look for bulk traffic, a rate limit or a detour; test all paths: " + COMPARE,
-        lambda e: e.clean or e.down,
-        lambda e: 86 if e.late and not (e.alone or e.only_udp) else 0,
+        lambda signs: signs.pings_clean or signs.peer_down,
+        lambda signs: (
+            86
+            if signs.answers_late and not (signs.all_fail_alike or signs.only_udp_affected)
+            else 0
+        ),
         measurable=True,
     ),
     Suspect(
         "general loss or delay",
         "this node's connection is congested or too slow: knet's pings are answered too late",
         "look for bulk traffic, a rate limit or a detour; test all paths: " + COMPARE,
-        lambda e: e.clean or e.down,
-        lambda e: 86 if e.late and e.alone and not e.only_udp else 0,
+        lambda signs: signs.pings_clean or signs.peer_down,
+        lambda signs: (
+            86 if signs.answers_late and signs.all_fail_alike and not signs.only_udp_affected else 0
+        ),
         measurable=True,
     ),
     Suspect(
         "",
         "packets are lost between {node} and {members}, while this node reaches both",
         "test the paths between all nodes: " + COMPARE,
-        lambda e: "",
-        lambda e: 0 if not (e.answers and e.members) else 20 if e.late else 60,
+        lambda signs: "",
+        lambda signs: (
+            0 if not (signs.answers and signs.members) else 20 if signs.answers_late else 60
+        ),
     ),
     Suspect(
         "",
         "a filter or rate limit drops some of corosync's packets",
         "test the paths between all nodes: " + COMPARE,
-        lambda e: "",
-        lambda e: 86 if e.only_udp else 45 if e.answers else 35 if e.accepted and e.clean else 0,
+        lambda signs: "",
+        lambda signs: (
+            86
+            if signs.only_udp_affected
+            else 45
+            if signs.answers
+            else 35
+            if signs.accepted and signs.pings_clean
+            else 0
+        ),
     ),
     Suspect(
         "",
         "corosync on {node} hangs or is overloaded",
         "on {node}: hadoctor diagnose",
-        lambda e: e.down,
-        lambda e: 46 if e.answers else 20 if e.silent else 2,
+        lambda signs: signs.peer_down,
+        lambda signs: 46 if signs.answers else 20 if signs.silent else 2,
     ),
     Suspect(
         "",
         "another host has the address of {node}",
         "find that host by its hardware address: ip neigh",
-        lambda e: e.single or e.mute,
-        lambda e: 95 if e.contested else 40 if e.closed and e.runs else 2,
+        lambda signs: signs.single_mac or signs.host_unreachable,
+        lambda signs: (
+            95 if signs.several_macs else 40 if signs.port_closed and signs.corosync_runs else 2
+        ),
         measurable=True,
     ),
     Suspect(
         "",
         "another host has the address of this node",
         "on {node}: hadoctor diagnose --probe",
-        lambda e: e.answers or e.accepted or e.arrive or e.closed or e.mute,
-        lambda e: 1,
+        lambda signs: (
+            signs.answers
+            or signs.accepted
+            or signs.packets_arrive
+            or signs.port_closed
+            or signs.host_unreachable
+        ),
+        lambda signs: 1,
     ),
 )
 
 
 class Verdict(NamedTuple):
-    left: tuple[Suspect, ...]
-    """The likeliest first; never empty."""
+    """The causes that remain possible, and those that the evidence rules out."""
+
+    remaining: tuple[Suspect, ...]
+    """The possible causes, the likeliest first; never empty."""
     ruled_out: dict[str, str]
-    """Their labels, each with the evidence."""
+    """The label of each cause that is ruled out, with the evidence against it."""
 
 
-def eliminate(seen: Evidence) -> Verdict:
-    possible = [suspect for suspect in SUSPECTS if suspect.weight(seen)]
-    left = sorted((o for o in possible if not o.against(seen)), key=lambda o: -o.weight(seen))
-    out = {one.label: why for one in possible if one.label and (why := one.against(seen))}
-    return Verdict(tuple(left), out)
+def eliminate(signs: Evidence) -> Verdict:
+    possible = [cause for cause in SUSPECTS if cause.weight(signs)]
+    remaining = sorted(
+        (cause for cause in possible if not cause.ruled_out_by(signs)),
+        key=lambda cause: -cause.weight(signs),
+    )
+    ruled_out = {
+        cause.label: why for cause in possible if cause.label and (why := cause.ruled_out_by(signs))
+    }
+    return Verdict(tuple(remaining), ruled_out)

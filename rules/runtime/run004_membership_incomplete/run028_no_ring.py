@@ -58,15 +58,15 @@ def no_ring(
     ring: Ring,
     knet: KnetLinks | Unknown,
     routes: Routes | Unknown,
-    trails: Trails | Unknown,
+    paths: Trails | Unknown,
     pings: Pings | Unknown,
     hosts: Hosts | Unknown,
     key: Authkey | Unknown,
     interfaces: Interfaces | Unknown,
 ) -> Findings:
     if ring.firewall_suspected:
-        often = f": {ring.gather_in_a_row} attempts have failed" if ring.gather_in_a_row else ""
-        message = f"corosync cannot form a ring{often}"
+        attempts = f": {ring.gather_in_a_row} attempts have failed" if ring.gather_in_a_row else ""
+        message = f"corosync cannot form a ring{attempts}"
         line = "stats.srp.firewall_enabled_or_nic_failure = 1"
     elif ring.stuck(running):
         message = (
@@ -78,15 +78,17 @@ def no_ring(
         return
     from ._elimination import Case
 
-    case = Case(running, trails, pings, hosts, key, interfaces)
+    facts = Case(running, paths, pings, hosts, key, interfaces)
     nodes = others(
         running,
         None if isinstance(knet, Unknown) else knet,
         None if isinstance(routes, Unknown) else routes,
     )
     # A node that is off or down does not prevent a ring, but one that only half works does.
-    suspects = sorted(nodes, key=lambda one: (bool(case.about(one).down), one.connected))
-    reason = case.reason(suspects)
+    ordered = sorted(
+        nodes, key=lambda peer: (bool(facts.evidence_for(peer).peer_down), peer.connected)
+    )
+    reason = facts.reason(ordered)
     yield Finding(
         message,
         at=evidence(STATS, line),

@@ -72,36 +72,42 @@ def node_missing(
     log: Log | Unknown,
     key: Authkey | Unknown,
     history: FenceHistory | Unknown,
-    trails: Trails | Unknown,
+    paths: Trails | Unknown,
     pings: Pings | Unknown,
     interfaces: Interfaces | Unknown,
 ) -> Findings:
-    gone = membership.absent
+    absent = membership.absent
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
-    if gone:
+    if absent:
         from ._elimination import Case, fenced, forming
 
-        names = ", ".join(one.name for one in gone)
-        are = "is" if len(gone) == 1 else "are"
-        early = forming(running, log)
-        case = Case(running, trails, pings, hosts, key, interfaces)
-        shot = None if case.about(gone[0]).runs else fenced(gone[0], history, log)
-        first = early or shot or case.reason(gone)
-        told = [one for one in gone if one.name not in first.repeated]
+        names = ", ".join(peer.name for peer in absent)
+        are = "is" if len(absent) == 1 else "are"
+        just_started = forming(running, log)
+        facts = Case(running, paths, pings, hosts, key, interfaces)
+        was_fenced = (
+            None if facts.evidence_for(absent[0]).corosync_runs else fenced(absent[0], history, log)
+        )
+        reason = just_started or was_fenced or facts.reason(absent)
+        detailed = [peer for peer in absent if peer.name not in reason.repeated]
         yield Finding(
-            f"{len(gone)} of {membership.configured} nodes {are} missing from the cluster: {names}"
-            + (" (not certain yet)" if early else ""),
+            f"{len(absent)} of {membership.configured} nodes {are} missing from the cluster: {names}"
+            + (" (not certain yet)" if just_started else ""),
             at=evidence(membership.origin),
             notes=(
-                *(Note(evidence(membership.origin, one.line), one.said) for one in told),
-                *(Note(evidence(origin), text) for one in told for origin, text in one.details),
-                *first.notes,
+                *(Note(evidence(membership.origin, peer.line), peer.said) for peer in detailed),
+                *(
+                    Note(evidence(origin), text)
+                    for peer in detailed
+                    for origin, text in peer.details
+                ),
+                *reason.notes,
             ),
-            why=first.why,
-            guess=first.guess,
-            fix=guided(first.step),
-            data=first.alive,
-            about=(*(node(one.name) for one in gone), *links(*running.links)),
+            why=reason.why,
+            guess=reason.guess,
+            fix=guided(reason.step),
+            data=reason.alive,
+            about=(*(node(peer.name) for peer in absent), *links(*running.links)),
         )
     elif membership.lacking:
         votes = membership.configured

@@ -62,35 +62,35 @@ def qdevice_unreachable(
     device, voters = health
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
     if device is not None and device.out_of_reach:
-        server = number(device.host.rpartition(":")[2])
+        server_port = number(device.host.rpartition(":")[2])
         yield Finding(
             f"the quorum device {device.host} gives no vote: {device.state.lower()}",
             at=evidence("corosync-qdevice-tool -s", f"State: {device.state}"),
             notes=tuple(
-                Note(evidence(one.origin, one.line), "from the log of corosync-qdevice")
-                for one in (() if isinstance(log, Unknown) else log.symptoms)
-                if one.kind == "qdevice-unconnected"
+                Note(evidence(symptom.origin, symptom.line), "from the log of corosync-qdevice")
+                for symptom in (() if isinstance(log, Unknown) else log.symptoms)
+                if symptom.kind == "qdevice-unconnected"
             ),
             why="the cluster survives fewer failures than planned",
-            about=(daemon("corosync-qnetd"), port("tcp", server, out=True)),
+            about=(daemon("corosync-qnetd"), port("tcp", server_port, out=True)),
         )
-    silent = Voter(0, 0) in voters and all(
+    gives_no_vote = Voter(0, 0) in voters and all(
         voter.device.startswith("A,NV") for voter in voters if voter.nodeid
     )
-    if device is None and silent:
+    if device is None and gives_no_vote:
         yield Finding(
             "the quorum device gives no vote, although corosync-qdevice runs",
             at=evidence("corosync-quorumtool -s", "A,NV"),
             why="its server is down or out of reach, or votes for another part of the cluster",
             about=(daemon("corosync-qnetd"),),
         )
-    # The state of this node's own daemon is known better than the list of members tells it.
-    own = running.own_id or (quorum.nodeid if device and isinstance(quorum, QuorumState) else 0)
-    unused = not any(voter.nodeid == 0 or "," in voter.device for voter in voters)
+    # For this node, the state of its own daemon is more reliable than the list of members.
+    own_id = running.own_id or (quorum.nodeid if device and isinstance(quorum, QuorumState) else 0)
+    no_device = not any(voter.nodeid == 0 or "," in voter.device for voter in voters)
     # pcs marks all nodes as not registered in a cluster that has no device.
-    for voter in () if unused else voters:
-        # Whether it votes for a member is its decision; that it cannot reach one is a fault.
-        if voter.nodeid != own and voter.cut_off:
+    for voter in () if no_device else voters:
+        # The device may decide not to vote for a member, but a member that cannot reach it is a fault.
+        if voter.nodeid != own_id and voter.cut_off:
             name = running.name(voter.nodeid)
             yield Finding(
                 f"{name} has no quorum device: {voter.device}",

@@ -56,11 +56,11 @@ from .._trouble import shown
 )
 def node_unclean(cluster: ClusterState) -> Findings:
     # Without quorum every other node counts as unclean, which says nothing about it.
-    for one in cluster.nodes if cluster.quorate and not cluster.starting else ():
-        if one.unclean:
+    for member in cluster.nodes if cluster.quorate and not cluster.starting else ():
+        if member.unclean:
             yield Finding(
-                f"node '{one.name}' is unclean: it has to be fenced",
-                at=shown(f'name="{one.name}" unclean="true"'),
+                f"node '{member.name}' is unclean: it has to be fenced",
+                at=shown(f'name="{member.name}" unclean="true"'),
                 why="its resources are not recovered until it is certain that it is off",
-                about=(node(one.name),),
+                about=(node(member.name),),
             )

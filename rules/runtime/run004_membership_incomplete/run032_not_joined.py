@@ -55,29 +55,29 @@ from .._trouble import shown
 
 @rule("RUN032", severity=Severity.ERROR, when=When.NOW, shows=Condition.NOT_JOINED)
 def not_joined(running: RunningMap | Unknown, cluster: ClusterState) -> Findings:
-    ring = {str(nodeid) for nodeid in (() if isinstance(running, Unknown) else running.joined)}
-    for one in cluster.nodes if not cluster.starting else ():
-        if one.type != "member" or (one.unclean and cluster.quorate):
+    ring_ids = {str(nodeid) for nodeid in (() if isinstance(running, Unknown) else running.joined)}
+    for member in cluster.nodes if not cluster.starting else ():
+        if member.type != "member" or (member.unclean and cluster.quorate):
             continue
-        if one.pending:
+        if member.pending:
             yield Finding(
-                f"node '{one.name}' is pending: it has not joined Pacemaker's cluster yet",
-                at=shown(f'name="{one.name}" pending="true"'),
+                f"node '{member.name}' is pending: it has not joined Pacemaker's cluster yet",
+                at=shown(f'name="{member.name}" pending="true"'),
                 why="Pacemaker is starting there, or not running: the node runs no resources",
-                fix=_look_there(one.name),
+                fix=_look_there(member.name),
                 severity=Severity.WARNING,
-                about=(node(one.name),),
+                about=(node(member.name),),
             )
-        elif not one.online and one.id in ring:
+        elif not member.online and member.id in ring_ids:
             yield Finding(
-                f"node '{one.name}' is in corosync's ring, but its Pacemaker is not in the cluster",
-                at=shown(f'name="{one.name}" online="false"'),
+                f"node '{member.name}' is in corosync's ring, but its Pacemaker is not in the cluster",
+                at=shown(f'name="{member.name}" online="false"'),
                 why="Pacemaker is not running there or cannot join: the node runs no resources",
-                fix=_look_there(one.name),
-                about=(node(one.name),),
+                fix=_look_there(member.name),
+                about=(node(member.name),),
             )
 
 
 def _look_there(name: str) -> Fix:
-    """Only the node itself can tell more."""
+    """Returns the advice to run a diagnosis on the node itself, as only that can tell more."""
     return guided(f"on {name}: hadoctor diagnose")

@@ -48,25 +48,25 @@ from .._trouble import shown
     advice="upgrade the older nodes, one at a time",
 )
 def mixed_releases(cluster: ClusterState) -> Findings:
-    # Pacemaker keeps what a node says of its release as a transient attribute, which is gone while it joins
-    # and after the halves of a cluster have met again; crm_mon shows "<3.15.1" then, and a mixed cluster.
-    # Releases older than that never say theirs: nothing is reported for them.
+    # Pacemaker stores the feature set of a node as a transient attribute. It is missing while the node
+    # joins and after a split cluster has merged; crm_mon then shows "<3.15.1" and a mixed cluster. Releases
+    # older than that never publish their feature set, so nothing is reported for them.
     members = [node for node in cluster.nodes if node.type == "member"]
-    sets = sorted(
+    feature_sets = sorted(
         {
             member.feature_set
             for member in members
             if member.online and member.feature_set[:1].isdigit()
         }
     )
-    silent = any(
+    some_unknown = any(
         member.pending or (member.online and member.feature_set.startswith("<"))
         for member in members
     )
-    if not cluster.starting and (len(sets) > 1 or (cluster.mixed and not silent)):
-        which = f" (feature sets {', '.join(sets)})" if len(sets) > 1 else ""
+    if not cluster.starting and (len(feature_sets) > 1 or (cluster.mixed and not some_unknown)):
+        detail = f" (feature sets {', '.join(feature_sets)})" if len(feature_sets) > 1 else ""
         yield Finding(
-            f"the nodes run different releases of Pacemaker{which}",
+            f"the nodes run different releases of Pacemaker{detail}",
             at=shown('mixed_version="true"'),
             why="a node that leaves may not be able to join again",
         )

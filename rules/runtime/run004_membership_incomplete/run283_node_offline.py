@@ -47,28 +47,30 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
         return
     offline = [node for node in cluster.nodes if node.type == "member" and not node.online]
     online = {node.name for node in cluster.nodes if node.online}
-    for one in offline:
-        if one.name in online:
+    for member in offline:
+        if member.name in online:
             yield Finding(
-                f"Pacemaker has two entries for '{one.name}', and one of them is offline",
-                at=shown(f'name="{one.name}" online="false"'),
+                f"Pacemaker has two entries for '{member.name}', and one of them is offline",
+                at=shown(f'name="{member.name}" online="false"'),
                 why="that entry is left from another node ID",
-                fix=guided(sh("remove it by its ID: crm_node --force --remove {}", one.id or "ID")),
-                about=(node(one.name),),
+                fix=guided(
+                    sh("remove it by its ID: crm_node --force --remove {}", member.id or "ID")
+                ),
+                about=(node(member.name),),
                 causes=Condition.NODE_UNCLEAN,
             )
-    gone = [one.name for one in offline if one.name not in online]
+    absent = [member.name for member in offline if member.name not in online]
     harmless = cluster.quorate and not any(node.unclean for node in cluster.nodes)
-    if gone:
+    if absent:
         yield Finding(
-            f"node {quoted(gone)} is offline"
-            if len(gone) == 1
-            else f"nodes {quoted(gone, 8)} are offline",
-            at=shown(f'name="{gone[0]}" online="false"'),
+            f"node {quoted(absent)} is offline"
+            if len(absent) == 1
+            else f"nodes {quoted(absent, 8)} are offline",
+            at=shown(f'name="{absent[0]}" online="false"'),
             why="the status does not show whether it is off, stopped or cut off",
             fix=guided(
-                f"on {gone[0]}: systemctl status corosync pacemaker; corosync-quorumtool -s"
+                f"on {absent[0]}: systemctl status corosync pacemaker; corosync-quorumtool -s"
             ),
             severity=Severity.WARNING if harmless else None,
-            about=tuple(map(node, gone)),
+            about=tuple(map(node, absent)),
         )

@@ -13,7 +13,7 @@ STATS = "corosync-cmapctl -m stats"
 
 
 def own(rings: RingAddresses | Unknown, link: int) -> str:
-    """The address of this node on a link, to follow its number."""
-    found = () if isinstance(rings, Unknown) else rings.links
-    address = next((one.address for one in found if one.link == link), "")
+    """Returns this node's address on a link as " (address)", to follow the link number in a message."""
+    addresses = () if isinstance(rings, Unknown) else rings.links
+    address = next((ring.address for ring in addresses if ring.link == link), "")
     return f" ({address})" if address else ""

@@ -61,7 +61,7 @@ from . import STATS, own
 )
 def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
     running, knet, rings = health
-    # All links to a node that is not a member are down: that is RUN029.
+    # RUN029 reports nodes that are not members. All links to them are down.
     members = [link for link in knet.links if link.nodeid in (running.joined or knet.reached)]
     up = [member.nodeid for member in members if member.connected and member.enabled]
     for link in sorted({member.link for member in members}):
@@ -71,28 +71,29 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
             if member.link == link and not (member.connected and member.enabled)
         ]
         if down:
-            names = [running.name(one.nodeid) for one in down]
-            others = min(up.count(one.nodeid) for one in down)
-            address = (
-                Note(evidence("corosync-cfgtool -s"), f"link {link} uses {one.address} here")
-                for one in rings.links
-                if one.link == link and one.address
+            names = [running.name(peer.nodeid) for peer in down]
+            working = min(up.count(peer.nodeid) for peer in down)
+            address_notes = (
+                Note(evidence("corosync-cfgtool -s"), f"link {link} uses {ring.address} here")
+                for ring in rings.links
+                if ring.link == link and ring.address
             )
-            one_way = (
-                Note(evidence(STATS), f"{running.name(one.nodeid)}: {one.one_way_loss}")
-                for one in down
-                if one.one_way
+            loss_notes = (
+                Note(evidence(STATS), f"{running.name(peer.nodeid)}: {peer.one_way_loss}")
+                for peer in down
+                if peer.one_way
             )
             yield Finding(
-                # Without the own address, so that all nodes that miss the same one say the same.
+                # The message omits the local address, so that all nodes that lose the same peer report the
+                # same text.
                 f"link {link} to {', '.join(names)} is down",
                 at=evidence(STATS, f"stats.knet.node{down[0].nodeid}.link{link}.connected = 0")
                 if running.keys or not rings.links
                 else evidence("corosync-cfgtool", f"link {link}, nodeid {down[0].nodeid}"),
-                notes=(*address, *one_way),
+                notes=(*address_notes, *loss_notes),
                 why="no other link works"
-                if not others
-                else f"{others} other link{'s still work' if others > 1 else ' still works'}",
+                if not working
+                else f"{working} other link{'s still work' if working > 1 else ' still works'}",
                 about=(*links(link), *map(node, names)),
             )
     for ring in rings.links:
@@ -100,24 +101,26 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
             yield _faulty(ring.link, health, _silent(ring.link, running, pings))
         elif running.transport != "knet" and _arp_works(pings):
             # A firewall may drop the pings on one network, but hardly ARP.
-            gone = [one for one in _silent(ring.link, running, pings) if one.macs == ()]
-            yield from (_not_marked_yet(one) for one in gone)
+            unreachable = [ping for ping in _silent(ring.link, running, pings) if ping.macs == ()]
+            yield from (_not_marked_yet(ping) for ping in unreachable)
 
 
 def _silent(ring: int, running: RunningMap, pings: Pings | Unknown) -> list[Ping]:
-    """Corosync 2 does not say which node it misses on a ring. These answer only on the other one."""
-    every = () if isinstance(pings, Unknown) else pings.pings
-    members = {running.name(one) for one in running.joined}
-    alive = {one.node for one in every if one.answered} & members
+    """Returns the pings on this ring of the members that answer only on the other ring.
+
+    Corosync 2 does not say which node it misses on a ring."""
+    results = () if isinstance(pings, Unknown) else pings.pings
+    members = {running.name(nodeid) for nodeid in running.joined}
+    alive = {ping.node for ping in results if ping.answered} & members
     return [
-        one
-        for one in every
-        if one.link == ring and one.node in alive and not (one.answered or one.macs)
+        ping
+        for ping in results
+        if ping.link == ring and ping.node in alive and not (ping.answered or ping.macs)
     ]
 
 
 def _arp_works(pings: Pings | Unknown) -> bool:
-    """Some networks answer no ARP probes."""
+    """Returns whether any node answered an ARP probe. Some networks answer none."""
     return not isinstance(pings, Unknown) and any(ping.macs for ping in pings.pings)
 
 
@@ -132,7 +135,7 @@ def _not_marked_yet(ping: Ping) -> Finding:
 
 
 def _faulty(ring: int, health: LinkHealth, silent: list[Ping]) -> Finding:
-    rings, names = health.rings, [one.name for one in silent]
+    rings, names = health.rings, [ping.name for ping in silent]
     return Finding(
         f"ring {ring} is marked as faulty"
         + (f": no answer from {', '.join(names)}" if names else ""),
@@ -140,8 +143,10 @@ def _faulty(ring: int, health: LinkHealth, silent: list[Ping]) -> Finding:
         if own(rings, ring)
         else evidence("corosync-cmapctl", f"{FAULTY.format(ring)} = 1"),
         notes=tuple(
-            Note(evidence(sh("ping -- {}", one.peer)), f"{one.name} answers only on the other ring")
-            for one in silent
+            Note(
+                evidence(sh("ping -- {}", ping.peer)), f"{ping.name} answers only on the other ring"
+            )
+            for ping in silent
         ),
         why="no ring works"
         if all(link.faulty for link in rings.links)

@@ -68,18 +68,18 @@ def link_flapping(
     interfaces: Interfaces | Unknown,
     carriers: Carriers | Unknown,
 ) -> Findings:
-    for one in flapping(running, knet, log):
-        link, lost = one.state.link, 0
+    for flap in flapping(running, knet, log):
+        link, carrier_losses = flap.state.link, 0
         if not isinstance(interfaces, Unknown) and not isinstance(carriers, Unknown):
             interface = own_interfaces(running, interfaces).get(link)
             carrier = carriers.get(interface.name) if interface is not None else None
-            lost = carrier.losses if carrier is not None else 0
+            carrier_losses = carrier.losses if carrier is not None else 0
         yield Finding(
-            f"link {link}{own(rings, link)} to {one.name} went down {one.times} times, last {ago(one.ago)},"
-            f" while {one.name} stayed a member",
-            at=evidence(one.log.origin, one.log.line),
-            why=f"the interface lost its carrier {lost} times: check the cable and the switch port"
-            if lost >= one.times
-            else one.lost or "it loses packets: check the interface, the cable and the switch",
-            about=(*links(link), node(one.name)),
+            f"link {link}{own(rings, link)} to {flap.name} went down {flap.times} times, last {ago(flap.ago)},"
+            f" while {flap.name} stayed a member",
+            at=evidence(flap.log.origin, flap.log.line),
+            why=f"the interface lost its carrier {carrier_losses} times: check the cable and the switch port"
+            if carrier_losses >= flap.times
+            else flap.lost or "it loses packets: check the interface, the cable and the switch",
+            about=(*links(link), node(flap.name)),
         )

@@ -55,14 +55,14 @@ from . import STATS
 )
 def link_slow(running: RunningMap, knet: KnetLinks) -> Findings:
     token = number(running.keys.get("runtime.config.totem.token"))
-    for one in slow_links(running, knet):
-        slow = max(one.latency, one.latency_now)
-        name = running.name(one.nodeid)
-        when = "now" if one.latency_now >= one.latency else "on average"
+    for link in slow_links(running, knet):
+        latency = max(link.latency, link.latency_now)
+        name = running.name(link.nodeid)
+        when = "now" if link.latency_now >= link.latency else "on average"
         yield Finding(
-            f"the round trip to {name} on link {one.link} takes {slow / 1000:.0f} ms {when},"
+            f"the round trip to {name} on link {link.link} takes {latency / 1000:.0f} ms {when},"
             f" but the token timeout is only {token} ms",
-            at=evidence(STATS, f"stats.knet.node{one.nodeid}.link{one.link}.latency_ave"),
+            at=evidence(STATS, f"stats.knet.node{link.nodeid}.link{link.link}.latency_ave"),
             why="it takes more than a tenth of the timeout: under load, members drop out",
-            about=(*links(one.link), node(name)),
+            about=(*links(link.link), node(name)),
         )

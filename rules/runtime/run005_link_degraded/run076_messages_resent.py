@@ -37,7 +37,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from . import STATS
 
 LEAST = 2
-"""A healthy network has none for hours, but a node that has just joined may cause one."""
+"""A healthy network has no retransmission for hours, but a node that has just joined may cause one."""
 
 
 @rule(

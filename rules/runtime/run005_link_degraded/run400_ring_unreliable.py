@@ -86,14 +86,15 @@ def _unreliable(ring: RingAddress, health: LinkHealth, log: Log) -> Findings:
 
 
 def _predecessor(running: RunningMap) -> list[str]:
-    """The member that passes the token to this node, if it is known."""
-    order = {
+    """Returns a list with the member that passes the token to this node, or an empty list if that is
+    unknown."""
+    addresses = {
         member.nodeid: address.value
         for member in running.members
         if member.status == "joined"
         and isinstance(address := parse(member.addresses.get(0, "")), Literal)
     }
-    if order.keys() != running.joined or running.own_id not in order or len(order) < 2:
+    if addresses.keys() != running.joined or running.own_id not in addresses or len(addresses) < 2:
         return []
-    ring = sorted(order, key=order.__getitem__)
+    ring = sorted(addresses, key=addresses.__getitem__)
     return [running.name(ring[ring.index(running.own_id) - 1])]

@@ -1,4 +1,4 @@
-"""What a status says about idle resources when the configuration is not at hand."""
+"""Explains idle resources from the cluster status alone, when the configuration is not available."""
 
 from __future__ import annotations
 
@@ -15,57 +15,71 @@ from ._standing_still import explicable
 
 
 class Idle(NamedTuple):
-    copies: Instances
+    """A resource that is stopped or not promoted for no visible reason."""
+
+    instances: Instances
     waiting: list[str]
-    """The later members of its group."""
+    """The later members of the resource's group, which wait for it."""
 
     @property
-    def words(self) -> str:
-        if self.copies.unpromoted:
-            return f"no instance of '{self.copies.id}' is promoted"
+    def description(self) -> str:
+        if self.instances.unpromoted:
+            return f"no instance of '{self.instances.id}' is promoted"
         also = f", and with it {quoted(self.waiting)}" if self.waiting else ""
-        return f"resource '{self.copies.id}' is stopped{also}"
+        return f"resource '{self.instances.id}' is stopped{also}"
 
     @property
     def line(self) -> str:
-        return f'id="{self.copies.id}" role="{self.copies.first.role}"'
+        return f'id="{self.instances.id}" role="{self.instances.first.role}"'
 
     @property
     def about(self) -> tuple[Thing, ...]:
-        return resources(self.copies.id, *self.waiting, *self.copies.first.parents)
+        return resources(self.instances.id, *self.waiting, *self.instances.first.parents)
 
 
 def idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[Idle]:
-    """Stopped or not promoted, although they have not failed and nobody has stopped them."""
+    """Yields the resources that are stopped or not promoted, although they have not failed and nobody has
+    stopped them."""
     if cluster.maintenance or cluster.stopped or cluster.pending or cluster.at_work:
         return
     if cluster.starting or (isinstance(pacemaker, Pacemaker) and explicable(cluster, pacemaker)):
         return
-    found = by_resource(cluster)
-    running = {one.first.parents for one in found if one.nodes and one.first.around == "bundle"}
-    first: dict[tuple[str, ...], Idle] = {}
-    for one in found:
-        if (one.nodes and not one.unpromoted) or one.is_fencing or one.first.parents in running:
-            continue
-        entry = first.setdefault(one.first.parents or (one.id,), Idle(one, []))
-        if entry.copies is not one:
-            entry.waiting.append(one.id)
-    for entry in first.values():
-        one = entry.copies
-        demoted = any(instance.target_role in ("Slave", "Unpromoted") for instance in one.instances)
-        failed = any(instance.failed for instance in one.instances)
+    statuses = by_resource(cluster)
+    active_bundles = {
+        resource.first.parents
+        for resource in statuses
+        if resource.nodes and resource.first.around == "bundle"
+    }
+    by_parent: dict[tuple[str, ...], Idle] = {}
+    for resource in statuses:
         if (
-            one.wanted
+            (resource.nodes and not resource.unpromoted)
+            or resource.is_fencing
+            or resource.first.parents in active_bundles
+        ):
+            continue
+        entry = by_parent.setdefault(resource.first.parents or (resource.id,), Idle(resource, []))
+        if entry.instances is not resource:
+            entry.waiting.append(resource.id)
+    for entry in by_parent.values():
+        resource = entry.instances
+        demoted = any(
+            instance.target_role in ("Slave", "Unpromoted") for instance in resource.instances
+        )
+        failed = any(instance.failed for instance in resource.instances)
+        if (
+            resource.wanted
             and not (demoted or failed)
-            and (one.unpromoted or not (one.failures or one.counts))
+            and (resource.unpromoted or not (resource.failures or resource.counts))
         ):
             yield entry
 
 
 def obstacle(cluster: ClusterState) -> str:
-    """What keeps the cluster from starting any resource; empty if the status shows nothing."""
+    """Returns what keeps the cluster from starting any resource, or an empty string if the status shows
+    nothing."""
     online = [node for node in cluster.nodes if node.online]
-    # With no-quorum-policy=ignore, others run without quorum.
+    # With no-quorum-policy=ignore, resources run without quorum.
     running = any(cluster.sure.intersection(resource.nodes) for resource in cluster.resources)
     if not cluster.dc and "dc" not in cluster.unshown:
         return "there is no designated controller"
@@ -73,7 +87,7 @@ def obstacle(cluster: ClusterState) -> str:
         return "the cluster has no quorum"
     if cluster.lacks_fence_device and not running:
         return "fencing is enabled, but there is no fence device"
-    if online and all(one.standby or one.maintenance for one in online):
+    if online and all(node.standby or node.maintenance for node in online):
         return "every node that is online is in standby or maintenance"
     if cluster.quorate and any(node.unclean for node in cluster.nodes):
         return "a node has to be fenced first"

@@ -53,11 +53,11 @@ from .._trouble import State, troubles, with_agent_error
     shows=Condition.RESOURCE_FAULTY,
 )
 def resource_blocked(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for one in troubles(cluster, State.BLOCKED):
-        cause = meaning(one.failures[0]) if one.failures else ""
-        found = one.finding(
-            f"resource '{one.copies.id}' is blocked",
+    for trouble in troubles(cluster, State.BLOCKED):
+        cause = meaning(trouble.failures[0]) if trouble.failures else ""
+        finding = trouble.finding(
+            f"resource '{trouble.instances.id}' is blocked",
             f"{cause}{'; ' * bool(cause)}the cluster does not touch it until its node is fenced or the"
             " failure is cleaned up",
         )
-        yield with_agent_error(found, one.failures, log)
+        yield with_agent_error(finding, trouble.failures, log)

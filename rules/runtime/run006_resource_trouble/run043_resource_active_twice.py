@@ -49,13 +49,13 @@ from .._trouble import State, troubles
     advice="stop the copy that the cluster did not start, and disable its start at boot; then: crm_resource --refresh",
 )
 def resource_active_twice(cluster: ClusterState) -> Findings:
-    for one in troubles(cluster, State.TWICE):
+    for trouble in troubles(cluster, State.TWICE):
         why = "it may run only once: data that both copies write can be damaged"
-        kind, _, script = one.copies.first.agent.partition(":")
+        kind, _, script = trouble.instances.first.agent.partition(":")
         if kind == "lsb":
             status = sh("{} status", f"/etc/init.d/{script}")
             why += f"; or its init script is not LSB-compliant: {status} must exit with 3 where it is stopped"
-        yield one.finding(
-            f"resource '{one.copies.id}' is active on {' and '.join(one.copies.nodes)} at the same time",
+        yield trouble.finding(
+            f"resource '{trouble.instances.id}' is active on {' and '.join(trouble.instances.nodes)} at the same time",
             why,
         )

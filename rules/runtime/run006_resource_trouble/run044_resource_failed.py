@@ -59,38 +59,39 @@ def resource_failed(
     primitives = () if isinstance(pacemaker, Unknown) else pacemaker.primitives
     agents = {primitive.id: primitive.agent.name for primitive in primitives if primitive.agent}
     notes = {} if isinstance(pacemaker, Unknown) else _notes(cluster, pacemaker, reasons)
-    for trouble in troubles(cluster, State.FAILED, State.STOPPED, State.UNLISTED):
-        one = trouble._replace(agent=agents.get(trouble.copies.id, ""))
-        banned = ", ".join(count.node for count in one.copies.banned)
-        if one.state is State.FAILED:
-            found = one.finding(f"resource '{one.copies.id}' has failed")
-        elif one.state is State.UNLISTED:
-            lasting = banned or any(not failure.interval for failure in one.failures)
-            found = one.finding(
-                f"resource '{one.copies.id}' failed"
+    for reported in troubles(cluster, State.FAILED, State.STOPPED, State.UNLISTED):
+        trouble = reported._replace(agent=agents.get(reported.instances.id, ""))
+        banned = ", ".join(count.node for count in trouble.instances.banned)
+        if trouble.state is State.FAILED:
+            finding = trouble.finding(f"resource '{trouble.instances.id}' has failed")
+        elif trouble.state is State.UNLISTED:
+            lasting = banned or any(not failure.interval for failure in trouble.failures)
+            finding = trouble.finding(
+                f"resource '{trouble.instances.id}' failed"
                 + (f" and may not start on {banned} any more" if banned else ""),
                 severity=None if lasting else Severity.WARNING,
             )
         else:
-            found = one.finding(
-                f"resource '{one.copies.id}' is stopped"
+            finding = trouble.finding(
+                f"resource '{trouble.instances.id}' is stopped"
                 + (f" and may not start on {banned} any more" if banned else "")
             )
-        found = found._replace(notes=(*found.notes, *notes.get(one.copies.id, ())))
-        yield with_agent_error(found, one.failures, log)
+        finding = finding._replace(notes=(*finding.notes, *notes.get(trouble.instances.id, ())))
+        yield with_agent_error(finding, trouble.failures, log)
 
 
 def _notes(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons) -> dict[str, list[Note]]:
-    """By failed resource: why it starts on no other node, and what is down with it."""
-    stopped, found = down(cluster), dict[str, list[Note]]()
-    if not any(one.failures or one.banned for one in stopped.values()):
-        return found
+    """Returns notes by failed resource: why it starts on no other node, and which resources are down with
+    it."""
+    stopped, notes = down(cluster), dict[str, list[Note]]()
+    if not any(instances.failures or instances.banned for instances in stopped.values()):
+        return notes
     explanation = Explanation(pacemaker, cluster, reasons)
     for name in stopped:
         if any(reason.ids for reason in reasons.of(Question(name)).reasons):
-            said = f"it starts nowhere: {explanation.why(Question(name))}"
-            found[name] = [Note(shown(f'id="{name}" role="Stopped"'), said)]
-    for name, first in explanation.waiting.firsts(stopped).items():
-        if name != first and stopped[name].wanted:
-            found.setdefault(first, []).append(waits(explanation.waiting, name))
-    return found
+            text = f"it starts nowhere: {explanation.why(Question(name))}"
+            notes[name] = [Note(shown(f'id="{name}" role="Stopped"'), text)]
+    for name, root in explanation.waiting.firsts(stopped).items():
+        if name != root and stopped[name].wanted:
+            notes.setdefault(root, []).append(waits(explanation.waiting, name))
+    return notes

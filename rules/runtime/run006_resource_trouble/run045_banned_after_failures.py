@@ -51,12 +51,12 @@ from .._trouble import State, troubles, with_agent_error
     shows=Condition.RESOURCE_FAULTY,
 )
 def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for one in troubles(cluster, State.BANNED):
-        banned = one.copies.banned
+    for trouble in troubles(cluster, State.BANNED):
+        banned = trouble.instances.banned
         times = max(count.failures for count in banned)
-        often = f" after {times} failures" if 1 < times < INFINITY else ""
-        found = one.finding(
-            f"resource '{one.copies.id}' may not run on {', '.join(c.node for c in banned)} any more{often}",
+        after = f" after {times} failures" if 1 < times < INFINITY else ""
+        finding = trouble.finding(
+            f"resource '{trouble.instances.id}' may not run on {', '.join(count.node for count in banned)} any more{after}",
             "a failover to that node does not work",
         )
-        yield with_agent_error(found, one.failures, log)
+        yield with_agent_error(finding, trouble.failures, log)

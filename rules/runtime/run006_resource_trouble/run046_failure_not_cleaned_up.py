@@ -48,7 +48,7 @@ from .._trouble import State, troubles
     shows=Condition.RESOURCE_FAULTY,
 )
 def failure_not_cleaned_up(cluster: ClusterState) -> Findings:
-    for one in troubles(cluster, State.RECOVERED):
-        yield one.finding(
-            f"resource '{one.copies.id}' failed earlier", "the cluster has recovered it"
+    for trouble in troubles(cluster, State.RECOVERED):
+        yield trouble.finding(
+            f"resource '{trouble.instances.id}' failed earlier", "the cluster has recovered it"
         )

@@ -52,9 +52,9 @@ from .._trouble import State, troubles
 def resource_orphaned(cluster: ClusterState) -> Findings:
     if cluster.at_work:
         return
-    found = (troubles(cluster, State.ORPHANED, fencing=kind) for kind in (False, True))
-    for one in chain.from_iterable(found):
-        yield one.finding(
-            f"resource '{one.copies.id}' runs on {', '.join(one.copies.nodes)} but is no longer configured",
+    orphans = (troubles(cluster, State.ORPHANED, fencing=fencing) for fencing in (False, True))
+    for trouble in chain.from_iterable(orphans):
+        yield trouble.finding(
+            f"resource '{trouble.instances.id}' runs on {', '.join(trouble.instances.nodes)} but is no longer configured",
             "nothing monitors or stops it",
         )

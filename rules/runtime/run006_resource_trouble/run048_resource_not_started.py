@@ -74,52 +74,64 @@ INTENDED = "this may be on purpose"
 def resource_not_started(
     cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons, log: Log | Unknown
 ) -> Findings:
-    # One finding for all that wait for the same resource.
-    stopped = {one.copies.id: one for one in standing_still(cluster, pacemaker, reasons)}
-    found: dict[str, list[Still]] = {}
+    # Resources that wait for the same resource share one finding.
+    stopped = {
+        resource.instances.id: resource for resource in standing_still(cluster, pacemaker, reasons)
+    }
+    by_root: dict[str, list[Still]] = {}
     explanation = Explanation(pacemaker, cluster, reasons)
-    for name, first in explanation.waiting.firsts(stopped).items():
-        found.setdefault(first, []).append(stopped[name])
-    for first, waiting in found.items():
-        others = [one for one in waiting if one.copies.id != first]
-        yield _stopped(cluster, explanation, reasons, stopped[first], others, log)
+    for name, root in explanation.waiting.firsts(stopped).items():
+        by_root.setdefault(root, []).append(stopped[name])
+    for root, waiting in by_root.items():
+        others = [resource for resource in waiting if resource.instances.id != root]
+        yield _stopped(cluster, explanation, reasons, stopped[root], others, log)
 
 
 def _stopped(
     cluster: ClusterState,
     explanation: Explanation,
     reasons: Reasons,
-    still: Still,
+    stopped: Still,
     others: list[Still],
     log: Log | Unknown,
 ) -> Finding:
-    copies = still.copies
-    unfit = [one for one in cluster.unfit if plain(one.resource) == copies.id]
-    question = Question(copies.id)
-    confirmed = reasons.of(question).reasons
-    if unfit:
-        more, why = f": {told(unfit[0])}", meaning(unfit[0])
-    elif still.purpose and confirmed:
-        more, why = f": {confirmed[0].summary}", f"{INTENDED}: {explanation.why(question)}"
-    elif still.purpose:
-        more, why = f": {still.purpose}", INTENDED
+    instances = stopped.instances
+    failed_probes = [
+        failure for failure in cluster.unfit if plain(failure.resource) == instances.id
+    ]
+    query = Question(instances.id)
+    confirmed = reasons.of(query).reasons
+    if failed_probes:
+        detail, why = f": {told(failed_probes[0])}", meaning(failed_probes[0])
+    elif stopped.purpose and confirmed:
+        detail, why = f": {confirmed[0].summary}", f"{INTENDED}: {explanation.why(query)}"
+    elif stopped.purpose:
+        detail, why = f": {stopped.purpose}", INTENDED
     else:
-        more = f", because {confirmed[0].summary}" if confirmed else ", although it should run"
-        why = explanation.why(question)
-    found = Finding(
-        f"resource '{copies.id}' is stopped on all nodes{more}",
-        at=shown(f'id="{copies.id}" role="Stopped"'),
+        detail = f", because {confirmed[0].summary}" if confirmed else ", although it should run"
+        why = explanation.why(query)
+    finding = Finding(
+        f"resource '{instances.id}' is stopped on all nodes{detail}",
+        at=shown(f'id="{instances.id}" role="Stopped"'),
         notes=(
-            *(waits(explanation.waiting, one.copies.id) for one in others),
-            *(Note(shown(f'id="{name}"'), f"it is in '{name}'") for name in copies.first.parents),
-            *(Note(shown(f'node name="{one.node}"'), told(one)) for one in unfit[1:]),
+            *(waits(explanation.waiting, other.instances.id) for other in others),
+            *(
+                Note(shown(f'id="{name}"'), f"it is in '{name}'")
+                for name in instances.first.parents
+            ),
+            *(
+                Note(shown(f'node name="{failure.node}"'), told(failure))
+                for failure in failed_probes[1:]
+            ),
         ),
         why=why,
-        fix=guided(sh("correct that; then: crm_resource --refresh --resource={}", copies.id))
-        if unfit
-        else next_step(reasons, copies.id),
-        severity=Severity.ERROR if unfit else still.severity,
-        about=resources(copies.id, *(one.copies.id for one in others), *copies.first.parents),
-        data=None if unfit else KeptFromRunning(bool(confirmed)),
+        fix=guided(sh("correct that; then: crm_resource --refresh --resource={}", instances.id))
+        if failed_probes
+        else next_step(reasons, instances.id),
+        severity=Severity.ERROR if failed_probes else stopped.severity,
+        about=resources(
+            instances.id, *(other.instances.id for other in others), *instances.first.parents
+        ),
+        data=None if failed_probes else KeptFromRunning(bool(confirmed)),
     )
-    return with_agent_error(found, unfit, log)
+    return with_agent_error(finding, failed_probes, log)

@@ -71,17 +71,22 @@ from .._trouble import shown, with_agent_error
     advice="fix the cause on that node, then: crm_resource --cleanup",
 )
 def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unknown) -> Findings:
-    found = {copies.id: copies for copies in by_resource(cluster)} if cluster.unfit else {}
-    for one in cluster.unfit:
-        name = plain(one.resource)
-        copies, resource = found.get(name), pacemaker.resources.get(name)
-        if copies is None or resource is None or not copies.nodes or one.node in copies.nodes:
+    by_id = {instances.id: instances for instances in by_resource(cluster)} if cluster.unfit else {}
+    for failure in cluster.unfit:
+        name = plain(failure.resource)
+        instances, resource = by_id.get(name), pacemaker.resources.get(name)
+        if (
+            instances is None
+            or resource is None
+            or not instances.nodes
+            or failure.node in instances.nodes
+        ):
             continue
-        if copies.wanted and not kept_from(pacemaker, {one.node.lower()})(resource):
-            unfit = Finding(
-                f"resource '{name}' cannot run on {one.node}: {told(one)}",
-                at=shown(f'node name="{one.node}" resource_history id="{name}"'),
-                why=meaning(one) or "a failover to that node does not work",
+        if instances.wanted and not kept_from(pacemaker, {failure.node.lower()})(resource):
+            finding = Finding(
+                f"resource '{name}' cannot run on {failure.node}: {told(failure)}",
+                at=shown(f'node name="{failure.node}" resource_history id="{name}"'),
+                why=meaning(failure) or "a failover to that node does not work",
                 about=resources(name),
             )
-            yield with_agent_error(unfit, (one,), log)
+            yield with_agent_error(finding, (failure,), log)

@@ -84,33 +84,33 @@ from hadoctor.thing import resources
 def floating_address_missing(
     cluster: ClusterState, interfaces: Interfaces, pacemaker: Pacemaker, running: RunningMap
 ) -> Findings:
-    own = cluster.name_of(running.own_id)
-    if own is None or own not in cluster.sure or cluster.at_work:
+    own_name = cluster.name_of(running.own_id)
+    if own_name is None or own_name not in cluster.sure or cluster.at_work:
         return
-    found = {copies.id: copies for copies in by_resource(cluster)}
+    by_id = {instances.id: instances for instances in by_resource(cluster)}
     busy = {plain(name) for name in cluster.pending}
     for vip in addresses(pacemaker):
-        copies = found.get(vip.resource.id)
-        if vip.literal is None or vip.lvs or vip.resource.clone or copies is None:
+        instances = by_id.get(vip.resource.id)
+        if vip.literal is None or vip.lvs or vip.resource.clone or instances is None:
             continue
-        here = vip.literal.loopback or interfaces.own(vip.literal) is not None
-        steady = copies.nodes == (own,) and copies.first.role.lower() == "started"
-        known = copies.id in busy or copies.failures or copies.first.failed
-        if here or known or not steady:
+        has_address = vip.literal.loopback or interfaces.own(vip.literal) is not None
+        started_here = instances.nodes == (own_name,) and instances.first.role.lower() == "started"
+        cluster_knows = instances.id in busy or instances.failures or instances.first.failed
+        if has_address or cluster_knows or not started_here:
             continue
-        managed = copies.first.managed and not cluster.maintenance
-        watched = recurring(pacemaker, vip.resource)
-        restart = sh("crm_resource --restart --resource={}", copies.id)
+        managed = instances.first.managed and not cluster.maintenance
+        monitors = recurring(pacemaker, vip.resource)
+        restart = sh("crm_resource --restart --resource={}", instances.id)
         yield Finding(
-            f"address {vip.literal} of resource '{copies.id}' is missing on this node, where the resource runs",
+            f"address {vip.literal} of resource '{instances.id}' is missing on this node, where the resource runs",
             at=evidence("ip -j addr", f"no {vip.literal}"),
             why="clients get no answer, and the cluster does nothing: it does not manage the resource"
             if not managed
             else "clients get no answer until the next monitor notices it"
-            if watched
+            if monitors
             else "clients get no answer, and the cluster does not notice it: the resource has no monitor",
             fix=guided(f"restart it, and what depends on it: {restart}")
-            if managed and not watched
+            if managed and not monitors
             else None,
-            about=resources(copies.id),
+            about=resources(instances.id),
         )

@@ -43,7 +43,8 @@ BAD = {
     "Failed": "the disk reports errors",
     "Diskless": "its disk is detached",
 }
-"""By the state of the disk on this node. An outdated one is old, but complete."""
+"""The meaning of the unusable states of the local disk. Outdated is not listed: its data is old, but
+complete."""
 
 
 @rule(

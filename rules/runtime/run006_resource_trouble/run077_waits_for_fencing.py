@@ -62,9 +62,9 @@ def waits_for_fencing(cluster: ClusterState) -> Findings:
         if lost.online or not lost.unclean:
             continue
         waiting = [
-            copies.id
-            for copies in by_resource(cluster)
-            if copies.nodes == (lost.name,) and copies.wanted and not copies.is_fencing
+            instances.id
+            for instances in by_resource(cluster)
+            if instances.nodes == (lost.name,) and instances.wanted and not instances.is_fencing
         ]
         if waiting:
             are = "is" if len(waiting) == 1 else "are"

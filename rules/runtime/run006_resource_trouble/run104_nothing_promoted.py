@@ -66,28 +66,34 @@ from ._standing_still import next_step, weighed
     advice="check the replication, and the scores: crm_simulate --live-check --show-scores | grep promotion",
 )
 def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons) -> Findings:
-    found = by_resource(cluster)
-    demoted = [one for one in found if one.unpromoted and _should_be(one, pacemaker)]
+    all_instances = by_resource(cluster)
+    demoted = [
+        instances
+        for instances in all_instances
+        if instances.unpromoted and _should_be(instances, pacemaker)
+    ]
     explanation = Explanation(pacemaker, cluster, reasons)
-    for copies, severity, purpose in weighed(cluster, pacemaker, reasons, demoted):
-        question = Question(copies.id, promoted=True)
-        explained = bool(reasons.of(question).reasons)
-        waits = explanation.waiting.firsts([copies.id, *(one.id for one in found if not one.nodes)])
-        waiting = (name for name in waits if waits[name] == copies.id)
+    for instances, severity, purpose in weighed(cluster, pacemaker, reasons, demoted):
+        query = Question(instances.id, promoted=True)
+        explained = bool(reasons.of(query).reasons)
+        roots = explanation.waiting.firsts(
+            [instances.id, *(other.id for other in all_instances if not other.nodes)]
+        )
+        waiting = (name for name in roots if roots[name] == instances.id)
         yield Finding(
-            f"no instance of '{copies.id}' is promoted",
-            at=shown(f'id="{copies.id}" role="{copies.first.role}"'),
-            why=purpose if purpose and not explained else explanation.why(question),
-            fix=next_step(reasons, copies.id),
+            f"no instance of '{instances.id}' is promoted",
+            at=shown(f'id="{instances.id}" role="{instances.first.role}"'),
+            why=purpose if purpose and not explained else explanation.why(query),
+            fix=next_step(reasons, instances.id),
             severity=None if severity is Severity.ERROR else severity,
-            about=resources(copies.id, *copies.first.parents, *waiting),
+            about=resources(instances.id, *instances.first.parents, *waiting),
             data=KeptFromRunning(explained),
         )
 
 
-def _should_be(copies: Instances, pacemaker: Pacemaker) -> bool:
-    resource = pacemaker.resources.get(copies.id)
-    if resource is None or not copies.wanted:
+def _should_be(instances: Instances, pacemaker: Pacemaker) -> bool:
+    resource = pacemaker.resources.get(instances.id)
+    if resource is None or not instances.wanted:
         return False
     settings = map(resource.meta, ("target-role", "promoted-max", "master-max"))
     return not any(

@@ -65,19 +65,19 @@ from .._trouble import shown
 def waits_for_stopped_resource(
     cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons
 ) -> Findings:
-    down = {copies.id: copies for copies in by_resource(cluster) if not copies.nodes}
-    if cluster.at_work or not any(copies.stopped for copies in down.values()):
+    down = {instances.id: instances for instances in by_resource(cluster) if not instances.nodes}
+    if cluster.at_work or not any(instances.stopped for instances in down.values()):
         return
     waiting: dict[str, list[str]] = {}
     explanation = Explanation(pacemaker, cluster, reasons)
-    for name, first in explanation.waiting.firsts(down).items():
-        if down[name].wanted and down[first].stopped:
-            waiting.setdefault(first, []).append(name)
-    for first, names in waiting.items():
+    for name, root in explanation.waiting.firsts(down).items():
+        if down[name].wanted and down[root].stopped:
+            waiting.setdefault(root, []).append(name)
+    for root, names in waiting.items():
         yield Finding(
-            f"{quoted(names)} cannot run while '{first}' is stopped",
+            f"{quoted(names)} cannot run while '{root}' is stopped",
             at=shown(f'id="{names[0]}" role="Stopped"'),
             why="; ".join(f"{name}: {explanation.why(Question(name))}" for name in names[:3]),
-            fix=guided(f"start '{first}' by removing its target-role"),
-            about=resources(first, *down[first].first.parents),
+            fix=guided(f"start '{root}' by removing its target-role"),
+            about=resources(root, *down[root].first.parents),
         )

@@ -59,21 +59,29 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
             at=evidence("crm_mon", "No active resources"),
             why="without -r, crm_mon does not list stopped resources",
         )
-    troubled = [one.id for one in by_resource(cluster) if not one.is_fencing and _holds_up(one)]
+    troubled = [
+        instances.id
+        for instances in by_resource(cluster)
+        if not instances.is_fencing and _holds_up(instances)
+    ]
     cut_off = [attribute for attribute in cluster.attributes if attribute.value == "0"][:8]
-    unfit = {plain(one.resource): one for one in reversed(cluster.unfit)}
-    for one in idle(cluster, pacemaker):
-        refused = (failure for failure in one.copies.failures if failure.task == "promote")
-        down = [name for name in troubled[:5] if name != one.copies.id]
-        if failure := next(refused, unfit.get(one.copies.id)):
-            cleanup = sh("crm_resource --refresh --resource={}", one.copies.id)
+    failed_probes = {plain(probe.resource): probe for probe in reversed(cluster.unfit)}
+    for resource in idle(cluster, pacemaker):
+        failed_promotes = (
+            failure for failure in resource.instances.failures if failure.task == "promote"
+        )
+        down = [name for name in troubled[:5] if name != resource.instances.id]
+        if failure := next(failed_promotes, failed_probes.get(resource.instances.id)):
+            cleanup = sh("crm_resource --refresh --resource={}", resource.instances.id)
             fix = guided(f"correct that; then: {cleanup}")
-            message = f"{one.words}: {said(failure)}"
-            yield Finding(message, shown(one.line), why=meaning(failure), fix=fix, about=one.about)
+            message = f"{resource.description}: {said(failure)}"
+            yield Finding(
+                message, shown(resource.line), why=meaning(failure), fix=fix, about=resource.about
+            )
             continue
         yield Finding(
-            f"{one.words}; the status does not show why",
-            at=shown(one.line),
+            f"{resource.description}; the status does not show why",
+            at=shown(resource.line),
             notes=tuple(
                 Note(shown(f'name="{ping.name}" value="0"'), f"{ping.node} reaches no ping target")
                 for ping in cut_off
@@ -82,12 +90,12 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
             if down
             else "constraints and scores decide that, and they are not in the status",
             severity=Severity.WARNING if down else None,
-            about=one.about,
+            about=resource.about,
         )
 
 
-def _holds_up(one: Instances) -> bool:
-    """Returns whether it is not available to the resources that need it."""
-    if one.nodes:
-        return one.unpromoted or any(instance.failed for instance in one.instances)
-    return bool(one.first.role and (one.stopped or one.failures or one.counts))
+def _holds_up(resource: Instances) -> bool:
+    """Returns whether a resource is unavailable to the resources that need it."""
+    if resource.nodes:
+        return resource.unpromoted or any(instance.failed for instance in resource.instances)
+    return bool(resource.first.role and (resource.stopped or resource.failures or resource.counts))

@@ -48,5 +48,7 @@ from ._status_only import idle, obstacle
 )
 def held_back_by_cluster(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     why = obstacle(cluster)
-    for one in idle(cluster, pacemaker) if why else ():
-        yield Finding(f"{one.words}: {why}", at=shown(one.line), about=one.about)
+    for resource in idle(cluster, pacemaker) if why else ():
+        yield Finding(
+            f"{resource.description}: {why}", at=shown(resource.line), about=resource.about
+        )

@@ -60,16 +60,19 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
             fix=guided(f"when the work is done: {Shell.NONE.delete_property(name)}"),
         )
         return
-    found = [one for one in by_resource(cluster) if not one.first.orphaned]
-    if disabled := [one.id for one in found if one.stopped]:
+    configured = [resource for resource in by_resource(cluster) if not resource.first.orphaned]
+    if disabled := [resource.id for resource in configured if resource.stopped]:
         yield _finding(disabled, "disabled", 'target_role="Stopped"', "target-role")
-    kept = {node.name for node in cluster.nodes if node.maintenance}
+    in_maintenance = {node.name for node in cluster.nodes if node.maintenance}
     unmanaged = [
-        one.id
-        for one in found
+        resource.id
+        for resource in configured
         if not any(
-            instance.managed or instance.failed or instance.blocked or kept & {*instance.nodes}
-            for instance in one.instances
+            instance.managed
+            or instance.failed
+            or instance.blocked
+            or in_maintenance & {*instance.nodes}
+            for instance in resource.instances
         )
     ]
     if unmanaged:

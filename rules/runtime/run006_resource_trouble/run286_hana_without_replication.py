@@ -46,31 +46,34 @@ from .._trouble import shown
 )
 def hana_without_replication(cluster: ClusterState) -> Findings:
     roles = [attribute for attribute in cluster.attributes if attribute.name.endswith("_roles")]
-    off = [role for role in roles if role.value.split(":")[1:2] == ["N"]]
-    if not off:
+    unreplicated = [role for role in roles if role.value.split(":")[1:2] == ["N"]]
+    if not unreplicated:
         return
-    sid = off[0].name.split("_")[1]
-    primary = any(":P:" in role.value for role in roles if role.name == off[0].name)
+    sid = unreplicated[0].name.split("_")[1]
+    has_primary = any(":P:" in role.value for role in roles if role.name == unreplicated[0].name)
     # Most clones are listed without their agent.
     databases = [
-        one.id
-        for one in by_resource(cluster)
-        if ":SAPHana" in one.first.agent
-        or (not one.first.agent and (sid in one.id.lower() or "hana" in one.id.lower()))
+        instances.id
+        for instances in by_resource(cluster)
+        if ":SAPHana" in instances.first.agent
+        or (
+            not instances.first.agent
+            and (sid in instances.id.lower() or "hana" in instances.id.lower())
+        )
     ]
     steps = (
         "register it as the secondary (hdbnsutil -sr_register)"
-        if primary
+        if has_primary
         else "enable replication on the site with the good data (hdbnsutil -sr_enable) and register"
         " the other one (hdbnsutil -sr_register)"
     )
     yield Finding(
-        f"HANA's system replication is off on {quoted([*dict.fromkeys(one.node for one in off)], 8)}",
-        at=shown(f'name="{off[0].name}" value="{off[0].value}"'),
-        why=f"the N in {off[0].name} means neither primary nor secondary, and the agent does not"
+        f"HANA's system replication is off on {quoted([*dict.fromkeys(role.node for role in unreplicated)], 8)}",
+        at=shown(f'name="{unreplicated[0].name}" value="{unreplicated[0].value}"'),
+        why=f"the N in {unreplicated[0].name} means neither primary nor secondary, and the agent does not"
         " start such a database",
         fix=guided(
             f"in maintenance mode, {steps}; then clear the fail counts: crm_resource --cleanup"
         ),
-        about=resources(*databases or [off[0].name]),
+        about=resources(*databases or [unreplicated[0].name]),
     )

@@ -18,36 +18,40 @@ from hadoctor.source import Span
 
 MOST = 3
 LOGGED = "fence-agent"
-"""What fence agents print, in `facts/logs/messages.txt`. The fencer passes it on to nobody but the log."""
+"""The kind of log line, in `facts/logs/messages.txt`, that fence agents print. The fencer passes their
+output only to the log."""
 
 
-def with_reason(found: Finding, log: Log | Unknown, agents: Iterable[str]) -> Finding:
-    """Adds why one of these agents, such as stonith:fence_ipmilan, failed: its own words in the log."""
+def with_reason(finding: Finding, log: Log | Unknown, agents: Iterable[str]) -> Finding:
+    """Returns the finding with a note that quotes what one of these agents, such as stonith:fence_ipmilan,
+    logged."""
     names = {agent.rpartition(":")[2] for agent in agents}
     if isinstance(log, Unknown):
-        return found
-    every: list[Event | Symptom] = [*log.symptoms, *log.between(log.since)]
-    said = [one for one in every if one.kind == LOGGED and one.values.get("agent") in names]
-    if not said:
-        return found
-    last = said[-1]
+        return finding
+    entries: list[Event | Symptom] = [*log.symptoms, *log.between(log.since)]
+    messages = [
+        entry for entry in entries if entry.kind == LOGGED and entry.values.get("agent") in names
+    ]
+    if not messages:
+        return finding
+    last = messages[-1]
     # All lines of a run have the agent's process ID before "stderr".
-    run = last.line.partition(" stderr: ")[0].split()[-1]
-    lines = dict.fromkeys(bare(one.line) for one in said if run in one.line)
-    told = " | ".join(complaints_in(lines)[-MOST:]) or bare(last.line)
-    note = Note(evidence(last.origin, told), "the message of the fence agent")
-    return found.quoting(last.values["agent"], gist(lines))._replace(notes=(*found.notes, note))
+    process = last.line.partition(" stderr: ")[0].split()[-1]
+    lines = dict.fromkeys(bare(message.line) for message in messages if process in message.line)
+    text = " | ".join(complaints_in(lines)[-MOST:]) or bare(last.line)
+    note = Note(evidence(last.origin, text), "the message of the fence agent")
+    return finding.quoting(last.values["agent"], gist(lines))._replace(notes=(*finding.notes, note))
 
 
 def by_target(history: FenceHistory) -> dict[str, list[FenceEvent]]:
-    """The events of each node that was to be fenced, the newest first."""
-    found: dict[str, list[FenceEvent]] = {}
+    """Returns the events of each node that was to be fenced, the newest first."""
+    events: dict[str, list[FenceEvent]] = {}
     for event in history.events:
-        found.setdefault(event.target, []).append(event)
-    return found
+        events.setdefault(event.target, []).append(event)
+    return events
 
 
 def shown(event: FenceEvent) -> Span:
-    """What stonith_admin prints of an event."""
+    """Returns what stonith_admin prints for an event, as evidence."""
     line = f'action="{event.action}" target="{event.target}" status="{event.status}"'
     return evidence("stonith_admin --history '*' --verbose", line)

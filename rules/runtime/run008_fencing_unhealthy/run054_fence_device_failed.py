@@ -54,11 +54,11 @@ FAILED = (State.BLOCKED, State.FAILED, State.STOPPED, State.BANNED, State.RECOVE
     shows=Condition.FENCE_DEVICE_FAILED | Condition.RESOURCE_FAULTY,
 )
 def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for one in troubles(cluster, *FAILED, fencing=True):
-        works = one.state in (State.BANNED, State.RECOVERED)
-        banned = ", ".join(count.node for count in one.copies.banned)
-        found = one.finding(
-            f"fence device '{one.copies.id}' "
+    for trouble in troubles(cluster, *FAILED, fencing=True):
+        works = trouble.state in (State.BANNED, State.RECOVERED)
+        banned = ", ".join(count.node for count in trouble.instances.banned)
+        finding = trouble.finding(
+            f"fence device '{trouble.instances.id}' "
             + ("failed earlier" if works else "has failed")
             + (f" and may not run on {banned} any more" if banned else ""),
             "it may fail again when a node must be fenced"
@@ -66,4 +66,4 @@ def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
             else "it will probably fail when a node must be fenced",
             Severity.WARNING if works else None,
         )
-        yield with_reason(found, log, (one.copies.first.agent,))
+        yield with_reason(finding, log, (trouble.instances.first.agent,))

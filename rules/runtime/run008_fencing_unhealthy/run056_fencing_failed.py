@@ -78,14 +78,18 @@ def fencing_failed(
         state = nodes.get(target)
         lost = state is not None and state.unclean
         by = f" by {last.delegate}" if last.delegate else ""
-        given = f": {last.reason}" if last.reason else ""
-        used = [name for one in coverage if one.node == target for name in one.devices]
-        # It prints nothing, whatever the result.
-        test = " && ".join((*(sh("stonith_admin --query={}", name) for name in used), "echo works"))
-        device = f" with {listed(map(repr, used))}" if used else ""
-        tested = f" (test: {test})" if used else ""
-        found = Finding(
-            f"the last fencing of '{target}'{device} failed ({last.action}{by}, {last.completed}){given}",
+        reason = f": {last.reason}" if last.reason else ""
+        device_names = [
+            name for entry in coverage if entry.node == target for name in entry.devices
+        ]
+        # stonith_admin --query prints nothing, whatever the result.
+        test = " && ".join(
+            (*(sh("stonith_admin --query={}", name) for name in device_names), "echo works")
+        )
+        with_devices = f" with {listed(map(repr, device_names))}" if device_names else ""
+        test_hint = f" (test: {test})" if device_names else ""
+        finding = Finding(
+            f"the last fencing of '{target}'{with_devices} failed ({last.action}{by}, {last.completed}){reason}",
             at=shown(last),
             why="its resources stay down until it is certain that the node is off"
             if lost
@@ -94,11 +98,11 @@ def fencing_failed(
             else "the next fencing may fail as well",
             severity=Severity.ERROR if lost else None,
             fix=guided(
-                f"correct its fence device{tested}, then fence it: "
+                f"correct its fence device{test_hint}, then fence it: "
                 + sh("stonith_admin --reboot={}", target)
                 if lost
                 else f"test its fence device: {test}"
-                if used
+                if device_names
                 else sh("test its fence device, which stonith_admin --list={} names", target)
             )
             if state is not None or not nodes
@@ -106,4 +110,4 @@ def fencing_failed(
             about=(node(target), *(() if isinstance(running, Unknown) else links(*running.links))),
             data=FailedFencing(target),
         )
-        yield with_reason(found, log, (agents[name] for name in used if name in agents))
+        yield with_reason(finding, log, (agents[name] for name in device_names if name in agents))

@@ -52,39 +52,42 @@ from . import by_target, shown
 
 TIMES = 3
 REASONS = ("fenced-because", "failed-stop")
-"""Log lines in `facts/logs/messages.txt`."""
+"""The kinds of log line, in `facts/logs/messages.txt`, that say why a node is fenced."""
 WITHIN = 3600
-"""Seconds."""
 
 
 @rule("RUN057", severity=Severity.WARNING, layer="fencing", when=When.NOW, shows=Condition.FENCED)
 def fenced_repeatedly(
     history: FenceHistory, cluster: ClusterState | Unknown, log: Log | Unknown
 ) -> Findings:
-    known = {} if isinstance(cluster, Unknown) else {node.name: node for node in cluster.nodes}
+    nodes = {} if isinstance(cluster, Unknown) else {node.name: node for node in cluster.nodes}
     for target, events in by_target(history).items():
-        downs = [event for event in events if event.took_down]
-        times = sorted(filter(None, (event.time for event in downs)))
+        fencings = [event for event in events if event.took_down]
+        times = sorted(filter(None, (event.time for event in fencings)))
         if len(times) < TIMES or times[-1] - times[-TIMES] > WITHIN:
             continue
-        ago = 0.0 if isinstance(log, Unknown) else log.now - times[-1]
-        # As regular as it was, the next time would have come by now.
-        again = not isinstance(log, Unknown) and ago <= times[-1] - times[-TIMES]
-        state = known.get(target)
-        away = state is not None and (state.pending or state.unclean or not state.online)
-        kept = state is not None and state.maintenance
+        age = 0.0 if isinstance(log, Unknown) else log.now - times[-1]
+        # At its earlier rate, the node would have been fenced again by now, unless the loop has ended.
+        is_ongoing = not isinstance(log, Unknown) and age <= times[-1] - times[-TIMES]
+        state = nodes.get(target)
+        is_absent = state is not None and (state.pending or state.unclean or not state.online)
+        in_maintenance = state is not None and state.maintenance
         yield Finding(
             f"node '{target}' was fenced {TIMES} times or more within an hour",
-            at=shown(downs[0]),
+            at=shown(fencings[0]),
             notes=tuple(_logged(log, target)),
             why="each time it came back with the fault that it was fenced for",
-            severity=Severity.ERROR if again and away else Severity.INFO if ago > WITHIN else None,
+            severity=Severity.ERROR
+            if is_ongoing and is_absent
+            else Severity.INFO
+            if age > WITHIN
+            else None,
             fix=guided(
                 sh(
                     "stop this until the fault is corrected: crm_attribute --node={} --name=maintenance --update=true",
                     target,
                 )
-                if again and not kept
+                if is_ongoing and not in_maintenance
                 else sh("when the fault is corrected: stonith_admin --cleanup --history={}", target)
             ),
             about=(node(target),),
@@ -92,7 +95,8 @@ def fenced_repeatedly(
 
 
 def _logged(log: Log | Unknown, target: str) -> Iterator[Note]:
-    """Yields why Pacemaker decided to fence the node; only the log of the node that decided it has that."""
-    for one in () if isinstance(log, Unknown) else log.symptoms:
-        if one.kind in REASONS and one.values.get("target") == target:
-            yield Note(evidence(one.origin, one.line), "the reason")
+    """Yields notes on why Pacemaker decided to fence the node. Only the log of the node that decided it has
+    them."""
+    for symptom in () if isinstance(log, Unknown) else log.symptoms:
+        if symptom.kind in REASONS and symptom.values.get("target") == target:
+            yield Note(evidence(symptom.origin, symptom.line), "the reason")

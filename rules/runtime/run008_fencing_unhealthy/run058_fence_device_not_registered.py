@@ -69,7 +69,7 @@ def fence_device_not_registered(
     if any(location.pattern for location in pacemaker.locations):
         return
     for device in fence_devices(pacemaker):
-        names = {one.id for one in device.resource.lineage}
+        names = {holder.id for holder in device.resource.lineage}
         unsure = device.resource.meta_depends("target-role") or device.resource.clone
         if not (names & located or device.disabled or unsure or device.id in devices.registered):
             yield Finding(

@@ -68,8 +68,8 @@ from hadoctor.thing import node
 def node_without_fence_device(
     devices: FenceDevices, cluster: ClusterState, pacemaker: Pacemaker, running: RunningMap
 ) -> Findings:
-    own = cluster.name_of(running.own_id)
-    if not cluster.fencing or not pacemaker.whole or own is None:
+    own_name = cluster.name_of(running.own_id)
+    if not cluster.fencing or not pacemaker.whole or own_name is None:
         return
     # A fencer does not know the devices that a constraint bans from its node, as is usual for the device that
     # fences that very node. So it can answer only if it knows all devices, and never for its own node.
@@ -77,14 +77,14 @@ def node_without_fence_device(
     if not usable or not usable.issubset(devices.registered):
         return
     members = {node.name for node in cluster.nodes if node.type == "member"}
-    for one in devices.coverage:
-        if one.node in members and one.node != own and not one.devices:
+    for coverage in devices.coverage:
+        if coverage.node in members and coverage.node != own_name and not coverage.devices:
             yield Finding(
-                f"no fence device can fence '{one.node}'",
+                f"no fence device can fence '{coverage.node}'",
                 at=evidence(
-                    sh("stonith_admin -l {}", one.node),
+                    sh("stonith_admin -l {}", coverage.node),
                     '<list name="registered fence devices" count="0"/>',
                 ),
                 why="if it fails, its resources are not started elsewhere",
-                about=(node(one.node),),
+                about=(node(coverage.node),),
             )

@@ -21,21 +21,27 @@ from hadoctor.thing import log as line
 from .._complaints import finding, understood
 
 RECENT = 600.0
-"""Seconds. What ended before is over, or was fixed."""
+"""Trouble that ended more than this many seconds ago is over, or was fixed."""
 
 
 def logged(log: Log, *kinds: str, layer: str = "", earlier: bool = False) -> Iterator[Finding]:
-    """The lines of these kinds (`facts/logs/messages.txt`), where there are more than a healthy cluster writes.
-    `earlier`: if the current period has none, those from before it."""
+    """Yields a finding for each of these kinds of log line (`facts/logs/messages.txt`) that occurs more
+    often than in a healthy cluster.
+
+    With `earlier`, lines from before the current period count if that period has none."""
     if log.pasted:
-        for one, meant in understood(log):
-            if meant.name in kinds:
-                found = finding(one, meant, log)
-                yield found._replace(layer=layer or found.layer)
+        for complaint, meaning in understood(log):
+            if meaning.name in kinds:
+                reported = finding(complaint, meaning, log)
+                yield reported._replace(layer=layer or reported.layer)
         return
     current = {symptom.kind for symptom in log.symptoms}
-    over = [one for one in log.counted(0, log.since) if one.kind not in current] if earlier else []
-    for symptom in (*log.symptoms, *over):
+    past = (
+        [symptom for symptom in log.counted(0, log.since) if symptom.kind not in current]
+        if earlier
+        else []
+    )
+    for symptom in (*log.symptoms, *past):
         kind = known(symptom.kind)
         if symptom.kind not in kinds or kind is None or symptom.times < kind.least:
             continue

@@ -40,7 +40,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from . import logged
 
 QUIET = 10.0
-"""Seconds. A daemon with another key is rejected several times in that time."""
+"""The packets of a daemon with another key are rejected several times within this many seconds."""
 
 
 @rule(
@@ -52,9 +52,11 @@ QUIET = 10.0
     advice="compare the key and the crypto settings of all nodes, and look for another cluster on this port",
 )
 def packets_rejected_logged(log: Log, running: RunningMap | Unknown) -> Findings:
-    listed = set() if isinstance(running, Unknown) else {node.nodeid for node in running.nodes}
-    complete = isinstance(running, RunningMap) and bool(listed) and listed <= running.joined
+    nodeids = set() if isinstance(running, Unknown) else {node.nodeid for node in running.nodes}
+    all_joined = isinstance(running, RunningMap) and bool(nodeids) and nodeids <= running.joined
     times = [symptom.last for symptom in log.symptoms if symptom.kind == "key-differs"]
-    over = complete and not log.pasted and all(time and log.now - time > QUIET for time in times)
-    for found in logged(log, "key-differs"):
-        yield found._replace(severity=Severity.INFO) if over else found
+    has_ended = (
+        all_joined and not log.pasted and all(time and log.now - time > QUIET for time in times)
+    )
+    for finding in logged(log, "key-differs"):
+        yield finding._replace(severity=Severity.INFO) if has_ended else finding

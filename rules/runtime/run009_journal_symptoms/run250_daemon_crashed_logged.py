@@ -41,7 +41,7 @@ from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import log as line
 
 PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
-"""By unit."""
+"""The name of the main process of each unit."""
 
 
 @rule(
@@ -52,22 +52,22 @@ PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
     advice="read the journal of that time; after a crash, also see coredumpctl list",
 )
 def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
-    # RUN040 reports these.
-    starved = [event.time for event in log.events if event.kind == "out-of-memory"]
-    last = {
+    # RUN040 reports daemons that the OOM killer ended.
+    oom_times = [event.time for event in log.events if event.kind == "out-of-memory"]
+    last_kills = {
         event.values.get("daemon"): event
         for event in log.events
         if event.kind == "killed"
         and event.time
-        and all(abs(event.time - at) > ECHO for at in starved)
+        and all(abs(event.time - at) > ECHO for at in oom_times)
     }
     for unit, process in PROCESSES.items():
-        if (one := last.get(unit)) and stack.process(process):
+        if (kill := last_kills.get(unit)) and stack.process(process):
             yield Finding(
-                f"{unit} was ended by signal {one.values.get('signal')} {ago(log.now - one.time)},"
+                f"{unit} was ended by signal {kill.values.get('signal')} {ago(log.now - kill.time)},"
                 " and has been restarted since",
-                at=evidence(one.origin, one.line),
+                at=evidence(kill.origin, kill.line),
                 why="it crashed or was killed, which may happen again",
                 layer="pacemaker" if unit == "pacemaker" else "",
-                about=(line(one.kind),),
+                about=(line(kill.kind),),
             )

@@ -17,18 +17,18 @@ from hadoctor.source import Span
 
 
 def own_name(settings: SbdFile | Unknown, identity: Identity) -> str:
-    """The name of this node's slot."""
+    """Returns the name of this node's slot."""
     if isinstance(settings, Unknown):
         return identity.hostname.lower()
     return settings.sbd.slot(identity.hostname)
 
 
 def watches(stack: Stack) -> bool:
-    """Returns whether sbd runs and has had the time to look at its disks: Pacemaker starts after it."""
+    """Returns whether sbd runs and has had time to read its disks. Pacemaker only starts after that."""
     return stack.sbd is not None and stack.pacemaker is not None
 
 
 def listed(disk: SbdDisk, slot: SbdSlot | None = None) -> Span:
-    """What sbd prints of a disk or a slot."""
+    """Returns what sbd lists for a disk or a slot, as evidence."""
     line = f"{slot.node} {slot.message} {slot.sender}" if slot else ""
     return evidence(sh("sbd -d {} list", disk.path), line)

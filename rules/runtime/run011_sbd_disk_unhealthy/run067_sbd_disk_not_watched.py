@@ -73,12 +73,12 @@ def sbd_disk_not_watched(
 ) -> Findings:
     if not watches(stack):
         return
-    own = own_name(settings, identity)
-    others = tuple(name for name in _targets(cluster, pacemaker) if name.lower() != own)
+    own_slot = own_name(settings, identity)
+    others = tuple(name for name in _targets(cluster, pacemaker) if name.lower() != own_slot)
     for disk in disks.usable:
         if disk.slots is None:
             continue
-        missing = [name for name in (own, *others) if disk.slot(name) is None]
+        missing = [name for name in (own_slot, *others) if disk.slot(name) is None]
         if missing:
             names = " and ".join(f"'{name}'" for name in missing)
             yield Finding(
@@ -93,7 +93,9 @@ def sbd_disk_not_watched(
 
 
 def _targets(cluster: ClusterState | Unknown, pacemaker: Pacemaker | Unknown) -> Iterator[str]:
-    """The members that a device fences over the disks. A host map may give their slots other names."""
+    """Yields the members that a fence device fences through the disks.
+
+    Devices with a host map are skipped, because the map may give the slots other names."""
     if isinstance(cluster, Unknown) or isinstance(pacemaker, Unknown):
         return
     devices = fence_devices(pacemaker)
@@ -106,6 +108,6 @@ def _targets(cluster: ClusterState | Unknown, pacemaker: Pacemaker | Unknown) ->
         None,
     )
     for node in cluster.nodes if device is not None else ():
-        member = node.online and not node.pending and node.type == "member"
-        if member and device and (device.targets is None or node.name.lower() in device.targets):
+        is_member = node.online and not node.pending and node.type == "member"
+        if is_member and device and (device.targets is None or node.name.lower() in device.targets):
             yield node.name

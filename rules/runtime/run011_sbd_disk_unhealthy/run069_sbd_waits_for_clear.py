@@ -90,11 +90,11 @@ def sbd_waits_for_clear(
         return
     if stack.sbd is not None or not settings.sbd.clean_start:
         return
-    own = own_name(settings, identity)
+    own_slot = own_name(settings, identity)
     for disk in slots.disks:
-        slot = disk.slot(own)
+        slot = disk.slot(own_slot)
         if slot is not None and slot.message not in LEFT:
-            clear = sh("sbd -d {} -- message {} clear", disk.path, own)
+            clear = sh("sbd -d {} -- message {} clear", disk.path, own_slot)
             yield Finding(
                 f"sbd does not start: '{disk.path}' still has the request '{slot.message}' for this node,"
                 f" from '{slot.sender}'",
@@ -105,7 +105,8 @@ def sbd_waits_for_clear(
 
 
 def _any_node(slots: SbdSlots) -> Findings:
-    """Where it is unknown whether sbd runs."""
+    """Yields a finding for each slot that still has a fencing request. This is used if it is unknown
+    whether sbd runs."""
     for disk in slots.disks:
         for slot in (slot for slot in disk.slots or () if slot.message in TO_FENCE):
             clear = sh("sbd -d {} -- message {} clear", disk.path, slot.node)

@@ -10,11 +10,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
 
 RECENT = 600.0
-"""Seconds."""
 
 
 def paused(log: Log | Unknown) -> bool:
-    """Returns whether corosync has logged of late that it was not scheduled."""
+    """Returns whether corosync has recently logged that it was not scheduled."""
     return not isinstance(log, Unknown) and any(
         symptom.kind == "not-scheduled"
         and symptom.last is not None

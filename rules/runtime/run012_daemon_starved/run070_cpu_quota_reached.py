@@ -50,10 +50,10 @@ from hadoctor.rule import Condition, Findings, When, rule
 def cpu_quota_reached(cpu: CpuTime) -> Findings:
     for quota in cpu.quotas:
         if quota.held:
-            now = f", {quota.new} times in the last {cpu.seconds:.1f} s" if quota.new else ""
+            recently = f", {quota.new} times in the last {cpu.seconds:.1f} s" if quota.new else ""
             unit = quota.group.rpartition("/")[2]
             yield Finding(
-                f"corosync was paused {quota.held} times, for {quota.held_seconds:.1f} s in total{now}:"
+                f"corosync was paused {quota.held} times, for {quota.held_seconds:.1f} s in total{recently}:"
                 f" {unit} may use only {quota.share:.0%} of a CPU",
                 at=evidence(f"/sys/fs/cgroup{quota.group}/cpu.stat", f"nr_throttled {quota.held}"),
                 why="corosync does not pass on the token while it is paused",

@@ -44,7 +44,8 @@ from hadoctor.rule import Condition, Findings, When, rule
 from . import paused
 
 STOLEN = 0.1
-"""Of all CPU time. With less, corosync hardly waits: it has priority over other processes."""
+"""The share of stolen CPU time that is reported. With less, corosync hardly waits, because it has priority
+over other processes."""
 
 
 @rule(

@@ -58,8 +58,8 @@ REALTIME = ("SCHED_RR", "SCHED_FIFO")
 )
 def not_realtime(cpu: CpuTime, log: Log, corosync: Corosync | Unknown) -> Findings:
     entry = None if isinstance(corosync, Unknown) else corosync.entry("system.sched_rr")
-    unwanted = entry is not None and entry.text == "no"
-    if not cpu.policy or cpu.policy in REALTIME or unwanted or not paused(log):
+    disabled = entry is not None and entry.text == "no"
+    if not cpu.policy or cpu.policy in REALTIME or disabled or not paused(log):
         return
     memory = "" if cpu.locked else ", its memory may be swapped out,"
     waited = (

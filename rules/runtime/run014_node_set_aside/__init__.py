@@ -15,31 +15,31 @@ FORBID = {
     "progressive": ("red",),
     "custom": ("red",),
 }
-"""By node-health-strategy: the colours of nodes without resources. For the last two, node-health-red may set
-another score."""
+"""The health colours that keep resources off a node, by node-health-strategy. For progressive and custom,
+node-health-red may set another score."""
 
 
 def strategy(pacemaker: Pacemaker | Unknown) -> str:
-    """The value of node-health-strategy, if it is known what it does."""
+    """Returns the value of node-health-strategy, or an empty string if its effect is unknown."""
     if isinstance(pacemaker, Unknown):
         return ""
     setting = pacemaker.properties.get("node-health-strategy")
-    found = (setting.value if setting else "") or ""
-    scored = pacemaker.properties.get("node-health-red") is not None
-    return "" if scored and found in ("progressive", "custom") else found
+    value = (setting.value if setting else "") or ""
+    has_red_score = pacemaker.properties.get("node-health-red") is not None
+    return "" if has_red_score and value in ("progressive", "custom") else value
 
 
 def unhealthy(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> frozenset[str]:
-    """The nodes without resources because of their health."""
+    """Returns the nodes that run no resources because of their health."""
     colours = FORBID.get(strategy(pacemaker), ())
     return frozenset(node.name for node in cluster.nodes if node.health in colours)
 
 
 def remaining(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> tuple[int, str]:
-    """How many nodes can run resources, and that in words."""
-    ill = unhealthy(cluster, pacemaker)
-    left = sum(
-        node.online and not (node.standby or node.maintenance or node.name in ill)
+    """Returns how many nodes can run resources, as a number and as text."""
+    excluded = unhealthy(cluster, pacemaker)
+    count = sum(
+        node.online and not (node.standby or node.maintenance or node.name in excluded)
         for node in cluster.nodes
     )
-    return left, f"{left} of {len(cluster.nodes)} nodes left"
+    return count, f"{count} of {len(cluster.nodes)} nodes left"

@@ -63,24 +63,24 @@ def standby_until_restart(
 ) -> Findings:
     if cluster.changed:
         return  # The standby may just have been removed from the configuration.
-    left, in_words = remaining(cluster, pacemaker)
+    usable, usable_text = remaining(cluster, pacemaker)
     # Only the configuration shows whether it is permanent.
-    known = isinstance(pacemaker, Pacemaker) and (pacemaker.whole or not cluster.unshown)
-    until = " until its Pacemaker restarts" if known else ""
+    has_config = isinstance(pacemaker, Pacemaker) and (pacemaker.whole or not cluster.unshown)
+    until = " until its Pacemaker restarts" if has_config else ""
     for node in cluster.nodes:
         for state in ("standby", "maintenance"):
             if not _is(node, state, cluster) or _configured(node, state, pacemaker):
                 continue
             yield Finding(
-                f"node '{node.name}' is in {state}{until}: {in_words}",
+                f"node '{node.name}' is in {state}{until}: {usable_text}",
                 at=evidence("crm_mon -1 -r --output-as=xml", f'name="{node.name}" {state}="true"'),
                 why="the cluster runs no resources there"
                 if state == "standby"
                 else "the cluster does not start, stop or monitor resources there",
-                severity=None if left else Severity.ERROR,
+                severity=None if usable else Severity.ERROR,
                 fix=guided(
                     shell_of(identity).end_transient(node.name, state)
-                    if known
+                    if has_config
                     else sh(
                         "crm_attribute --node {} --name {} --delete, with --lifetime reboot if it stays",
                         node.name,
@@ -106,12 +106,12 @@ def _is(node: NodeState, state: str, cluster: ClusterState) -> bool:
 
 
 def _configured(node: NodeState, state: str, pacemaker: Pacemaker | Unknown) -> bool:
-    """Returns whether the configuration may say so: PCM004 and PCM005 report that."""
+    """Returns whether the configuration may put the node in this state. PCM004 and PCM005 report that."""
     if isinstance(pacemaker, Unknown):
         return False
     return any(
-        one.attributes.depends(state)
-        or ((setting := one.attributes.get(state)) and boolean(setting.value or "") is True)
-        for one in pacemaker.nodes
-        if one.name == node.name
+        entry.attributes.depends(state)
+        or ((setting := entry.attributes.get(state)) and boolean(setting.value or "") is True)
+        for entry in pacemaker.nodes
+        if entry.name == node.name
     )

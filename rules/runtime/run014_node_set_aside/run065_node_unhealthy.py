@@ -60,17 +60,17 @@ from . import remaining, strategy, unhealthy
     "RUN065", severity=Severity.WARNING, layer="resources", when=When.NOW, shows=Condition.STANDBY
 )
 def node_unhealthy(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
-    ill = unhealthy(cluster, pacemaker)
-    left, in_words = remaining(cluster, pacemaker)
+    excluded = unhealthy(cluster, pacemaker)
+    usable, usable_text = remaining(cluster, pacemaker)
     for node in cluster.nodes:
-        if node.steady and node.name in ill:
+        if node.steady and node.name in excluded:
             yield Finding(
-                f"the cluster runs no resources on '{node.name}', whose health is {node.health}: {in_words}",
+                f"the cluster runs no resources on '{node.name}', whose health is {node.health}: {usable_text}",
                 at=evidence(
                     "crm_mon -1 -r --output-as=xml", f'name="{node.name}" health="{node.health}"'
                 ),
                 why=f"node-health-strategy is '{strategy(pacemaker)}'",
-                severity=None if left else Severity.ERROR,
+                severity=None if usable else Severity.ERROR,
                 fix=guided(
                     "see which attribute #health… is set (crm_mon -1 -A), and correct the cause"
                 ),

@@ -51,19 +51,19 @@ from . import remaining
     "RUN110", severity=Severity.WARNING, layer="resources", when=When.NOW, shows=Condition.STANDBY
 )
 def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
-    left, in_words = remaining(cluster, pacemaker)
+    usable, usable_text = remaining(cluster, pacemaker)
     for node in cluster.nodes:
         if node.steady and node.on_fail:
             failures = [failure for failure in cluster.failures if failure.node == node.name]
             cleanup = sh("crm_resource --cleanup --node={}", node.name)
             yield Finding(
-                f"node '{node.name}' is in standby after a failure (on-fail=standby): {in_words}",
+                f"node '{node.name}' is in standby after a failure (on-fail=standby): {usable_text}",
                 at=shown(f'name="{node.name}" standby_onfail="true"'),
                 notes=tuple(
                     Note(shown(f'id="{failure.resource}"'), told(failure)) for failure in failures
                 ),
                 why="the cluster runs no resources there until the failure is cleaned up",
-                severity=None if left else Severity.ERROR,
+                severity=None if usable else Severity.ERROR,
                 fix=guided(f"correct the cause; then: {cleanup}"),
                 about=(
                     thing.node(node.name),

@@ -9,5 +9,5 @@ from hadoctor.model.pacemaker.fencing import Sbd
 
 
 def joined(sbd: Sbd) -> bool:
-    """Returns whether SBD takes several disks for one, because nothing but `;` separates them."""
+    """Returns whether SBD reads several disks as one name, because only `;` separates disks."""
     return any(re.search(r"[,\s]\s*/dev/", device) for device in sbd.devices)

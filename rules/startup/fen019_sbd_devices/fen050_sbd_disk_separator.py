@@ -35,11 +35,11 @@ from . import joined
 
 
 @rule("FEN050", severity=Severity.ERROR, advice="separate the disks with ';'")
-def sbd_disk_separator(sbd: SbdFile) -> Findings:
-    written = sbd.sbd.get("SBD_DEVICE")
-    if written is not None and joined(sbd.sbd):
+def sbd_disk_separator(file: SbdFile) -> Findings:
+    setting = file.sbd.get("SBD_DEVICE")
+    if setting is not None and joined(file.sbd):
         yield Finding(
-            f"the disks in SBD_DEVICE must be separated by ';': '{written.value}'",
-            written.at,
+            f"the disks in SBD_DEVICE must be separated by ';': '{setting.value}'",
+            setting.at,
             why="SBD looks for one disk with that name, and does not start",
         )

@@ -39,9 +39,9 @@ MOST = 3
 
 
 @rule("FEN051", severity=Severity.ERROR)
-def sbd_disk_count(sbd: SbdFile) -> Findings:
-    written, devices = sbd.sbd.get("SBD_DEVICE"), sbd.sbd.devices
-    if written is None or joined(sbd.sbd):
+def sbd_disk_count(file: SbdFile) -> Findings:
+    setting, devices = file.sbd.get("SBD_DEVICE"), file.sbd.devices
+    if setting is None or joined(file.sbd):
         return
     repeated = (
         next((device for device in devices if devices.count(device) > 1), None)
@@ -51,21 +51,21 @@ def sbd_disk_count(sbd: SbdFile) -> Findings:
     if repeated is not None:
         yield Finding(
             f"SBD_DEVICE contains '{repeated}' twice",
-            written.at,
+            setting.at,
             why="it is still only one disk, and fails as one",
             fix=guided("list each disk once"),
         )
     elif len(devices) > MOST:
         yield Finding(
             f"SBD_DEVICE has {len(devices)} disks; the maximum is {MOST}",
-            written.at,
+            setting.at,
             why="SBD does not start",
             fix=guided("keep three of them"),
         )
     elif len(devices) == 2:
         yield Finding(
             "SBD_DEVICE has two disks",
-            written.at,
+            setting.at,
             why="if one of them fails, no node can be fenced",
             severity=Severity.WARNING,
             fix=guided("add a third disk"),

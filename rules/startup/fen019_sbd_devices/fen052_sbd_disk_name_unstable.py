@@ -38,12 +38,12 @@ UNSTABLE = r"/dev/(?:[sv]d[a-z]+|xvd[a-z]+|dm-|nvme)\w*|/dev/mapper/mpath[a-z]+\
 
 
 @rule("FEN052", severity=Severity.WARNING, advice="use the name of the disk in /dev/disk/by-id")
-def sbd_disk_name_unstable(sbd: SbdFile) -> Findings:
-    written = sbd.sbd.get("SBD_DEVICE")
-    for device in sbd.sbd.devices[:3] if written is not None else ():
-        if written is not None and re.fullmatch(UNSTABLE, device):
+def sbd_disk_name_unstable(file: SbdFile) -> Findings:
+    setting = file.sbd.get("SBD_DEVICE")
+    for device in file.sbd.devices[:3] if setting is not None else ():
+        if setting is not None and re.fullmatch(UNSTABLE, device):
             yield Finding(
                 f"'{device}' in SBD_DEVICE can be another disk after a reboot",
-                written.at,
+                setting.at,
                 why="SBD may not start, or write to a wrong disk; use a name in /dev/disk/by-id",
             )

@@ -51,14 +51,14 @@ from hadoctor.rule import Condition, Findings, rule
     advice="raise TimeoutStartSec above the delay: systemctl edit sbd",
 )
 def sbd_delay_exceeds_start_timeout(
-    sbd: SbdFile, services: Services | Unknown, disks: SbdDisks | Unknown
+    file: SbdFile, services: Services | Unknown, disks: SbdDisks | Unknown
 ) -> Findings:
-    delay = sbd.sbd.get("SBD_DELAY_START")
+    delay = file.sbd.get("SBD_DELAY_START")
     unit = None if isinstance(services, Unknown) else services.get("sbd")
     if delay is None or unit is None or not unit.enabled:
         return
-    first = None if isinstance(disks, Unknown) else disks.first
-    wait, limit = sbd.sbd.delay(first.msgwait if first is not None else None), unit.start_seconds
+    disk = None if isinstance(disks, Unknown) else disks.first
+    wait, limit = file.sbd.delay(disk.msgwait if disk is not None else None), unit.start_seconds
     if wait and limit and wait >= limit:
         yield Finding(
             f"SBD_DELAY_START is '{delay.value}': SBD waits {wait} s, but systemd stops it after {limit:g} s",

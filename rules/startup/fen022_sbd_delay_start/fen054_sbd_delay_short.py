@@ -41,18 +41,18 @@ from hadoctor.rule import Findings, rule
     severity=Severity.WARNING,
     advice="raise SBD_DELAY_START above the sum of token and consensus",
 )
-def sbd_delay_short(sbd: SbdFile, corosync: Corosync) -> Findings:
-    delay = sbd.sbd.get("SBD_DELAY_START")
-    if delay is None or not sbd.sbd.devices:
+def sbd_delay_short(file: SbdFile, corosync: Corosync) -> Findings:
+    delay = file.sbd.get("SBD_DELAY_START")
+    if delay is None or not file.sbd.devices:
         return
     text, timers = delay.value.strip(), corosync.timers
     seconds = int(text) if text.isascii() and text.isdigit() and len(text) < 7 else 0
-    noticed = (timers.token + timers.consensus) / 1000
-    if 1 < seconds < noticed:
+    detection = (timers.token + timers.consensus) / 1000
+    if 1 < seconds < detection:
         yield Finding(
-            f"SBD_DELAY_START is {seconds} s, but a lost node is noticed only after {noticed:g} s"
+            f"SBD_DELAY_START is {seconds} s, but a lost node is noticed only after {detection:g} s"
             " (token and consensus)",
             delay.at,
             why="a node that was reset can rejoin before its fencing is confirmed; use 'yes'",
-            data=int(noticed) + 1,
+            data=int(detection) + 1,
         )

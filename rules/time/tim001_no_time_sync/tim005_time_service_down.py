@@ -47,8 +47,8 @@ def time_service_down(clock: Clock) -> Findings:
     if clock.running:
         return
     if clock.helpers:
-        words = listed(clock.helpers)
-        yield Unchecked(f"whether {words} sets the clock", evidence("/proc", words))
+        helpers = listed(clock.helpers)
+        yield Unchecked(f"whether {helpers} sets the clock", evidence("/proc", helpers))
     elif clock.container and all(daemon.kind == "timesyncd" for daemon in clock.daemons):
         # timesyncd comes with the image, and systemd never starts it in a container.
         yield Unchecked("whether the host of this container sets the clock", evidence("/proc"))
@@ -65,7 +65,7 @@ def time_service_down(clock: Clock) -> Findings:
 
 def _stopped(daemons: tuple[TimeDaemon, ...]) -> Finding:
     first, names = daemons[0], [daemon.label for daemon in daemons]
-    rejected = next((daemon.refuses for daemon in daemons if daemon.refuses), "")
+    config_error = next((daemon.refuses for daemon in daemons if daemon.refuses), "")
     start = sh("systemctl enable --now -- {}", names[0])
     states = ("has failed", "have failed") if first.failed else ("is stopped", "are stopped")
     return Finding(
@@ -73,8 +73,8 @@ def _stopped(daemons: tuple[TimeDaemon, ...]) -> Finding:
         at=evidence(
             sh("systemctl is-active -- {}", names[0]), "failed" if first.failed else "inactive"
         ),
-        notes=(Note(evidence("chronyd -p", rejected), "error in its configuration"),)
-        * bool(rejected),
+        notes=(Note(evidence("chronyd -p", config_error), "error in its configuration"),)
+        * bool(config_error),
         why=WHY,
-        fix=guided(f"correct what chronyd -p reports, then {start}" if rejected else start),
+        fix=guided(f"correct what chronyd -p reports, then {start}" if config_error else start),
     )

@@ -48,9 +48,9 @@ from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import Thing, interface
 
 SETTLES = 20.0
-"""Seconds that a daemon needs after its start until it has judged its sources."""
+"""The time that a daemon needs after its start to evaluate its sources."""
 ANSWERS = 10.0
-"""Seconds after which at least one source has answered: at the start they are asked every 2 s."""
+"""The time within which at least one source answers. At the start, they are polled every 2 s."""
 
 
 @rule("TIM007", severity=Severity.WARNING, when=When.STATE)
@@ -65,8 +65,13 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
     silent = bool(state.sources) and state.reachable == 0
     if state.follows and not silent and state.sources != 0:
         return
-    patience = ANSWERS if silent else SETTLES
-    if not state.follows and state.sources != 0 and clock.age is not None and clock.age < patience:
+    grace_period = ANSWERS if silent else SETTLES
+    if (
+        not state.follows
+        and state.sources != 0
+        and clock.age is not None
+        and clock.age < grace_period
+    ):
         yield Unchecked(
             f"whether {name} synchronises the clock: it was started {clock.age:.0f} s ago", at
         )
@@ -74,8 +79,8 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
     if state.sources == 0:
         message = f"{name} has no time source"
     elif silent:
-        which = f": {listed(state.servers, 4)}" if state.servers else ""
-        message = f"no time source of {name} answers{which}"
+        servers = f": {listed(state.servers, 4)}" if state.servers else ""
+        message = f"no time source of {name} answers{servers}"
     else:
         message = f"{name} has not synchronised the clock"
     yield Finding(
@@ -88,8 +93,9 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
 
 
 def _ways(servers: tuple[str, ...], interfaces: Interfaces) -> tuple[Thing, ...]:
-    """The interfaces in the networks of the servers; for distant ones, all that work."""
-    literals = [one for one in map(parse, servers) if isinstance(one, Literal)]
+    """Returns the interfaces in the networks of the servers, or all working interfaces if the servers are
+    behind a router."""
+    literals = [address for address in map(parse, servers) if isinstance(address, Literal)]
     near = [local.interface for literal in literals for local in interfaces.near(literal)]
     working = (
         interface.name

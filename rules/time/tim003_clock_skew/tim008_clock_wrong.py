@@ -40,9 +40,9 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
 TOLERATED = 0.5
-"""Seconds."""
+"""The largest offset that is not reported, in seconds."""
 FAR = 5.0
-"""Seconds from which on times from different nodes cannot be compared."""
+"""Above this offset in seconds, times from different nodes cannot be compared."""
 
 
 @rule(
@@ -61,7 +61,7 @@ def clock_wrong(clock: Clock) -> Findings:
         source = f"its source {state.source}" if state.source else "its source"
         yield Finding(
             f"the clock is {seconds} s {direction} {source}",
-            # Its line is one for programs, and says no more than the message.
+            # The output line is machine-readable and says no more than the message, so it is not quoted.
             at=evidence(state.command),
             why="times from this node and from the others don't match, in logs and for Pacemaker",
             severity=Severity.ERROR if abs(state.offset) > FAR else Severity.WARNING,

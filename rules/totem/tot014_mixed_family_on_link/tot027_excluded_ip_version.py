@@ -63,14 +63,18 @@ from . import excluded
 
 @rule("TOT027", severity=Severity.ERROR)
 def excluded_ip_version(corosync: Corosync) -> Findings:
-    bad = [u for u in uses(corosync) if u.key != "mcastaddr" and excluded(corosync, u.entry)]
+    unusable = [
+        use for use in uses(corosync) if use.key != "mcastaddr" and excluded(corosync, use.entry)
+    ]
     setting = corosync.entry("totem.ip_version")
-    known = setting is None or setting.option is None or setting.text in setting.option.words
-    if not bad or not known:
+    valid_setting = (
+        setting is None or setting.option is None or setting.text in setting.option.words
+    )
+    if not unusable or not valid_setting:
         return  # COR018
-    bad.sort(key=lambda use: use.blocks is None)
-    first = bad[0]
-    blocks = first.blocks or _no_votes(corosync, bad)
+    unusable.sort(key=lambda use: use.blocks is None)
+    first = unusable[0]
+    blocks = first.blocks or _no_votes(corosync, unusable)
     family = 6 if corosync.families == (4,) else 4
     limit = (
         f"ip_version is {setting.text}" if setting else "corosync uses only IPv4 without ip_version"
@@ -81,15 +85,19 @@ def excluded_ip_version(corosync: Corosync) -> Findings:
     yield Finding(
         f"{first.key} '{first.entry.text}' is IPv{family}, but {limit}",
         at=first.entry.span,
-        notes=also([use.entry.span for use in bad], "here too"),
+        notes=also([use.entry.span for use in unusable], "here too"),
         why=why,
         blocks=blocks,
         fix=guided("set ip_version, or use other addresses"),
     )
 
 
-def _no_votes(corosync: Corosync, bad: list[Use]) -> Blocks | None:
-    """2.x with bindnetaddr starts without finding itself in the nodelist, but nobody can vote."""
-    lost = not corosync.candidates and all(use.node for use in bad) and bool(corosync.links)
+def _no_votes(corosync: Corosync, unusable: list[Use]) -> Blocks | None:
+    """Returns Blocks.START if corosync fails for lack of votes.
+
+    Corosync 2 with bindnetaddr starts without finding itself in the nodelist, but then no node can vote."""
+    not_in_nodelist = (
+        not corosync.candidates and all(use.node for use in unusable) and bool(corosync.links)
+    )
     votes = corosync.votes
-    return Blocks.START if lost and votes.counted and not votes.expected_votes else None
+    return Blocks.START if not_in_nodelist and votes.counted and not votes.expected_votes else None

@@ -62,11 +62,13 @@ from hadoctor.rule import Findings, rule
 @rule("TOT028", severity=Severity.ERROR)
 def mixed_ip_versions(corosync: Corosync) -> Findings:
     for link in corosync.links if corosync.target.since("3.0") else ():
-        known = [(member, member.address) for member in link.members]
+        addresses = [(member, member.address) for member in link.members]
         literals = [
-            (m, a) for m, a in known if isinstance(a, Literal) and a.family in corosync.families
+            (member, address)
+            for member, address in addresses
+            if isinstance(address, Literal) and address.family in corosync.families
         ]
-        others = [m for m, a in literals if a.family != literals[0][1].family]
+        others = [member for member, address in literals if address.family != literals[0][1].family]
         if others:
             first = literals[0][0]
             yield Finding(

@@ -58,8 +58,8 @@ from . import excluded
 def ipv6_without_nodeid(corosync: Corosync) -> Findings:
     if corosync.transport == "knet" or not corosync.absent("nodelist.node.nodeid"):
         return
-    old = corosync.target.before("3.0")
-    nodes = [corosync.local] if old else list(corosync.nodes)
+    is_v2 = corosync.target.before("3.0")
+    nodes = [corosync.local] if is_v2 else list(corosync.nodes)
     for node in nodes:
         entry = node.addresses.get(0) if node else None
         literal = parse(entry.text) if entry else None
@@ -67,17 +67,20 @@ def ipv6_without_nodeid(corosync: Corosync) -> Findings:
             continue
         if not isinstance(literal, Literal) or literal.family == 4:
             continue
-        if old and (6 not in corosync.families or corosync.number("totem.nodeid")):
+        if is_v2 and (6 not in corosync.families or corosync.number("totem.nodeid")):
             continue
-        if not old and (not corosync.nodelist_read or excluded(corosync, entry)):
+        if not is_v2 and (not corosync.nodelist_read or excluded(corosync, entry)):
             continue
-        # 2.x asks because of the multicast address, and aborts at the start where there is none.
-        group = corosync.absent("totem.cluster_name") and "mcastaddr" not in corosync.links[0].keys
+        # Corosync 2 requires the ID because of the multicast address. Without such an address, it only
+        # aborts when it starts.
+        no_mcastaddr = (
+            corosync.absent("totem.cluster_name") and "mcastaddr" not in corosync.links[0].keys
+        )
         yield Finding(
             f"node '{node.label}' has an IPv6 address but no nodeid",
             at=node.span,
             why="corosync cannot generate a nodeid from an IPv6 address",
-            blocks=Blocks.START if old and group else Blocks.LOAD,
+            blocks=Blocks.START if is_v2 and no_mcastaddr else Blocks.LOAD,
             fix=guided("give every node a nodeid"),
         )
         return
