@@ -1,9 +1,9 @@
-"""Support bundles as nodes. Nothing here asks the local machine or runs a program.
+"""Reads support bundles, so that the probes can run on them as on live nodes. Nothing here queries the
+local machine or runs a program.
 
-* `load` keeps the useful files of an archive or folder in a `tree`.
-* `layouts` finds the nodes in it, and what was `collected` on each.
-* `world` answers the probes from that; `outputs` converts what was collected in another form.
-* `snapshot` runs the probes that a bundle can answer; `cleaned` is for reports after `sos clean`.
-* `nodes` combines all bundles into one cluster, `logs` finds their events, and `changes` what
-  has changed.
-"""
+* `load` reads the useful files of an archive or folder into memory.
+* `tree` defines that file tree, and the data that a tool has collected on one node.
+* `layouts` finds the nodes in the tree, for each tool that makes bundles.
+* `world` answers the queries of probes from a node's data, with the help of `outputs`.
+* `status` derives the state of the cluster from the status section of a CIB.
+* `firewall` reads the recorded firewall rules."""

@@ -1,4 +1,7 @@
-"""Where each tool puts what. Bundles are recognised by their files, as people rename them."""
+"""Finds the nodes in a bundle, and knows where crm report, crm_report, sos report and supportconfig put
+their data.
+
+Bundles are recognised by the files in them, because people rename the archives."""
 
 from __future__ import annotations
 
@@ -8,7 +11,6 @@ from itertools import chain, groupby, islice
 from operator import itemgetter
 from posixpath import split
 
-from hadoctor.collect.bundle import tree as cleaned
 from hadoctor.collect.bundle.tree import (
     CONF_FILE,
     COROSYNC_LOG,
@@ -18,7 +20,9 @@ from hadoctor.collect.bundle.tree import (
     Tree,
     command_name,
     condensed,
+    is_cleaned,
     output_names,
+    restored,
     sections,
 )
 from hadoctor.collect.inputs.archive import UnpackError
@@ -31,7 +35,7 @@ from hadoctor.facts.logs.records import stated_zone, wall_time, zone_between
 # each node.
 
 MARKS = ("sysstats.txt", "RUNNING", "STOPPED")
-"""Only in the folder of a node."""
+"""Files that exist only in the folder of a node."""
 CLUSTER_REPORT_FILES = (
     r"RUNNING|STOPPED|\.env|sbd|cib\.xml(?:\.live)?|corosync\.(?:conf|dump|quorum)",
     r"(?:analysis|description|sysstats|sysinfo|crm_mon|sbd|time)\.txt",
@@ -67,30 +71,31 @@ _HEADINGS = (
 
 
 def read_cluster_report(tree: Tree, folder: str) -> Collected:
-    """`folder`: that of the node."""
+    """Reads the data of one node from a crm report or crm_report. `folder` is the node's folder in
+    `tree`."""
 
     def text(name: str) -> str:
         return tree.text(f"{folder}/{name}")
 
-    outputs = {command: found for name, command in _OUTPUTS.items() if (found := text(name))}
+    outputs = {command: output for name, command in _OUTPUTS.items() if (output := text(name))}
     for name, heading in _HEADINGS:
         outputs.update((command_name(title), body) for title, body in sections(text(name), heading))
-    crmsh = not tree.get(".env") and "uname_-n" not in outputs
+    is_crmsh = not tree.get(".env") and "uname_-n" not in outputs
     if not tree.get(f"{folder}/STOPPED") and "<node_state" in text("cib.xml"):
         outputs.setdefault("cibadmin_-Q", text("cib.xml"))
-    found_files = ((path, tree.get(f"{folder}/{name}")) for name, path in _PATHS.items())
-    files = {path: File(one.data) for path, one in found_files if one and one.data}
+    copies = ((path, tree.get(f"{folder}/{name}")) for name, path in _PATHS.items())
+    files = {path: File(file.data) for path, file in copies if file and file.data}
     inputs = tree.below(f"{folder}/pengine").files
-    files.update((f"{INPUTS[1:]}/{name}", one) for name, one in inputs.items())
-    if conf := _own(tree, folder, "corosync.conf") if crmsh else text("corosync.conf"):
+    files.update((f"{INPUTS[1:]}/{name}", file) for name, file in inputs.items())
+    if conf := _own(tree, folder, "corosync.conf") if is_crmsh else text("corosync.conf"):
         files[CONF_FILE] = File(conf.encode())
-    if crmsh:
+    if is_crmsh:
         outputs["sysinfo"] = _own(tree, folder, "sysinfo.txt")
         outputs["crm_mon"] = _own(tree, folder, "crm_mon.txt")
     journal = max(map(text, _JOURNALS), key=lambda log: "corosync[" in log)
     return Collected(
         (outputs.get("uname_-n") or outputs.get("hostname") or folder).strip(),
-        "crm report" if crmsh else "crm_report",
+        "crm report" if is_crmsh else "crm_report",
         *_clock(tree, folder, journal),
         Tree(files),
         outputs,
@@ -99,36 +104,41 @@ def read_cluster_report(tree: Tree, folder: str) -> Collected:
 
 
 def _clock(tree: Tree, folder: str, journal: str) -> tuple[float, int]:
-    """The times of files come last, as copying changes them."""
+    """Returns when the node's data was collected, and the node's time zone in seconds east of UTC.
+
+    The modification times of files are the last resort, because copying changes them."""
     dates = (
         field(tree.text(f"{folder}/corosync.quorum"), "Date"),
         field(tree.text(f"{folder}/time.txt"), "Time"),
         field(tree.text(f"{folder}/crm_mon.txt"), "Last updated"),
         field(tree.text("description.txt"), "Date"),
     )
-    wall = next(filter(None, map(wall_time, dates)), None)
+    local_time = next(filter(None, map(wall_time, dates)), None)
     file = tree.get(f"{folder}/sysstats.txt")
     written = file.stat.modified if file and file.stat else 0
-    found = re.search(r"LOG_END=(\d{10})\b", tree.text(".env"))
-    end = int(found[1]) if found else 0
+    match = re.search(r"LOG_END=(\d{10})\b", tree.text(".env"))
+    end = int(match[1]) if match else 0
     zone = stated_zone("", journal)
     if zone is None:
-        zone = zone_between(wall, written, end) if wall else _uptime_zone(file, written)
-    return (wall - zone if wall else end or written), zone
+        zone = zone_between(local_time, written, end) if local_time else _uptime_zone(file, written)
+    return (local_time - zone if local_time else end or written), zone
 
 
 def _uptime_zone(sysstats: File | None, written: float) -> int:
-    """A stopped node reports no date, only the time of day."""
-    found = sysstats and re.search(rb" (\d\d):(\d\d):\d\d +up ", sysstats.data)
-    if not found:
+    """Returns the time zone from the output of `uptime`. A stopped node reports no date, only that time of
+    day."""
+    match = sysstats and re.search(rb" (\d\d):(\d\d):\d\d +up ", sysstats.data)
+    if not match:
         return 0
-    ahead = (int(found[1]) * 3600 + int(found[2]) * 60 - written + 39600) % 86400 - 39600
+    ahead = (int(match[1]) * 3600 + int(match[2]) * 60 - written + 39600) % 86400 - 39600
     return zone_between(written + ahead, written)
 
 
 def _own(tree: Tree, folder: str, name: str) -> str:
-    """crmsh replaces files with links to that of the first node even if they differ. Their
-    differences are in analysis.txt. Empty if the node's own file cannot be restored."""
+    """Returns a node's own version of a file in a crm report, or an empty string if it cannot be restored.
+
+    crmsh replaces files with links to the first node's file even if they differ. The differences are in
+    analysis.txt."""
     path = f"{folder}/{name}"
     text = tree.text(path)
     if (
@@ -146,7 +156,7 @@ def _own(tree: Tree, folder: str, name: str) -> str:
 
 
 def _patched(text: str, diff: str) -> str:
-    """Applies a unified diff that ignores white space; empty if it does not fit."""
+    """Applies a unified diff that ignores white space. Returns an empty string if the diff does not fit."""
     old, new, position = text.splitlines(), [], 0
     for line in diff.splitlines():
         if hunk := re.match(r"@@ -(\d{1,9})", line):
@@ -172,7 +182,7 @@ _CONVERTED = (
     " ip_addr ip6?tables_ mount_ nft_ pcs_stonith_history ps_auxw ps_axo_flags"
     " sh_-c_rpm systemctl_show_s systemctl_list-unit-files timedatectl uname_"
 ).split()
-"""The outputs that this module and `outputs` read."""
+"""Patterns for the start of the names of the command outputs that this package reads itself."""
 _READS = declared("READS")
 _RECORDED = [name for read in _READS if isinstance(read, Recorded) for name in output_names(read)]
 SOS_FILES = (
@@ -193,7 +203,7 @@ _ALSO_AT = {
 
 
 def read_sos(tree: Tree, label: str) -> Collected:
-    """`label`: the names of the archive and its top folder."""
+    """Reads the node in a sos report. `label` has the names of the archive and of its top folder."""
     outputs = {
         path.partition("/")[2]: tree.text(f"sos_commands/{path}")
         for path in tree.below("sos_commands").paths
@@ -202,15 +212,18 @@ def read_sos(tree: Tree, label: str) -> Collected:
     report = tree.below(REPORT)
     inner = read_cluster_report(report, next(filter(report.names, report.names("")), ""))
     version = tree.get("version.txt")
-    packed = version.stat if version else None
+    version_stat = version.stat if version else None
     # Someone who unpacks and repacks a report becomes the owner of all files.
-    original = packed is not None and packed.owner == "root"
-    files = {path: one if original else one._replace(stat=None) for path, one in tree.files.items()}
+    has_original_owners = version_stat is not None and version_stat.owner == "root"
+    files = {
+        path: file if has_original_owners else file._replace(stat=None)
+        for path, file in tree.files.items()
+    }
     moved = {usual: file for usual, other in _ALSO_AT.items() if (file := tree.get(other))}
     journal = _journal(tree, outputs) or inner.journal
     status = outputs.get("timedatectl", "")
     utc = wall_time(outputs.get("date_--utc", "")) or wall_time(field(status, "Universal time"))
-    taken = utc or inner.taken or (packed.modified if packed else 0)
+    taken = utc or inner.taken or (version_stat.modified if version_stat else 0)
     zone = stated_zone(status, journal)
     if zone is None:
         zone = zone_between(wall_time(outputs.get("date", "")), taken) or inner.zone
@@ -224,10 +237,11 @@ def read_sos(tree: Tree, label: str) -> Collected:
         {**inner.outputs, **outputs},
         journal,
     )
-    return cleaned.restored(node) if cleaned.is_cleaned(node, label) else node
+    return restored(node) if is_cleaned(node, label) else node
 
 
 def _journal(tree: Tree, outputs: dict[str, str]) -> str:
+    """Returns the journal or system log that has the most lines of corosync."""
     journals = {name: text for name, text in outputs.items() if name.startswith("journalctl")}
     boots = sorted((name for name in journals if "--boot" in name), reverse=True)
     candidates = (
@@ -254,7 +268,8 @@ _OF_LOG = re.compile(rb"#==\[ (?:Log|.*\n# (?:/var/log/|\S*journalctl ))")
 
 
 def shortened(content: Iterable[bytes]) -> Iterator[bytes]:
-    """The file of a topic with its logs condensed: `supportconfig -l` includes them in full."""
+    """Yields the content of a supportconfig file with its logs condensed; `supportconfig -l` includes them
+    in full."""
     for _, numbered in groupby(_by_section(content), itemgetter(0)):
         pieces = map(itemgetter(1), numbered)
         start = b"".join(islice(pieces, 2))
@@ -266,17 +281,23 @@ def shortened(content: Iterable[bytes]) -> Iterator[bytes]:
 
 
 def _by_section(content: Iterable[bytes]) -> Iterator[tuple[int, bytes]]:
-    """Pieces that end with a line, each with the number of its section."""
-    number, rest = 0, b""
+    """Yields the content in pieces that end with a whole line, each with the number of its section."""
+    number, partial_line = 0, b""
     for chunk in content:
-        data = rest + chunk
+        data = partial_line + chunk
         end = data.rfind(b"\n") + 1 or len(data)
-        (first, *others), rest = (b"\n" + data[:end]).split(b"\n" + _HEADING), data[end:]
-        text = [(first + b"\n")[1:], *(_HEADING + one + b"\n" for one in others)]
-        text[-1] = text[-1][:-1]
-        yield from enumerate(text, number)
-        number += len(others)
-    yield number, rest
+        (continued, *new_sections), partial_line = (
+            (b"\n" + data[:end]).split(b"\n" + _HEADING),
+            data[end:],
+        )
+        pieces = [
+            (continued + b"\n")[1:],
+            *(_HEADING + section + b"\n" for section in new_sections),
+        ]
+        pieces[-1] = pieces[-1][:-1]
+        yield from enumerate(pieces, number)
+        number += len(new_sections)
+    yield number, partial_line
 
 
 def read_supportconfig(tree: Tree) -> Collected:
@@ -296,10 +317,16 @@ def read_supportconfig(tree: Tree) -> Collected:
     journal = tree.text("messages.txt")
     status = outputs.get("timedatectl") or outputs.get("timedatectl_--no-pager_status", "")
     zone = stated_zone(status, journal) or 0
-    wall = wall_time(outputs.get("date", "")) or wall_time(field(status, "Local time"))
+    local_time = wall_time(outputs.get("date", "")) or wall_time(field(status, "Local time"))
     name = "".join(outputs.get("uname_-a", "").split()[1:2]) or outputs.get("hostname", "").strip()
     return Collected(
-        name, "supportconfig", wall - zone if wall else 0, zone, Tree(files), outputs, journal
+        name,
+        "supportconfig",
+        local_time - zone if local_time else 0,
+        zone,
+        Tree(files),
+        outputs,
+        journal,
     )
 
 
@@ -312,25 +339,27 @@ TOGETHER = 900
 
 
 def collected(tree: Tree, path: str) -> Iterator[Collected]:
-    """All nodes in the tree. `path`: where it was read from."""
-    of_sos, of_suse, of_cluster = set(), set(), set()
+    """Yields the data of each node in the tree. `path` is where the tree was read from."""
+    sos_folders, supportconfig_folders, report_folders = set(), set(), set()
     for name in tree.paths:
         top, within_sos, _ = f"/{name}".partition("/sos_commands/")
         folder, base = split(name)
         if within_sos:
-            of_sos.add(top[1:])
+            sos_folders.add(top[1:])
         elif base == MARK:
-            of_suse.add(folder)
+            supportconfig_folders.add(folder)
         elif base in MARKS:
-            of_cluster.add(folder)
-    if len(of_sos) + len(of_suse) + len(of_cluster) > NODES_MAX:
+            report_folders.add(folder)
+    if len(sos_folders) + len(supportconfig_folders) + len(report_folders) > NODES_MAX:
         raise UnpackError(f"contains more than {NODES_MAX} nodes")
-    yield from (read_sos(tree.below(top), f"{split(path)[1]}/{top}") for top in sorted(of_sos))
-    outer = {top: read_supportconfig(tree.below(top)) for top in sorted(of_suse)}
-    yield from outer.values()
-    for top, name in map(split, sorted(of_cluster)):
+    yield from (read_sos(tree.below(top), f"{split(path)[1]}/{top}") for top in sorted(sos_folders))
+    supportconfigs = {
+        top: read_supportconfig(tree.below(top)) for top in sorted(supportconfig_folders)
+    }
+    yield from supportconfigs.values()
+    for top, name in map(split, sorted(report_folders)):
         node = read_cluster_report(tree.below(top), name)
         # supportconfig includes any crm report of the last 30 days.
-        around = outer.get(split(top)[0])
-        if around is None or abs(around.taken - node.taken) <= TOGETHER:
+        enclosing = supportconfigs.get(split(top)[0])
+        if enclosing is None or abs(enclosing.taken - node.taken) <= TOGETHER:
             yield node

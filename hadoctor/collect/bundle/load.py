@@ -32,22 +32,25 @@ from hadoctor.collect.probe.world import FileStat
 FILE_MAX = 64 * MIB
 KEPT_MAX = 256 * MIB
 OVERHEAD = 1024
-"""What a kept file costs besides its content."""
+"""The bytes of memory that a kept file costs besides its content."""
 INPUTS_MAX = 32 * MIB
-"""Of the scheduler's inputs, of which there may be thousands. The latest ones are kept."""
+"""Maximum bytes to keep of the scheduler's inputs, of which there may be thousands. The latest ones are
+kept."""
 PATH_MAX = 1024
 NESTING_MAX = 2
 _OF_NODE = re.compile(r"/(?:etc|var|usr|sos_commands)/")
 _INPUT = re.compile(f"/pengine/{INPUT}$")
 _FACTS = re.compile(r"(?:[^/]+/)?[^/]+\.json")
 _FILES, _LOGS, _TOPICS = (
-    re.compile(f"/(?:{'|'.join(one)})$")
-    for one in (layouts.LAYOUTS_FILES, layouts.LAYOUTS_LOGS, layouts.SUPPORTCONFIG_FILES)
+    re.compile(f"/(?:{'|'.join(patterns)})$")
+    for patterns in (layouts.LAYOUTS_FILES, layouts.LAYOUTS_LOGS, layouts.SUPPORTCONFIG_FILES)
 )
 
 
 def load(path: str) -> tuple[Tree, list[str]]:
-    """Also says what could not be read. Raises UnpackError and OSError."""
+    """Returns the useful files of an archive or folder, and messages about what could not be read.
+
+    Raises UnpackError and OSError."""
     kept = _Kept()
     if os.path.isdir(path):
         kept.add(in_folder(path), "", None, 0)
@@ -73,17 +76,22 @@ def load(path: str) -> tuple[Tree, list[str]]:
 
 
 class _Kept:
+    """The files that were kept so far, within the limits on their size."""
+
     def __init__(self) -> None:
         self.files: dict[str, File] = {}
         self.problems: list[str] = []
         self.inputs: list[tuple[tuple[float, int, int], str, File]] = []
         self._order = count()
-        self._size = self._of_inputs = 0
+        self._size = self._inputs_size = 0
 
-    def add(self, found: Iterator[Entry], prefix: str, budget: Budget | None, depth: int) -> None:
-        """`budget`: None in a folder, where each archive has its own."""
+    def add(
+        self, source_entries: Iterator[Entry], prefix: str, budget: Budget | None, depth: int
+    ) -> None:
+        """Keeps the useful entries, also from nested archives. `budget` is None for a folder, in which each
+        archive gets its own."""
         try:
-            for entry in found:
+            for entry in source_entries:
                 name = prefix + entry.name
                 if len(name) + len(entry.target) > PATH_MAX:
                     continue
@@ -94,8 +102,13 @@ class _Kept:
                 elif entry.kind == "file" and not _OF_NODE.search(f"/{name}"):
                     if depth == NESTING_MAX:
                         raise UnpackError(f"{name} is nested too deeply: unpack the archive first")
-                    own = budget or Budget(entry.size)
-                    self.add(tar_entries(entry.content, own), f"{name}/", own, depth + 1)
+                    nested_budget = budget or Budget(entry.size)
+                    self.add(
+                        tar_entries(entry.content, nested_budget),
+                        f"{name}/",
+                        nested_budget,
+                        depth + 1,
+                    )
         except TruncatedError as error:
             self.problems.append(f"{prefix[:-1]}: {error}" if prefix else str(error))
 
@@ -123,11 +136,12 @@ class _Kept:
             return
         file = _file(entry, b"".join(entry.content))
         heapq.heappush(self.inputs, ((entry.modified, number, next(self._order)), name, file))
-        self._of_inputs += OVERHEAD + len(file.data)
-        while self._of_inputs > INPUTS_MAX:
-            self._of_inputs -= OVERHEAD + len(heapq.heappop(self.inputs)[2].data)
+        self._inputs_size += OVERHEAD + len(file.data)
+        while self._inputs_size > INPUTS_MAX:
+            self._inputs_size -= OVERHEAD + len(heapq.heappop(self.inputs)[2].data)
 
     def count(self, size: int) -> None:
+        """Adds `size` bytes to the total. Raises UnpackError if that exceeds KEPT_MAX."""
         self._size += size
         if self._size > KEPT_MAX:
             raise UnpackError(f"has more than {KEPT_MAX // MIB} MiB of cluster data")
@@ -139,7 +153,7 @@ def _file(entry: Entry, data: bytes) -> File:
 
 
 def _needed(entry: Entry) -> bytes | None:
-    """The content of a file, with logs condensed. None if it is too large."""
+    """Returns the content of a file with its logs condensed, or None if it is too large."""
     if _LOGS.search(f"/{entry.name}"):
         return condensed(entry.content)
     if not _TOPICS.search(f"/{entry.name}"):
@@ -153,7 +167,8 @@ def _needed(entry: Entry) -> bytes | None:
 
 
 def _linked(files: dict[str, File]) -> int:
-    """The most that links can add, as each one may become a copy of a file with its target's name."""
+    """Returns the most bytes that links can add, as each link may become a copy of a file with its target's
+    name."""
     sizes: Counter[str] = Counter()
     links = []
     for path, file in files.items():

@@ -39,13 +39,16 @@ _ACTIONS = {"turning off": "off", "unfencing": "on", "turning on": "on"}
 
 
 def sbd(node: Collected, device: str, action: str) -> Ran | None:
-    """`action`: dump or list. crm report asks for all disks at once."""
-    own = node.outputs.get(command_name(f"sbd -d {device} {action}"))
-    text = own or node.outputs.get("sbd_dump_list", "").partition("\n# crm ")[0]
+    """Answers `sbd -d DEVICE ACTION`, where `action` is `dump` or `list`. Returns None if the bundle has no
+    answer.
+
+    crm report has one output for all disks together."""
+    device_output = node.outputs.get(command_name(f"sbd -d {device} {action}"))
+    text = device_output or node.outputs.get("sbd_dump_list", "").partition("\n# crm ")[0]
     dumps = dict(sections(text, r"==Dumping header on disk (\S+)"))
     if action == "list":
-        return Ran(0, text, "") if own or len(dumps) == 1 else None
-    if f"disk {device} unreadable" in "".join(node.every("sbd_.*")):
+        return Ran(0, text, "") if device_output or len(dumps) == 1 else None
+    if f"disk {device} unreadable" in "".join(node.all_outputs("sbd_.*")):
         return Ran(1, "", "unreadable")
     if f"disk {device} NOT dumped" in text:
         return Ran(1, "", "")
@@ -53,47 +56,49 @@ def sbd(node: Collected, device: str, action: str) -> Ran | None:
 
 
 def listed(lines: Iterable[str]) -> FenceHistory:
-    """From the text of crm_mon or stonith_admin, without bullets."""
+    """Reads the fencing history from the plain text of crm_mon or stonith_admin. `lines` must have no
+    bullets."""
     events = []
-    for found in filter(None, (re.match(EVENT, line) for line in lines)):
-        action, target, by, client, status = found.groups("")
-        rest = found.string[found.end() :]
-        values = dict(re.findall(r" ([a-z-]+)='?([^,']*)", rest))
-        when = values.get("completed") or values.get("last-failed") or rest.rpartition(" at ")[2]
+    for match in filter(None, (re.match(EVENT, line) for line in lines)):
+        action, target, delegate, client, status = match.groups("")
+        details = match.string[match.end() :]
+        values = dict(re.findall(r" ([a-z-]+)='?([^,']*)", details))
+        when = values.get("completed") or values.get("last-failed") or details.rpartition(" at ")[2]
         with suppress(ValueError):
             when = time.strftime("%Y-%m-%d %H:%M:%S", time.strptime(when))
-        reason = re.match(r" \((?!a later attempt)(.*?)\)(?::| at | \(a later|$)", rest)
+        reason = re.match(r" \((?!a later attempt)(.*?)\)(?::| at | \(a later|$)", details)
         event = FenceEvent(
             target,
             _ACTIONS.get(action, action),
             status.replace("succeeded", "success"),
-            values.get("delegate", by),
+            values.get("delegate", delegate),
             values.get("client", client.partition("@")[0]),
             when[:40] if when[:1].isdigit() else "",
             reason[1] if reason else "",
         )
         # That later attempt is only listed on request.
-        if "a later attempt succeeded" not in rest:
+        if "a later attempt succeeded" not in details:
             events.append(event)
     return newest_first(dict.fromkeys(events))
 
 
 def history(node: Collected, logged: Sequence[Event]) -> FenceHistory | Unknown:
-    """From crm_mon's XML, from pcs, or from what was logged since Pacemaker started."""
-    _, start, rest = node.outputs.get("crm_mon", "").partition("<pacemaker-result")
-    root = reply("crm_mon", start + rest)
+    """Returns the fencing history from crm_mon's XML, else from pcs, else from what was logged since
+    Pacemaker started."""
+    _, start, xml_tail = node.outputs.get("crm_mon", "").partition("<pacemaker-result")
+    root = reply("crm_mon", start + xml_tail)
     if root is not None and root.first("nodes") is not None:
         return read_history(root)
     text = node.outputs.get("pcs_stonith_history_show", "")
     events = list(listed(line.lstrip(" *") for line in text.splitlines()).events)
     if events or text.startswith("0 events found"):
         return FenceHistory(tuple(events))
-    for one in sorted(logged, key=lambda event: event.time):
-        if one.kind == "pacemakerd":
+    for entry in sorted(logged, key=lambda event: event.time):
+        if entry.kind == "pacemakerd":
             events.clear()
-        elif one.time and one.kind in ("fenced", "not fenced"):
-            when = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(one.time))
-            status, values = "success" if one.kind == "fenced" else "failed", dict(one.values)
+        elif entry.time and entry.kind in ("fenced", "not fenced"):
+            when = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(entry.time))
+            status, values = "success" if entry.kind == "fenced" else "failed", dict(entry.values)
             events.append(
                 FenceEvent(
                     values["target"], values["action"], status, values.get("by", ""), "", when
@@ -111,6 +116,7 @@ _MOUNT = re.compile(r"^\S+ on (\S+) type (\S+) \((r[ow])", re.M)
 
 
 def processes(node: Collected) -> Iterator[ProcessInfo]:
+    """Yields the processes in the recorded output of ps, without zombies."""
     text = node.output("ps_axo_flags.*", "ps_axwwo_user.*cmd", "ps_axf", "ps_auxw+m?", having="PID")
     head, *lines = (text or "").strip().split("\n")
     # The start time has five words.
@@ -120,17 +126,19 @@ def processes(node: Collected) -> Iterator[ProcessInfo]:
         words = (row.get("CMD") or row.get("COMMAND", "")).lstrip("|\\_ ").split()
         state = row.get("STAT", row.get("S", "S"))[0]
         if words and state != "Z" and (pid := number(row.get("PID"))):
-            wall = wall_time(line) if "STARTED" in row else None
+            local_start = wall_time(line) if "STARTED" in row else None
             name = words[0].rpartition("/")[2].rstrip(":")[:NAME_MAX]
-            yield ProcessInfo(name, pid, tuple(words), state, wall - node.zone if wall else None)
+            yield ProcessInfo(
+                name, pid, tuple(words), state, local_start - node.zone if local_start else None
+            )
 
 
 def versions(node: Collected, names: Sequence[str]) -> str:
-    """A line with name and version for each package that is listed."""
+    """Answers `rpm -q` with a line of name and version for each of these packages that the bundle lists."""
     lists = ("dpkg_-l", "sh_-c_rpm.*", "rpm_-qa.*", "sysinfo")
-    text = "\n".join(one for pattern in lists for one in node.every(pattern))
+    text = "\n".join(listing for pattern in lists for listing in node.all_outputs(pattern))
     version = r"(?:\d+:)?(\d+(?:\.\d+)+)"
-    found = []
+    version_lines = []
     for name in names:
         # supportconfig has the distribution, which may end with a number, in the middle.
         forms = (
@@ -138,17 +146,20 @@ def versions(node: Collected, names: Sequence[str]) -> str:
             rf"^{name} .* {version}\S*$",
         )
         if match := next(filter(None, (re.search(form, text, re.M) for form in forms)), None):
-            found.append(f"{name} {match[1]}\n")
-    return "".join(found)
+            version_lines.append(f"{name} {match[1]}\n")
+    return "".join(version_lines)
 
 
 def mounts(node: Collected) -> dict[str, tuple[str, str]]:
-    """The type, and `ro` or `rw`, by mount point."""
-    return {m[1]: (m[2], m[3]) for m in _MOUNT.finditer(node.output("mount(_-l)?") or "")}
+    """Returns the file system type and the mode (`ro` or `rw`), by mount point."""
+    return {
+        match[1]: (match[2], match[3])
+        for match in _MOUNT.finditer(node.output("mount(_-l)?") or "")
+    }
 
 
 def spaces(node: Collected) -> dict[str, Space]:
-    """By mount point."""
+    """Returns the total and free space from the output of df, by mount point."""
     inodes = dict(_df(node.output(r"df_-(al)?i.*")))
     read_only = {path for path, (_, mode) in mounts(node).items() if mode == "ro"}
     return {
@@ -158,6 +169,7 @@ def spaces(node: Collected) -> dict[str, Space]:
 
 
 def _df(text: str | None) -> Iterator[tuple[str, tuple[int, int]]]:
+    """Yields each mount point in the output of df, with its total and free amount in KiB or inodes."""
     for words in map(str.split, (text or "").splitlines()):
         if len(words) >= 5 and words[-2].endswith("%"):
             matches = filter(None, map(_SIZE.fullmatch, (words[-5], words[-3])))
@@ -169,7 +181,7 @@ def _df(text: str | None) -> Iterator[tuple[str, tuple[int, int]]]:
 def memory(node: Collected) -> Memory | None:
     text = node.files.text("proc/meminfo")
     values = [field(text, name) for name in ("MemTotal", "MemAvailable", "SwapTotal", "SwapFree")]
-    return Memory(*(number(one.split()[0]) * 1024 for one in values)) if all(values) else None
+    return Memory(*(number(value.split()[0]) * 1024 for value in values)) if all(values) else None
 
 
 # Addresses and routes.
@@ -187,28 +199,28 @@ def as_json(text: str) -> str | None:
 
     The conversion is needed because saved facts store that JSON itself, among a node's texts.
     """
-    found: list[dict[str, Any]] = []
+    interfaces: list[dict[str, Any]] = []
     for line in text.splitlines():
         words = line.split()
-        after = dict(pairwise(words))
+        next_word = dict(pairwise(words))
         if head := _HEAD.match(line):
             named = {"ifindex": number(head[1]), "ifname": head[2], "flags": head[3].split(",")}
-            settings = {"mtu": number(after.get("mtu")), "master": after.get("master")}
-            found.append({**named, **settings, "addr_info": [], "altnames": []})
-        elif not found or len(words) < 2:
+            settings = {"mtu": number(next_word.get("mtu")), "master": next_word.get("master")}
+            interfaces.append({**named, **settings, "addr_info": [], "altnames": []})
+        elif not interfaces or len(words) < 2:
             continue
         elif words[0].startswith("link/"):
-            found[-1].update(link_type=words[0].removeprefix("link/"), address=words[1])
+            interfaces[-1].update(link_type=words[0].removeprefix("link/"), address=words[1])
         elif words[0] == "altname":
-            found[-1]["altnames"].append(words[1])
+            interfaces[-1]["altnames"].append(words[1])
         elif words[0] in ("inet", "inet6"):
-            length = number(after.get("peer", words[1]).partition("/")[2])
+            length = number(next_word.get("peer", words[1]).partition("/")[2])
             flags: dict[str, Any] = {
                 flag: True for flag in ("dynamic", "secondary", "dadfailed") if flag in words
             }
             local = words[1].partition("/")[0]
-            found[-1]["addr_info"].append({"local": local, "prefixlen": length, **flags})
-    return json.dumps(found) if found else None
+            interfaces[-1]["addr_info"].append({"local": local, "prefixlen": length, **flags})
+    return json.dumps(interfaces) if interfaces else None
 
 
 def route(node: Collected, peer: str) -> Ran | None:
@@ -237,38 +249,42 @@ def route(node: Collected, peer: str) -> Ran | None:
     return PlainOutput(0, best.line, "") if best.interface else None
 
 
-# Answers `systemctl` from the properties of all loaded services and the list of unit files.
-
-
 class Units:
+    """Answers `systemctl` from the recorded properties of all loaded services and the recorded list of unit
+    files."""
+
     def __init__(self, node: Collected) -> None:
         listed = node.output("systemctl_.*list-unit-files", having=".service") or ""
         self._files = read_unit_files(listed).states
         self._loaded = {
             name: block
-            for text in node.every("systemctl_show_.*")
+            for text in node.all_outputs("systemctl_show_.*")
             for block in read_show(text)
             for name in block.get("Names", block.get("Id", "")).split()
         }
         self.known = bool(self._files and self._loaded)
 
     def show(self, names: Sequence[str]) -> str | None:
+        """Returns the output of `systemctl show` for these units, or None if the bundle lacks the data."""
         blocks = ("\n".join(map("=".join, self._properties(name).items())) for name in names)
         return "\n\n".join(blocks) if self.known else None
 
     def files(self, names: Sequence[str]) -> str | None:
+        """Returns the output of `systemctl list-unit-files` for these units, or None if the bundle lacks
+        the data."""
         lines = (f"{name} {self._files[name]}" for name in names if name in self._files)
         return "\n".join(lines) if self._files else None
 
     def processes(self) -> Iterator[ProcessInfo]:
-        """The main processes of the services, for a bundle without the output of ps."""
-        for one in self._loaded.values() if "corosync.service" in self._loaded else ():
-            path = one.get("ExecStart", "").partition("path=")[2].partition(" ")[0]
-            if pid := number(one.get("MainPID")):
+        """Yields the main processes of the services, for a bundle without the output of ps."""
+        for unit in self._loaded.values() if "corosync.service" in self._loaded else ():
+            path = unit.get("ExecStart", "").partition("path=")[2].partition(" ")[0]
+            if pid := number(unit.get("MainPID")):
                 yield ProcessInfo(path.rpartition("/")[2][:NAME_MAX], pid, (path,))
 
     def main_pid(self, invocation: str) -> str | None:
-        runs = (one for one in self._loaded.values() if one.get("InvocationID") == invocation)
+        """Returns the ID of the main process of the service run that has this InvocationID."""
+        runs = (unit for unit in self._loaded.values() if unit.get("InvocationID") == invocation)
         return next((run.get("ExecMainPID") for run in runs), None)
 
     def _properties(self, name: str) -> dict[str, str]:

@@ -35,27 +35,35 @@ COPIES_MAX = 256
 
 
 class Status:
+    """Derives the state of nodes and resources from a CIB, following the rules of Pacemaker's scheduler."""
+
     def __init__(self, cib: Element, pacemaker: Pacemaker) -> None:
         self._cib, self._pacemaker = cib, pacemaker
         self._fencing = pacemaker.fencing is not False
-        self._states = {e.get("uname") or e.id: e for e in _at(cib, "status", "node_state")}
-        self._configured = {
-            e.get("uname") or e.id: e for e in _at(cib, "configuration", "nodes", "node")
+        self._states = {
+            state.get("uname") or state.id: state for state in _at(cib, "status", "node_state")
         }
-        self._members = [name for name, e in self._configured.items() if e.get("type") != "remote"]
+        self._configured = {
+            node.get("uname") or node.id: node
+            for node in _at(cib, "configuration", "nodes", "node")
+        }
+        self._members = [
+            name for name, node in self._configured.items() if node.get("type") != "remote"
+        ]
         self._histories: dict[str, list[tuple[str, Element, History]]] = {}
         for name, state in self._states.items():
-            for one in _at(state, "lrm", "lrm_resources", "lrm_resource"):
-                self._histories.setdefault(_plain(one.id), []).append(
-                    (name, one, replay(one, name))
+            for resource in _at(state, "lrm", "lrm_resources", "lrm_resource"):
+                self._histories.setdefault(_plain(resource.id), []).append(
+                    (name, resource, replay(resource, name))
                 )
-        self._nodes = {name: self._member(name) for name in self._members}
-        self._nodes.update({one.name: one for one in self._remotes()})
-        for name in set(self._gone_with_resources()) if self._fencing else ():
+        self._nodes = {name: self._member_state(name) for name in self._members}
+        self._nodes.update({node.name: node for node in self._remote_states()})
+        for name in set(self._nodes_lost_with_resources()) if self._fencing else ():
             self._nodes[name] = self._nodes[name]._replace(unclean=True)
 
     def membership(self) -> Membership:
-        gone = (
+        """Returns which of the configured nodes Pacemaker does not see in corosync's membership."""
+        absent = (
             Absent(
                 name,
                 f"Pacemaker does not see {name} in corosync's ring",
@@ -66,27 +74,33 @@ class Status:
             for name in self._members
             if name not in self._states or not _since(self._states[name].get("in_ccm"))
         )
-        return Membership(len(self._members), tuple(gone), ORIGIN)
+        return Membership(len(self._members), tuple(absent), ORIGIN)
 
     def cluster(self, now: float) -> ClusterState:
+        """Returns the state of the cluster. `now` is the time at which the CIB was collected."""
         histories = [
             (key, history)
-            for key, some in self._histories.items()
-            for name, _, history in some
+            for key, entries in self._histories.items()
+            for name, _, history in entries
             if name in self._nodes and self._nodes[name].online
         ]
         resources = (
-            *(c for primitive in self._pacemaker.primitives for c in self._copies(primitive)),
+            *(
+                instance
+                for primitive in self._pacemaker.primitives
+                for instance in self._instances(primitive)
+            ),
             *self._orphans(),
         )
-        doomed = {
+        to_fence = {
             history.failed.node
             for key, history in histories
             if history.failed
             and self._on_fail(self._pacemaker.resources.get(key), history) == "fence"
         }
         nodes = tuple(
-            n._replace(unclean=n.unclean or n.name in doomed) for n in self._nodes.values()
+            node._replace(unclean=node.unclean or node.name in to_fence)
+            for node in self._nodes.values()
         )
         pending = tuple(dict.fromkeys(key for key, history in histories if history.pending))
         return ClusterState(
@@ -102,12 +116,13 @@ class Status:
             failures=tuple(failure for _, history in histories for failure in history.failures),
             fail_counts=tuple(self._fail_counts(now)),
             bans=tuple(
-                Ban(one.id, one.get("rsc") or "", node)
-                for one in _at(self._cib, "configuration", "constraints", "rsc_location")
-                if (node := one.get("node")) and (score(one.get("score") or "") or 0) < 0
+                Ban(constraint.id, constraint.get("rsc") or "", node)
+                for constraint in _at(self._cib, "configuration", "constraints", "rsc_location")
+                if (node := constraint.get("node"))
+                and (score(constraint.get("score") or "") or 0) < 0
             ),
             pending=pending,
-            unfit=tuple(one for _, history in histories for one in history.unfit),
+            unfit=tuple(failure for _, history in histories for failure in history.unfit),
             at_work=bool(pending) and not all(resource.active for resource in resources),
             attributes=telling(
                 Attribute(node.name, *pair)
@@ -126,7 +141,8 @@ class Status:
         pairs = (pair for owner in owners for pair in _at(owner, "instance_attributes", "nvpair"))
         return {pair.get("name") or "": pair.get("value") or "" for pair in pairs}
 
-    def _offline(self, name: str, id_: str) -> NodeState:
+    def _base_node_state(self, name: str, id_: str) -> NodeState:
+        """Returns the state of a node as far as its attributes show it, with `online` false."""
         values = self._attributes(name)
         health = {value for key, value in values.items() if key.startswith("#health")}
         return NodeState(
@@ -136,12 +152,13 @@ class Status:
             maintenance=bool(boolean(values.get("maintenance", ""))),
             feature_set=values.get("#feature-set", ""),
             id=id_,
-            health=next((one for one in ("red", "yellow") if one in health), "green"),
+            health=next((color for color in ("red", "yellow") if color in health), "green"),
             leaving=values.get("shutdown", "0") != "0",
         )
 
-    def _member(self, name: str) -> NodeState:
-        node, state = self._offline(name, self._configured[name].id), self._states.get(name)
+    def _member_state(self, name: str) -> NodeState:
+        """Returns the state of a cluster node, as opposed to a remote node."""
+        node, state = self._base_node_state(name, self._configured[name].id), self._states.get(name)
         if state is None or state.get("in_ccm") is None:
             unseen_is_unclean = boolean(self._property("startup-fencing")) is not False
             return node._replace(unclean=self._fencing and unseen_is_unclean)
@@ -158,29 +175,35 @@ class Status:
         pending = (in_ring or running) and not (joined and expected)
         return node._replace(online=in_ring, pending=pending, standby=node.standby or pending)
 
-    def _gone_with_resources(self) -> Iterator[str]:
+    def _nodes_lost_with_resources(self) -> Iterator[str]:
+        """Yields the offline nodes that left with a managed resource running, and have not been fenced."""
         for primitive in self._pacemaker.primitives:
             for name, _, history in self._histories.get(primitive.id, ()):
                 node = self._nodes.get(name)
                 if not node or node.online or node.maintenance or history.role == "Stopped":
                     continue
                 # The connection to a remote node may just be moving.
-                lost = node.type == "member" or any(h.failed for _, _, h in self._active(name))
+                lost = node.type == "member" or any(
+                    connection.failed for _, _, connection in self._active_on(name)
+                )
                 fenced = _since(self._states[name].get("node_fenced"))
-                if lost and not fenced and self._stopped(primitive, []).managed:
+                if lost and not fenced and self._stopped_state(primitive, []).managed:
                     yield name
 
-    def _remotes(self) -> Iterator[NodeState]:
+    def _remote_states(self) -> Iterator[NodeState]:
+        """Yields the states of remote nodes and guest nodes."""
         for primitive in self._pacemaker.primitives:
             remote = primitive.agent is not None and primitive.agent.name == "ocf:pacemaker:remote"
             if name := primitive.id if remote else _meta(primitive, "remote-node"):
-                online = any(not history.failed for _, _, history in self._active(name))
-                yield self._offline(name, name)._replace(online=online, type="remote")
+                online = any(not history.failed for _, _, history in self._active_on(name))
+                yield self._base_node_state(name, name)._replace(online=online, type="remote")
 
-    def _active(self, resource: str) -> Iterator[tuple[NodeState, Element, History]]:
+    def _active_on(self, resource: str) -> Iterator[tuple[NodeState, Element, History]]:
+        """Yields each node on which a resource counts as active, with its lrm_resource element and its
+        history there."""
         known = self._pacemaker.resources.get(resource)
         # Pacemaker does not stop an unmanaged resource when its node leaves.
-        stays = known is not None and not self._stopped(known, []).managed
+        stays = known is not None and not self._stopped_state(known, []).managed
         for name, element, history in self._histories.get(resource, ()):
             node = self._nodes.get(name)
             if (
@@ -191,39 +214,45 @@ class Status:
                 yield node, element, history
 
     def _on_fail(self, resource: Resource | None, history: History) -> str:
+        """Returns the on-fail setting for the resource's current failure, or an empty string if it has
+        none."""
         if resource is None or history.failed is None:
             return ""
         task = history.failed.task
-        given = (
-            e.get("on-fail")
-            for e in _at(resource.element, "operations", "op")
-            if e.get("name") == task
+        configured = (
+            operation.get("on-fail")
+            for operation in _at(resource.element, "operations", "op")
+            if operation.get("name") == task
         )
         default = "restart" if task != "stop" else "fence" if self._fencing else "block"
-        return next(filter(None, given), default)
+        return next(filter(None, configured), default)
 
-    def _stopped(self, resource: Resource, around: list[Resource]) -> ResourceState:
-        holds = (self._property("maintenance-mode"), _meta(resource, "maintenance"))
+    def _stopped_state(self, resource: Resource, ancestors: list[Resource]) -> ResourceState:
+        """Returns the state that a resource has when it is stopped. `ancestors` lists its parents, the
+        outermost first."""
+        maintenance = (self._property("maintenance-mode"), _meta(resource, "maintenance"))
         return ResourceState(
             resource.id,
             resource.agent.name if resource.agent else "",
             "Stopped",
             target_role=_meta(resource, "target-role"),
             managed=boolean(_meta(resource, "is-managed")) is not False
-            and not any(map(boolean, holds)),
-            around=around[-1].kind.replace("master", "clone") if around else "",
-            parents=tuple(one.id for one in around),
-            disabled=any(_meta(one, "target-role").lower() == "stopped" for one in around),
+            and not any(map(boolean, maintenance)),
+            around=ancestors[-1].kind.replace("master", "clone") if ancestors else "",
+            parents=tuple(parent.id for parent in ancestors),
+            disabled=any(_meta(parent, "target-role").lower() == "stopped" for parent in ancestors),
         )
 
-    def _copies(self, resource: Resource) -> list[ResourceState]:
-        around = list(_around(resource))
-        if any(one.kind == "bundle" for one in around):
+    def _instances(self, resource: Resource) -> list[ResourceState]:
+        """Returns a state for each instance of a cloned primitive, and a single state for any other
+        primitive."""
+        ancestors = list(_around(resource))
+        if any(parent.kind == "bundle" for parent in ancestors):
             return []
-        stopped, copies = self._stopped(resource, around), []
-        for node, _, history in self._active(resource.id):
+        stopped, instances = self._stopped_state(resource, ancestors), []
+        for node, _, history in self._active_on(resource.id):
             reaction = self._on_fail(resource, history)
-            copies.append(
+            instances.append(
                 stopped._replace(
                     role="Unpromoted"
                     if resource.promotable and history.role == "Started"
@@ -237,21 +266,26 @@ class Status:
             )
         if resource.clone is not None:
             wanted = number(_meta(resource.clone, "clone-max") or str(len(self._nodes)))
-            return copies + [stopped] * (min(wanted, COPIES_MAX) - len(copies))
-        worst = max(copies, key=lambda one: one.failed, default=stopped)
-        return [worst._replace(nodes=tuple(name for copy in copies for name in copy.nodes))]
+            return instances + [stopped] * (min(wanted, COPIES_MAX) - len(instances))
+        worst = max(instances, key=lambda instance: instance.failed, default=stopped)
+        return [
+            worst._replace(nodes=tuple(name for instance in instances for name in instance.nodes))
+        ]
 
     def _orphans(self) -> Iterator[ResourceState]:
-        implicit = tuple(f"{one.id}-" for one in self._pacemaker.top if one.kind == "bundle")
+        """Yields the active resources that are no longer configured."""
+        implicit = tuple(
+            f"{resource.id}-" for resource in self._pacemaker.top if resource.kind == "bundle"
+        )
         for key in self._histories:
             if key in self._pacemaker.resources or key in self._nodes or key.startswith(implicit):
                 continue
-            for node, element, history in self._active(key):
+            for node, element, history in self._active_on(key):
                 agent = ":".join(filter(None, map(element.get, ("class", "provider", "type"))))
                 yield ResourceState(key, agent, history.role, (node.name,), orphaned=True)
 
     def _fail_counts(self, now: float) -> Iterator[FailCount]:
-        for node in (name for name, one in self._nodes.items() if one.online):
+        for node in (name for name, state in self._nodes.items() if state.online):
             counts: Counter[str] = Counter()
             last: dict[str, int] = {}
             for name, value in self._attributes(node).items():
@@ -268,13 +302,15 @@ class Status:
 
 
 def _at(element: Element | None, *path: str) -> list[Element]:
-    found = [] if element is None else [element]
+    """Returns the elements that are reached from `element` by following the tags in `path`."""
+    elements = [] if element is None else [element]
     for tag in path:
-        found = [child for one in found for child in one.all(tag)]
-    return found
+        elements = [child for parent in elements for child in parent.all(tag)]
+    return elements
 
 
 def _around(resource: Resource) -> Iterator[Resource]:
+    """Yields the parents of a resource, the outermost first."""
     if resource.parent is not None:
         yield from _around(resource.parent)
         yield resource.parent
@@ -290,7 +326,8 @@ def _plain(instance: str) -> str:
 
 
 def _since(value: str | None) -> bool:
-    """Pacemaker 2.1.7 and later write the time since when it is true."""
+    """Returns whether a node's flag, such as in_ccm or crmd, is true. Pacemaker 2.1.7 and later write the
+    time since when it is true."""
     return value == "online" or number(value) > 0 or bool(boolean(value or ""))
 
 
@@ -305,16 +342,18 @@ _DURING = {"start": "Starting", "stop": "Stopping", "promote": "Promoting", "dem
 
 
 class History(NamedTuple):
+    """The state of a resource on one node after its recorded operations."""
+
     role: str = "Stopped"
     failed: Failure | None = None
-    """The failure that it has not recovered from."""
+    """The failure from which the resource has not recovered."""
     failures: tuple[Failure, ...] = ()
     unfit: tuple[Failure, ...] = ()
     pending: bool = False
 
 
 def replay(resource: Element, node: str) -> History:
-    """`resource`: an lrm_resource."""
+    """Returns the state that results from the operations of `resource`, an lrm_resource element."""
     state = History()
     for operation in sorted(resource.all("lrm_rsc_op"), key=_order):
         task, status = operation.get("operation") or "", operation.get("op-status") or "0"
@@ -338,19 +377,22 @@ def replay(resource: Element, node: str) -> History:
 
 
 def _order(operation: Element) -> tuple[bool, int, int, bool]:
-    """A recurring monitor keeps its call ID when it fails."""
+    """Returns the key that sorts operations by time. The call ID is not enough, as a recurring monitor
+    keeps it when it fails."""
     call, changed = operation.get("call-id"), operation.get("last-rc-change")
     return call == "-1", number(call), number(changed), "_last_failure_" in operation.id
 
 
 def _after(state: History, result: Failure, expected: int) -> History:
+    """Returns the state after one more operation. `result` may be a success; `expected` is the return code
+    that Pacemaker expected."""
     monitor = result.task == "monitor"
     probe = monitor and not result.interval
     if probe and result.code in UNFIT:
         unfit = Failure(result.resource, "probe", result.node, result.code, result.meaning)
         return state._replace(role="Stopped", unfit=(unfit,))
-    fine = (OK, NOT_RUNNING, PROMOTED) if probe else (expected,)
-    if result.code not in fine or result.status != "complete":
+    good_codes = (OK, NOT_RUNNING, PROMOTED) if probe else (expected,)
+    if result.code not in good_codes or result.status != "complete":
         promoted = result.code in (PROMOTED, FAILED_PROMOTED) or result.task == "promote"
         role = "Promoted" if promoted else "Started" if state.role == "Stopped" else state.role
         if result.task in ("stop", "demote"):
@@ -363,10 +405,11 @@ def _after(state: History, result: Failure, expected: int) -> History:
     if result.code == NOT_RUNNING:
         return state._replace(role="Stopped", failed=None)
     role = "Started" if state.role == "Stopped" else state.role
-    same = state.failed and (state.failed.task, state.failed.interval) == (
+    recovered = state.failed and (state.failed.task, state.failed.interval) == (
         "monitor",
         result.interval,
     )
     return state._replace(
-        role="Promoted" if result.code == PROMOTED else role, failed=None if same else state.failed
+        role="Promoted" if result.code == PROMOTED else role,
+        failed=None if recovered else state.failed,
     )

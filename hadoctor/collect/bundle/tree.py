@@ -15,7 +15,7 @@ from hadoctor.collect.probe.gather import Recorded
 from hadoctor.collect.probe.tasks import TAIL
 from hadoctor.collect.probe.world import FileStat
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs import events as reader
+from hadoctor.facts.logs import events as log_events
 from hadoctor.facts.logs.catalogue import clues
 from hadoctor.facts.logs.records import LINE_MAX, Record, in_text
 
@@ -25,18 +25,22 @@ LINKS_MAX = 16
 
 
 class File(NamedTuple):
+    """A file in memory. `link` is the target if it is a symbolic link."""
+
     data: bytes = b""
     stat: FileStat | None = None
     link: str = ""
 
 
 class Tree:
+    """Files in memory, by their relative paths."""
+
     def __init__(self, files: Mapping[str, File]) -> None:
         self.files = files
         self.paths = sorted(files)
 
     def below(self, folder: str) -> Tree:
-        """A folder as a tree of its own."""
+        """Returns a folder as a tree of its own."""
         prefix = f"{folder}/" if folder else ""
         return Tree({name: self.files[prefix + name] for name in self._inside(folder)})
 
@@ -44,16 +48,18 @@ class Tree:
         return self.files.get(self._real(path) or "")
 
     def text(self, path: str) -> str:
-        """Empty if there is no such file."""
+        """Returns the text of a file, or an empty string if there is no such file."""
         file = self.get(path)
         return file.data.decode("utf-8", "replace") if file else ""
 
     def names(self, folder: str) -> tuple[str, ...]:
+        """Returns the sorted names in a folder."""
         real = self._real(folder)
         inside = () if real is None else self._inside(real)
         return tuple(sorted({path.partition("/")[0] for path in inside}))
 
     def _inside(self, folder: str) -> list[str]:
+        """Returns the paths of all files below a folder, relative to that folder."""
         if not folder:
             return self.paths
         # "0" sorts right after "/".
@@ -61,24 +67,24 @@ class Tree:
         return [path[len(folder) + 1 :] for path in self.paths[start:end]]
 
     def _real(self, path: str) -> str | None:
-        done: list[str] = []
+        """Returns the path after following all links, or None if it leaves the tree or has too many
+        links."""
+        resolved: list[str] = []
         todo, links = path.split("/")[::-1], 0
         while todo:
             part = todo.pop()
-            if links > LINKS_MAX or (part == ".." and not done):
+            if links > LINKS_MAX or (part == ".." and not resolved):
                 return None
             if part == "..":
-                done.pop()
+                resolved.pop()
             elif part not in ("", "."):
-                done.append(part)
-                if link := self.files.get("/".join(done), File()).link:
+                resolved.append(part)
+                if link := self.files.get("/".join(resolved), File()).link:
                     links += 1
-                    done = [] if link.startswith("/") else done[:-1]
+                    resolved = [] if link.startswith("/") else resolved[:-1]
                     todo += link.split("/")[::-1]
-        return "/".join(done)
+        return "/".join(resolved)
 
-
-# What a tool has collected on one node, in the same form for all tools.
 
 NOT_COLLECTED = Unknown("not in the bundle")
 CONF_FILE = "etc/corosync/corosync.conf"
@@ -87,60 +93,67 @@ COROSYNC_LOG = "var/log/cluster/corosync.log"
 
 
 class Collected(NamedTuple):
+    """What a tool has collected on one node, in the same form for all tools. `taken` is the time of
+    collection."""
+
     name: str
     tool: str
     taken: float
     zone: int
-    """Seconds east of UTC."""
+    """The node's time zone, in seconds east of UTC."""
     files: Tree
-    """By their paths on the node. Only those with their original owner and mode have a `stat`."""
+    """The files by their paths on the node. Only files with their original owner and mode have a `stat`."""
     outputs: Mapping[str, str]
-    """By `command_name`."""
+    """The output of each command, by the name that `command_name` gives it."""
     journal: str = ""
-    """Or the system log."""
+    """The text of the journal, or of the system log if there is no journal."""
     cleaned: bool = False
 
     def output(self, *patterns: str, having: str = "") -> str | None:
-        """Of the first command that matches. `having`: a text that tells an answer from an error
-        message, as exit codes are rarely recorded."""
+        """Returns the first output whose name matches one of the patterns and that contains `having`.
+
+        `having` distinguishes an answer from an error message, as exit codes are rarely recorded."""
         return next(
-            (text for pattern in patterns for text in self.every(pattern) if having in text), None
+            (text for pattern in patterns for text in self.all_outputs(pattern) if having in text),
+            None,
         )
 
-    def every(self, pattern: str) -> Iterator[str]:
+    def all_outputs(self, pattern: str) -> Iterator[str]:
+        """Yields all outputs whose name matches the pattern."""
         return (text for name, text in self.outputs.items() if re.fullmatch(pattern, name))
 
     @property
     def logs(self) -> dict[str, str]:
-        """By their origin, as findings name it."""
-        found = {
+        """Returns the text of each log, by the origin that findings name for it."""
+        texts = {
             "journalctl": self.journal,
             f"/{PACEMAKER_LOG}": self.files.text(PACEMAKER_LOG),
             "corosync.log": self.files.text(COROSYNC_LOG),
         }
-        return {origin: text for origin, text in found.items() if text}
+        return {origin: text for origin, text in texts.items() if text}
 
 
 def command_name(command: str) -> str:
-    """The name that sos gives to the file with its output: `ip_-d_address`."""
+    """Returns the name that sos gives to the file with a command's output, e.g. `ip_-d_address`."""
     command = re.sub(r"^/(?:usr/)?s?bin/", "", command[:255])
     return re.sub(r"[^\w./-]+", "_", command).replace("/", ".").strip("._-")
 
 
 def output_names(command: Recorded) -> tuple[str, ...]:
-    """Patterns for the names under which bundles have the output."""
+    """Returns patterns for the names under which bundles have a command's output."""
     if command.plain:
         return command.also
     return re.escape(command_name(command.line)), *command.also
 
 
 def sections(text: str, heading: str) -> Iterator[tuple[str, str]]:
-    """Titles and their texts. `heading` matches whole lines, with the title as its only group."""
+    """Returns the title and text of each section. `heading` is a pattern for whole lines, with the title as
+    its only group."""
     parts = re.split(f"(?m)^{heading}\n", text)
     return zip(parts[1::2], parts[2::2], strict=True)
 
 
-# Reports in which `sos clean` has replaced names and addresses. It damages some on the way.
+# Reports in which `sos clean` has replaced names and addresses. It also damages some of the addresses.
 
 _IP = r"\b\d{1,3}(?:\.\d{1,3}){3}"
 _ANY = rf"{_IP}|\b[0-9a-f]{{4}}:[0-9a-f]{{0,4}}:[0-9a-f:]{{0,30}}"
@@ -149,7 +162,8 @@ _FILES = (CONF_FILE, "etc/hosts", "var/lib/pacemaker/cib/cib.xml")
 
 
 def is_cleaned(node: Collected, label: str) -> bool:
-    """Nothing inside a report says so, but the replacements follow a pattern."""
+    """Returns whether `sos clean` has processed a report. Nothing inside the report says so, but the
+    replacements follow a pattern."""
     text = node.files.text("etc/hosts") + node.files.text(CONF_FILE)
     if "-obfuscated" in label or "obfuscateddomain" in text:
         return True
@@ -158,8 +172,10 @@ def is_cleaned(node: Collected, label: str) -> bool:
 
 
 def restored(node: Collected) -> Collected:
-    """Without the prefix lengths that were added to addresses. Networks do not keep their
-    relations, so routes are dropped, and firewall rules with addresses become uncertain."""
+    """Returns the node without the prefix lengths that `sos clean` has added to addresses.
+
+    The replaced networks do not keep their relations, so routes are dropped, and firewall rules with
+    addresses become uncertain."""
     outputs = {}
     for name, text in node.outputs.items():
         if re.match(r"nft|ip6?tables", name):
@@ -168,12 +184,14 @@ def restored(node: Collected) -> Collected:
             outputs[name] = _WITH_LENGTH.sub(r"\1", text)
     texts = {path: _WITH_LENGTH.sub(r"\1", node.files.text(path)) for path in _FILES}
     addresses = node.output("ip_-d_address") or ""
-    own = set(re.findall(rf"inet6? ({_ANY})/", addresses))
-    if own & set(re.findall(_ANY, texts[CONF_FILE] + texts["etc/hosts"])) - {"127.0.0.1"}:
+    own_addresses = set(re.findall(rf"inet6? ({_ANY})/", addresses))
+    if own_addresses & set(re.findall(_ANY, texts[CONF_FILE] + texts["etc/hosts"])) - {"127.0.0.1"}:
         outputs["ip_-d_address"] = addresses
     files = {path: File(text.encode()) for path, text in texts.items() if text}
     # If the scheduler's inputs are left, their real names and addresses would look like changes.
-    kept = {path: one for path, one in node.files.files.items() if not path.startswith(INPUTS[1:])}
+    kept = {
+        path: file for path, file in node.files.files.items() if not path.startswith(INPUTS[1:])
+    }
     return node._replace(files=Tree({**kept, **files}), outputs=outputs, cleaned=True)
 
 
@@ -188,15 +206,15 @@ _OURS = re.compile(rf"{_DAEMONS}|[\w.-]+\([^ )]+\): |\S+: (?:corosync|pacemaker|
 
 
 def condensed(content: Iterable[bytes]) -> bytes:
-    """The end of a log, and the cluster's notices from the time before."""
-    last: deque[bytes] = deque()
+    """Returns the end of a log in full, preceded by only the cluster's notices from the time before."""
+    chunks: deque[bytes] = deque()
     size = 0
     for chunk in content:
-        last.append(chunk)
+        chunks.append(chunk)
         size += len(chunk)
         if size > SEARCHED:
-            size -= len(last.popleft())
-    data = b"".join(last)
+            size -= len(chunks.popleft())
+    data = b"".join(chunks)
     end = data.rfind(b"\n", 0, max(0, size - TAIL)) + 1
     parts, size = [data[end:][-2 * TAIL :]], 0
     while end and size < OLDER:
@@ -209,15 +227,17 @@ def condensed(content: Iterable[bytes]) -> bytes:
     return b"".join(reversed(parts))
 
 
-def events(node: Collected) -> list[reader.Event]:
+def events(node: Collected) -> list[log_events.Event]:
+    """Returns the known events in all logs of a node."""
     return [
         event
         for origin, text in node.logs.items()
-        for event in reader.events(origin, records(node, text, clues()), node.zone)
+        for event in log_events.events(origin, records(node, text, clues()), node.zone)
     ]
 
 
-def records(node: Collected, log: str, wanted: Mapping[str, int]) -> Iterator[Record]:
-    """Without the lines of other programs, which a live node is not asked for either."""
-    every = in_text(log, wanted, node.taken, node.zone)
-    return (one for one in every if not one.shared or _OURS.match(one.line))
+def records(node: Collected, log: str, log_clues: Mapping[str, int]) -> Iterator[Record]:
+    """Yields the records of a log that contain a clue, without the lines of unrelated programs, which are
+    not read on a live node either."""
+    all_records = in_text(log, log_clues, node.taken, node.zone)
+    return (record for record in all_records if not record.shared or _OURS.match(record.line))

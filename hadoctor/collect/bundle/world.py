@@ -35,6 +35,8 @@ _PROGRAMS = {"/usr/sbin/pacemakerd": "pacemaker", "/usr/sbin/pcs": "pcs"}
 
 
 class BundleWorld(Direct):
+    """Answers the queries of probes from the data that was collected on one node."""
+
     root = True
     instant = True
 
@@ -44,10 +46,10 @@ class BundleWorld(Direct):
         starts = {event.kind: event.time for event in sorted(events, key=lambda event: event.time)}
         self._processes = sorted(
             (
-                one._replace(started=one.started or starts.get(one.name))
-                for one in list(outputs.processes(node)) or self.units.processes()
+                process._replace(started=process.started or starts.get(process.name))
+                for process in list(outputs.processes(node)) or self.units.processes()
             ),
-            key=lambda one: one.pid,
+            key=lambda process: process.pid,
         )
         self._spaces = outputs.spaces(node)
         types = {path: kind for path, (kind, _) in outputs.mounts(node).items()}
@@ -66,7 +68,7 @@ class BundleWorld(Direct):
         return self._implied.get(path, "").encode()[:size] or NOT_COLLECTED
 
     def content(self, path: str) -> Iterator[bytes]:
-        """In pieces, and decompressed. Raises OSError."""
+        """Yields the decompressed content of a file in pieces. Raises OSError."""
         file = self._node.files.get(path)
         try:
             yield from decompressed(iter((file.data,) if file else ()))
@@ -74,11 +76,12 @@ class BundleWorld(Direct):
             raise OSError(f"{path}: {error}") from error
 
     def tail(self, path: str, size: int) -> bytes | Unknown:
-        """The logs of a bundle are read in full, by `logs.events`."""
+        """Returns Unknown, because `tree.logged_events` reads the logs of a bundle in full instead."""
         return NOT_COLLECTED
 
     def stat(self, path: str) -> FileStat | Unknown:
-        """Where owner and mode are lost, they are harmless ones; see `snapshot.undecided`."""
+        """Returns the attributes of a file. If the bundle has lost its owner and mode, harmless ones are
+        returned, and the diagnosis lists the affected rule as not fully checked."""
         if file := self._node.files.get(path):
             return file.stat or FileStat("file", 0o400, "root", "root", len(file.data), self.now())
         installed = path in _PROGRAMS and outputs.versions(self._node, [_PROGRAMS[path]])
@@ -99,20 +102,22 @@ class BundleWorld(Direct):
         return self._spaces.get(mount_of(path, self._mounts.types), NOT_COLLECTED)
 
     def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
-        found = self._answer(command)
-        return Ran(0, found, "") if isinstance(found, str) else found or NOT_COLLECTED
+        answer = self._answer(command)
+        return Ran(0, answer, "") if isinstance(answer, str) else answer or NOT_COLLECTED
 
     def _answer(self, command: Sequence[str]) -> Ran | str | None:
+        """Returns the result of a command, or only its output if it succeeded, or None if the bundle has no
+        answer."""
         node, line = self._node, " ".join(command)
-        for one in declared("READS"):
-            if isinstance(one, Recorded) and one.line == line:
-                text = node.output(*output_names(one), having=one.having)
-                return PlainOutput(0, text, "") if one.plain and text is not None else text
+        for entry in declared("READS"):
+            if isinstance(entry, Recorded) and entry.line == line:
+                text = node.output(*output_names(entry), having=entry.having)
+                return PlainOutput(0, text, "") if entry.plain and text is not None else text
         match command:
             case ["corosync-cmapctl", "-m", "stats", *prefixes]:
                 text = node.output("corosync-cmapctl_-m_stats", having=") = ")
                 return text and "\n".join(
-                    one for one in text.splitlines() if one.startswith(tuple(prefixes))
+                    row for row in text.splitlines() if row.startswith(tuple(prefixes))
                 )
             case ["ip", "-j", "addr"]:
                 return outputs.addresses(node)
@@ -131,22 +136,24 @@ class BundleWorld(Direct):
         return None
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
-        found = sorted(self._hosts.mappings(name), key=lambda one: not one.literal.loopback)
-        return tuple(dict.fromkeys(str(one.literal) for one in found)) or NOT_COLLECTED
+        mappings = sorted(
+            self._hosts.mappings(name), key=lambda mapping: not mapping.literal.loopback
+        )
+        return tuple(dict.fromkeys(str(mapping.literal) for mapping in mappings)) or NOT_COLLECTED
 
     def processes(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
-        found = tuple(process for process in self._processes if process.name in names)
-        return found if self._processes else NOT_COLLECTED
+        matching = tuple(process for process in self._processes if process.name in names)
+        return matching if self._processes else NOT_COLLECTED
 
     def measure(self, kind: type[T]) -> T | Unknown:
-        known = (self._mounts, outputs.memory(self._node))
-        return next((one for one in known if isinstance(one, kind)), NOT_COLLECTED)
+        measurements = (self._mounts, outputs.memory(self._node))
+        return next((value for value in measurements if isinstance(value, kind)), NOT_COLLECTED)
 
     def now(self) -> float:
         return self._node.taken
 
     def pause(self, seconds: float) -> None:
-        """Nothing changes in a bundle."""
+        """Returns at once, as nothing changes in a bundle."""
 
     def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
         replaced: dict[object, Callable[..., Any]] = {
@@ -157,10 +164,13 @@ class BundleWorld(Direct):
         return answer(self, *arguments)
 
     def _last_run(self, *arguments: Any) -> Excerpt | Unknown:
-        """What a unit logged in one invocation: the only question to the journal of a bundle."""
-        *_, (match,), most, _ = arguments
+        """Returns what a unit logged in one invocation. This replaces the task `read_journal`, which probes
+        call on a bundle only for that purpose."""
+        *_, (match,), max_lines, _ = arguments
         node, pid = self._node, self.units.main_pid(match.partition("=")[2])
         if not pid or not node.journal:
             return NOT_COLLECTED
-        every = tree.records(node, node.journal, {f"[{pid}]: ": 0})
-        return Excerpt(tuple(one for one in every if one.pid == pid)[-most:], node.zone)
+        records = tree.records(node, node.journal, {f"[{pid}]: ": 0})
+        return Excerpt(
+            tuple(record for record in records if record.pid == pid)[-max_lines:], node.zone
+        )

@@ -42,7 +42,7 @@ from hadoctor.model.host_files import FILES, NEEDED, binds
 from hadoctor.model.pacemaker.agent_info import DATABASES, is_agent, plain
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
-from hadoctor.model.pacemaker.services import FILES as SERVICE_FILES_FILES
+from hadoctor.model.pacemaker.services import FILES as SERVICE_CONFIG_FILES
 from hadoctor.target import DEFAULTS
 
 # The installed resource and fence agents, from the folders that Pacemaker searches.
@@ -59,24 +59,26 @@ def agents(world: World) -> InstalledAgents | Unknown:
         return providers
     if isinstance(programs, Unknown):
         return programs
-    found = []
+    ocf_agents = []
     for provider in providers:
         types = world.names(f"{OCF}/{provider}")
-        found += [f"{provider}:{t}" for t in (() if isinstance(types, Unknown) else types)]
+        ocf_agents += [
+            f"{provider}:{type_}" for type_ in (() if isinstance(types, Unknown) else types)
+        ]
     installed = InstalledAgents(
-        tuple(found), tuple(program for program in programs if program.startswith("fence_"))
+        tuple(ocf_agents), tuple(program for program in programs if program.startswith("fence_"))
     )
     stored = optional(world).read(CIB_PATH)
     used = {} if isinstance(stored, Unknown) else dict(_used(stored, installed))
     broken = (_broken(optional(world), agent, path) for agent, path in used.items())
-    return installed._replace(broken=tuple(one for one in broken if one))
+    return installed._replace(broken=tuple(agent for agent in broken if agent))
 
 
 def _used(stored: bytes, installed: InstalledAgents) -> Iterator[tuple[str, str]]:
-    """Name and path of each installed agent that a stored CIB uses."""
+    """Yields the name and path of each installed agent that a stored CIB uses."""
     for element in PRIMITIVE.finditer(stored):
-        given = dict(_ATTRIBUTE.findall(element[0].decode("utf-8", "replace")))
-        class_, provider, type_ = (given.get(key, "") for key in ("class", "provider", "type"))
+        attributes = dict(_ATTRIBUTE.findall(element[0].decode("utf-8", "replace")))
+        class_, provider, type_ = (attributes.get(key, "") for key in ("class", "provider", "type"))
         if class_ == "ocf" and installed.has(class_, provider, type_):
             yield f"ocf:{provider}:{type_}", f"{OCF}/{provider}/{type_}"
         elif class_ == "stonith" and type_ in installed.fence:
@@ -84,17 +86,19 @@ def _used(stored: bytes, installed: InstalledAgents) -> Iterator[tuple[str, str]
 
 
 def _broken(world: World, agent: str, path: str) -> BrokenAgent | None:
-    found = world.stat(world.real(path))
-    if isinstance(found, Unknown) or found.kind != "file":
+    """Returns why an agent cannot run: it is not executable, or its interpreter is missing. Returns None
+    otherwise."""
+    state = world.stat(world.real(path))
+    if isinstance(state, Unknown) or state.kind != "file":
         return None
     # Agents run as root, for whom any of the three bits is enough.
-    if not found.mode & 0o111:
-        return BrokenAgent(agent, path, found.mode)
+    if not state.mode & 0o111:
+        return BrokenAgent(agent, path, state.mode)
     script = world.read(path, 512)
-    first = None if isinstance(script, Unknown) else _INTERPRETER.match(script)
-    program = first[1].decode("utf-8", "replace") if first else ""
+    shebang = None if isinstance(script, Unknown) else _INTERPRETER.match(script)
+    program = shebang[1].decode("utf-8", "replace") if shebang else ""
     if program and absent(world, world.real(program)):
-        return BrokenAgent(agent, path, found.mode, program)
+        return BrokenAgent(agent, path, state.mode, program)
     return None
 
 
@@ -104,72 +108,82 @@ _MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
 
 
 def drbd(world: World) -> Drbd | Unknown:
-    known = world.read("/proc/drbd", 1 << 20)
-    if isinstance(known, Unknown):
-        return known if unanswered(known) else Unknown("the kernel module of DRBD is not loaded")
-    text = known.decode("utf-8", "replace")
+    data = world.read("/proc/drbd", 1 << 20)
+    if isinstance(data, Unknown):
+        return data if unanswered(data) else Unknown("the kernel module of DRBD is not loaded")
+    text = data.decode("utf-8", "replace")
     if re.match(r"version: 8\.", text):
         return read_minors(text)
-    ran = ask(world, "drbdsetup", "status", "--json")
-    if isinstance(ran, Unknown):
-        return ran
-    return read_status(ran.out) or Unknown("drbdsetup status --json: no JSON")
+    result = ask(world, "drbdsetup", "status", "--json")
+    if isinstance(result, Unknown):
+        return result
+    return read_status(result.out) or Unknown("drbdsetup status --json: no JSON")
 
 
 def read_minors(text: str) -> Drbd:
-    """For 8.4, which has numbers instead of names, and only one peer."""
+    """Reads /proc/drbd of DRBD 8.4, which has minor numbers instead of names, and only one peer."""
     return Drbd(
         tuple(
-            DrbdResource(f"drbd{m[1]}", m[3], (m[5],), (DrbdPeer("", m[2], m[4], (m[6],)),))
-            for m in map(_MINOR.match, text.splitlines())
-            if m
+            DrbdResource(
+                f"drbd{row[1]}", row[3], (row[5],), (DrbdPeer("", row[2], row[4], (row[6],)),)
+            )
+            for row in map(_MINOR.match, text.splitlines())
+            if row
         )
     )
 
 
 def read_status(text: str) -> Drbd | None:
+    """Reads the output of `drbdsetup status --json`. Returns None if it is not JSON."""
     import json
 
     try:
-        found = json.loads(text)
+        document = json.loads(text)
     except (ValueError, RecursionError):
         return None
-    return Drbd(tuple(_resource(one) for one in _objects(found)))
+    return Drbd(tuple(_resource(resource) for resource in _objects(document)))
 
 
 def _objects(value: Any) -> list[dict[str, Any]]:
-    return [one for one in value if isinstance(one, dict)] if isinstance(value, list) else []
+    return [item for item in value if isinstance(item, dict)] if isinstance(value, list) else []
 
 
 def _word(value: Any) -> str:
     return value if isinstance(value, str) else ""
 
 
-def _resource(one: dict[str, Any]) -> DrbdResource:
+def _resource(resource: dict[str, Any]) -> DrbdResource:
     return DrbdResource(
-        _word(one.get("name")),
-        _word(one.get("role")),
-        tuple(_disk(device) for device in _objects(one.get("devices"))),
-        tuple(_peer(peer) for peer in _objects(one.get("connections"))),
+        _word(resource.get("name")),
+        _word(resource.get("role")),
+        tuple(_disk(device) for device in _objects(resource.get("devices"))),
+        tuple(_peer(peer) for peer in _objects(resource.get("connections"))),
     )
 
 
 def _disk(device: dict[str, Any]) -> str:
-    """The state of a disk. A node may intentionally have no disk."""
+    """Returns the state of a device's disk, or CLIENT if the node intentionally has no disk."""
     return CLIENT if device.get("client") is True else _word(device.get("disk-state"))
 
 
-def _peer(one: dict[str, Any]) -> DrbdPeer:
-    states = (_word(d.get("replication-state")) for d in _objects(one.get("peer_devices")))
+def _peer(connection: dict[str, Any]) -> DrbdPeer:
+    states = (
+        _word(device.get("replication-state"))
+        for device in _objects(connection.get("peer_devices"))
+    )
     return DrbdPeer(
-        _word(one.get("name")),
-        # As in 8.4, which has a single state for both.
+        _word(connection.get("name")),
+        # A running resynchronization replaces the connection state, as in 8.4, which has a single state for
+        # both.
         next(
             (state for state in states if state.startswith("Sync")),
-            _word(one.get("connection-state")),
+            _word(connection.get("connection-state")),
         ),
-        _word(one.get("peer-role")),
-        tuple(_word(d.get("peer-disk-state")) for d in _objects(one.get("peer_devices"))),
+        _word(connection.get("peer-role")),
+        tuple(
+            _word(device.get("peer-disk-state"))
+            for device in _objects(connection.get("peer_devices"))
+        ),
     )
 
 
@@ -179,7 +193,7 @@ def _peer(one: dict[str, Any]) -> DrbdPeer:
 HANA_MOST = 8
 """Maximum number of databases, and of the hooks and sites of each."""
 WANTED = r"^[[:blank:]]*(\[|(provider|path)[[:blank:]]*=)"
-"""The other lines of global.ini may have secrets."""
+"""A pattern for the lines of global.ini that define hooks. The other lines may contain secrets."""
 _SCRIPT = r"/[\w./+-]{1,250}"
 _NO_FILE = "No such file or directory"
 
@@ -203,49 +217,54 @@ def hana(world: World) -> HanaDatabases | Unknown:
 
 
 def _database(world: World, sid: str, sites: list[str]) -> HanaDatabase:
-    found = HanaDatabase(sid)
-    hooks = _hooks(world, found.settings)
+    """Returns the hooks of a database, and the commands of its hook that sudo would refuse."""
+    database = HanaDatabase(sid)
+    hooks = _hooks(world, database.settings)
     if not isinstance(hooks, Unknown):
-        found = found._replace(hooks=hooks)
+        database = database._replace(hooks=hooks)
     elif hooks.kind is Missing.NO_FILE:
         # A node without HANA, such as one that only votes.
         return HanaDatabase(sid, None, None, hooks.why, hooks.why)
     else:
-        found = found._replace(hooks=None, unread=hooks.why)
+        database = database._replace(hooks=None, unread=hooks.why)
     commands = [
         f"/usr/sbin/crm_attribute -n hana_{sid.lower()}_site_srHook_{site} -v {state}"
         " -t crm_config -s SAPHanaSR"
         for site in sites or ["*"]
         for state in ("SFAIL", "SOK")
     ]
-    refused = world.on_node(refused_by_sudo, found.user, commands)
+    refused = world.on_node(refused_by_sudo, database.user, commands)
     if isinstance(refused, Unknown):
-        return found._replace(refused=None, unasked=refused.why)
-    return found._replace(refused=refused)
+        return database._replace(refused=None, unasked=refused.why)
+    return database._replace(refused=refused)
 
 
 def _hooks(world: World, path: str) -> tuple[HanaHook, ...] | Unknown:
-    ran = world.run("grep", "-a", "-i", "-E", WANTED, path)
-    if isinstance(ran, Unknown):
-        return ran
-    if ran.code not in (0, 1) or ran.err:
-        return Unknown(complaint(ran), Missing.NO_FILE if _NO_FILE in ran.err else Missing.OTHER)
+    result = world.run("grep", "-a", "-i", "-E", WANTED, path)
+    if isinstance(result, Unknown):
+        return result
+    if result.code not in (0, 1) or result.err:
+        return Unknown(
+            complaint(result), Missing.NO_FILE if _NO_FILE in result.err else Missing.OTHER
+        )
     hooks = [
         HanaHook(keys["provider"], keys.get("path", ""))
-        for name, keys in ini(ran.out.splitlines()).items()
+        for name, keys in ini(result.out.splitlines()).items()
         if name.startswith("ha_dr_provider_") and keys.get("provider")
     ]
     return tuple(
-        one._replace(missing=n < HANA_MOST and _missing(world, one)) for n, one in enumerate(hooks)
+        hook._replace(missing=index < HANA_MOST and _missing(world, hook))
+        for index, hook in enumerate(hooks)
     )
 
 
 def _missing(world: World, hook: HanaHook) -> bool:
-    """HANA also loads a compiled script, and replaces variables in the path."""
+    """Returns whether a hook's script certainly does not exist. HANA also loads a compiled script, and
+    replaces variables in the path."""
     if not re.fullmatch(_SCRIPT, hook.script) or not hook.path:
         return False
-    ran = world.run("ls", "-L", hook.script, f"{hook.script}c")
-    return not isinstance(ran, Unknown) and ran.err.count(_NO_FILE) == 2
+    result = world.run("ls", "-L", hook.script, f"{hook.script}c")
+    return not isinstance(result, Unknown) and result.err.count(_NO_FILE) == 2
 
 
 _ARGUMENTS = f"{re.escape(WANTED)} {HanaDatabase('[A-Z0-9]{3}').settings}"
@@ -260,14 +279,18 @@ SERVICE_BINDS_MOST = 200
 
 
 def service_binds(world: World) -> ServiceBinds:
-    found = []
+    addresses = []
     for program in FILES:
         for bind in binds(program, _files(optional(world), program)):
-            found.append(ServiceBind(program, bind.path, bind.line, str(bind.literal), bind.port))
-    return ServiceBinds(tuple(found))
+            addresses.append(
+                ServiceBind(program, bind.path, bind.line, str(bind.literal), bind.port)
+            )
+    return ServiceBinds(tuple(addresses))
 
 
 def _files(world: World, program: str) -> Iterator[tuple[str, str]]:
+    """Yields the path and the relevant lines of a program's main configuration files, and of the files that
+    they include."""
     main = dict(_read(world, program, [path for path in FILES[program] if "*" not in path]))
     yield from main.items()
     for path in FILES[program]:
@@ -276,17 +299,17 @@ def _files(world: World, program: str) -> Iterator[tuple[str, str]]:
             continue
         names = world.names(folder)
         if not isinstance(names, Unknown):
-            fits = (
-                n
-                for n in names[:SERVICE_BINDS_MOST]
-                if n.endswith(name[1:]) and not n.startswith(".")
+            included = (
+                entry
+                for entry in names[:SERVICE_BINDS_MOST]
+                if entry.endswith(name[1:]) and not entry.startswith(".")
             )
-            yield from _read(world, program, [f"{folder}/{fit}" for fit in fits])
+            yield from _read(world, program, [f"{folder}/{entry}" for entry in included])
 
 
 def _read(world: World, program: str, paths: list[str]) -> Iterator[tuple[str, str]]:
-    found = world.on_node(excerpts, paths, SERVICE_BINDS_SIZE_MAX, NEEDED[program])
-    for path, data in () if isinstance(found, Unknown) else found.items():
+    contents = world.on_node(excerpts, paths, SERVICE_BINDS_SIZE_MAX, NEEDED[program])
+    for path, data in () if isinstance(contents, Unknown) else contents.items():
         yield path, data.decode("latin-1")
 
 
@@ -299,28 +322,30 @@ SERVICE_CONFIGS_MOST = 200
 
 
 def service_configs(world: World) -> ServiceConfigs | Unknown:
-    places = sorted({path for paths in SERVICE_FILES_FILES.values() for path in paths.split()})
+    locations = sorted({path for paths in SERVICE_CONFIG_FILES.values() for path in paths.split()})
     # A file that does not exist gets no digest.
-    paths = [path for place in places for path in _paths(world, place)]
-    found = world.on_node(
+    paths = [path for location in locations for path in _paths(world, location)]
+    hashes = world.on_node(
         digests, paths[:SERVICE_CONFIGS_MOST], SERVICE_CONFIGS_SIZE_MAX, tuple(own_words(world))
     )
-    if isinstance(found, Unknown):
-        return found
-    return ServiceConfigs(tuple(ServiceConfig(*one) for one in found.items()))
+    if isinstance(hashes, Unknown):
+        return hashes
+    return ServiceConfigs(tuple(ServiceConfig(*pair) for pair in hashes.items()))
 
 
-def _paths(world: World, place: str) -> list[str]:
-    if not place.endswith("/"):
-        return [place]
-    names = world.names(place.rstrip("/"))
+def _paths(world: World, location: str) -> list[str]:
+    """Returns the configuration files in `location` if it ends with a slash, and otherwise `location`
+    itself."""
+    if not location.endswith("/"):
+        return [location]
+    names = world.names(location.rstrip("/"))
     if isinstance(names, Unknown):
         return []
-    return [place + name for name in names if name.endswith((".conf", ".res", ".exports"))]
+    return [location + name for name in names if name.endswith((".conf", ".res", ".exports"))]
 
 
 def own_words(world: World) -> Iterator[bytes]:
-    """The names and addresses of this host, longest first."""
+    """Yields the names and addresses of this host, longest first."""
     hostname = world.read("/proc/sys/kernel/hostname", 256)
     interfaces = own_interfaces(world)
     words = set()
@@ -351,10 +376,10 @@ CATCH_UP = 1.0
 def unfit_replicas(
     pacemaker: Pacemaker, cluster: ClusterState, worlds: Mapping[str, World]
 ) -> dict[tuple[str, str], str]:
-    """Says why an unpromoted instance must not be promoted, by the primitive's ID and the node.
+    """Returns the reason why each unfit replica must not be promoted, by the primitive's ID and the node.
 
-    `worlds` has the nodes that can be asked. A replica is unfit unless they show that it is current.
-    """
+    `worlds` has the nodes that can be queried. A replica is unfit unless they show that it is up to
+    date."""
     return {
         (resource.id, node): why
         for resource in pacemaker.services
@@ -365,8 +390,8 @@ def unfit_replicas(
 
 
 def stays_down(resource: Resource) -> str:
-    """Says why a former primary does not come back as a replica by itself after a switchover. The
-    text is empty if it does."""
+    """Returns why a former primary does not come back as a replica by itself after a switchover, or an
+    empty string if it does."""
     if resource.promotable is False:
         return ""
     registers = plain(resource.param("AUTOMATED_REGISTER")) in OCF_TRUE
@@ -392,7 +417,7 @@ def _nodes(cluster: ClusterState, resource: Resource, roles: tuple[str, ...]) ->
 def _redis_replicas(
     resource: Resource, cluster: ClusterState, worlds: Mapping[str, World]
 ) -> Iterator[tuple[str, str]]:
-    """Yields the node of each replica, and what speaks against it."""
+    """Yields the node of each replica, with the reason not to promote it or an empty string."""
     replicas = _nodes(cluster, resource, UNPROMOTED)
     leader = next((node for node in _nodes(cluster, resource, PROMOTED) if node in worlds), "")
     primary = _ask_redis(resource, worlds[leader]) if leader and replicas else None
@@ -417,6 +442,7 @@ def _ask_redis(resource: Resource, world: World) -> RedisReplication | Unknown:
 
 
 def _seen_on_replica(resource: Resource, world: World, primary: RedisReplication | None) -> str:
+    """Returns why a replica is unfit according to its own status, or an empty string."""
     replica = _ask_redis(resource, world)
     if primary and not isinstance(replica, Unknown) and replica.offset < primary.offset:
         world.pause(CATCH_UP)
@@ -439,7 +465,9 @@ def _seen_on_replica(resource: Resource, world: World, primary: RedisReplication
 
 
 def _seen_on_primary(node: str, world: World, primary: RedisReplication) -> str:
-    """Counting the replicas is not enough, as some may run outside the cluster."""
+    """Returns why the replica on `node` is unfit according to the primary's status, or an empty string.
+
+    Counting the replicas is not enough, as some may run outside the cluster."""
     if not primary.online:
         return "the primary has no replica online"
     addresses = world.resolve(node)

@@ -22,7 +22,7 @@ UNITS = {
     "timesyncd": ("systemd-timesyncd",),
     "openntpd": ("openntpd",),
 }
-"""The units of each service, with the names in the distributions."""
+"""The units of each time service, under the names that the distributions use."""
 PROCESSES = {"chronyd": "chrony", "ntpd": "ntp", "systemd-timesyncd": "timesyncd"}
 HELPERS = ("ptp4l", "phc2sys", "vmtoolsd", "VBoxService", "qemu-ga")
 """Programs that can set the clock; whether they do is unknown."""
@@ -35,8 +35,8 @@ def clock(world: World) -> Clock | Unknown:
         return processes
     daemons = _daemons(world, {PROCESSES[process] for process in processes if process in PROCESSES})
     state = _state(optional(world), [daemon.kind for daemon in daemons if daemon.running])
-    kind = virtualization(world)
-    starts = [one.started for name, one in processes.items() if name in PROCESSES]
+    platform = virtualization(world)
+    starts = [process.started for name, process in processes.items() if name in PROCESSES]
     return Clock(
         daemons,
         tuple(sorted(process for process in processes if process in HELPERS)),
@@ -46,8 +46,8 @@ def clock(world: World) -> Clock | Unknown:
             optional(world), [daemon.kind for daemon in daemons if daemon.running or daemon.enabled]
         ),
         min((world.now() - start for start in starts if start is not None), default=None),
-        kind in CONTAINERS,
-        kind not in ("none", "") and kind not in CONTAINERS,
+        platform in CONTAINERS,
+        platform not in ("none", "") and platform not in CONTAINERS,
     )
 
 
@@ -56,38 +56,42 @@ def _daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
         world, (f"{unit}.service" for units in UNITS.values() for unit in units), _PROPERTIES
     )
     properties = {} if isinstance(shown, Unknown) else shown
-    found = []
+    daemons = []
     for kind, units in UNITS.items():
         # chronyd.service may be an alias of chrony.service: the first existing one counts.
         unit = next((unit for unit in units if _usable(properties, unit)), "")
-        own = properties.get(f"{unit}.service", {})
-        active = own.get("ActiveState") == "active"
-        failed = own.get("ActiveState") == "failed"
+        values = properties.get(f"{unit}.service", {})
+        active = values.get("ActiveState") == "active"
+        failed = values.get("ActiveState") == "failed"
         # OpenNTPD's process is also called ntpd; only systemd can tell them apart.
         runs = active if kind == "openntpd" else kind in processes
         if kind == "ntp" and runs and not active and _active(properties, "openntpd"):
             runs = False
         if unit or runs:
-            found.append(
+            daemons.append(
                 TimeDaemon(
                     kind,
                     unit,
                     runs,
-                    enabled(own.get("UnitFileState", "")) if unit else None,
-                    tuple(c for c in own.get("Conflicts", "").split() if c != "shutdown.target"),
+                    enabled(values.get("UnitFileState", "")) if unit else None,
+                    tuple(
+                        other
+                        for other in values.get("Conflicts", "").split()
+                        if other != "shutdown.target"
+                    ),
                     failed,
                     refusal(world) if failed and kind == "chrony" else "",
                 )
             )
-    return tuple(found)
+    return tuple(daemons)
 
 
 def _usable(properties: dict[str, dict[str, str]], unit: str) -> bool:
     """Returns whether a unit is installed and not masked."""
     # systemd does not report an alias of a masked unit as masked: its LoadState is `error`.
-    own = properties.get(f"{unit}.service", {})
-    masked = own.get("UnitFileState", "").startswith("masked")
-    return own.get("LoadState") in ("loaded", "merged") and not masked
+    values = properties.get(f"{unit}.service", {})
+    masked = values.get("UnitFileState", "").startswith("masked")
+    return values.get("LoadState") in ("loaded", "merged") and not masked
 
 
 def _active(properties: dict[str, dict[str, str]], unit: str) -> bool:
@@ -95,20 +99,20 @@ def _active(properties: dict[str, dict[str, str]], unit: str) -> bool:
 
 
 def _state(world: World, kinds: list[str]) -> Synchronization | Unknown:
-    """The status of the running daemon; if there are several, the best status."""
-    asked = {"chrony": chrony_state, "ntp": ntp_state, "timesyncd": timesyncd_state}
-    found: Synchronization | Unknown = Unknown("no time service is running", Missing.NOT_RUNNING)
+    """Returns the status of the running time daemon; if several run, the best status."""
+    readers = {"chrony": chrony_state, "ntp": ntp_state, "timesyncd": timesyncd_state}
+    best: Synchronization | Unknown = Unknown("no time service is running", Missing.NOT_RUNNING)
     for kind in kinds:
-        if kind not in asked:
-            found = Unknown(f"{kind} gives no status")
+        if kind not in readers:
+            best = Unknown(f"{kind} gives no status")
             continue
-        said = asked[kind](world)
+        state = readers[kind](world)
         if (
-            isinstance(said, Synchronization)
-            and (isinstance(found, Unknown) or not found.synchronized)
-        ) or isinstance(found, Unknown):
-            found = said
-    return found
+            isinstance(state, Synchronization)
+            and (isinstance(best, Unknown) or not best.synchronized)
+        ) or isinstance(best, Unknown):
+            best = state
+    return best
 
 
 # Reads chronyd's status: `chronyc -c` prints values between commas, chronyc(1). Support
@@ -121,10 +125,14 @@ _FATAL = "Fatal error : "
 
 
 def chrony_state(world: World) -> Synchronization | Unknown:
-    ran = ask(world, *TRACKING)
-    if isinstance(ran, Unknown):
-        return ran
-    state = read_plain_tracking(ran.out) if isinstance(ran, PlainOutput) else read_tracking(ran.out)
+    result = ask(world, *TRACKING)
+    if isinstance(result, Unknown):
+        return result
+    state = (
+        read_plain_tracking(result.out)
+        if isinstance(result, PlainOutput)
+        else read_tracking(result.out)
+    )
     sources = ask(world, "chronyc", "-n", "-c", "sources", having=",")
     if isinstance(state, Unknown) or isinstance(sources, Unknown):
         return state
@@ -132,11 +140,11 @@ def chrony_state(world: World) -> Synchronization | Unknown:
 
 
 def refusal(world: World) -> str:
-    """The error in chronyd's configuration; empty if there is none, or if chronyd cannot check it
-    (before 4.1)."""
-    ran = optional(world).run("chronyd", "-p")
-    said = "" if isinstance(ran, Unknown) else ran.err
-    fatal = (line.partition(_FATAL)[2] for line in said.splitlines())
+    """Returns the error in chronyd's configuration. Returns an empty string if there is none, or if chronyd
+    cannot check it (before 4.1)."""
+    result = optional(world).run("chronyd", "-p")
+    errors = "" if isinstance(result, Unknown) else result.err
+    fatal = (line.partition(_FATAL)[2] for line in errors.splitlines())
     return next((why for why in fatal if " in file " in why), "")
 
 
@@ -168,8 +176,8 @@ def _tracking_state(fields: list[str]) -> Synchronization | Unknown:
         stratum, offset = int(fields[_CHRONY_STRATUM]), float(fields[_OFFSET])
     except (ValueError, IndexError):
         return Unknown("unexpected output of 'chronyc tracking'")
-    # The offset of the system clock from the time that chronyd considers true: positive if the
-    # clock is behind ("slow of NTP time" in the plain output).
+    # chronyc's offset is positive if the system clock is behind the true time ("slow of NTP time" in the
+    # plain output), so its sign is reversed here.
     return Synchronization(
         " ".join(TRACKING),
         ",".join(fields),
@@ -185,13 +193,13 @@ def read_sources(output: str, *, plain: bool = False) -> list[tuple[str, bool]]:
 
     `output` is from `chronyc -c sources`, or from `chronyc sources` if `plain` is set.
     """
-    found = []
+    sources = []
     for line in output.splitlines():
         # The plain form has nothing between the characters for the mode and the state: `^*`.
         fields = [*line[:2], *line[2:].split()] if plain else line.split(",")
         if len(fields) >= 7 and fields[0] in ("^", "=", "#"):
-            found.append((fields[2], fields[5] not in ("0", "")))
-    return found
+            sources.append((fields[2], fields[5] not in ("0", "")))
+    return sources
 
 
 # Reads the status of ntpd (ntp and ntpsec) from the variables that `ntpq` prints.
@@ -203,19 +211,19 @@ _PAIR = re.compile(r"(\w+)=([^,\s]+)")
 
 
 def ntp_state(world: World) -> Synchronization | Unknown:
-    ran = ask(world, *VARIABLES)
-    if isinstance(ran, Unknown):
-        return ran
-    found = read_variables(ran.out)
+    result = ask(world, *VARIABLES)
+    if isinstance(result, Unknown):
+        return result
+    state = read_variables(result.out)
     peers = ask(world, "ntpq", "-n", "-p")
-    if isinstance(found, Unknown) or isinstance(peers, Unknown):
-        return found
-    counted = read_peers(peers.out)
-    return found.with_sources(counted)
+    if isinstance(state, Unknown) or isinstance(peers, Unknown):
+        return state
+    sources = read_peers(peers.out)
+    return state.with_sources(sources)
 
 
-def read_variables(said: str) -> Synchronization | Unknown:
-    values = dict(_PAIR.findall(said))
+def read_variables(output: str) -> Synchronization | Unknown:
+    values = dict(_PAIR.findall(output))
     try:
         stratum = int(values["stratum"])
         # In milliseconds: the correction that the clock needs.
@@ -225,7 +233,7 @@ def read_variables(said: str) -> Synchronization | Unknown:
     leap = values.get("leap", "00")
     return Synchronization(
         " ".join(VARIABLES),
-        " ".join(said.split()),
+        " ".join(output.split()),
         leap not in ("3", "11") and stratum < UNSYNCHRONIZED,
         values.get("refid", ""),
         stratum,
@@ -233,16 +241,18 @@ def read_variables(said: str) -> Synchronization | Unknown:
     )
 
 
-def read_peers(said: str) -> list[tuple[str, bool]]:
-    """Below the line of `=`: remote, refid, st, t, when, poll, reach (octal) …; the line of a pool
-    is not a source."""
-    body = said.partition("===")[2].partition("\n")[2]
-    found = []
+def read_peers(output: str) -> list[tuple[str, bool]]:
+    """Returns the address of each source in the output of `ntpq -p`, and whether it is reachable.
+
+    The columns below the line of `=` are remote, refid, st, t, when, poll and reach (octal). The line of a
+    pool is not a source."""
+    body = output.partition("===")[2].partition("\n")[2]
+    sources = []
     for line in body.splitlines():
         words = line[1:].split()
         if len(words) >= 7 and words[1] != ".POOL.":
-            found.append((words[0], words[6] not in ("0", "000")))
-    return found
+            sources.append((words[0], words[6] not in ("0", "000")))
+    return sources
 
 
 # Reads the status of systemd-timesyncd: `timedatectl show-timesync`, and the file that exists while the
@@ -254,23 +264,23 @@ _TIMESYNCD_STRATUM = re.compile(r"\bStratum=(\d+)")
 
 
 def timesyncd_state(world: World) -> Synchronization | Unknown:
-    marked = world.stat(SYNCHRONIZED)
-    synchronized = not isinstance(marked, Unknown)
-    if isinstance(marked, Unknown) and marked.kind is not Missing.NO_FILE:
-        return marked
-    ran = world.run(*COMMAND)
-    if isinstance(ran, Unknown) or not ran.ok:
+    marker = world.stat(SYNCHRONIZED)
+    synchronized = not isinstance(marker, Unknown)
+    if isinstance(marker, Unknown) and marker.kind is not Missing.NO_FILE:
+        return marker
+    result = world.run(*COMMAND)
+    if isinstance(result, Unknown) or not result.ok:
         line = SYNCHRONIZED if synchronized else ""
         return Synchronization(f"stat {SYNCHRONIZED}", line, synchronized)
-    found = next(iter(read_show(ran.out)), {})
-    stratum = _TIMESYNCD_STRATUM.search(found.get("NTPMessage", ""))
+    values = next(iter(read_show(result.out)), {})
+    stratum = _TIMESYNCD_STRATUM.search(values.get("NTPMessage", ""))
     return Synchronization(
         " ".join(COMMAND),
-        f"ServerName={found.get('ServerName', '')}",
+        f"ServerName={values.get('ServerName', '')}",
         synchronized,
-        found.get("ServerName", ""),
+        values.get("ServerName", ""),
         int(stratum[1]) if stratum else None,
-        servers=tuple(found.get("ServerAddress", "").split()),
+        servers=tuple(values.get("ServerAddress", "").split()),
     )
 
 
@@ -294,39 +304,41 @@ _JOB = re.compile(
     r"|chronyd\s+(?:-\w+\s+)*-q|chronyc\s+(?:-\w+\s+)*makestep)\b"
 )
 _OF_TIME = rb"^.*(?:ntp|rdate|chrony).*"
-"""Other jobs stay on the node: they may have passwords."""
+"""The lines of crontabs that may set the time. Other lines stay on the node, as they may contain
+passwords."""
 _TEST = re.compile(r"\s-[xefs]\s+\S+")
-"""`test -x /usr/sbin/ntpdate` starts nothing."""
+"""A test for a file, such as `test -x /usr/sbin/ntpdate`, which does not start the program."""
 
 
 def steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...]:
-    """`kinds`: the daemons whose settings matter."""
+    """Returns the settings and cron jobs that can make the clock jump. `kinds` are the daemons whose
+    settings matter."""
     kinds = set(kinds)
-    found: list[ClockStep] = []
+    clock_steps: list[ClockStep] = []
     if "chrony" in kinds:
         for path in (*CHRONY_FILES, *_below(world, CHRONY_FOLDERS, ".conf")):
-            found += read(path, lines(world.read(path, _SIZE)), _MAKESTEP, "makestep")
+            clock_steps += read(path, lines(world.read(path, _SIZE)), _MAKESTEP, "makestep")
     if "ntp" in kinds:
         for path in NTP:
-            found += read(path, lines(world.read(path, _SIZE)), _PANIC, "panic")
+            clock_steps += read(path, lines(world.read(path, _SIZE)), _PANIC, "panic")
     jobs = world.on_node(excerpts, [*CRONTABS, *_below(world, CRON_FOLDERS, "")], _SIZE, _OF_TIME)
     for path, data in () if isinstance(jobs, Unknown) else jobs.items():
-        found += read(path, lines(data), _JOB, "job")
-    return tuple(found)
+        clock_steps += read(path, lines(data), _JOB, "job")
+    return tuple(clock_steps)
 
 
 def _below(world: World, folders: Sequence[str], ending: str) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
         if not isinstance(names, Unknown):
-            fits = [name for name in names if name.endswith(ending) and name[0] != "."]
-            yield from (f"{folder}/{name}" for name in fits[:FILES_MAX])
+            matching = [name for name in names if name.endswith(ending) and name[0] != "."]
+            yield from (f"{folder}/{name}" for name in matching[:FILES_MAX])
 
 
 def read(path: str, text: list[str], pattern: re.Pattern[str], kind: str) -> Iterator[ClockStep]:
-    """The matching lines, without comments."""
+    """Yields a step for each line that matches `pattern` and is not a comment."""
     for number, line in enumerate(text, 1):
-        said = _TEST.sub("", line[:1000])
-        if line.lstrip()[:1] not in ("#", "!", "%", ";") and pattern.search(said):
+        stripped = _TEST.sub("", line[:1000])
+        if line.lstrip()[:1] not in ("#", "!", "%", ";") and pattern.search(stripped):
             yield ClockStep(path, number, line.strip()[:200], kind)
 
 

@@ -1,4 +1,5 @@
-"""The configuration texts of a node, from files and daemons."""
+"""Reads the configuration texts of a node from its files and daemons, and parses simple formats for other
+probes."""
 
 from __future__ import annotations
 
@@ -32,15 +33,16 @@ CIB_PATH = "/var/lib/pacemaker/cib/cib.xml"
 
 
 class Texts(NamedTuple):
-    """By the names in hadoctor.collect.inputs.snapshot."""
+    """The configuration texts of a node, by the names in hadoctor.collect.inputs.snapshot."""
 
     by_name: dict[str, Text | Unknown]
 
 
 def texts(world: World) -> Texts:
-    """A text that cannot be read is Unknown; the others stay."""
+    """Reads all configuration texts. A text that cannot be read is Unknown, without affecting the
+    others."""
     world = optional(world)
-    found: dict[str, Text | Unknown] = {
+    by_name: dict[str, Text | Unknown] = {
         CONF: _file(world, CONF_PATH),
         HOSTS: _file(world, "/etc/hosts"),
         SNAPSHOT_DEFAULTS: _file(world, _first(world, DEFAULTS_PATHS) or DEFAULTS_PATHS[0]),
@@ -48,18 +50,18 @@ def texts(world: World) -> Texts:
         CIB: cib(world),
     }
     if path := _first(world, SBD_PATHS):
-        found[SBD] = _file(world, path)
+        by_name[SBD] = _file(world, path)
     names = world.names(SERVICES_PATH)
     if not isinstance(names, Unknown):
-        found |= {SERVICES + name: _file(world, f"{SERVICES_PATH}/{name}") for name in names}
-    return Texts(found)
+        by_name |= {SERVICES + name: _file(world, f"{SERVICES_PATH}/{name}") for name in names}
+    return Texts(by_name)
 
 
 def _first(world: World, paths: tuple[str, ...]) -> str | None:
-    """The first path that exists, or else one that may exist."""
+    """Returns the first path that exists, or else the first one that could not be checked."""
     stats = {path: world.stat(path) for path in paths}
-    there = [path for path in paths if not isinstance(stats[path], Unknown)]
-    return next(iter(there or [path for path in paths if unanswered(stats[path])]), None)
+    existing = [path for path in paths if not isinstance(stats[path], Unknown)]
+    return next(iter(existing or [path for path in paths if unanswered(stats[path])]), None)
 
 
 def _file(world: World, path: str) -> Text | Unknown:
@@ -68,12 +70,12 @@ def _file(world: World, path: str) -> Text | Unknown:
 
 
 def _addresses(world: World) -> Text | Unknown:
-    ran = ask(world, "ip", "-j", "addr")
-    return ran if isinstance(ran, Unknown) else Text("ip -j addr", ran.out.encode())
+    result = ask(world, "ip", "-j", "addr")
+    return result if isinstance(result, Unknown) else Text("ip -j addr", result.out.encode())
 
 
 def cib(world: World) -> Text | Unknown:
-    """The live CIB, or the copy on disk if Pacemaker is not running."""
+    """Returns the live CIB, or the copy on disk if Pacemaker is not running."""
     live = live_cib(world)
     if not isinstance(live, Unknown):
         return Text("cibadmin --query", live)
@@ -104,37 +106,38 @@ def parsed(data: bytes) -> Corosync | Unknown:
 
 @lru_cache(maxsize=4)
 def _read(data: bytes) -> Corosync | Unknown:
-    """For the default release: what probes need is the same in all releases."""
-    from hadoctor.collect.inputs import corosync as facts
+    """Parses corosync.conf for the default release; what probes need is the same in all releases."""
+    from hadoctor.collect.inputs import corosync as corosync_input
     from hadoctor.facts.subject import Subject
     from hadoctor.source import Source
     from hadoctor.target import DEFAULT
 
-    found = facts.subject(Source(CONF_PATH, data), DEFAULT)
-    if not isinstance(found, Subject):
-        return Unknown(f"{CONF_PATH}: {found.error}")
-    return found.facts.get(Corosync)
+    subject = corosync_input.subject(Source(CONF_PATH, data), DEFAULT)
+    if not isinstance(subject, Subject):
+        return Unknown(f"{CONF_PATH}: {subject.error}")
+    return subject.facts.get(Corosync)
 
 
 def lines(data: bytes | Unknown) -> list[str]:
-    """The lines of a small text; none if it is unknown."""
+    """Returns the lines of a small text, or no lines if it is unknown."""
     return [] if isinstance(data, Unknown) else data.decode("utf-8", "replace").splitlines()
 
 
 def ini(text: list[str]) -> dict[str, dict[str, str]]:
-    """The values by section and key, both in lower case; the last one counts."""
-    found: dict[str, dict[str, str]] = {}
+    """Returns the values of an INI file by section and key, both in lower case. The last value of a key
+    counts."""
+    sections: dict[str, dict[str, str]] = {}
     section: dict[str, str] = {}
     for line in map(str.strip, text):
-        key, mark, value = line.partition("=")
+        key, equals, value = line.partition("=")
         if line.startswith("["):
-            section = found.setdefault(line[1:].partition("]")[0].strip().lower(), {})
-        elif mark and not line.startswith(("#", ";")):
+            section = sections.setdefault(line[1:].partition("]")[0].strip().lower(), {})
+        elif equals and not line.startswith(("#", ";")):
             section[key.strip().lower()] = value.strip()
-    return found
+    return sections
 
 
-PROBES = (*TEXTS_PROBES,)
+PROBES = TEXTS_PROBES
 
 
 READS = (

@@ -27,19 +27,22 @@ PING = 0.8
 LOOPBACK_MTU = 65535
 """The MTU that knet reports for a node's link to itself."""
 STATISTICS = ("corosync-cmapctl", "-m", "stats", "stats.knet.node", "stats.srp.")
-"""For two probes, as each client costs corosync more than its question does."""
+"""One command for both the link and the ring statistics, as a connection costs corosync more than the query
+does."""
 
 
 def running(world: World) -> RunningMap | Unknown:
-    ran = ask(world, "corosync-cmapctl")
-    if isinstance(ran, Unknown):
-        return ran
-    found = read_map(ran.out)
+    """Returns the keys and values in the running daemon's cmap."""
+    result = ask(world, "corosync-cmapctl")
+    if isinstance(result, Unknown):
+        return result
+    cmap = read_map(result.out)
     # A running daemon always has keys.
-    return found if found.keys else Unknown("unexpected output of corosync-cmapctl")
+    return cmap if cmap.keys else Unknown("unexpected output of corosync-cmapctl")
 
 
 def read_map(text: str) -> RunningMap:
+    """Reads the output of corosync-cmapctl, with secrets masked."""
     return RunningMap(
         {
             key: "*" * 8 if key in SECRETS else value
@@ -50,7 +53,7 @@ def read_map(text: str) -> RunningMap:
 
 
 def _lines(text: str) -> Iterator[tuple[str, str]]:
-    """Parses lines of the form `key (type) = value`."""
+    """Yields the key and value of each line of the form `key (type) = value`."""
     for line in text.splitlines():
         match = _LINE.fullmatch(line)
         if match:
@@ -59,18 +62,18 @@ def _lines(text: str) -> Iterator[tuple[str, str]]:
 
 def quorum(world: World) -> QuorumState | Unknown:
     # A node without quorum gives exit code 2.
-    ran = ask(world, "corosync-quorumtool", "-s", "-i", codes=(0, 2))
-    if isinstance(ran, Unknown):
-        return ran
-    found = read_quorum(ran.out)
-    return found or Unknown("corosync-quorumtool -s -i: " + (ran.err.strip() or "no answer"))
+    result = ask(world, "corosync-quorumtool", "-s", "-i", codes=(0, 2))
+    if isinstance(result, Unknown):
+        return result
+    state = read_quorum(result.out)
+    return state or Unknown("corosync-quorumtool -s -i: " + (result.err.strip() or "no answer"))
 
 
 def read_quorum(text: str) -> QuorumState | None:
     values = _values(text.partition(_MEMBERS)[0])
     if "Quorate" not in values:
         return None
-    needed, _, rest = values.get("Quorum", "").partition(" ")
+    needed, _, remark = values.get("Quorum", "").partition(" ")
     return QuorumState(
         values["Quorate"] == "Yes",
         values.get("Quorum provider", ""),
@@ -80,7 +83,7 @@ def read_quorum(text: str) -> QuorumState | None:
         number(values.get("Highest expected")),
         number(values.get("Total votes")),
         number(needed),
-        "blocked" in rest,
+        "blocked" in remark,
         tuple(values.get("Flags", "").split()),
         read_voters(text),
     )
@@ -97,10 +100,12 @@ def _values(text: str) -> dict[str, str]:
 
 
 def links(world: World) -> KnetLinks | Unknown:
+    """Returns the state of each knet link. It reads the counters twice, to find the current latency and
+    links that work in one direction only."""
     before, after, _ = twice(world, lambda: link_states(optional(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
-    known = {(link.nodeid, link.link): link for link in before.links}
+    earlier = {(link.nodeid, link.link): link for link in before.links}
     if not all(link.connected for link in after.links):
         world.pause(PING)
         later = link_states(optional(world))
@@ -108,10 +113,10 @@ def links(world: World) -> KnetLinks | Unknown:
     return KnetLinks(
         tuple(
             link._replace(
-                latency_now=latency_between(known[link.nodeid, link.link], link),
-                one_way=_one_way(known[link.nodeid, link.link], link),
+                latency_now=latency_between(earlier[link.nodeid, link.link], link),
+                one_way=_one_way(earlier[link.nodeid, link.link], link),
             )
-            if (link.nodeid, link.link) in known
+            if (link.nodeid, link.link) in earlier
             else link
             for link in after.links
         )
@@ -119,38 +124,43 @@ def links(world: World) -> KnetLinks | Unknown:
 
 
 def _one_way(before: LinkState, after: LinkState) -> bool:
+    """Returns whether the peer's pings arrive on a link that is down, while our pings get no answer."""
     return not after.connected and after.heard > before.heard and after.pongs == before.pongs
 
 
 def link_states(world: World) -> KnetLinks | Unknown:
-    ran = ask(world, *STATISTICS)
-    if isinstance(ran, Unknown):
-        old = ran.kind is Missing.NOT_SUPPORTED
-        return ran._replace(why="corosync 2 has no statistics of single links") if old else ran
-    return read_links(ran.out) or Unknown("no knet statistics: corosync uses another transport")
+    result = ask(world, *STATISTICS)
+    if isinstance(result, Unknown):
+        old = result.kind is Missing.NOT_SUPPORTED
+        return (
+            result._replace(why="corosync 2 has no statistics of single links") if old else result
+        )
+    return read_links(result.out) or Unknown("no knet statistics: corosync uses another transport")
 
 
 def latency_between(before: LinkState, after: LinkState) -> int:
-    """In microseconds. The average covers all round trips until there are this many; from then on,
-    each new one moves it by a part of the difference."""
+    """Returns the mean latency between two readings of a link, in microseconds, or 0 if it is unknown.
+
+    knet's average covers all round trips until it has its maximum number of samples. From then on, each new
+    round trip moves the average by a part of the difference."""
     count = after.pongs - before.pongs
     if count <= 0 or after.samples <= 0:
         return 0
     if after.samples == before.samples + count:
-        whole = after.latency * after.samples - before.latency * before.samples
-        return max(0, whole // count)
+        total = after.latency * after.samples - before.latency * before.samples
+        return max(0, total // count)
     if after.samples == before.samples:
         return max(0, before.latency + (after.latency - before.latency) * after.samples // count)
     return 0
 
 
 def read_links(text: str) -> KnetLinks | None:
-    found: dict[tuple[int, int], dict[str, int]] = {}
+    counters: dict[tuple[int, int], dict[str, int]] = {}
     for key, value in _lines(text):
         match = _KNET.fullmatch(key)
         if match:
-            found.setdefault((int(match[1]), int(match[2])), {})[match[3]] = number(value)
-    if not found:
+            counters.setdefault((int(match[1]), int(match[2])), {})[match[3]] = number(value)
+    if not counters:
         return None
     states = [
         LinkState(
@@ -168,34 +178,35 @@ def read_links(text: str) -> KnetLinks | None:
             keys.get("latency_samples", 0),
             heard=keys.get("rx_ping_packets", 0),
         )
-        for (node, link), keys in sorted(found.items())
+        for (node, link), keys in sorted(counters.items())
         if keys.get("mtu") != LOOPBACK_MTU
     ]
     return KnetLinks(tuple(states))
 
 
 def ring(world: World) -> Ring | Unknown:
+    """Returns totem's counters, with the number of retransmissions between two readings."""
     before, after, seconds = twice(world, lambda: _counters(optional(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
-    more = grown({"": before.retransmitted}, {"": after.retransmitted})
-    return after._replace(again=more[""], seconds=seconds)
+    increase = grown({"": before.retransmitted}, {"": after.retransmitted})
+    return after._replace(again=increase[""], seconds=seconds)
 
 
 def _counters(world: World) -> Ring | Unknown:
-    said = statistics(world)
-    return said if isinstance(said, Unknown) else read_ring(said)
+    output = statistics(world)
+    return output if isinstance(output, Unknown) else read_ring(output)
 
 
 def statistics(world: World) -> str | Unknown:
-    """Those of totem, and of knet's links if there are any."""
-    ran = ask(world, *STATISTICS)
-    if isinstance(ran, Unknown) and ran.kind is Missing.NOT_SUPPORTED:
+    """Returns the output with the statistics of totem, and of knet's links if there are any."""
+    result = ask(world, *STATISTICS)
+    if isinstance(result, Unknown) and result.kind is Missing.NOT_SUPPORTED:
         # Corosync 2 stores them in the map itself.
-        ran = ask(world, "corosync-cmapctl", "runtime.totem.pg.mrp.srp.")
-    if isinstance(ran, Unknown):
-        return ran
-    return ran.out if ".srp." in ran.out else Unknown("corosync has no totem counters")
+        result = ask(world, "corosync-cmapctl", "runtime.totem.pg.mrp.srp.")
+    if isinstance(result, Unknown):
+        return result
+    return result.out if ".srp." in result.out else Unknown("corosync has no totem counters")
 
 
 def read_ring(text: str) -> Ring:
@@ -213,38 +224,38 @@ def read_ring(text: str) -> Ring:
 
 def addresses(world: World) -> RingAddresses | Unknown:
     # Corosync 2 exits with 1 if a ring is faulty.
-    ran = ask(world, *RINGS, codes=(0, 1))
-    if isinstance(ran, Unknown):
-        return ran
-    found = read_addresses(ran.out)
-    if not ran.ok and not any(link.faulty for link in found.links):
-        return refused(world, RINGS, complaint(ran))
-    return found if any(found) else Unknown("unexpected output of corosync-cfgtool")
+    result = ask(world, *RINGS, codes=(0, 1))
+    if isinstance(result, Unknown):
+        return result
+    status = read_addresses(result.out)
+    if not result.ok and not any(link.faulty for link in status.links):
+        return refused(world, RINGS, complaint(result))
+    return status if any(status) else Unknown("unexpected output of corosync-cfgtool")
 
 
 def read_addresses(text: str) -> RingAddresses:
-    found: list[RingAddress] = []
+    entries: list[RingAddress] = []
     for line in text.splitlines():
         match = _RING.match(line)
         name, _, value = line.partition("=")
         if match:
-            found.append(RingAddress(int(match[1]), ""))
-        elif found and name.strip() in ("addr", "id"):
-            found[-1] = found[-1]._replace(address=value.strip())
-        elif found and name.strip() == "status":
+            entries.append(RingAddress(int(match[1]), ""))
+        elif entries and name.strip() in ("addr", "id"):
+            entries[-1] = entries[-1]._replace(address=value.strip())
+        elif entries and name.strip() == "status":
             problems = _PROBLEMS.search(value)
-            found[-1] = found[-1]._replace(
+            entries[-1] = entries[-1]._replace(
                 faulty="FAULTY" in value, problems=number(problems[1]) if problems else 0
             )
-    return RingAddresses(tuple(found))
+    return RingAddresses(tuple(entries))
 
 
 def qdevice(world: World) -> QdeviceState | Unknown:
-    ran = ask(world, "corosync-qdevice-tool", "-s")
-    if isinstance(ran, Unknown):
-        return ran
-    found = read_qdevice(ran.out)
-    return found if any(found) else Unknown("unexpected output of corosync-qdevice-tool")
+    result = ask(world, "corosync-qdevice-tool", "-s")
+    if isinstance(result, Unknown):
+        return result
+    state = read_qdevice(result.out)
+    return state if any(state) else Unknown("unexpected output of corosync-qdevice-tool")
 
 
 def read_qdevice(text: str) -> QdeviceState:

@@ -35,48 +35,51 @@ from hadoctor.syntax.element import Element
 XML = "--output-as=xml"
 FENCING_MOST = 16
 PATIENCE = 8.0
-"""Limits on the number of nodes and the seconds, as each question may query the devices."""
+"""Limits on the nodes and the seconds for asking which devices can fence each node, as the fencer may query
+the devices for that."""
 OK = ("0", "105")
-"""105: no such object; this means an empty list."""
+"""The status codes of stonith_admin that come with an answer. 105 is "no such object", which means an empty
+list."""
 
 
 def devices(world: World) -> FenceDevices | Unknown:
-    found = _ask(world, "--list-registered")
-    if isinstance(found, Unknown):
-        return found
-    registered = _items(found)
+    """Returns the registered fence devices, and the devices that can fence each node."""
+    root = _ask(world, "--list-registered")
+    if isinstance(root, Unknown):
+        return root
+    registered = _items(root)
     coverage: list[Coverage] = []
     world, start = optional(world), world.now()
     for node in _members(world) if registered else ():
         if world.now() - start > PATIENCE:
             missed(world, Unknown(f"no time left to ask who can fence {node}", Missing.NO_ANSWER))
             break
-        able = _ask(world, "-l", node)
-        if isinstance(able, Unknown):
+        capable = _ask(world, "-l", node)
+        if isinstance(capable, Unknown):
             break  # A device that does not answer now would not answer for the next node.
-        coverage.append(Coverage(node, _items(able)))
+        coverage.append(Coverage(node, _items(capable)))
     return FenceDevices(registered, tuple(coverage))
 
 
 def _members(world: World) -> tuple[str, ...]:
-    ran = ask(world, "crm_node", "-l", having=" ")
-    return () if isinstance(ran, Unknown) else read_members(ran.out)[:FENCING_MOST]
+    result = ask(world, "crm_node", "-l", having=" ")
+    return () if isinstance(result, Unknown) else read_members(result.out)[:FENCING_MOST]
 
 
-def read_members(said: str) -> tuple[str, ...]:
-    """The names from lines of the form `ID NAME STATE`."""
-    lines = (line.split() for line in said.splitlines())
+def read_members(output: str) -> tuple[str, ...]:
+    """Returns the names in the output of `crm_node -l`, whose lines are `ID NAME STATE`."""
+    lines = (line.split() for line in output.splitlines())
     return tuple(words[1] for words in lines if len(words) >= 2 and words[1] != "(null)")
 
 
 def _ask(world: World, *arguments: str) -> Element | Unknown:
     command = ("stonith_admin", *arguments, XML)
-    ran = world.run(*command, limit=6.0)
-    if isinstance(ran, Unknown):
-        return ran
-    root = reply(sh("{}", command), ran.out)
+    result = world.run(*command, limit=6.0)
+    if isinstance(result, Unknown):
+        return result
+    root = reply(sh("{}", command), result.out)
     if root is None:
-        why = ran.err.strip().splitlines() or ["no XML"]
+        why = result.err.strip().splitlines() or ["no XML"]
         return refused(world, command, why[-1])
     status = root.first("status")
     if status is None or status.get("code") not in OK:
@@ -85,13 +88,13 @@ def _ask(world: World, *arguments: str) -> Element | Unknown:
 
 
 def _items(root: Element) -> tuple[str, ...]:
-    return tuple(text(item) for one in root.all("list") for item in one.all("item"))
+    return tuple(text(item) for listing in root.all("list") for item in listing.all("item"))
 
 
 def history(world: World) -> FenceHistory | Unknown:
     # Without --verbose, 2.1 prints an empty list.
-    found = _ask(world, "--history", "*", "--verbose")
-    return found if isinstance(found, Unknown) else read_history(found)
+    root = _ask(world, "--history", "*", "--verbose")
+    return root if isinstance(root, Unknown) else read_history(root)
 
 
 def read_history(root: Element) -> FenceHistory:
@@ -112,8 +115,11 @@ def read_history(root: Element) -> FenceHistory:
 
 
 def newest_first(events: Iterable[FenceEvent]) -> FenceHistory:
-    """Pending events come first; the format of the times sorts as text."""
-    ordered = sorted(events, key=lambda e: (e.status == "pending", e.completed), reverse=True)
+    """Returns the history with pending events first, then the latest. The format of the times sorts as
+    text."""
+    ordered = sorted(
+        events, key=lambda event: (event.status == "pending", event.completed), reverse=True
+    )
     return FenceHistory(tuple(ordered))
 
 
@@ -138,58 +144,60 @@ def sbd_disks(world: World) -> SbdDisks | Unknown:
     devices = read(Source(path, data)).devices
     if devices and not world.root:
         return Unknown("needs root to read the SBD disks", Missing.NO_PERMISSION)
-    found = []
+    disks = []
     for device in dict.fromkeys(devices[:SBD_MOST]):
         disk = _disk(world, device)
         if isinstance(disk, Unknown):
             return disk
-        found.append(disk)
-    return SbdDisks(tuple(found))
+        disks.append(disk)
+    return SbdDisks(tuple(disks))
 
 
 def _settings(world: World) -> str | Unknown:
-    found = (path for path in SBD_PATHS if not isinstance(world.stat(path), Unknown))
-    return next(found, Unknown("sbd has no settings"))
+    existing = (path for path in SBD_PATHS if not isinstance(world.stat(path), Unknown))
+    return next(existing, Unknown("sbd has no settings"))
 
 
 def _disk(world: World, device: str) -> SbdDisk | Unknown:
     if not device.startswith("/"):
         return SbdDisk(device, "it is not an absolute path")
-    there = expecting(world, Missing.OTHER).stat(device)
-    if isinstance(there, Unknown):
-        absent = there.kind is Missing.NO_FILE
+    state = expecting(world, Missing.OTHER).stat(device)
+    if isinstance(state, Unknown):
+        absent = state.kind is Missing.NO_FILE
         return SbdDisk(
-            device, "it does not exist" if absent else f"it cannot be found: {there.why}"
+            device, "it does not exist" if absent else f"it cannot be found: {state.why}"
         )
-    ran = expecting(world, Missing.NO_ANSWER).run("sbd", "-d", device, "dump", limit=LIMIT)
-    if isinstance(ran, Unknown):
+    result = expecting(world, Missing.NO_ANSWER).run("sbd", "-d", device, "dump", limit=LIMIT)
+    if isinstance(result, Unknown):
         # Without sbd, nothing is known about the disk.
-        return SbdDisk(device, ran.why) if ran.kind is Missing.NO_ANSWER else ran
-    if not ran.ok:
+        return SbdDisk(device, result.why) if result.kind is Missing.NO_ANSWER else result
+    if not result.ok:
         # sbd writes the reason to the system log only.
-        if "unreadable" in ran.err:
+        if "unreadable" in result.err:
             return SbdDisk(device, UNREADABLE)
         return SbdDisk(device, BLANK, blank=True)
-    disk = read_dump(device, ran.out)
-    ran = ask(optional(world), "sbd", "-d", device, "list", limit=LIMIT)
-    return disk if isinstance(ran, Unknown) else disk._replace(slots=read_list(ran.out))
+    disk = read_dump(device, result.out)
+    result = ask(optional(world), "sbd", "-d", device, "list", limit=LIMIT)
+    return disk if isinstance(result, Unknown) else disk._replace(slots=read_list(result.out))
 
 
-def read_dump(device: str, said: str) -> SbdDisk:
-    found = {m[2] or "uuid": m[3] for m in map(_FIELD.match, said.splitlines()) if m}
+def read_dump(device: str, output: str) -> SbdDisk:
+    fields = {
+        match[2] or "uuid": match[3] for match in map(_FIELD.match, output.splitlines()) if match
+    }
     return SbdDisk(
         device,
-        uuid=found.get("uuid", ""),
-        watchdog=number(found.get("watchdog")),
-        allocate=number(found.get("allocate")),
-        loop=number(found.get("loop")),
-        msgwait=number(found.get("msgwait")),
+        uuid=fields.get("uuid", ""),
+        watchdog=number(fields.get("watchdog")),
+        allocate=number(fields.get("allocate")),
+        loop=number(fields.get("loop")),
+        msgwait=number(fields.get("msgwait")),
     )
 
 
-def read_list(said: str) -> tuple[SbdSlot, ...]:
-    """Lines with number, node, message and sender, separated by tabs."""
-    lines = (line.split("\t") for line in said.splitlines())
+def read_list(output: str) -> tuple[SbdSlot, ...]:
+    """Reads the output of `sbd list`: lines with number, node, message and sender, separated by tabs."""
+    lines = (line.split("\t") for line in output.splitlines())
     return tuple(SbdSlot(*fields[1:4]) for fields in lines if len(fields) == 4)
 
 
@@ -209,17 +217,17 @@ def watchdogs(world: World) -> Watchdogs | Unknown:
 
 
 def _watchdog(world: World, name: str) -> Watchdog:
-    def said(key: str) -> str:
+    def attribute(key: str) -> str:
         data = world.read(f"{FOLDER}/{name}/{key}", 256)
         return "" if isinstance(data, Unknown) else data.decode("utf-8", "replace").strip()
 
-    state = said("state")
+    state = attribute("state")
     return Watchdog(
         name,
-        said("identity"),
+        attribute("identity"),
         None if not state else state == "active",
-        number(said("timeout")),
-        number(said("max_timeout")),
+        number(attribute("timeout")),
+        number(attribute("max_timeout")),
     )
 
 
@@ -232,7 +240,8 @@ def softdog(world: World) -> Softdog | Unknown:
 
 
 def _at_boot(world: World) -> str:
-    """The setting that loads softdog at boot: modules-load.d(5) or the kernel command line."""
+    """Returns the file that loads softdog at boot, from modules-load.d(5) or the kernel command line, or an
+    empty string."""
     for path in files(world, "modules-load.d"):
         if any(line.strip().replace("-", "_") == SOFTDOG for line in lines(world.read(path))):
             return path
@@ -264,7 +273,8 @@ ACTIONS = frozenset(
     "ignore poweroff reboot halt kexec suspend hibernate hybrid-sleep suspend-then-hibernate sleep"
     " soft-reboot lock factory-reset".split()
 )
-"""systemd-logind ignores all other words, and these in upper case, and only logs them."""
+"""The valid values of HandlePowerKey. systemd-logind logs and ignores all other words, and these in upper
+case."""
 
 
 def power_key(world: World) -> PowerKey | Unknown:
@@ -272,26 +282,26 @@ def power_key(world: World) -> PowerKey | Unknown:
     if isinstance(shown, Unknown):
         return shown
     active = shown.get(UNIT, {}).get("ActiveState") == "active"
-    found = PowerKey(active=active)
-    main = next((p for p in _main() if not isinstance(world.stat(p), Unknown)), None)
+    setting = PowerKey(active=active)
+    main = next((path for path in _main() if not isinstance(world.stat(path), Unknown)), None)
     for path in (*((main,) if main else ()), *files(world, f"{CONF}.d")):
         data = world.read(path, 1 << 20)
         for line, action in read_actions(
             "" if isinstance(data, Unknown) else data.decode("latin-1")
         ):
-            found = PowerKey(action, path, line, active)
-    ran = ask(optional(world), *ASK, having='s "') if active else Unknown("it is not running")
-    said = None if isinstance(ran, Unknown) else re.fullmatch(r's "([\w-]+)"\s*', ran.out)
-    return found._replace(running=said[1]) if said else found
+            setting = PowerKey(action, path, line, active)
+    result = ask(optional(world), *ASK, having='s "') if active else Unknown("it is not running")
+    match = None if isinstance(result, Unknown) else re.fullmatch(r's "([\w-]+)"\s*', result.out)
+    return setting._replace(running=match[1]) if match else setting
 
 
 def _main() -> tuple[str, ...]:
-    """The main file is the first one that exists."""
+    """Returns the possible paths of logind.conf. The first one that exists is used."""
     return tuple(f"{top}/{CONF}" for top in FOLDERS)
 
 
 def read_actions(text: str) -> Iterator[tuple[str, str]]:
-    """The lines that set HandlePowerKey, with their values; systemd.syntax(7)."""
+    """Yields the lines that set HandlePowerKey, with their values. See systemd.syntax(7)."""
     section = ""
     for line in text.replace("\\\n", " ").splitlines():
         line = line.strip()

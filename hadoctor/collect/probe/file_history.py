@@ -11,19 +11,19 @@ from hadoctor.collect.probe.world import FileStat, World
 from hadoctor.facts import Unknown
 from hadoctor.util.secrets import masked
 
-# Finds the files that have changed, and how. It runs on the node, so that only the changed lines
-# travel, without their secrets. Also runs under Python 3.6.
+# Finds the files that have changed, and how. Only the changed lines leave the node, without their secrets.
 
 ENTRIES_MAX = 20_000
 SIZE_MAX = 128 * 1024
 LINES_MAX = 6
 _KEY_FILE = r"(?i)key|secret|passw|shadow|cred|token|private|/ss[hl]/|/pki/|\.(?:pem|crt|p12|pw)\b"
 _NO_SECRETS = r"/etc/(?:corosync/corosync\.conf$|ufw/|firewalld/|(?:sysconfig/)?(?:nf|ip6?)tables)"
-"""Files that only root may read, although a secret in them would be recognised."""
+"""Files that may be shown although only root can read them, because any secret in them would be
+recognised."""
 _WORDS = r"pass|pwd|pw(?![a-z])|secret|key|psk|cred|auth|user|login|bearer|community|salt"
 _SUSPECT = r"(?i)(" + _WORDS + r"|token(?![\w]*: *\d+$))([\w.-]*[\"']?[\s:=(>]+).+"
 _OPENS = r"(?i)(?:pass|pw|secret|key|psk|cred|token)[\w.-]*[\"']? ?(?:[:=>] ?[|>\\\[(\"'+-]*|\\)$"
-"""A line whose secret is in the following ones."""
+"""A line that names a secret whose value is on the following lines."""
 _BY_POSITION = (
     r"(?<!\S)(-[pPaw] ?)(?:\".*|'.*|\S+)",
     r"((?<!\S)(?:-v|--(?:parameter-)?value|value)[ =]).+?(?= \S*[ =\"']*\S*(?:pass|secret))",
@@ -32,21 +32,25 @@ _BY_POSITION = (
     r"(\$\w{1,6}\$|\{S?SHA\d*\})\S{8,}",
     r"(?=[A-Za-z+=]*\d)()[A-Za-z\d+=]{20,}",
 )
-"""The group comes before the secret: an option, a value before its name, a user, a line of pgpass,
-a hash, and a long word of letters and digits."""
+"""Patterns for secrets that no keyword precedes; group 1 is the text before the secret. They match an
+option's argument, a value before its name, a password after a user, a line of pgpass, a hash, and a long
+word of letters and digits."""
 
 
 class Touched(NamedTuple):
+    """A file or folder that has changed lately."""
+
     path: str
     state: FileStat
     folder: float
-    """When a name in its folder last changed."""
+    """The modification time of the folder that contains it."""
 
 
 def touched(world: World, roots: list[str], skipped: str, since: float) -> tuple[Touched, ...]:
-    """The files and folders at or below the roots. `skipped`: a pattern for paths to leave out."""
-    skip, found = re.compile(skipped).search, []
-    todo = [(one, 0.0) for one in dict.fromkeys(roots)]
+    """Returns the files and folders at or below `roots` that have changed since the time `since`. `skipped`
+    is a pattern for paths to leave out."""
+    skip, changed = re.compile(skipped).search, []
+    todo = [(root, 0.0) for root in dict.fromkeys(roots)]
     seen = set(roots)
     # The list grows meanwhile, so the limit cuts off only the deepest folders.
     for path, folder in todo:
@@ -54,38 +58,42 @@ def touched(world: World, roots: list[str], skipped: str, since: float) -> tuple
         if isinstance(state, Unknown):
             continue
         if max(state.changed, state.modified) >= since:
-            found.append(Touched(path, state, folder))
+            changed.append(Touched(path, state, folder))
         names = world.names(path) if state.kind == "folder" and len(todo) < ENTRIES_MAX else ()
         inside = (f"{path}/{name}" for name in (() if isinstance(names, Unknown) else names))
-        todo += [(one, state.modified) for one in inside if one not in seen][:ENTRIES_MAX]
-    return tuple(found)
+        todo += [(child, state.modified) for child in inside if child not in seen][:ENTRIES_MAX]
+    return tuple(changed)
 
 
 def public(path: str, state: FileStat | Unknown) -> bool:
-    """Returns whether anyone may see its contents, and its name does not suggest a key."""
+    """Returns whether anyone may see a file's content, and its name does not suggest a key."""
     if isinstance(state, Unknown) or state.kind != "file" or re.search(_KEY_FILE, path):
         return False
     return bool(state.mode & 0o004 or re.match(_NO_SECRETS, path))
 
 
 def difference(world: World, path: str, earlier: str) -> tuple[str, ...]:
-    """The changed lines, without comments. Empty if the file may be a key, or is not for everyone."""
-    now, then = world.stat(path), world.stat(earlier)
-    if isinstance(now, Unknown) or isinstance(then, Unknown) or not public(path, now):
+    """Returns the redacted lines in which a file differs from its copy at `earlier`, without comments.
+
+    Returns nothing if the file may be a key, or is not readable by everyone."""
+    new_stat, old_stat = world.stat(path), world.stat(earlier)
+    if isinstance(new_stat, Unknown) or isinstance(old_stat, Unknown) or not public(path, new_stat):
         return ()
-    old, new = _lines(world, earlier, then), _lines(world, path, now)
+    old, new = _lines(world, earlier, old_stat), _lines(world, path, new_stat)
     if old is None or new is None:
         return ()
-    # Elsewhere, or with a stricter mode, a file of that name may be another one, and private.
-    beside = earlier.rpartition("/")[0] == path.rpartition("/")[0] and public(earlier, then)
-    alike = now.owner == then.owner and 2 * len(set(old) & set(new)) >= len(set(old))
+    # A file of the same name in another folder, or with a stricter mode, may be an unrelated and private
+    # file.
+    beside = earlier.rpartition("/")[0] == path.rpartition("/")[0] and public(earlier, old_stat)
+    alike = new_stat.owner == old_stat.owner and 2 * len(set(old) & set(new)) >= len(set(old))
     changed = list(_changed(old, new)) if beside or alike else []
     more = [f"and {len(changed) - LINES_MAX} more"] if changed[LINES_MAX:] else []
     return (*(sign + discreet(line) for sign, line in changed[:LINES_MAX]), *more)
 
 
 def _lines(world: World, path: str, state: FileStat) -> list[tuple[str, str]] | None:
-    """Each as it is, and without its secrets."""
+    """Returns each line of a text file both as it is and without its secrets, or None if the file must not
+    be shown."""
     plain = state.kind == "file" and state.size <= SIZE_MAX and world.real(path) == path
     data = world.read(path, SIZE_MAX) if plain else b"\0"
     if isinstance(data, Unknown) or b"\0" in data or b"-----BEGIN" in data:
@@ -93,93 +101,102 @@ def _lines(world: World, path: str, state: FileStat) -> list[tuple[str, str]] | 
     # Its owner may have put a link in its place meanwhile.
     if world.stat(path) != state or world.real(path) != path:
         return None
-    real, safe = (
-        [b" ".join(one.split()).decode("utf-8", "replace") for one in text.split(b"\n")]
+    original, safe = (
+        [b" ".join(line.split()).decode("utf-8", "replace") for line in text.split(b"\n")]
         for text in (data, masked(data))
     )
-    for at in _continued(data.split(b"\n"), real):
-        safe[at] = "***"
-    return [(one, safe[at]) for at, one in enumerate(real) if one and one[0] != "#"][:2000]
+    for index in _continued(data.split(b"\n"), original):
+        safe[index] = "***"
+    return [(line, safe[index]) for index, line in enumerate(original) if line and line[0] != "#"][
+        :2000
+    ]
 
 
 def _continued(raw: list[bytes], lines: list[str]) -> Iterator[int]:
-    """The line after the name of a secret, and all that are indented below it."""
-    opened, first = None, False
-    for at, line in enumerate(lines):
+    """Yields the index of the line after the name of a secret, and of all lines that are indented below
+    that name."""
+    secret_indent, value_follows = None, False
+    for index, line in enumerate(lines):
         if not line or line[0] == "#":
             continue
-        indent = len(raw[at]) - len(raw[at].lstrip())
-        inside = opened is not None and indent > opened
-        if inside or first:
-            yield at
-        first = "</" not in line and bool(re.search(_OPENS, line[-100:]))
+        indent = len(raw[index]) - len(raw[index].lstrip())
+        inside = secret_indent is not None and indent > secret_indent
+        if inside or value_follows:
+            yield index
+        value_follows = "</" not in line and bool(re.search(_OPENS, line[-100:]))
         if not inside:
-            opened = indent if first else None
+            secret_indent = indent if value_follows else None
 
 
 def _changed(old: list[tuple[str, str]], new: list[tuple[str, str]]) -> Iterator[tuple[str, str]]:
     from difflib import SequenceMatcher
 
-    for what, start, end, new_start, new_end in SequenceMatcher(None, old, new).get_opcodes():
-        if what != "equal":
+    for operation, start, end, new_start, new_end in SequenceMatcher(None, old, new).get_opcodes():
+        if operation != "equal":
             yield from (("- ", safe) for _, safe in old[start:end])
             yield from (("+ ", safe) for _, safe in new[new_start:new_end])
 
 
 def discreet(line: str) -> str:
-    """In a format that we do not know, all that follows a suspect word may be a secret."""
+    """Masks possible secrets in a line, and shortens it. The format is unknown, so all that follows a
+    suspect word may be a secret."""
     line = line[:300]
     for pattern in _BY_POSITION:
         line = re.sub(pattern, r"\1***", line)
     return re.sub(_SUSPECT, r"\1\2***", line)[:100]
 
 
-# Reads versions of the CIB: Pacemaker's backups, and the inputs of its scheduler. It runs on the
-# node, so that they are unpacked and masked there. Also runs under Python 3.6.
+# Reads versions of the CIB: Pacemaker's backups, and the inputs of its scheduler. They are unpacked and
+# masked on the node.
 
 INPUTS = "/var/lib/pacemaker/pengine"
 INPUT = r"pe-(?:input|warn|error)-(\d{1,9})(?:\.bz2)?"
 VERSIONS_MAX = 12
 KEPT_MAX = 2 * 1024 * 1024
-"""Bytes of all versions together."""
+"""Maximum number of bytes to keep of all versions together."""
 UNPACKED_MAX = 16 * 1024 * 1024
-"""Bytes of all files together. Most inputs differ only in their status."""
+"""Maximum number of bytes to unpack from all files together. Most inputs differ only in their status."""
 _END = b"</configuration>"
 
 
 class Stored(NamedTuple):
+    """A version of the CIB in a backup or in an input of the scheduler."""
+
     path: str
     text: bytes
-    """Without the status."""
+    """The XML without the status section."""
     written: float
-    """When it says that its configuration was last changed; 0 if it does not."""
+    """The time in its attribute cib-last-written; 0 if it has none."""
 
 
 def stored_cibs(world: Any, paths: list[str], zone: int | None) -> tuple[Stored, ...]:
-    """Leaves out damaged files, and inputs of a version that it has already. `world` must have
-    `content`. `zone`: seconds east of UTC, unless it is that of this machine."""
-    found: list[Stored] = []
-    seen, left = set(), UNPACKED_MAX
+    """Reads the CIBs in `paths`, leaving out damaged files and inputs that repeat a version.
+
+    `world` must have the method `content`. `zone` is in seconds east of UTC, or None for the time zone of
+    this machine."""
+    cibs: list[Stored] = []
+    seen, bytes_left = set(), UNPACKED_MAX
     for path in paths:
-        data = _beginning(world.content(path), left)
-        left -= len(data)
+        data = _beginning(world.content(path), bytes_left)
+        bytes_left -= len(data)
         text, end, _ = data.partition(_END)
         head = re.match(rb"\s*(?:<\?xml[^>]*>\s*)?<cib( [^>]{0,4000})>", text)
         if head and end:
-            given = dict(re.findall(rb' ([\w-]+)="([^"]*)"', head[1]))
-            version = given.get(b"admin_epoch"), given.get(b"epoch")
+            attributes = dict(re.findall(rb' ([\w-]+)="([^"]*)"', head[1]))
+            version = attributes.get(b"admin_epoch"), attributes.get(b"epoch")
             if version not in seen or not path.startswith(INPUTS):
-                written = _time(given.get(b"cib-last-written", b""), zone)
-                found.append(Stored(path, text + _END + b"</cib>", written))
+                written = _time(attributes.get(b"cib-last-written", b""), zone)
+                cibs.append(Stored(path, text + _END + b"</cib>", written))
             seen.add(version)
-        full = len(found) > 1 and sum(len(one.text) for one in found) > KEPT_MAX
-        if full or left <= 0 or len(found) == VERSIONS_MAX:
+        full = len(cibs) > 1 and sum(len(cib.text) for cib in cibs) > KEPT_MAX
+        if full or bytes_left <= 0 or len(cibs) == VERSIONS_MAX:
             break
-    return tuple(found)
+    return tuple(cibs)
 
 
 def _beginning(pieces: Iterator[bytes], limit: int) -> bytes:
-    """At least up to the end of the configuration, if that comes before the limit or any damage."""
+    """Reads at least up to the end of the configuration section, unless `limit` bytes or any damage come
+    first."""
     data = b""
     try:
         for piece in pieces:
@@ -195,7 +212,7 @@ def _time(stamp: bytes, zone: int | None) -> float:
     from calendar import timegm
 
     try:
-        wall = time.strptime(stamp.decode())
-        return time.mktime(wall) if zone is None else float(timegm(wall) - zone)
+        local_time = time.strptime(stamp.decode())
+        return time.mktime(local_time) if zone is None else float(timegm(local_time) - zone)
     except (ValueError, OverflowError):
         return 0.0

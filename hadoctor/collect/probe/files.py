@@ -1,4 +1,5 @@
-"""Probes for the cluster's files, free space and mounts."""
+"""Probes for the cluster's files and keys, the cluster file system of Proxmox VE, free space, memory and
+mounts."""
 
 from __future__ import annotations
 
@@ -24,7 +25,7 @@ from hadoctor.facts.node.files import (
     Pmxcfs,
     config_version,
 )
-from hadoctor.facts.node.files import CONF as PROXMOX
+from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.host import BootMounts, Memory, Room, Storage
 from hadoctor.model import host_files
 from hadoctor.model.distributions import LOG_FOLDERS, settings_files
@@ -46,7 +47,7 @@ FOLDERS = (
     "/var/log/pacemaker",
 )
 PLAIN = (
-    PROXMOX,
+    PROXMOX_CONF,
     "/etc/corosync/corosync.conf",
     *settings_files("corosync", "pacemaker", "sbd"),
     "/var/lib/pacemaker/cib/cib.xml",
@@ -70,31 +71,35 @@ WANTED = {
 
 
 def cluster_files(world: World) -> ClusterFiles:
-    found: list[FileState] = []
+    states: list[FileState] = []
     paths = [*FOLDERS, *PLAIN, *log_folders(world)]
-    gone = []
+    absent_paths = []
     for folder, names in zip(BELOW, optional(world).listings(BELOW), strict=True):
-        paths += [f"{folder}/{n}" for n in (() if isinstance(names, Unknown) else names)][:MOST]
+        paths += [f"{folder}/{name}" for name in (() if isinstance(names, Unknown) else names)][
+            :MOST
+        ]
     paths = list(dict.fromkeys(paths))
-    asked = list({*paths, SHARED, *WANTED, *(path for some in WANTED.values() for path in some)})
+    asked = list(
+        {*paths, SHARED, *WANTED, *(path for folders in WANTED.values() for path in folders)}
+    )
     stats = dict(zip(asked, optional(world).stats(asked), strict=True))
     lacking = {
         path
-        for path, said in stats.items()
-        if isinstance(said, Unknown) and said.kind is Missing.NO_FILE
+        for path, stat in stats.items()
+        if isinstance(stat, Unknown) and stat.kind is Missing.NO_FILE
     }
     for path in paths:
-        said = stats[path]
-        if not isinstance(said, Unknown):
-            found.append(_state(path, said))
+        stat = stats[path]
+        if not isinstance(stat, Unknown):
+            states.append(_state(path, stat))
         elif path in lacking:
-            gone.append(path)
+            absent_paths.append(path)
     key = remote_key(world)
     remote = _key(optional(world), key)
     if not isinstance(remote, Unknown):
-        found.append(remote[0])
+        states.append(remote[0])
     elif remote.kind is Missing.NO_FILE:
-        gone.append(key)
+        absent_paths.append(key)
     missing = [
         path
         for package, paths in WANTED.items()
@@ -104,9 +109,9 @@ def cluster_files(world: World) -> ClusterFiles:
     ]
     shared = stats[SHARED]
     return ClusterFiles(
-        tuple(found),
+        tuple(states),
         tuple(missing),
-        tuple(gone),
+        tuple(absent_paths),
         _users(world),
         key,
         None if isinstance(shared, Unknown) else _state(SHARED, shared),
@@ -120,35 +125,36 @@ def _state_elsewhere(world: World) -> bool:
 
 
 def remote_key(world: World) -> str:
-    """Pacemaker's settings file is read like a shell script: the last assignment counts."""
-    found = REMOTE_KEY
+    """Returns the path of Pacemaker Remote's key. Pacemaker's settings file is read like a shell script, so
+    the last assignment counts."""
+    key_path = REMOTE_KEY
     for path in settings_files("pacemaker"):
         for line in lines(world.read(path, 65536)):
             setting = re.match(r"\s*(?:export\s+)?PCMK_authkey_location=[\"']?([^\s\"'#]+)", line)
-            found = setting[1] if setting else found
-    return found
+            key_path = setting[1] if setting else key_path
+    return key_path
 
 
 def log_folders(world: World) -> list[str]:
-    """The folders of corosync's log files."""
+    """Returns the folders of corosync's log files."""
     from hadoctor.model.corosync import logfiles
 
     conf = corosync(optional(world))
     if isinstance(conf, Unknown):
         return []
-    paths = [e.text for e in logfiles(conf) if e.text.startswith("/")]
+    paths = [entry.text for entry in logfiles(conf) if entry.text.startswith("/")]
     return [folder for path in paths[:MOST] if (folder := path.rpartition("/")[0])]
 
 
 def _users(world: World) -> tuple[str, ...]:
-    found = []
-    for path, name, word in (
+    accounts = []
+    for path, name, kind in (
         ("/etc/passwd", "hacluster", "user"),
         ("/etc/group", "haclient", "group"),
     ):
         if any(line.startswith(f"{name}:") for line in lines(world.read(path))):
-            found.append(f"{word} {name}")
-    return tuple(found)
+            accounts.append(f"{kind} {name}")
+    return tuple(accounts)
 
 
 def authkey(world: World) -> Authkey | Unknown:
@@ -156,15 +162,15 @@ def authkey(world: World) -> Authkey | Unknown:
     entry = None if isinstance(conf, Unknown) else conf.entry("totem.keyfile")
     # corosync follows links, so the permissions of the target count.
     path = world.real(entry.text if entry and entry.text.startswith("/") else AUTHKEY)
-    found = _key(world, path)
-    if isinstance(found, Unknown):
-        return found
-    state, key = found
+    summary = _key(world, path)
+    if isinstance(summary, Unknown):
+        return summary
+    state, key = summary
     folder = path.rpartition("/")[0] or "/"
-    above = world.stat(folder)
+    folder_stat = world.stat(folder)
     return Authkey(
         state,
-        None if isinstance(above, Unknown) else _state(folder, above),
+        None if isinstance(folder_stat, Unknown) else _state(folder, folder_stat),
         key.distinct,
         key.printable,
         entry is not None,
@@ -173,19 +179,19 @@ def authkey(world: World) -> Authkey | Unknown:
 
 
 def _key(world: World, path: str) -> tuple[FileState, KeySummary] | Unknown:
-    said = world.stat(path)
-    if isinstance(said, Unknown):
-        return said
-    if said.kind != "file":
+    stat = world.stat(path)
+    if isinstance(stat, Unknown):
+        return stat
+    if stat.kind != "file":
         return Unknown(f"{path} is not a regular file", Missing.NOT_A_FILE)
     key = optional(world).on_node(key_summary, path)
     return (
-        key if isinstance(key, Unknown) else (_state(path, said)._replace(digest=key.digest), key)
+        key if isinstance(key, Unknown) else (_state(path, stat)._replace(digest=key.digest), key)
     )
 
 
-def _state(path: str, said: FileStat) -> FileState:
-    return FileState(path, said.kind, said.mode, said.owner, said.group, said.size)
+def _state(path: str, stat: FileStat) -> FileState:
+    return FileState(path, stat.kind, stat.mode, stat.owner, stat.group, stat.size)
 
 
 # The cluster file system of Proxmox VE, its copy of corosync.conf, and the HA manager.
@@ -195,10 +201,12 @@ _SERVICE = re.compile(r"(?m)^ {0,40}service (\w{1,9}:\d{1,10}) \(([\w.-]{1,64}),
 
 
 def pmxcfs(world: World) -> Pmxcfs | None:
-    """None on other hosts. The program tells, because /etc/pve is empty while it is down."""
+    """Returns the state of the cluster file system, or None on a host without Proxmox VE.
+
+    The installed program identifies such a host, because /etc/pve is empty while pmxcfs is down."""
     if isinstance(world.stat("/usr/bin/pmxcfs"), Unknown):
         return None
-    shared, local = world.read(PROXMOX), world.read(LOCAL)
+    shared, local = world.read(PROXMOX_CONF), world.read(LOCAL)
     if isinstance(shared, Unknown):
         # Processes can be hidden from other users than root; the mounted folder cannot.
         visible = world.root or absent(world, "/etc/pve/.version")
@@ -211,14 +219,14 @@ def pmxcfs(world: World) -> Pmxcfs | None:
 def ha_status(world: World) -> HaStatus | Unknown:
     if isinstance(world.stat("/usr/bin/pmxcfs"), Unknown):
         return HaStatus()
-    ran = ask(world, "ha-manager", "status")
-    return ran if isinstance(ran, Unknown) else read_ha_status(ran.out)
+    result = ask(world, "ha-manager", "status")
+    return result if isinstance(result, Unknown) else read_ha_status(result.out)
 
 
 def read_ha_status(text: str) -> HaStatus:
     return HaStatus(
-        tuple(HaManager(*found) for found in _MANAGER.findall(text)),
-        tuple(HaService(*found) for found in _SERVICE.findall(text)),
+        tuple(HaManager(*groups) for groups in _MANAGER.findall(text)),
+        tuple(HaService(*groups) for groups in _SERVICE.findall(text)),
     )
 
 
@@ -235,39 +243,42 @@ PATHS = (
     "/tmp",
     "/",
 )
-"""The most important folder first: messages name it instead of its file system."""
+"""The folders to check, the most important first. Messages name the first folder on a file system instead
+of its mount point."""
 
 
 def storage(world: World) -> Storage | Unknown:
-    known = world.measure(Mounts)
-    mounts = {} if isinstance(known, Unknown) else known.types
+    measured = world.measure(Mounts)
+    mounts = {} if isinstance(measured, Unknown) else measured.types
     paths = [*PATHS, *log_folders(world)]
-    found: dict[str, Room] = {}
-    for path, said in zip(paths, world.each(optional(world).space, paths), strict=True):
-        if isinstance(said, Unknown) or not said.total:
+    rooms: dict[str, Room] = {}
+    for path, space in zip(paths, world.each(optional(world).space, paths), strict=True):
+        if isinstance(space, Unknown) or not space.total:
             continue
         mount = mount_of(path, mounts)
         # One finding for each file system, with the first folder on it.
-        found.setdefault(
+        rooms.setdefault(
             mount,
             Room(
                 path,
-                said.total,
-                said.free,
-                said.inodes,
-                said.inodes_free,
-                said.read_only,
+                space.total,
+                space.free,
+                space.inodes,
+                space.inodes_free,
+                space.read_only,
                 mounts.get(mount) in ("tmpfs", "ramfs", "devtmpfs"),
                 mount,
             ),
         )
-    return Storage(tuple(found.values())) if found else Unknown("no file system can be read")
+    return Storage(tuple(rooms.values())) if rooms else Unknown("no file system can be read")
 
 
 def mount_of(path: str, mounts: Mapping[str, str]) -> str:
-    """The mount point of a path."""
-    fits = [mount for mount in mounts if path == mount or path.startswith(mount.rstrip("/") + "/")]
-    return max(fits, key=len, default="/")
+    """Returns the mount point of the file system that contains `path`."""
+    containing = [
+        mount for mount in mounts if path == mount or path.startswith(mount.rstrip("/") + "/")
+    ]
+    return max(containing, key=len, default="/")
 
 
 def memory(world: World) -> Memory | Unknown:

@@ -30,49 +30,50 @@ def firewall(world: World) -> Firewall | Unknown:
     if not world.root:
         return Unknown("needs root to read the firewall rules", Missing.NO_PERMISSION)
     texts: dict[str, str] = {}
-    blind: list[str] = []
+    gaps: list[str] = []
     installed = False
     for name, command in _COMMANDS.items():
-        ran = optional(world).run(*command)
-        if isinstance(ran, Unknown):
-            # A missing tool has no rules; one that hangs leaves a doubt. firewalld creates its rules
+        result = optional(world).run(*command)
+        if isinstance(result, Unknown):
+            # A missing tool has no rules, but one that hangs may have some. firewalld creates its rules
             # without nft, and Debian's package does not install nft.
-            if ran.kind is not Missing.NOT_INSTALLED:
+            if result.kind is not Missing.NOT_INSTALLED:
                 installed = True
-                blind.append(ran.why)
+                gaps.append(result.why)
             elif name == "nft" and _firewalld(world):
-                blind.append("nft is not installed, but only nft shows firewalld's rules")
+                gaps.append("nft is not installed, but only nft shows firewalld's rules")
             continue
         installed = True
-        if ran.ok:
-            texts[name] = ran.out
+        if result.ok:
+            texts[name] = result.out
         else:
-            words = ran.err.strip().splitlines()
-            blind.append(f"{command[0]} failed: {words[-1] if words else ran.code}")
+            errors = result.err.strip().splitlines()
+            gaps.append(f"{command[0]} failed: {errors[-1] if errors else result.code}")
     if not installed:
         why = "neither nft nor iptables is installed"
         return Unknown(why, Missing.NOT_INSTALLED)
     if re.search('"hook": "(in|e)gress"', texts.get("nft", "")):
         texts["nft"] = _with_devices(world, texts["nft"])
-    return Firewall(**texts, blind=tuple(blind))
+    return Firewall(**texts, blind=tuple(gaps))
 
 
 def _with_devices(world: World, ruleset: str) -> str:
-    """nft 1.0.6 shows the interfaces of an ingress or egress chain only as text."""
-    ran = world.run("nft", "list", "chains")
+    """Adds the interfaces of ingress and egress chains to the JSON `ruleset`. nft 1.0.6 shows them only in
+    its plain output."""
+    result = world.run("nft", "list", "chains")
     devices: dict[tuple[str, ...], list[str]] = {}
-    place: list[str] = []
-    for line in () if isinstance(ran, Unknown) else ran.out.splitlines():
+    chain_key: list[str] = []
+    for line in () if isinstance(result, Unknown) else result.out.splitlines():
         match line.split():
             case ["table", family, table, *_]:
-                place = [family, table]
+                chain_key = [family, table]
             case ["chain", name, *_]:
-                place[2:] = [name]
-            case _ if found := re.search(r" hook \w+ devices? (.*) priority ", line):
-                devices[tuple(place)] = re.findall(r'[^\s={},"]+', found[1])
+                chain_key[2:] = [name]
+            case _ if hook := re.search(r" hook \w+ devices? (.*) priority ", line):
+                devices[tuple(chain_key)] = re.findall(r'[^\s={},"]+', hook[1])
     try:
         content = json.loads(ruleset)
-        for chain in (one["chain"] for one in content["nftables"] if "chain" in one):
+        for chain in (item["chain"] for item in content["nftables"] if "chain" in item):
             if names := devices.get((chain["family"], chain["table"], chain["name"])):
                 chain.setdefault("dev", names)
     except (ValueError, LookupError, TypeError, RecursionError):
@@ -81,8 +82,8 @@ def _with_devices(world: World, ruleset: str) -> str:
 
 
 def _firewalld(world: World) -> bool:
-    found = running(world, ("firewalld",))
-    return not isinstance(found, Unknown) and bool(found)
+    processes = running(world, ("firewalld",))
+    return not isinstance(processes, Unknown) and bool(processes)
 
 
 # The services that load firewall rules at boot, according to systemd and to their own settings.
@@ -100,25 +101,31 @@ def firewall_units(world: World) -> FirewallUnits | Unknown:
     if isinstance(shown, Unknown):
         return shown
     world = optional(world)
-    found = tuple(_with_files(world, read_unit(name, told), told) for name, told in shown.items())
-    if any(u.name == "firewalld" and u.active for u in found):
-        now, then = _listed(world), _listed(world, "--permanent")
+    units = tuple(
+        _with_files(world, read_unit(name, properties), properties)
+        for name, properties in shown.items()
+    )
+    if any(unit.name == "firewalld" and unit.active for unit in units):
+        runtime, permanent = _listed(world), _listed(world, "--permanent")
         # One listing alone would look like a difference between the two.
-        if isinstance(now, str) and isinstance(then, str):
-            return FirewallUnits(found, tuple(_ACTIVE.findall(now)), zones(now), zones(then))
-    return FirewallUnits(found)
+        if isinstance(runtime, str) and isinstance(permanent, str):
+            return FirewallUnits(
+                units, tuple(_ACTIVE.findall(runtime)), zones(runtime), zones(permanent)
+            )
+    return FirewallUnits(units)
 
 
 def loaders(world: World) -> dict[str, dict[str, str]] | Unknown:
-    """Properties of the installed services, by name without `.service`. Leaves out iptables and
-    ip6tables if they are aliases of Debian's netfilter-persistent."""
+    """Returns the properties of the installed firewall services, by name without `.service`.
+
+    Leaves out iptables and ip6tables if they are aliases of Debian's netfilter-persistent."""
     shown = show(world, (f"{unit}.service" for unit in FIREWALL_UNITS), _PROPERTIES)
     if isinstance(shown, Unknown):
         return shown
     return {
-        unit.removesuffix(".service"): found
-        for unit, found in shown.items()
-        if found.get("Id", unit) == unit
+        unit.removesuffix(".service"): properties
+        for unit, properties in shown.items()
+        if properties.get("Id", unit) == unit
     }
 
 
@@ -134,13 +141,15 @@ def read_unit(name: str, properties: dict[str, str]) -> FirewallUnit:
 
 
 def _with_files(world: World, unit: FirewallUnit, properties: dict[str, str]) -> FirewallUnit:
+    """Completes a unit from its own settings: whether ufw is enabled, and whether nftables flushes the
+    ruleset."""
     if unit.name == "ufw":
         text = world.read(UFW)
-        switched = None if isinstance(text, Unknown) else ufw_enabled(text.decode("latin-1"))
-        if switched is None:
+        is_enabled = None if isinstance(text, Unknown) else ufw_enabled(text.decode("latin-1"))
+        if is_enabled is None:
             # The ufw service may be enabled but do nothing.
             return unit._replace(active=False, boots=None)
-        return unit._replace(active=unit.active and switched, boots=unit.boots and switched)
+        return unit._replace(active=unit.active and is_enabled, boots=unit.boots and is_enabled)
     if unit.name == "nftables":
         texts = [properties.get("ExecStart", "")]
         for path in NFTABLES:
@@ -152,17 +161,17 @@ def _with_files(world: World, unit: FirewallUnit, properties: dict[str, str]) ->
 
 def ufw_enabled(text: str) -> bool | None:
     """Returns whether ufw.conf enables ufw. None if unknown."""
-    said = _ENABLED.findall(text)
-    return {"yes": True, "no": False}.get(said[-1].lower()) if said else None
+    values = _ENABLED.findall(text)
+    return {"yes": True, "no": False}.get(values[-1].lower()) if values else None
 
 
 def _listed(world: World, *options: str) -> str | Unknown:
-    said = ask(world, "firewall-cmd", *options, "--list-all-zones")
-    if isinstance(said, Unknown):
-        return said
-    if "target:" not in said.out:
+    result = ask(world, "firewall-cmd", *options, "--list-all-zones")
+    if isinstance(result, Unknown):
+        return result
+    if "target:" not in result.out:
         return missed(world, Unknown("unexpected output of firewall-cmd"))
-    return said.out
+    return result.out
 
 
 # The firewall rules that the next boot will load.
@@ -176,24 +185,28 @@ _LOAD = {
     "iptables": 'iptables-restore "$0" && exec iptables-save',
     "ip6tables": 'ip6tables-restore "$0" && exec ip6tables-save',
 }
-"""For sh, with the file as $0."""
+"""A script for sh for each tool, which loads the file in $0 and lists the resulting rules."""
 
 
 def boot_firewall(world: World) -> BootFirewall | Unknown:
     if not world.root:
         return Unknown("needs root to read the firewall rules", Missing.NO_PERMISSION)
-    starts = loaders(world)
-    if isinstance(starts, Unknown):
-        return starts
-    loads = [name for name, p in starts.items() if enabled(p.get("UnitFileState", "")) is not False]
-    if "ufw" in loads and not _ufw(world):
-        loads.remove("ufw")
-    if len(set(loads) - {"ip6tables"}) > 1:
-        return Unknown(f"{' and '.join(loads)} load rules at boot, in an unknown order")
-    files = [one for name in loads for one in _files(world, name, starts[name])]
+    services = loaders(world)
+    if isinstance(services, Unknown):
+        return services
+    at_boot = [
+        name
+        for name, values in services.items()
+        if enabled(values.get("UnitFileState", "")) is not False
+    ]
+    if "ufw" in at_boot and not _ufw(world):
+        at_boot.remove("ufw")
+    if len(set(at_boot) - {"ip6tables"}) > 1:
+        return Unknown(f"{' and '.join(at_boot)} load rules at boot, in an unknown order")
+    files = [file for name in at_boot for file in _files(world, name, services[name])]
     if not files:
         return Unknown("no service loads rules from a file at boot")
-    return _loaded(world, loads[0], files)
+    return _loaded(world, at_boot[0], files)
 
 
 def _ufw(world: World) -> bool:
@@ -202,7 +215,7 @@ def _ufw(world: World) -> bool:
 
 
 def _files(world: World, unit: str, properties: dict[str, str]) -> Iterator[tuple[str, str]]:
-    """Tools and their files."""
+    """Yields each file of rules that a unit loads at boot, as a pair of the loading tool and the path."""
     for boot_file in BOOT_FILES:
         if boot_file.unit != unit:
             continue
@@ -224,12 +237,12 @@ def _loaded(world: World, unit: str, files: list[tuple[str, str]]) -> BootFirewa
     # The service ignores a missing file.
     files = [(tool, path) for tool, path in files if not isinstance(world.stat(path), Unknown)]
     for tool, path in files:
-        ran = world.run("unshare", "--net", "sh", "-c", _LOAD[tool], path)
-        if isinstance(ran, Unknown):
-            return ran
-        if not ran.ok:
-            return Unknown(f"{path}: {complaint(ran)}")
-        texts[tool] = ran.out
+        result = world.run("unshare", "--net", "sh", "-c", _LOAD[tool], path)
+        if isinstance(result, Unknown):
+            return result
+        if not result.ok:
+            return Unknown(f"{path}: {complaint(result)}")
+        texts[tool] = result.out
     return BootFirewall(unit, tuple(path for _, path in files), _shown(texts))
 
 
@@ -251,5 +264,5 @@ READS = (
     *NFTABLES,
     Recorded("firewall-cmd --list-all-zones", "target:"),
     Recorded("firewall-cmd --permanent --list-all-zones", "target:"),
-    *(tuple(rf"unshare --net sh -c {re.escape(one)} /etc/[\w./]+" for one in _LOAD.values())),
+    *(tuple(rf"unshare --net sh -c {re.escape(script)} /etc/[\w./]+" for script in _LOAD.values())),
 )

@@ -1,4 +1,5 @@
-"""Declares probes, runs them all at once, and keeps them from taking "no answer" for "nothing there"."""
+"""Declares probes, runs them in parallel, and keeps them from mistaking a failed query for something that
+does not exist."""
 
 from __future__ import annotations
 
@@ -19,10 +20,11 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.util.compat import exhausted
 from hadoctor.util.package_data import list_folder, read_text
 
-# Runs all probes at once; the whole takes little longer than the slowest.
+# Runs all probes in parallel, which takes little longer than the slowest probe.
 #
-# A probe is a function from the world to a fact of one kind; it is registered in PROBES. It ends by the
-# limits of what it asks; one that does not is left behind, and its fact is Unknown.
+# A probe is a function from a `World` to a fact of one kind; it is registered in PROBES. The time
+# limits of its queries normally end it. A probe that still runs too long is abandoned, and its fact
+# is Unknown.
 
 T = TypeVar("T")
 WHOLE = 30.0
@@ -30,28 +32,31 @@ WHOLE = 30.0
 
 
 class Probe(NamedTuple):
-    """`kind`: the type of the fact. `name`: shown while the probe runs."""
+    """A function, `ask`, that finds one fact about a node. `kind` is the type of the fact; `name` is shown
+    while the probe runs."""
 
     kind: type
     name: str
     ask: Callable[[World], Any]
     in_bundle: bool | Callable[[World], object] = False
-    """Whether it runs on a support bundle, where it may take what was not collected for something
-    that does not exist. A function is a question that the bundle must be able to answer."""
+    """Whether the probe runs on a support bundle, where it could mistake what was not collected for
+    something that does not exist. With a function, the probe runs unless that function returns Unknown."""
     waits: bool = False
-    """Whether it lets time pass between two questions. Such probes start first."""
+    """Whether the probe lets time pass between two queries. Such probes start first."""
     sends: bool = False
-    """Whether it sends packets, and so only runs with --probe, --all and --on."""
+    """Whether the probe sends packets, and so only runs with --probe, --all and --on."""
 
 
 class Gathered(NamedTuple):
     facts: dict[type, Any]
-    """By kind; Unknown with the reason if there is no answer."""
+    """The fact of each kind, or Unknown with the reason."""
     seconds: Mapping[str, float]
     """The duration of each probe, by name."""
 
 
 def attempt(ask: Callable[[], T]) -> T | Unknown:
+    """Returns the result of `ask`, or Unknown if it raises an exception. Only a lack of memory is raised
+    again."""
     try:
         return ask()
     except Exception as error:  # one broken probe must not stop the others
@@ -64,10 +69,13 @@ def gather(
     world: World,
     probes: Iterable[Probe],
     progress: Callable[[str, int], None] = lambda name, total: None,
-    whole: float = WHOLE,
+    timeout: float = WHOLE,
     meanwhile: Callable[[], object] = lambda: None,
 ) -> Gathered:
-    """`progress` is called with the name of each finished probe, and the number of probes."""
+    """Runs the probes in parallel, for at most `timeout` seconds.
+
+    `progress` is called with the name of each finished probe and the number of probes. `meanwhile` is
+    called once, after all probes have started."""
     started: list[Probe] = []
     facts: dict[type, Any] = {}
     seconds: dict[str, float] = {}
@@ -76,13 +84,13 @@ def gather(
     def work(probe: Probe) -> None:
         start = time.monotonic()
         try:
-            found = attempt(lambda: probe.ask(world))
+            fact = attempt(lambda: probe.ask(world))
         except MemoryError:
             if world.instant:
                 raise
-            found = Unknown("not enough memory")
+            fact = Unknown("not enough memory")
         with ended:
-            facts[probe.kind] = found
+            facts[probe.kind] = fact
             seconds[probe.name] = time.monotonic() - start
             ended.notify()
 
@@ -92,20 +100,20 @@ def gather(
             work(probe)
         else:
             threading.Thread(target=work, args=(probe,), daemon=True).start()
-    deadline = time.monotonic() + whole
+    deadline = time.monotonic() + timeout
     meanwhile()
-    told: set[str] = set()
+    reported: set[str] = set()
     with ended:
         while len(seconds) < len(started) and ended.wait(max(0.0, deadline - time.monotonic())):
-            for name in seconds.keys() - told:
-                told.add(name)
+            for name in seconds.keys() - reported:
+                reported.add(name)
                 progress(name, len(started))
-        known = dict(facts)
-        taken = dict(seconds)
+        final_facts = dict(facts)
+        durations = dict(seconds)
     for probe in started:
-        late = Unknown(f"no answer within {whole:g} s", Missing.NO_ANSWER)
-        known.setdefault(probe.kind, late)
-    return Gathered(known, taken)
+        late = Unknown(f"no answer within {timeout:g} s", Missing.NO_ANSWER)
+        final_facts.setdefault(probe.kind, late)
+    return Gathered(final_facts, durations)
 
 
 # Finds what the modules of this package declare: their PROBES, and in READS what they read.
@@ -116,13 +124,14 @@ def gather(
 
 
 class Recorded(NamedTuple):
-    """In READS: a command line whose output support bundles have."""
+    """An entry of READS: a command line whose output support bundles contain."""
 
     line: str
     having: str
-    """A text in every answer, as bundles rarely record exit codes."""
+    """A text that every valid output contains. It identifies errors, as bundles rarely record exit
+    codes."""
     also: tuple[str, ...] = ()
-    """Patterns for other names of the output than the one that sos derives from `line`."""
+    """Patterns for further names of the output, besides the name that sos derives from `line`."""
     plain: bool = False
     """Whether bundles have only the program's ordinary text, under the names in `also`, instead of
     the format that `line` asks for. The probe then gets a `PlainOutput`."""
@@ -130,7 +139,7 @@ class Recorded(NamedTuple):
 
 @cache
 def declared(name: str) -> tuple[Any, ...]:
-    """The entries of PROBES or READS in all modules."""
+    """Returns the entries of PROBES or READS, as chosen by `name`, from all modules of this package."""
     return tuple(entry for module in _modules() for entry in getattr(module, name, ()))
 
 
@@ -139,16 +148,17 @@ def allowed(line: str) -> bool:
     """Returns whether a module declares this command line."""
     program = line.partition(" ")[0]
     return any(
-        one.line == line
-        if isinstance(one, Recorded)
-        else one.partition(" ")[0] == program and re.fullmatch(one, line, re.S)
-        for one in declared("READS")
+        entry.line == line
+        if isinstance(entry, Recorded)
+        else entry.partition(" ")[0] == program and re.fullmatch(entry, line, re.S)
+        for entry in declared("READS")
     )
 
 
 @cache
 def _modules() -> list[object]:
-    """Only those that declare something: others need psutil, which may be missing."""
+    """Imports only the modules that declare PROBES or READS. Some others need psutil, which may be
+    missing."""
     folder = os.path.dirname(__file__)
     names = (name for name in list_folder(folder) if name.endswith(".py"))
     return [
@@ -158,18 +168,17 @@ def _modules() -> list[object]:
     ]
 
 
-# Asks each question once, although many probes need the answer.
-
-
 class SharedAnswers:
-    """The answers of one look at a node."""
+    """The answers during one run of the probes on a node, so that each query is made once although many
+    probes need it."""
 
     def __init__(self) -> None:
         self._locks: dict[str, threading.Lock] = {}
         self._answers: dict[str, Any] = {}
 
     def get(self, key: str, ask: Callable[[], Any]) -> Any:
-        """Waits if another probe is asking just now."""
+        """Returns the answer for `key`, and calls `ask` if there is none yet. Waits if another probe is
+        making that query."""
         with self._locks.setdefault(key, threading.Lock()):
             if key not in self._answers:
                 self._answers[key] = ask()
@@ -178,18 +187,21 @@ class SharedAnswers:
 
 # Keeps a probe from taking "no answer" for "nothing there".
 #
-# A probe may read a missing file as an empty one. But if a question times out, is denied or fails, the
+# A probe may read a missing file as an empty one. But if a query times out, is denied or fails, the
 # whole fact is Unknown, whatever the probe has made of it. A probe that can do without an answer says so
 # with `optional`: its fact stays, and has a gap.
 
 _DOUBTS = frozenset(
     (Missing.NO_ANSWER, Missing.NO_PERMISSION, Missing.NOT_EXECUTABLE, Missing.OTHER)
 )
-"""The other kinds are answers: the thing is not there."""
+"""The kinds of Unknown that mean that a query failed. The other kinds are answers: the thing does not
+exist."""
 
 
 class Watched:
-    """Stands between one probe and its world, and notes the questions that get no answer."""
+    """Wraps the world of one probe, and records the queries that fail.
+
+    Failures in `needed` make the probe's fact Unknown; failures in `gaps` only make it incomplete."""
 
     def __init__(
         self, world: World, shared: SharedAnswers | None = None, *, sends: bool = False
@@ -200,24 +212,25 @@ class Watched:
         self._asked: Counter[str] = Counter()
         self.needed: list[Unknown] = []
         self.gaps: list[Unknown] = []
-        self.doubts = _DOUBTS
+        self.failure_kinds = _DOUBTS
         self.idle = Event()
         """Set when the probe pauses or ends."""
 
     def fact(self, ask: Callable[[World], Any], _: World) -> Any:
-        """Runs a probe."""
-        found = ask(cast("World", self))
+        """Runs a probe in this world. Returns its fact, or the first failure of a query that it needed."""
+        fact = ask(cast("World", self))
         self.idle.set()
-        return self.needed[0] if self.needed else found
+        return self.needed[0] if self.needed else fact
 
     def note(self, answer: Any) -> Any:
-        if isinstance(answer, Unknown) and answer.kind in self.doubts:
+        """Records `answer` if it is a failure, and returns it."""
+        if isinstance(answer, Unknown) and answer.kind in self.failure_kinds:
             self.needed.append(answer)
         return answer
 
     def _ask(self, name: str, *arguments: Any, **options: Any) -> Any:
-        """Probes share the answer to a question. One that repeats it wants a later one, which
-        they share as well."""
+        """Makes a query, or reuses another probe's answer to it. A probe that repeats a query wants a later
+        answer, which is shared in the same way."""
         ask = partial(getattr(self._world, name), *arguments, **options)
         key = repr((name, arguments, options))
         self._asked[key] += 1
@@ -247,13 +260,14 @@ class Watched:
 
     def on_node(self, task: Callable[..., Any], *arguments: Any) -> Any:
         if isinstance(self._world, Direct):
-            # Its own method may replace the task, whose questions are then watched, too.
+            # The world's own method may replace the task. Passing `self` means that the task's queries are
+            # watched, too.
             return type(self._world).on_node(cast("Direct", self), task, *arguments)
         return self.note(self._world.on_node(task, *arguments))
 
 
 def optional(world: World) -> World:
-    """For questions without which the fact is incomplete, but still true."""
+    """Returns a world for queries without which the fact is incomplete, but still true."""
     if isinstance(world, Watched):
         world = copy(world)
         world.needed = world.gaps
@@ -261,19 +275,23 @@ def optional(world: World) -> World:
 
 
 def expecting(world: World, kind: Missing) -> World:
-    """For questions to which this kind of failure is an answer, like a disk that does not respond."""
+    """Returns a world in which this kind of failure counts as an answer, as for a disk that does not
+    respond."""
     if isinstance(world, Watched):
         world = copy(world)
-        world.doubts -= {kind}
+        world.failure_kinds -= {kind}
     return world
 
 
 def missed(world: World, why: Unknown) -> Unknown:
-    """For a failure that only the probe can see, such as an error message instead of an answer."""
+    """Records and returns a failure that only the probe can see, such as an error message instead of an
+    answer."""
     if isinstance(world, Watched):
         world.note(why)
     return why
 
 
 def unanswered(answer: object) -> bool:
+    """Returns whether `answer` shows a failed query, as opposed to a value or to something that does not
+    exist."""
     return isinstance(answer, Unknown) and answer.kind in _DOUBTS

@@ -44,12 +44,14 @@ POLICIES = (
     "SCHED_IDLE",
     "SCHED_DEADLINE",
 )
-"""sched(7), by the kernel's numbers."""
+"""The scheduling policies of sched(7), indexed by the kernel's numbers."""
 _DEPTH = 12
 """Maximum depth of nested control groups."""
 
 
 class _Look(NamedTuple):
+    """One reading of the counters: the processor times, and how often each control group was throttled."""
+
     times: dict[str, float]
     held: dict[str, int]
 
@@ -57,43 +59,45 @@ class _Look(NamedTuple):
 def cpu_time(world: World) -> CpuTime | Unknown:
     processes = daemons(optional(world))
     running = () if isinstance(processes, Unknown) else processes
-    daemon = next((one for one in running if one.name == "corosync"), None)
+    daemon = next((process for process in running if process.name == "corosync"), None)
     groups = _groups(world, daemon.pid) if daemon is not None else ()
     before, after, seconds = twice(world, lambda: _look(world, groups))
     if isinstance(after, Unknown):
         return after
     if isinstance(before, Unknown):
         return before
-    times, held = grown(before.times, after.times), grown(before.held, after.held)
-    whole = sum(times.values())
-    found = CpuTime(
+    times, throttled = grown(before.times, after.times), grown(before.held, after.held)
+    total = sum(times.values())
+    usage = CpuTime(
         seconds,
-        times["steal"] / whole if whole else 0.0,
-        times["idle"] / whole if whole else 1.0,
+        times["steal"] / total if total else 0.0,
+        times["idle"] / total if total else 1.0,
         read_pressure(lines(world.read("/proc/pressure/cpu", 4096))),
-        quotas=tuple(_quotas(world, groups, held)),
+        quotas=tuple(_quotas(world, groups, throttled)),
     )
     if daemon is None:
-        return found
+        return usage
     stat = lines(world.read(f"/proc/{daemon.pid}/stat", 4096))
     # proc_pid_stat(5): policy is the 41st field, the 39th after the name.
-    said = stat[0].rpartition(")")[2].split() if stat else []
-    number = int(said[38]) if len(said) > 38 and said[38].isdecimal() else -1
+    fields = stat[0].rpartition(")")[2].split() if stat else []
+    number = int(fields[38]) if len(fields) > 38 and fields[38].isdecimal() else -1
     status = lines(world.read(f"/proc/{daemon.pid}/status", 4096))
-    return found._replace(
+    return usage._replace(
         policy=POLICIES[number] if 0 <= number < len(POLICIES) else "",
         locked=not any(line.split() == ["VmLck:", "0", "kB"] for line in status),
     )
 
 
 def _look(world: World, groups: tuple[str, ...]) -> _Look | Unknown:
-    held = {group: read_stat(world, group).get("nr_throttled", 0) for group in groups}
+    throttled = {group: read_stat(world, group).get("nr_throttled", 0) for group in groups}
     times = world.measure(ProcessorTimes)
-    return times if isinstance(times, Unknown) else _Look(times._asdict(), held)
+    return times if isinstance(times, Unknown) else _Look(times._asdict(), throttled)
 
 
 def read_pressure(text: list[str]) -> float | None:
-    """`some avg10=17.68 avg60=9.99 avg300=4.56 total=8027678093`"""
+    """Returns the share of the last minute in which tasks waited for a processor.
+
+    It reads a line like `some avg10=17.68 avg60=9.99 avg300=4.56 total=8027678093`."""
     for line in text:
         words = dict(word.partition("=")[::2] for word in line.split())
         value = words.get("avg60", "")
@@ -103,7 +107,7 @@ def read_pressure(text: list[str]) -> float | None:
 
 
 def _groups(world: World, pid: int) -> tuple[str, ...]:
-    """The control group (v2) of a process, and those above it."""
+    """Returns the control group (v2) of a process, followed by its ancestors."""
     for line in lines(world.read(f"/proc/{pid}/cgroup", 4096)):
         number, _, path = line.partition("::")
         parts = path.strip("/").split("/")
@@ -112,8 +116,8 @@ def _groups(world: World, pid: int) -> tuple[str, ...]:
     return ()
 
 
-def _quotas(world: World, groups: tuple[str, ...], held: dict[str, int]) -> list[Quota]:
-    found = []
+def _quotas(world: World, groups: tuple[str, ...], throttled: dict[str, int]) -> list[Quota]:
+    quotas = []
     for group in groups:
         # cgroup-v2.rst: `max 100000`, or the microseconds that it may use in each period.
         words = " ".join(lines(world.read(f"{GROUPS}{group}/cpu.max", 256))).split()
@@ -123,16 +127,16 @@ def _quotas(world: World, groups: tuple[str, ...], held: dict[str, int]) -> list
             and int(words[1])
         ):
             stat = read_stat(world, group)
-            found.append(
+            quotas.append(
                 Quota(
                     group,
                     int(words[0]) / int(words[1]),
                     stat.get("nr_throttled", 0),
                     stat.get("throttled_usec", 0) / 1e6,
-                    held.get(group, 0),
+                    throttled.get(group, 0),
                 )
             )
-    return found
+    return quotas
 
 
 def read_stat(world: World, group: str) -> dict[str, int]:
@@ -176,10 +180,10 @@ def sysctls(world: World) -> Sysctls | Unknown:
             for name in PER_INTERFACE
         ),
     ]
-    found: dict[str, str] = {}
+    values: dict[str, str] = {}
     for path, data in zip(paths, world.reads([f"{NET}/{path}" for path in paths], 64), strict=True):
-        found |= _value(path, data)
-    return Sysctls(found)
+        values |= _value(path, data)
+    return Sysctls(values)
 
 
 def _value(path: str, data: bytes | Unknown) -> dict[str, str]:
@@ -191,8 +195,8 @@ def _value(path: str, data: bytes | Unknown) -> dict[str, str]:
 
 def confinement(world: World) -> Confinement:
     enforcing = world.read("/sys/fs/selinux/enforce", 8)
-    words = {b"1": "enforcing", b"0": "permissive"}
-    selinux = "none" if isinstance(enforcing, Unknown) else words.get(enforcing.strip(), "none")
+    modes = {b"1": "enforcing", b"0": "permissive"}
+    selinux = "none" if isinstance(enforcing, Unknown) else modes.get(enforcing.strip(), "none")
     profiles = [
         line.rpartition(" (")[0]
         for line in lines(optional(world).read(PROFILES))
@@ -210,17 +214,17 @@ def open_files(world: World) -> OpenFiles | Unknown:
     running = daemons(world)
     if isinstance(running, Unknown):
         return running
-    limits = world.reads([f"/proc/{one.pid}/limits" for one in running], 8192)
-    listings = world.listings([f"/proc/{one.pid}/fd" for one in running])
-    found = []
-    for one, data, names in zip(running, limits, listings, strict=True):
+    limits = world.reads([f"/proc/{process.pid}/limits" for process in running], 8192)
+    listings = world.listings([f"/proc/{process.pid}/fd" for process in running])
+    counts = []
+    for process, data, names in zip(running, limits, listings, strict=True):
         if isinstance(names, Unknown) and names.kind is not Missing.NO_FILE:
             return names
         # A process may have ended meanwhile.
         limit = _LIMIT.search(data) if isinstance(data, bytes) else None
         if limit and not isinstance(names, Unknown):
-            found.append(FilesOfDaemon(one.name, one.pid, len(names), int(limit[1])))
-    return OpenFiles(tuple(found))
+            counts.append(FilesOfDaemon(process.name, process.pid, len(names), int(limit[1])))
+    return OpenFiles(tuple(counts))
 
 
 # Automatic package upgrades of the host.
@@ -230,7 +234,7 @@ PACKAGES = ("corosync", "pacemaker")
 UPDATERS = anywhere(lambda row: row.updaters)
 TIMERS = tuple(timer for updater in UPDATERS for timer in updater.timers)
 PACKAGE_LOGS = tuple(
-    f"/var/log/{one}" for one in ("dpkg.log", "dnf.rpm.log", "yum.log", "zypp/history")
+    f"/var/log/{name}" for name in ("dpkg.log", "dnf.rpm.log", "yum.log", "zypp/history")
 )
 APT_COMMAND = ("apt-config", "dump")
 _SETTING = re.compile(r'(\S+)\s+"([^"]*)";')
@@ -240,14 +244,18 @@ def upgrades(world: World) -> Upgrades | Unknown:
     timers = show(world, TIMERS, ("UnitFileState",))
     if isinstance(timers, Unknown):
         return timers
-    on = [t for t, p in timers.items() if enabled(p.get("UnitFileState", "")) is not False]
+    scheduled = [
+        timer
+        for timer, values in timers.items()
+        if enabled(values.get("UnitFileState", "")) is not False
+    ]
     readers = {
         UNATTENDED_UPGRADES: _apt,
         DNF_AUTOMATIC: _dnf,
         OS_UPDATE: _os_update,
         YAST_UPDATE: _yast,
     }
-    on += [
+    scheduled += [
         job
         for updater in UPDATERS
         for job in updater.cron_jobs
@@ -257,31 +265,32 @@ def upgrades(world: World) -> Upgrades | Unknown:
         readers[updater](world, starter)
         for updater in UPDATERS
         for starter in (*updater.timers, *updater.cron_jobs)
-        if starter in on
+        if starter in scheduled
     )
-    found = next((one for one in started if one.program), Upgrades())
-    if not found.program:
-        return found
+    settings = next((result for result in started if result.program), Upgrades())
+    if not settings.program:
+        return settings
     held, packages = _packages(world)
-    return found._replace(
-        excluded=tuple(dict.fromkeys((*found.excluded, *held))), packages=packages
+    return settings._replace(
+        excluded=tuple(dict.fromkeys((*settings.excluded, *held))), packages=packages
     )
 
 
 def _apt(world: World, _timer: str) -> Upgrades:
     if isinstance(world.stat("/usr/bin/unattended-upgrade"), Unknown):
         return Upgrades()
-    ran = ask(world, *APT_COMMAND)
-    return Upgrades() if isinstance(ran, Unknown) else read_apt(ran.out)
+    result = ask(world, *APT_COMMAND)
+    return Upgrades() if isinstance(result, Unknown) else read_apt(result.out)
 
 
-def read_apt(said: str) -> Upgrades:
-    """The settings from `apt-config dump`, which prints a line for each value of a list."""
+def read_apt(output: str) -> Upgrades:
+    """Reads the settings of unattended-upgrades from `apt-config dump`, which prints a line for each value
+    of a list."""
     settings: dict[str, list[str]] = {}
-    for line in said.splitlines():
-        found = _SETTING.match(line)
-        if found:
-            settings.setdefault(found[1].removesuffix("::"), []).append(found[2])
+    for line in output.splitlines():
+        match = _SETTING.match(line)
+        if match:
+            settings.setdefault(match[1].removesuffix("::"), []).append(match[2])
     key = "APT::Periodic::Unattended-Upgrade"
     value = settings.get(key, ["0"])[-1]
     periodic = settings.get("APT::Periodic::Enable", ["1"])[-1]
@@ -297,32 +306,32 @@ def read_apt(said: str) -> Upgrades:
 
 
 def _matched(patterns: list[str]) -> tuple[str, ...]:
-    """The packages that match a blacklist of regular expressions, which apply from the beginning of
+    """Returns the packages that match a blacklist of regular expressions, which apply from the beginning of
     the name."""
-    found = []
+    blacklisted = []
     for package in PACKAGES:
         for pattern in patterns:
             try:
-                fits = 0 < len(pattern) < 200 and re.match(pattern, package)
+                matches = 0 < len(pattern) < 200 and re.match(pattern, package)
             except re.error:
                 continue
-            if fits:
-                found.append(package)
+            if matches:
+                blacklisted.append(package)
                 break
-    return tuple(found)
+    return tuple(blacklisted)
 
 
 def _dnf(world: World, timer: str) -> Upgrades:
     line = ""
-    for one in lines(world.read(DNF_AUTOMATIC.conf, 65536)):
-        if re.match(r"\s*apply_updates\s*=\s*(yes|true|1|on)\b", one, re.I):
-            line = one.strip()
+    for row in lines(world.read(DNF_AUTOMATIC.conf, 65536)):
+        if re.match(r"\s*apply_updates\s*=\s*(yes|true|1|on)\b", row, re.I):
+            line = row.strip()
     if not line and not timer.endswith("-install.timer"):
         return Upgrades()
     excluded: list[str] = []
     for path in (DNF_AUTOMATIC.conf, "/etc/dnf/dnf.conf"):
-        for one in lines(world.read(path, 65536)):
-            names = re.match(r"\s*(?:exclude|excludepkgs)\s*=\s*(.*)", one)
+        for row in lines(world.read(path, 65536)):
+            names = re.match(r"\s*(?:exclude|excludepkgs)\s*=\s*(.*)", row)
             if names:
                 from fnmatch import fnmatch
 
@@ -342,12 +351,13 @@ def _os_update(world: World, timer: str) -> Upgrades:
 
 
 def _yast(world: World, job: str) -> Upgrades:
-    """The job reads its settings as a shell script: the last assignment counts."""
+    """Returns the settings of YaST's online update. Its job reads them as a shell script, so the last
+    assignment counts."""
     text = (line.strip() for line in lines(world.read(YAST_UPDATE.conf, 65536)))
-    said = [line for line in text if line.startswith("AOU_ENABLE_CRONJOB=")]
-    if not said or not re.match(r"""\w+=["']?true\b""", said[-1]):
+    assignments = [line for line in text if line.startswith("AOU_ENABLE_CRONJOB=")]
+    if not assignments or not re.match(r"""\w+=["']?true\b""", assignments[-1]):
         return Upgrades()
-    return Upgrades(YAST_UPDATE.program, job, YAST_UPDATE.conf, said[-1], _locked(world))
+    return Upgrades(YAST_UPDATE.program, job, YAST_UPDATE.conf, assignments[-1], _locked(world))
 
 
 def _locked(world: World) -> tuple[str, ...]:
@@ -355,20 +365,20 @@ def _locked(world: World) -> tuple[str, ...]:
 
 
 def _packages(world: World) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """The held packages, and the installed ones."""
-    ran = world.run("dpkg-query", "-W", "-f", "${Package} ${Status}\n", *PACKAGES)
-    held, here = [], []
-    if not isinstance(ran, Unknown):
-        for line in ran.out.splitlines():
+    """Returns the packages of PACKAGES that are held, and those that are installed."""
+    result = world.run("dpkg-query", "-W", "-f", "${Package} ${Status}\n", *PACKAGES)
+    held, installed = [], []
+    if not isinstance(result, Unknown):
+        for line in result.out.splitlines():
             words = line.split()
             if len(words) == 4 and words[3] == "installed":
-                here.append(words[0])
+                installed.append(words[0])
                 held += [words[0]] if words[1] == "hold" else []
-    if not here:
-        ran = world.run("rpm", "-q", "--qf", "%{NAME}\n", *PACKAGES)
-        said = "" if isinstance(ran, Unknown) else ran.out
-        here = [package for package in PACKAGES if package in said.split("\n")]
-    return tuple(held), tuple(here)
+    if not installed:
+        result = world.run("rpm", "-q", "--qf", "%{NAME}\n", *PACKAGES)
+        output = "" if isinstance(result, Unknown) else result.out
+        installed = [package for package in PACKAGES if package in output.split("\n")]
+    return tuple(held), tuple(installed)
 
 
 # The packages that zypper leaves alone: locks(5) of libzypp.
@@ -377,36 +387,39 @@ LOCKS = "/etc/zypp/locks"
 
 
 def locked(text: str, packages: Iterable[str]) -> tuple[str, ...]:
-    """A lock for some versions or repositories counts: somebody controls those upgrades."""
+    """Returns the packages that the locks in `text` apply to. A lock for only some versions or repositories
+    also counts, as somebody controls those upgrades."""
     locks = [_attributes(block) for block in re.split(r"\n[ \t]*\n", text)]
     return tuple(name for name in packages if any(_holds(lock, name) for lock in locks))
 
 
 def _attributes(block: str) -> dict[str, list[str]]:
-    found: dict[str, list[str]] = {}
+    attributes: dict[str, list[str]] = {}
     for line in block.lower().splitlines():
         key, _, value = line.partition(":")
-        found.setdefault(key.strip(), []).append(value.strip())
-    return found
+        attributes.setdefault(key.strip(), []).append(value.strip())
+    return attributes
 
 
 def _holds(lock: dict[str, list[str]], package: str) -> bool:
     if "package" not in lock.get("type", ["package"]):
         return False
-    how = lock.get("match_type", ["substring"])[-1]
+    match_type = lock.get("match_type", ["substring"])[-1]
     patterns = [*lock.get("solvable_name", ()), *lock.get("query_string", ())]
-    return any(_matches(how, pattern, package) for pattern in patterns if 0 < len(pattern) < 200)
+    return any(
+        _matches(match_type, pattern, package) for pattern in patterns if 0 < len(pattern) < 200
+    )
 
 
-def _matches(how: str, pattern: str, package: str) -> bool:
-    if how == "glob":
+def _matches(match_type: str, pattern: str, package: str) -> bool:
+    if match_type == "glob":
         return fnmatchcase(package, pattern)
-    if how == "regex":
+    if match_type == "regex":
         try:
             return re.search(pattern, package) is not None
         except (re.error, OverflowError):
             return False
-    return pattern in package if how == "substring" else pattern == package
+    return pattern in package if match_type == "substring" else pattern == package
 
 
 PROBES = (

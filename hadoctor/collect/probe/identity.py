@@ -19,7 +19,7 @@ IDENTITY_OTHERS = (
     "booth booth-core corosync-qdevice fence-agents fence-agents-all fence-agents-common libknet1"
     " libknet1t64 resource-agents resource-agents-base sbd"
 ).split()
-"""Other packages that should be the same on all nodes, with the names of all distributions."""
+"""Other packages that should be the same on all nodes, under the names that the distributions use."""
 CONTAINERS = frozenset(
     "container-other docker lxc lxc-libvirt openvz podman pouch proot rkt systemd-nspawn wsl".split()
 )
@@ -61,20 +61,25 @@ def identity(world: World) -> Identity | Unknown:
         host_nqn=_first(nqn),
         taken=world.now(),
         os_like=tuple(system.get("ID_LIKE", "").split()),
-        pcs=any(not isinstance(world.stat(f"/usr/{d}/pcs"), Unknown) for d in ("sbin", "bin")),
+        pcs=any(
+            not isinstance(world.stat(f"/usr/{folder}/pcs"), Unknown) for folder in ("sbin", "bin")
+        ),
     )
 
 
 def runs_systemd(world: World) -> bool:
-    """The method of sd_booted(3)."""
+    """Returns whether the host was booted with systemd, by the method of sd_booted(3)."""
     return not isinstance(world.stat("/run/systemd/system"), Unknown)
 
 
 def virtualization(world: World) -> str:
-    """The output of systemd-detect-virt, which gives exit code 1 if it finds nothing."""
-    ran = optional(world).run("systemd-detect-virt")
-    if not isinstance(ran, Unknown):
-        return ran.out.strip()
+    """Returns the type of virtualization as systemd-detect-virt names it, or an empty string if it is
+    unknown.
+
+    The exit code is ignored, because the program exits with 1 if it finds none."""
+    result = optional(world).run("systemd-detect-virt")
+    if not isinstance(result, Unknown):
+        return result.out.strip()
     if lines(world.read("/run/systemd/container", 64)):
         return lines(world.read("/run/systemd/container", 64))[0].strip()
     if not isinstance(world.stat("/.dockerenv"), Unknown):
@@ -84,7 +89,8 @@ def virtualization(world: World) -> str:
 
 
 def cloud(world: World) -> str:
-    """By the firmware data of the virtual machine, as documented by each cloud."""
+    """Returns `aws`, `gcp`, `azure` or an empty string, from the firmware data that each cloud
+    documents."""
     names = ("sys_vendor", "product_name", "bios_version", "chassis_asset_tag")
     files = world.reads([f"/sys/class/dmi/id/{name}" for name in names], 256)
     vendor, product, bios, tag = (_first(lines(data)) or "" for data in files)
@@ -97,26 +103,29 @@ def cloud(world: World) -> str:
 
 
 def read_os_release(text: list[str]) -> dict[str, str]:
-    """os-release(5): shell assignments that use no shell features except quotes."""
-    found = {}
+    """Reads os-release(5): shell assignments that use no shell features except quotes."""
+    values = {}
     for line in text:
-        name, mark, value = line.partition("=")
-        if mark and not line.startswith("#"):
-            found[name.strip()] = value.strip().strip("\"'")
-    return found
+        name, equals, value = line.partition("=")
+        if equals and not line.startswith("#"):
+            values[name.strip()] = value.strip().strip("\"'")
+    return values
 
 
 def _os_release(world: World) -> bytes | Unknown:
-    found = world.read("/etc/os-release", 16384)
-    return world.read("/usr/lib/os-release", 16384) if isinstance(found, Unknown) else found
+    data = world.read("/etc/os-release", 16384)
+    return world.read("/usr/lib/os-release", 16384) if isinstance(data, Unknown) else data
 
 
 def _first(text: list[str]) -> str | None:
-    return next((s for line in text if (s := line.strip()) and not s.startswith("#")), None)
+    """Returns the first line that is neither empty nor a comment."""
+    return next(
+        (value for line in text if (value := line.strip()) and not value.startswith("#")), None
+    )
 
 
 def _machine(world: World) -> str | None:
-    """Not the ID itself, which should not leave the host: machine-id(5)."""
+    """Returns a hash of the machine ID. The ID itself should not leave the host; see machine-id(5)."""
     from hashlib import sha256
 
     data = world.read("/etc/machine-id", 64)
@@ -126,40 +135,42 @@ def _machine(world: World) -> str | None:
 
 
 def _said(world: World, *command: str) -> str | None:
-    ran = optional(world).run(*command)
-    number = None if isinstance(ran, Unknown) or not ran.ok else _NUMBER.search(ran.out)
+    result = optional(world).run(*command)
+    number = None if isinstance(result, Unknown) or not result.ok else _NUMBER.search(result.out)
     return number[1] if number else None
 
 
 def _initiator(world: World) -> str | None:
-    """initiatorname.iscsi(5): the last line InitiatorName=... counts."""
-    found = None
+    """Returns the iSCSI initiator name. The last line InitiatorName=... counts; see
+    initiatorname.iscsi(5)."""
+    initiator = None
     for line in lines(world.read("/etc/iscsi/initiatorname.iscsi", 4096)):
-        name, mark, value = line.strip().partition("=")
-        if mark and name == "InitiatorName":
-            found = value.strip()
-    return found
+        name, equals, value = line.strip().partition("=")
+        if equals and name == "InitiatorName":
+            initiator = value.strip()
+    return initiator
 
 
 def package_versions(world: World, names: Collection[str]) -> dict[str, str]:
-    """The releases in the package database: the upstream part of the version."""
-    ran = world.run("dpkg-query", "-W", "-f", "${Package} ${Status} ${Version}\n", *names)
-    if not isinstance(ran, Unknown) and ran.out.strip():
-        return read_packages(ran.out, names, installed=" ok installed ")
-    ran = world.run("rpm", "-q", "--qf", "%{NAME} %{VERSION}\n", *names)
-    return {} if isinstance(ran, Unknown) else read_packages(ran.out, names)
+    """Returns the upstream part of the version of each installed package in `names`, from dpkg or rpm."""
+    result = world.run("dpkg-query", "-W", "-f", "${Package} ${Status} ${Version}\n", *names)
+    if not isinstance(result, Unknown) and result.out.strip():
+        return read_packages(result.out, names, installed=" ok installed ")
+    result = world.run("rpm", "-q", "--qf", "%{NAME} %{VERSION}\n", *names)
+    return {} if isinstance(result, Unknown) else read_packages(result.out, names)
 
 
 def read_packages(
-    said: str, names: Collection[str] = PACKAGES, installed: str = " "
+    output: str, names: Collection[str] = PACKAGES, installed: str = " "
 ) -> dict[str, str]:
-    """Lines with name, state and version, the version last; other lines are about missing packages."""
-    found = {}
-    for line in said.splitlines():
+    """Reads lines that begin with a package's name, contain `installed` and end with its version. Other
+    lines are about missing packages."""
+    versions = {}
+    for line in output.splitlines():
         name, number = line.split(" ")[0], _NUMBER.search(line.rpartition(" ")[2])
         if name in names and installed in line and number:
-            found[name] = number[1]
-    return found
+            versions[name] = number[1]
+    return versions
 
 
 IDENTITY_PROBES = (Probe(Identity, "host", identity, in_bundle=True),)
@@ -176,62 +187,68 @@ ASKED = {
     "sbd": "allocate create dump list message ping query-watchdog test-watchdog",
     **dict.fromkeys(("pacemakerd", *DAEMONS), "--features -F --version -$ --help -? metadata"),
 }
-"""Arguments with which a program is not a daemon: it only answers a question."""
+"""The arguments with which each program runs as a short-lived tool instead of as a daemon."""
 
 
 def stack(world: World) -> Stack | Unknown:
-    found = daemons(world)
-    if isinstance(found, Unknown):
-        return found
+    """Returns which of the cluster's daemons run, and whether they are installed and configured."""
+    processes = daemons(world)
+    if isinstance(processes, Unknown):
+        return processes
     return Stack(
-        tuple(Process(one.name, one.pid, _configuration(world, one), one.state) for one in found),
+        tuple(
+            Process(process.name, process.pid, _configuration(world, process), process.state)
+            for process in processes
+        ),
         configured=not _no_file(optional(world), "/etc/corosync/corosync.conf"),
         pacemaker_installed=not isinstance(world.stat("/usr/sbin/pacemakerd"), Unknown),
         pacemaker_used=_stored(world),
-        # Older releases of NSS, which contains them, use another name.
+        # The certificates of the quorum device are in an NSS database, whose file name depends on the
+        # release of NSS.
         device_certified=not all(absent(optional(world), f"{NSSDB}/cert{n}.db") for n in (8, 9)),
     )
 
 
 def daemons(world: World) -> tuple[ProcessInfo, ...] | Unknown:
-    """The running daemons of a cluster, without tools of the same name."""
-    found = world.processes(NAMES)
-    return found if isinstance(found, Unknown) else tuple(filter(_is_daemon, found))
+    """Returns the running daemons of a cluster, without tools of the same name."""
+    processes = world.processes(NAMES)
+    return processes if isinstance(processes, Unknown) else tuple(filter(_is_daemon, processes))
 
 
 def _no_file(world: World, path: str) -> bool:
     """Returns whether no file can be read there: also true for a broken link or a folder."""
-    found = world.read(path, 1)
-    return isinstance(found, Unknown) and found.kind in (Missing.NO_FILE, Missing.NOT_A_FILE)
+    data = world.read(path, 1)
+    return isinstance(data, Unknown) and data.kind in (Missing.NO_FILE, Missing.NOT_A_FILE)
 
 
 def _stored(world: World) -> bool:
-    found = expecting(world, Missing.NO_PERMISSION).stat("/var/lib/pacemaker/cib/cib.xml")
+    state = expecting(world, Missing.NO_PERMISSION).stat("/var/lib/pacemaker/cib/cib.xml")
     # Without root, the folder cannot be read; Pacemaker has probably been used then.
-    return not isinstance(found, Unknown) or found.kind is Missing.NO_PERMISSION
+    return not isinstance(state, Unknown) or state.kind is Missing.NO_PERMISSION
 
 
 def _is_daemon(process: ProcessInfo) -> bool:
     if not process.arguments:
-        # It has just started. A daemon is checked again; but this may be one of our own tools.
+        # The process has just started, and may be one of our own tools. A daemon is seen at the next check.
         return False
     program, *words = process.arguments
-    # Tools that answer a question may be ours: other probes run at the same time.
+    # Other probes run at the same time, so such a tool may be one that we have started.
     tool = process.name == "corosync-qdevic" and not program.endswith("corosync-qdevice")
     return not tool and not set(ASKED.get(process.name, "").split()).intersection(words)
 
 
 def _configuration(world: World, process: ProcessInfo) -> str:
-    """The file that corosync was told to read: corosync 3 has `-c FILE`, and ignores the variable that
-    corosync 2 has instead."""
+    """Returns the file that corosync was told to read, or an empty string for the default.
+
+    Corosync 3 has `-c FILE`, and ignores the environment variable that corosync 2 uses instead."""
     if process.name != "corosync":
         return ""
     words = process.arguments
-    after = {word: words[n + 1] for n, word in enumerate(words[:-1])}
-    if "-c" in after or CONFIGURATION not in process.variables:
-        return after.get("-c", "")
-    ran = world.run("corosync", "-v")
-    old = not isinstance(ran, Unknown) and "version '2." in ran.out
+    next_word = {word: words[n + 1] for n, word in enumerate(words[:-1])}
+    if "-c" in next_word or CONFIGURATION not in process.variables:
+        return next_word.get("-c", "")
+    result = world.run("corosync", "-v")
+    old = not isinstance(result, Unknown) and "version '2." in result.out
     return process.variables[CONFIGURATION] if old else ""
 
 

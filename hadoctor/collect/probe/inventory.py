@@ -1,4 +1,5 @@
-"""How the host is set up, for comparisons. It takes too long for every look, so it is not in PROBES."""
+"""Records how a host is set up, for comparing nodes and days. It takes too long for every diagnosis, so it
+is not in PROBES."""
 
 from __future__ import annotations
 
@@ -22,7 +23,7 @@ from hadoctor.target import DEFAULTS
 from hadoctor.util.secrets import mentioned
 
 PATIENCE = 5.0
-"""Seconds for all of it."""
+"""Seconds for the whole inventory."""
 SYSCTL = "/proc/sys"
 NETWORK = ("net/core", "net/ipv4", "net/ipv6", "net/bridge", "net/netfilter", "net/unix")
 PER_INTERFACE = ("net/ipv4/conf", "net/ipv6/conf")
@@ -33,7 +34,7 @@ _NOT_SET = re.compile(
     r"|tcp_max_(?:orphans|tw_buckets|syn_backlog)|max_\w+_watches|nf_conntrack_(?:buckets|expect_max)"
     r"|perf_\w+|hung_task_warnings|\w+_next_id|\w*(?:secret|_key)\w*|mtu"
 )
-"""The kernel changes these itself, or derives them from the free memory at boot."""
+"""Sysctls that the kernel changes itself, or derives from the free memory at boot."""
 _OWN_OPTIONS = re.compile(
     r"(?:BOOT_IMAGE|BOOTIF|(?:net)?root|resume|initrd|ip|rd\..*|.*machine_id)$"
 )
@@ -48,7 +49,8 @@ _IMPLIED_ROUTE = re.compile(r"^\s|proto (?:kernel|ra)\b|^(?:local|broadcast|mult
 _PASSING_MOUNT = re.compile(r"/(?:proc|sys|snap|run|var/lib/(?:docker|containers|kubelet|nfs))/")
 _RESTRICTIONS = ("ro", "noexec", "nosuid", "nodev")
 _LIMIT = re.compile(r"Max (?!processes|pending)(\D+?) {2,}(\w+)")
-"""The two others depend on the free memory at boot."""
+"""A line of /proc/PID/limits. The limits on processes and pending signals are left out, as they depend on
+the free memory at boot."""
 SETTINGS = (
     *(f"/etc/{folder}/pacemaker" for folder in ("default", "sysconfig")),
     *("/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/gai.conf", "/etc/ld.so.preload"),
@@ -64,7 +66,7 @@ _PACKAGES = (
 def with_inventory(world: World, node: NodeSnapshot) -> NodeSnapshot:
     watched = optional(cast("World", Watched(world)))
     probe = Probe(Inventory, "inventory", lambda _: _inventory(watched, node))
-    return node._replace(facts={**node.facts, **gather(world, [probe], whole=PATIENCE).facts})
+    return node._replace(facts={**node.facts, **gather(world, [probe], timeout=PATIENCE).facts})
 
 
 def _inventory(world: World, node: NodeSnapshot) -> Inventory:
@@ -83,9 +85,9 @@ def _inventory(world: World, node: NodeSnapshot) -> Inventory:
         "accounts": lambda world: accounts(world, pacemaker),
         "files": lambda world: used_files(world, pacemaker),
     }
-    found = world.each(lambda part: attempt(lambda: part(world)), parts.values())
-    known = zip(parts, found, strict=True)
-    return Inventory(**{name: one for name, one in known if not isinstance(one, Unknown)})
+    results = world.each(lambda part: attempt(lambda: part(world)), parts.values())
+    known = zip(parts, results, strict=True)
+    return Inventory(**{name: part for name, part in known if not isinstance(part, Unknown)})
 
 
 def _inside(world: World, folders: list[str]) -> Iterator[str]:
@@ -104,11 +106,14 @@ def _network(world: World) -> dict[str, str]:
 
 
 def _sysctls(world: World, folders: tuple[str, ...]) -> dict[str, str]:
-    """Only those with mode 644: the others are counters or secrets, or do something when read."""
+    """Returns the sysctls in these folders that have mode 644. The others are counters or secrets, or do
+    something when read."""
     listed = _inside(world, [f"{SYSCTL}/{folder}" for folder in folders])
     paths = [path for path in listed if not _NOT_SET.fullmatch(path.rpartition("/")[2])]
     states = zip(paths, world.stats(paths), strict=True)
-    paths = [path for path, one in states if not isinstance(one, Unknown) and one.mode == 0o644]
+    paths = [
+        path for path, state in states if not isinstance(state, Unknown) and state.mode == 0o644
+    ]
     swapped = str.maketrans("./", "/.")
     return {
         path[len(SYSCTL) + 1 :].translate(swapped): " ".join(" ".join(lines(data)).split())
@@ -121,23 +126,25 @@ def _boot(world: World) -> dict[str, str] | Unknown:
     data = world.read("/proc/cmdline", 8192)
     if isinstance(data, Unknown):
         return data
-    every = re.findall(r'(?:"[^"]*"|\S)+', " ".join(lines(data)))
-    words = (one for one in every if not mentioned(one.encode()) and "***" not in discreet(one))
+    all_words = re.findall(r'(?:"[^"]*"|\S)+', " ".join(lines(data)))
+    words = (
+        word for word in all_words if not mentioned(word.encode()) and "***" not in discreet(word)
+    )
     options = (word.partition("=") for word in words)
     return {name: value or "set" for name, _, value in options if not _OWN_OPTIONS.match(name)}
 
 
 def _routing(world: World) -> tuple[str, ...] | Unknown:
-    found = []
-    for what, command in _ROUTING.items():
-        ran = ask(world, *command)
-        if isinstance(ran, Unknown):
-            return ran
-        for line in ran.out.splitlines()[:500]:
+    entries = []
+    for label, command in _ROUTING.items():
+        result = ask(world, *command)
+        if isinstance(result, Unknown):
+            return result
+        for line in result.out.splitlines()[:500]:
             if not _IMPLIED_ROUTE.search(line):
                 words = re.sub(r" (?:expires \S+|linkdown|pref medium)", "", line).split()
-                found.append(" ".join((what, *words)))
-    return tuple(found)
+                entries.append(" ".join((label, *words)))
+    return tuple(entries)
 
 
 def _mounts(world: World) -> dict[str, str] | Unknown:
@@ -161,34 +168,34 @@ def _limits(world: World) -> dict[str, str] | Unknown:
     if isinstance(running, Unknown):
         return running
     return {
-        f"{one.name}, limit of {match[1]}": match[2]
-        for one in running
-        for match in map(_LIMIT.match, lines(world.read(f"/proc/{one.pid}/limits", 8192)))
+        f"{process.name}, limit of {match[1]}": match[2]
+        for process in running
+        for match in map(_LIMIT.match, lines(world.read(f"/proc/{process.pid}/limits", 8192)))
         if match
     }
 
 
 def _settings(world: World) -> tuple[str, ...] | Unknown:
     paths = [*SETTINGS, *_inside(world, list(SETTINGS_FOLDERS))][:100]
-    found = []
+    entries = []
     for path, data in zip(paths, world.reads(paths, 65536), strict=True):
         if isinstance(data, Unknown) and unanswered(data):
             return data
-        said = (" ".join(line.partition("#")[0].split()) for line in lines(data))
-        safe = (discreet(line) if "=" in line else line for line in said if line)
-        found += [f"{path}, line '{line}'" for line in safe]
-    return tuple(found)
+        stripped = (" ".join(line.partition("#")[0].split()) for line in lines(data))
+        safe = (discreet(line) if "=" in line else line for line in stripped if line)
+        entries += [f"{path}, line '{line}'" for line in safe]
+    return tuple(entries)
 
 
 def _packages(world: World) -> dict[str, str] | None:
     for command in _PACKAGES:
-        ran = ask(world, *command, limit=2)
+        result = ask(world, *command, limit=2)
         versions: dict[str, list[str]] = {}
-        for row in () if isinstance(ran, Unknown) else map(str.split, ran.out.splitlines()):
+        for row in () if isinstance(result, Unknown) else map(str.split, result.out.splitlines()):
             if len(row) == 3 and row[0] == "installed":
                 versions.setdefault(row[1], []).append(row[2])
         if versions:
-            return {name: ", ".join(sorted(set(some))) for name, some in versions.items()}
+            return {name: ", ".join(sorted(set(numbers))) for name, numbers in versions.items()}
     return None
 
 
@@ -197,12 +204,12 @@ def _packages(world: World) -> dict[str, str] | None:
 PLACES = (
     *("/", "/etc", "/tmp", "/var", "/var/lib", "/var/log", "/run", "/dev/shm", "/dev/null"),
     *("/etc/corosync", "/etc/hosts", "/etc/passwd", "/etc/group", "/var/lib/corosync"),
-    *(f"/var/lib/pacemaker{one}" for one in ("", "/cib", "/pengine", "/cores")),
+    *(f"/var/lib/pacemaker{suffix}" for suffix in ("", "/cib", "/pengine", "/cores")),
     *("/var/log/pacemaker", "/var/log/corosync", "/var/log/cluster", "/usr/lib/ocf"),
-    *(f"/usr/sbin/{one}" for one in ("corosync", "pacemakerd", "crm_attribute", "attrd_updater")),
+    *(f"/usr/sbin/{name}" for name in ("corosync", "pacemakerd", "crm_attribute", "attrd_updater")),
 )
 LIBRARIES = tuple(
-    f"/usr/lib/ocf/lib/heartbeat/{one}" for one in ("ocf-shellfuncs", "ocf-binaries", "findif.sh")
+    f"/usr/lib/ocf/lib/heartbeat/{name}" for name in ("ocf-shellfuncs", "ocf-binaries", "findif.sh")
 )
 MOST = 500
 
@@ -211,7 +218,7 @@ def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...
     mounts = world.measure(Mounts)
     if isinstance(mounts, Unknown):
         return mounts
-    wanted = dict.fromkeys(PLACES, False) | dict.fromkeys(LIBRARIES, True)
+    needs_digest = dict.fromkeys(PLACES, False) | dict.fromkeys(LIBRARIES, True)
     avoided = {"/proc", "/sys", "/run", "/var/run", "/dev", *mounts.shared}
     mounted: set[str] = set()
     if pacemaker:
@@ -219,8 +226,8 @@ def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...
         for resource in pacemaker.primitives:
             for path, content in used_paths(resource).items():
                 if not _below(path, avoided | mounted):
-                    wanted[path] = content or wanted.get(path, False)
-    paths = list(wanted)[:MOST]
+                    needs_digest[path] = content or needs_digest.get(path, False)
+    paths = list(needs_digest)[:MOST]
     states = dict(zip(paths, world.stats(paths), strict=True))
     targets = {path: world.real(path) for path in paths if _is(states[path], "link")}
     for path, target in targets.items():
@@ -229,16 +236,20 @@ def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...
         else:
             del states[path]
     # A short secret could be guessed from its digest.
-    texts = [p for p, one in states.items() if wanted[p] and public(targets.get(p, p), one)]
-    sums = world.on_node(digests, texts, SERVICE_CONFIGS_SIZE_MAX, tuple(own_words(world)))
-    found = []
-    for path, one in states.items():
-        if isinstance(one, FileStat):
-            digest = None if isinstance(sums, Unknown) else sums.get(path)
-            found.append(UsedFile(path, one.kind, one.mode, one.owner, one.group, digest))
-        elif one.kind is Missing.NO_FILE:
-            found.append(UsedFile(path, "missing"))
-    return tuple(found)
+    texts = [
+        path
+        for path, state in states.items()
+        if needs_digest[path] and public(targets.get(path, path), state)
+    ]
+    hashes = world.on_node(digests, texts, SERVICE_CONFIGS_SIZE_MAX, tuple(own_words(world)))
+    files = []
+    for path, state in states.items():
+        if isinstance(state, FileStat):
+            digest = None if isinstance(hashes, Unknown) else hashes.get(path)
+            files.append(UsedFile(path, state.kind, state.mode, state.owner, state.group, digest))
+        elif state.kind is Missing.NO_FILE:
+            files.append(UsedFile(path, "missing"))
+    return tuple(files)
 
 
 def _is(state: FileStat | Unknown, kind: str) -> bool:
@@ -250,29 +261,28 @@ def _below(path: str, folders: Iterable[str]) -> bool:
 
 
 def accounts(world: World, pacemaker: Pacemaker | None) -> dict[str, str] | Unknown:
-    """Only local ones: a directory service may not answer."""
+    """Describes the users and groups that the cluster needs. Only local ones are read, as a directory
+    service may not answer."""
     names = {"hacluster", "haclient"}
     names |= values_of(pacemaker, "user", "group", "pgdba") if pacemaker else set()
-    found = {}
-    for what, path in (("user", "/etc/passwd"), ("group", "/etc/group")):
+    descriptions = {}
+    for kind, path in (("user", "/etc/passwd"), ("group", "/etc/group")):
         data = world.read(path)
         if isinstance(data, Unknown):
             return data
         rows = {row[0]: row for line in lines(data) if len(row := line.split(":")) > 3}
         for name in sorted(names):
-            found[f"{what} {name}"] = _account(rows[name]) if name in rows else f"not in {path}"
-    return found
+            descriptions[f"{kind} {name}"] = (
+                _account(rows[name]) if name in rows else f"not in {path}"
+            )
+    return descriptions
 
 
 def _account(row: list[str]) -> str:
     return f"ID {row[2]}, group {row[3]}, shell {row[6]}" if row[6:] else f"ID {row[2]}"
 
 
-READS = (
-    *(
-        tuple(
-            " ".join((program, *map(re.escape, arguments)))
-            for program, *arguments in (*_ROUTING.values(), *_PACKAGES)
-        )
-    ),
+READS = tuple(
+    " ".join((program, *map(re.escape, arguments)))
+    for program, *arguments in (*_ROUTING.values(), *_PACKAGES)
 )

@@ -16,16 +16,16 @@ from hadoctor.facts.node.network import Sockets, UdpSocket
 
 T = TypeVar("T")
 LOST = (psutil.Error, OSError)
-"""A process that has ended meanwhile, or that only root may read."""
+"""The errors for a process that has ended meanwhile, or that only root may read."""
 # In a container some counters are missing. psutil then uses 0, and would print a warning.
 warnings.filterwarnings("ignore", category=RuntimeWarning, module="psutil")
 
 
-def details(found: ProcessInfo) -> ProcessInfo | None:
-    """Adds arguments, start time and variables. None if the process has ended."""
+def details(info: ProcessInfo) -> ProcessInfo | None:
+    """Returns `info` with its arguments, start time and variables, or None if the process has ended."""
     try:
-        process = psutil.Process(found.pid)
-        return found._replace(
+        process = psutil.Process(info.pid)
+        return info._replace(
             arguments=tuple(process.cmdline()),
             started=process.create_time(),
             variables=_variables(process),
@@ -36,10 +36,10 @@ def details(found: ProcessInfo) -> ProcessInfo | None:
 
 def _variables(process: psutil.Process) -> dict[str, str]:
     try:
-        found = process.environ()
+        environment = process.environ()
     except LOST:
         return {}
-    return {name: found[name] for name in VARIABLES if name in found}
+    return {name: environment[name] for name in VARIABLES if name in environment}
 
 
 def _memory() -> Memory:
@@ -50,20 +50,20 @@ def _memory() -> Memory:
 def _sockets() -> Sockets:
     return Sockets(
         tuple(
-            UdpSocket(one.laddr.ip, one.laddr.port, "", name_of(one.pid or 0), one.pid or 0)
-            for one in psutil.net_connections("udp")
-            if one.laddr
+            UdpSocket(udp.laddr.ip, udp.laddr.port, "", name_of(udp.pid or 0), udp.pid or 0)
+            for udp in psutil.net_connections("udp")
+            if udp.laddr
         )
     )
 
 
 def _mounts() -> Mounts:
-    return Mounts({one.mountpoint: one.fstype for one in psutil.disk_partitions(all=True)})
+    return Mounts({mount.mountpoint: mount.fstype for mount in psutil.disk_partitions(all=True)})
 
 
 def _times() -> ProcessorTimes:
-    found = psutil.cpu_times()
-    return ProcessorTimes(*(getattr(found, name) for name in ProcessorTimes._fields))
+    times = psutil.cpu_times()
+    return ProcessorTimes(*(getattr(times, name) for name in ProcessorTimes._fields))
 
 
 _MEASURES: dict[type, Callable[[], Any]] = {
@@ -76,7 +76,7 @@ _MEASURES: dict[type, Callable[[], Any]] = {
 
 def measure(kind: type[T]) -> T | Unknown:
     try:
-        found: T = _MEASURES[kind]()
+        value: T = _MEASURES[kind]()
     except (*LOST, KeyError, AttributeError) as error:
         return Unknown(f"the kernel does not show its {kind.__name__.lower()}: {error}")
-    return found
+    return value

@@ -1,5 +1,5 @@
-"""The releases installed on this machine. Every check asks for them, so no probe is loaded if it can
-be avoided."""
+"""Finds the releases that are installed on this machine. Every run of `check` needs them, so the probes are
+imported only if that cannot be avoided."""
 
 from __future__ import annotations
 
@@ -13,7 +13,8 @@ BINARIES = ("/usr/sbin/corosync", "/usr/sbin/crm_verify", "/usr/sbin/crm")
 
 
 def with_installed(targets: Targets) -> Targets:
-    """The chosen releases; for the other programs, those installed on this machine."""
+    """Returns `targets` with the installed release for each program whose release the user has not
+    chosen."""
     if os.environ.get(IGNORE_INSTALLED) or not any(target.assumed for target in targets):
         return targets
     return targets.with_found(_installed(), "installed")
@@ -25,11 +26,11 @@ def _installed() -> dict[str, str]:
     try:
         # Loading the probes and running dpkg-query would take longer than checking a file.
         with open(DPKG_STATUS, "rb") as stream:
-            found = dpkg_versions(stream.read())
+            versions = dpkg_versions(stream.read())
     except OSError:
-        found = {}
-    if found:
-        return found
+        versions = {}
+    if versions:
+        return versions
     from hadoctor.collect.probe.identity import package_versions
     from hadoctor.collect.probe.machine import Machine
 
@@ -37,8 +38,8 @@ def _installed() -> dict[str, str]:
 
 
 def dpkg_versions(status: bytes) -> dict[str, str]:
-    """The installed versions in dpkg's status file, without their epochs."""
-    found = {}
+    """Returns the installed versions in dpkg's status file, without their epochs."""
+    versions = {}
     for program in PROGRAMS:
         # A workstation may have Pacemaker's tools without the daemon; both need this package.
         package = "pacemaker-common" if program == "pacemaker" else program
@@ -48,5 +49,5 @@ def dpkg_versions(status: bytes) -> dict[str, str]:
         lines = status[start : status.find(b"\n\n", start)].decode("latin-1").split("\n")
         fields = dict(line.partition(": ")[::2] for line in lines)
         if fields.get("Status", "").endswith(" installed"):
-            found[program] = fields.get("Version", "").split(":", 1)[-1]
-    return found
+            versions[program] = fields.get("Version", "").split(":", 1)[-1]
+    return versions

@@ -19,12 +19,12 @@ except ImportError:
     from hadoctor.collect.probe.system import details
 
     def measure(kind: type[T]) -> T | Unknown:
-        found = system.measure(kind.__name__)
-        return kind(**found) if isinstance(found, dict) else found
+        value = system.measure(kind.__name__)
+        return kind(**value) if isinstance(value, dict) else value
 
 
 class Machine(System):
-    """The machine itself. `one_look`: list its processes only once, for all probes."""
+    """The local machine. With `one_look`, it lists the processes only once, for all probes."""
 
     def __init__(self, *, one_look: bool = False) -> None:
         super().__init__()

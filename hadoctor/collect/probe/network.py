@@ -1,4 +1,5 @@
-"""Probes for what may lose packets on this host: interfaces, connection tracking, IPsec and queues."""
+"""Probes for what may lose packets on this host: interfaces, connection tracking, IPsec, queues, sockets
+and Google's guest agent."""
 
 from __future__ import annotations
 
@@ -46,9 +47,9 @@ COUNTED = (
     "tx_carrier_errors",
     "tx_dropped",
 )
-"""Documentation/networking/statistics.rst of the kernel."""
+"""The counters to read; see Documentation/networking/statistics.rst of the kernel."""
 FEW = 12
-"""Up to so many interfaces, the counters of all are read."""
+"""If the host has at most this many interfaces, the counters of all of them are read."""
 DEPTH = 3
 """Maximum number of interfaces built on each other, e.g. a VLAN on a bridge on a bond."""
 
@@ -64,19 +65,23 @@ def carriers(world: World) -> Carriers | Unknown:
     if isinstance(used, Unknown):
         return used
     names = [name for name in used if name in counted]
-    found = tuple(
+    interfaces = tuple(
         Carrier(
             name,
             {kind: count for kind, count in after[name].items() if count},
-            {kind: more for kind, more in grown(before[name], after[name]).items() if more},
+            {
+                kind: increase
+                for kind, increase in grown(before[name], after[name]).items()
+                if increase
+            },
             _number(world.read(f"{NET}/{name}/carrier_down_count", 64)) or 0,
             tuple(_bonds(world, name)),
         )
         for name in names
     )
-    bonds = dict.fromkeys(bond for one in found for bond in one.bonds)
+    bonds = dict.fromkeys(bond for carrier in interfaces for bond in carrier.bonds)
     return Carriers(
-        found,
+        interfaces,
         tuple(
             Bond(bond, read_bond(lines(world.read(f"{BONDING}/{bond}", 1 << 18)))) for bond in bonds
         ),
@@ -86,17 +91,17 @@ def carriers(world: World) -> Carriers | Unknown:
 
 def _used(world: World) -> tuple[str, ...] | Unknown:
     used = cluster_interfaces(world)
-    return used if isinstance(used, Unknown) else tuple(one.name for one in used)
+    return used if isinstance(used, Unknown) else tuple(interface.name for interface in used)
 
 
 def _carriers_counters(world: World, names: tuple[str, ...]) -> dict[str, dict[str, int]]:
     wanted = [(name, kind) for name in names for kind in COUNTED]
     files = world.reads([f"{NET}/{name}/statistics/{kind}" for name, kind in wanted], 64)
-    found: dict[str, dict[str, int]] = {name: {} for name in names}
+    counters: dict[str, dict[str, int]] = {name: {} for name in names}
     for (name, kind), count in zip(wanted, map(_number, files), strict=True):
         if count is not None:
-            found[name][kind] = count
-    return found
+            counters[name][kind] = count
+    return counters
 
 
 def _number(data: bytes | Unknown) -> int | None:
@@ -105,9 +110,9 @@ def _number(data: bytes | Unknown) -> int | None:
 
 
 def _bonds(world: World, name: str) -> list[str]:
-    """The bonds that an interface is or is built on."""
-    known = world.names(BONDING)
-    if isinstance(known, Unknown):
+    """Returns the interface itself if it is a bond, and otherwise the bonds that it is built on."""
+    bonds = world.names(BONDING)
+    if isinstance(bonds, Unknown):
         return []
     below = [name]
     seen: list[str] = []
@@ -115,29 +120,29 @@ def _bonds(world: World, name: str) -> list[str]:
         seen += below
         below = [
             entry.removeprefix("lower_")
-            for one in below
-            for entry in _entries(world, one)
-            if entry.startswith("lower_") and one not in known
+            for interface in below
+            for entry in _entries(world, interface)
+            if entry.startswith("lower_") and interface not in bonds
         ]
-    return [one for one in dict.fromkeys(seen) if one in known]
+    return [interface for interface in dict.fromkeys(seen) if interface in bonds]
 
 
 def _entries(world: World, name: str) -> tuple[str, ...]:
-    found = world.names(f"{NET}/{name}")
-    return () if isinstance(found, Unknown) else found
+    names = world.names(f"{NET}/{name}")
+    return () if isinstance(names, Unknown) else names
 
 
 def read_bond(text: list[str]) -> tuple[Port, ...]:
-    """The format is in the kernel's Documentation/networking/bonding.rst: a paragraph for each
-    `Slave Interface`. The bond itself also has an `MII Status`."""
-    found: list[Port] = []
+    """Reads the ports of a bond. The format is in the kernel's Documentation/networking/bonding.rst: a
+    paragraph for each `Slave Interface`. The bond itself also has an `MII Status`."""
+    ports: list[Port] = []
     for line in text:
         name, _, value = line.partition(": ")
         if name == "Slave Interface":
-            found.append(Port(value.strip(), False))
-        elif name == "MII Status" and found:
-            found[-1] = found[-1]._replace(up=value.strip() == "up")
-    return tuple(found)
+            ports.append(Port(value.strip(), False))
+        elif name == "MII Status" and ports:
+            ports[-1] = ports[-1]._replace(up=value.strip() == "up")
+    return tuple(ports)
 
 
 # How full the kernel's table of connections is.
@@ -169,42 +174,47 @@ COUNTERS = {
     ("in", False): "XfrmInTmplMismatch",
     ("out", False): "XfrmOutNoStates",
 }
-"""By direction, and by whether the policy blocks."""
+"""The counter of dropped packets, by a policy's direction and by whether it blocks."""
 WATCH = 1.0
-"""Seconds. Corosync sends at least one packet to each node in that time, with its default timeouts."""
+"""How long to watch the counters. With its default timeouts, corosync sends at least one packet to each
+node in that time."""
 _POLICY = re.compile(r"src (\S+) dst (\S+) (?:proto (\S+))?.*\bdir (in|out) (.*)")
 
 
 def ipsec(world: World) -> Ipsec | Unknown:
-    ran = ask(world, "ip", "-o", "xfrm", "policy", having="src ")
-    if isinstance(ran, Unknown):
-        return ran
-    policies = tuple(read_policies(ran.out))
+    result = ask(world, "ip", "-o", "xfrm", "policy", having="src ")
+    if isinstance(result, Unknown):
+        return result
+    policies = tuple(read_policies(result.out))
     if not policies:
         return Ipsec()
     before = _ipsec_counters(world)
     if not before:
         return Unknown(f"the kernel does not count what IPsec drops: no {STATISTICS}")
     world.pause(WATCH)
-    more = grown(before, _ipsec_counters(world))
+    increase = grown(before, _ipsec_counters(world))
     return Ipsec(
-        tuple(policy for policy in policies if more.get(COUNTERS[policy.direction, policy.blocks]))
+        tuple(
+            policy for policy in policies if increase.get(COUNTERS[policy.direction, policy.blocks])
+        )
     )
 
 
-def read_policies(said: str) -> Iterator[Policy]:
-    """Those that can drop UDP packets."""
-    for found in filter(None, map(_POLICY.match, said.splitlines())):
-        source, destination, protocol, direction, rest = found.groups()
-        blocks = "action block" in rest
-        required = "tmpl " in rest and "level use" not in rest
+def read_policies(output: str) -> Iterator[Policy]:
+    """Yields the policies in the output of `ip -o xfrm policy` that can drop UDP packets."""
+    for match in filter(None, map(_POLICY.match, output.splitlines())):
+        source, destination, protocol, direction, options = match.groups()
+        blocks = "action block" in options
+        required = "tmpl " in options and "level use" not in options
         if protocol in (None, "udp") and (blocks or required):
             yield Policy(direction, source, destination, blocks)
 
 
 def _ipsec_counters(world: World) -> dict[str, int]:
-    found = (re.fullmatch(r"(\w+)\s+(\d{1,20})\s*", one) for one in lines(world.read(STATISTICS)))
-    return {one[1]: int(one[2]) for one in found if one}
+    matches = (
+        re.fullmatch(r"(\w+)\s+(\d{1,20})\s*", line) for line in lines(world.read(STATISTICS))
+    )
+    return {match[1]: int(match[2]) for match in matches if match}
 
 
 # Asks the kernel's traffic control what it does to outgoing packets.
@@ -216,16 +226,16 @@ _HARMLESS = re.compile(r"netem|tbf rate (\d+[MGT]|\d{4,}K)bit")
 
 
 def qdiscs(world: World) -> Qdiscs | Unknown:
-    ran = ask(world, "tc", "qdisc", "show", having="qdisc ")
-    return ran if isinstance(ran, Unknown) else read_qdiscs(ran.out)
+    result = ask(world, "tc", "qdisc", "show", having="qdisc ")
+    return result if isinstance(result, Unknown) else read_qdiscs(result.out)
 
 
-def read_qdiscs(said: str) -> Qdiscs:
-    found = (
+def read_qdiscs(output: str) -> Qdiscs:
+    queues = (
         Qdisc(interface, parent, kind + "".join(_EFFECT.findall(options)))
-        for kind, interface, parent, options in _QDISC.findall(said)
+        for kind, interface, parent, options in _QDISC.findall(output)
     )
-    return Qdiscs(tuple(one for one in found if not _HARMLESS.fullmatch(one.effect)))
+    return Qdiscs(tuple(queue for queue in queues if not _HARMLESS.fullmatch(queue.effect)))
 
 
 # UDP ports in use, with their processes.
@@ -234,10 +244,10 @@ _USER = re.compile(r'users:\(\("([^"]*)",pid=(\d{1,9})')
 
 
 def sockets(world: World) -> Sockets | Unknown:
-    ran = ask(optional(world), "ss", "-H", "-a", "-u", "-n", "-p", having=":")
-    if not isinstance(ran, Unknown):
-        return Sockets(tuple(read_ss(ran.out, all_protocols=isinstance(ran, PlainOutput))))
-    # This source does not show the interfaces that sockets are bound to.
+    result = ask(optional(world), "ss", "-H", "-a", "-u", "-n", "-p", having=":")
+    if not isinstance(result, Unknown):
+        return Sockets(tuple(read_ss(result.out, all_protocols=isinstance(result, PlainOutput))))
+    # The fallback does not show the interfaces that sockets are bound to.
     return world.measure(Sockets)
 
 
@@ -270,20 +280,20 @@ def read_ss(output: str, *, all_protocols: bool = False) -> Iterator[UdpSocket]:
 
 PROGRAMS = ("/usr/bin/google_guest_agent", "/usr/bin/google_guest_agent_manager")
 ROUTES = "ip -4 route show table local proto 66"
-"""The agent marks its routes with this protocol."""
+"""The command that lists the agent's routes, which it marks with protocol 66."""
 _FALSE = frozenset(("0", "f", "false", "n", "no", "off"))
 
 
 def guest_agent(world: World) -> GuestAgent | Unknown:
     if cloud(optional(world)) != "gcp":
         return GuestAgent()
-    installed = not all(isinstance(one, Unknown) for one in world.stats(PROGRAMS))
+    installed = not all(isinstance(state, Unknown) for state in world.stats(PROGRAMS))
     # The agent's manual and its source disagree on which file wins, so any of them may turn it off.
     files = world.reads([GUEST_AGENT_FILE + end for end in ("", ".distro", ".template")], 1 << 16)
-    ran = ask(world, *ROUTES.split(), having="local ")
-    if isinstance(ran, Unknown):
-        return ran
-    rows = (line.split() for line in ran.out.splitlines())
+    result = ask(world, *ROUTES.split(), having="local ")
+    if isinstance(result, Unknown):
+        return result
+    rows = (line.split() for line in result.out.splitlines())
     return GuestAgent(
         installed and not any(_turned_off(ini(lines(data))) for data in files),
         tuple(NetworkRoute(row[1], row[3]) for row in rows if row[2:3] == ["dev"] and row[3:]),
@@ -291,15 +301,16 @@ def guest_agent(world: World) -> GuestAgent | Unknown:
 
 
 def _turned_off(sections: dict[str, dict[str, str]]) -> bool:
-    def off(section: str, key: str) -> bool:
+    def is_off(section: str, key: str) -> bool:
         value = sections.get(section, {}).get(key, "")
         return value.partition("#")[0].strip().lower() in _FALSE
 
     return (
-        off("networkinterfaces", "ip_forwarding")
-        or off("daemons", "network_daemon")
+        is_off("networkinterfaces", "ip_forwarding")
+        or is_off("daemons", "network_daemon")
         or (
-            "disable" in sections.get("addressmanager", {}) and not off("addressmanager", "disable")
+            "disable" in sections.get("addressmanager", {})
+            and not is_off("addressmanager", "disable")
         )
     )
 

@@ -32,20 +32,25 @@ from hadoctor.facts.node.running import QuorumState, RunningMap, number
 from hadoctor.facts.node.services import Services, Stack
 
 HEAD_START = 0.2
-"""At most, in seconds."""
+"""The longest time, in seconds, for which the probes that wait may run before the others start."""
 AFTERWARDS = 10.0
 """Seconds for finding the changes."""
 
 
 class Asked(NamedTuple):
+    """The facts about a node, and how long it took to find them."""
+
     node: NodeSnapshot
     seconds: dict[str, float]
     """The duration of each probe, by name."""
 
 
 def probes(*, sending: bool = False) -> Iterator[Probe]:
-    """Of two probes for one kind of fact, the later one replaces the other."""
-    return iter({one.kind: one for one in declared("PROBES") if sending or not one.sends}.values())
+    """Returns the declared probes; those that send packets only with `sending`. If two probes find the same
+    kind of fact, the later one replaces the other."""
+    return iter(
+        {probe.kind: probe for probe in declared("PROBES") if sending or not probe.sends}.values()
+    )
 
 
 def ask(
@@ -55,22 +60,24 @@ def ask(
     sending: bool = False,
     meanwhile: Callable[[], object] = lambda: None,
 ) -> Asked:
-    """The current state of the node. `progress` is called as by `gather`, `meanwhile` once, to use
-    the time that the probes wait."""
+    """Runs all probes, and returns the current state of the node.
+
+    `progress` is called as by `gather`. `meanwhile` is called once, to use the time that the probes
+    wait."""
     # The modules of the probes are imported while crm_mon runs.
-    first = gather(
+    initial = gather(
         world, [Probe(ClusterState, "glance", glance)], meanwhile=partial(declared, "PROBES")
     )
-    before = first.facts[ClusterState]
+    before = initial.facts[ClusterState]
     shared = SharedAnswers()
-    in_order = sorted(probes(sending=sending), key=lambda one: not one.waits)
+    in_order = sorted(probes(sending=sending), key=lambda probe: not probe.waits)
     watched = {probe: Watched(world, shared, sends=probe.sends) for probe in in_order}
     gathered = gather(world, _guarded(watched), progress, meanwhile=meanwhile)
     facts = {**gathered.facts, Gaps: _gaps(watched, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = attempt(lambda: confirmed(world, state, before))
-    found = facts.pop(Texts)
-    by_name = {} if isinstance(found, Unknown) else found.by_name
+    texts = facts.pop(Texts)
+    by_name = {} if isinstance(texts, Unknown) else texts.by_name
     if isinstance(later := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = without_passwords(later, by_name.get(CIB))
     node = NodeSnapshot(_name(world), world.now(), by_name, facts)
@@ -81,16 +88,19 @@ def ask(
 
 
 def without_passwords(state: ClusterState, cib: Text | Unknown | None) -> ClusterState:
-    """An agent may log the command that failed, with a password from the CIB in it."""
-    if not isinstance(cib, Text) or not any(one.logged for one in (*state.failures, *state.unfit)):
+    """Masks passwords in the log lines of failed actions. An agent may log the command that failed, with a
+    password from the CIB in it."""
+    if not isinstance(cib, Text) or not any(
+        failure.logged for failure in (*state.failures, *state.unfit)
+    ):
         return state
     from hadoctor.facts.logs.catalogue import vocabulary
     from hadoctor.util.secrets import Masks
 
     masks = Masks([cib.data], map(str.encode, vocabulary()))
 
-    def masked(one: Failure) -> Failure:
-        return one._replace(logged=tuple(map(masks.line, one.logged)))
+    def masked(failure: Failure) -> Failure:
+        return failure._replace(logged=tuple(map(masks.line, failure.logged)))
 
     return state._replace(
         failures=tuple(map(masked, state.failures)), unfit=tuple(map(masked, state.unfit))
@@ -105,42 +115,46 @@ def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSna
         return (changes if trouble else only_origins)(optional(watched), node)
 
     probe = Probe(Changes, "changes", partial(Watched(world).fact, ask_for_changes))
-    return node._replace(facts={**node.facts, **gather(world, [probe], whole=AFTERWARDS).facts})
+    return node._replace(facts={**node.facts, **gather(world, [probe], timeout=AFTERWARDS).facts})
 
 
 def configurations(world: World) -> NodeSnapshot:
-    """Only the texts of the node and its releases, which takes a fraction of the time."""
+    """Returns only the configuration texts and releases of a node, which takes a fraction of the time of
+    `ask`."""
     facts = gather(world, (*configuration.TEXTS_PROBES, *identity.IDENTITY_PROBES)).facts
-    found = facts.pop(Texts)
-    by_name = {} if isinstance(found, Unknown) else found.by_name
+    texts = facts.pop(Texts)
+    by_name = {} if isinstance(texts, Unknown) else texts.by_name
     return NodeSnapshot(_name(world), world.now(), by_name, facts)
 
 
 def _guarded(watched: dict[Probe, Watched]) -> Iterator[Probe]:
-    """The probes that wait get a head start. Otherwise they would compete with all others for their
-    first reading, and then wait while the processors are idle."""
-    ahead = [one for probe, one in watched.items() if probe.waits]
+    """Yields the probes, each bound to its watched world, and delays the others until the probes that wait
+    have made their first reading.
+
+    Otherwise those would compete with all others for that reading, and then wait while the processors are
+    idle."""
+    ahead = [world for probe, world in watched.items() if probe.waits]
     deadline = time.monotonic() + HEAD_START
-    for probe, one in watched.items():
+    for probe, world in watched.items():
         while ahead and not probe.waits:
             ahead.pop().idle.wait(deadline - time.monotonic())
-        yield probe._replace(ask=partial(one.fact, probe.ask))
+        yield probe._replace(ask=partial(world.fact, probe.ask))
 
 
 def _gaps(watched: dict[Probe, Watched], facts: dict[type, Any]) -> Gaps:
-    found = {}
-    for probe, one in watched.items():
+    by_fact = {}
+    for probe, world in watched.items():
         fact = facts[probe.kind]
-        late = [gap for gap in (fact, *one.needed, *one.gaps) if timed_out(gap)]
+        late = [gap for gap in (fact, *world.needed, *world.gaps) if timed_out(gap)]
         # A fact that is Unknown has no gaps. But a timeout is always reported.
-        if gaps := late or ([] if isinstance(fact, Unknown) else one.gaps):
-            found[probe.kind.__name__] = gaps[0]
-    return Gaps(found)
+        if gaps := late or ([] if isinstance(fact, Unknown) else world.gaps):
+            by_fact[probe.kind.__name__] = gaps[0]
+    return Gaps(by_fact)
 
 
 def _name(world: World) -> str:
-    found = world.read("/proc/sys/kernel/hostname", 256)
-    return "this node" if isinstance(found, Unknown) else found.decode("utf-8", "replace").strip()
+    data = world.read("/proc/sys/kernel/hostname", 256)
+    return "this node" if isinstance(data, Unknown) else data.decode("utf-8", "replace").strip()
 
 
 # Whether a node shows enough trouble to follow its packets, or to ask what has changed.
@@ -153,8 +167,10 @@ _QUIET = re.compile(
 
 
 def troubled(facts: Mapping[type, Any]) -> bool:
-    """All nodes see a missing node, a broken link or a failed resource. So a node on which a change
-    was made counts as troubled even if the harm is on another one."""
+    """Returns whether the facts show any problem.
+
+    All nodes see a missing node, a broken link or a failed resource. So a node on which a change was made
+    counts as troubled even if the harm is on another one."""
     stack, quorum, cluster = facts.get(Stack), facts.get(QuorumState), facts.get(ClusterState)
     services, log = facts.get(Services), facts.get(Log)
     if not isinstance(stack, Stack) or not (stack.configured or stack.corosync):
@@ -179,7 +195,7 @@ def quietly_set(cib: bytes) -> bool:
 
 
 def ring_troubled(facts: Mapping[type, Any]) -> bool:
-    """The part that corosync itself reports: a missing node, a broken link or a late token."""
+    """Returns whether corosync itself reports a problem: a missing node, a broken link or a late token."""
     running, links, ring = facts.get(RunningMap), facts.get(KnetLinks), facts.get(Ring)
     running = running if isinstance(running, RunningMap) else RunningMap({})
     listed = {node.nodeid for node in running.nodes if node.nodeid}

@@ -25,26 +25,28 @@ EVERY = 0.05
 
 
 class Silence(NamedTuple):
-    """The silence in a period, in seconds."""
+    """The longest outage in a period. Times are in seconds."""
 
     longest: float
     """The longest time without a reply."""
     resolution: float
     """The longest time between two requests; shorter outages cannot be measured."""
     ended: bool = True
-    """Whether a reply came after it."""
+    """Whether a reply came after the longest silence."""
 
     @property
     def seen(self) -> bool:
-        """Returns whether it is longer than the time between two requests."""
+        """Returns whether there was an outage: a silence that has not ended, or that is clearly longer than
+        the time between two requests."""
         return not self.ended or self.longest > 2 * self.resolution
 
 
 class Poller:
-    """Sends requests to one address within a `with` block. `why`: why that is impossible."""
+    """Sends echo requests to one address within a `with` block. If that is impossible, `why` has the
+    reason."""
 
     def __init__(self, address: Literal) -> None:
-        self._six = address.family == 6
+        self._ipv6 = address.family == 6
         self.target = (str(address), 0)
         self.asked: list[float] = []
         self.answered: list[float] = []
@@ -56,7 +58,7 @@ class Poller:
     def __enter__(self) -> Poller:
         try:
             # Not connected, as that would fix the source address, which may be the one that moves.
-            self._socket = open_socket(six=self._six)
+            self._socket = open_socket(ipv6=self._ipv6)
         except OSError as error:
             self.why = f"no echo requests can be sent: {(error.strerror or str(error)).lower()}"
             return self
@@ -70,13 +72,13 @@ class Poller:
             self._socket.close()
 
     def _work(self) -> None:
-        number, following = 0, time.monotonic()
+        number, next_request = 0, time.monotonic()
         while not self._stop.is_set():
             now = time.monotonic()
-            if now >= following:
+            if now >= next_request:
                 self._ask(number, now)
-                number, following = (number + 1) % 0x10000, max(following + EVERY, now)
-            ready, _, _ = select.select([self._socket], [], [], max(0.0, following - now))
+                number, next_request = (number + 1) % 0x10000, max(next_request + EVERY, now)
+            ready, _, _ = select.select([self._socket], [], [], max(0.0, next_request - now))
             if ready:
                 self._listen()
 
@@ -84,35 +86,37 @@ class Poller:
         self.asked.append(now)
         # No route, or the host is down: this silence is what we measure.
         with contextlib.suppress(OSError):
-            question = echo_request(self._mark, number, SMALL, six=self._six)
-            self._socket.sendto(question, socket.MSG_DONTWAIT, self.target)
+            request = echo_request(self._mark, number, SMALL, ipv6=self._ipv6)
+            self._socket.sendto(request, socket.MSG_DONTWAIT, self.target)
 
     def _listen(self) -> None:
         try:
             data = self._socket.recv(2048, socket.MSG_DONTWAIT)
         except OSError:
             return
-        if reply_number(self._mark, data, six=self._six) is not None:
+        if reply_number(self._mark, data, ipv6=self._ipv6) is not None:
             self.answered.append(time.monotonic())
 
     def silence(self, start: float, end: float) -> Silence | None:
-        """The silence between two moments (time.monotonic); None if unknown because the address had
-        never replied before."""
+        """Returns the longest silence between two values of time.monotonic, or None if the address had
+        never replied before `start`."""
         return silence(tuple(self.asked), tuple(self.answered), start, end)
 
 
 def silence(
     asked: Sequence[float], answered: Sequence[float], start: float, end: float
 ) -> Silence | None:
-    before = [one for one in answered if one <= start]
+    """Returns the longest silence between `start` and `end`, given the times of all requests and
+    replies."""
+    before = [moment for moment in answered if moment <= start]
     if not before:
         return None
-    times = [before[-1], *(one for one in answered if start < one <= end)]
-    steps = [b - a for a, b in pairwise(times)]
-    open_ = end - times[-1]
-    questions = [one for one in asked if start - EVERY <= one <= end]
-    between = [b - a for a, b in pairwise(questions)]
-    longest = max([*steps, open_])
+    times = [before[-1], *(moment for moment in answered if start < moment <= end)]
+    reply_gaps = [later - earlier for earlier, later in pairwise(times)]
+    final_gap = end - times[-1]
+    requests = [moment for moment in asked if start - EVERY <= moment <= end]
+    request_gaps = [later - earlier for earlier, later in pairwise(requests)]
+    longest = max([*reply_gaps, final_gap])
     # The reply to the last request may still be on its way.
-    ended = open_ < max(steps, default=0.0) or open_ < 4 * EVERY
-    return Silence(longest, max(between, default=EVERY), ended)
+    ended = final_gap < max(reply_gaps, default=0.0) or final_gap < 4 * EVERY
+    return Silence(longest, max(request_gaps, default=EVERY), ended)

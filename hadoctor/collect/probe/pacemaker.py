@@ -30,11 +30,12 @@ from hadoctor.target import PACEMAKERS
 
 COMMAND = ("crm_mon", "-1", "-r", "--output-as=xml")
 OLDER = ("crm_mon", "-1", "-r", "--as-xml")
-"""The same for releases before 2.0.3."""
+"""The command for releases before 2.0.3."""
 GLANCE = 2.0
-"""Seconds for the look before all probes, which wait for it."""
+"""Seconds for the call of crm_mon before all probes, which wait for it."""
 UNFIT = (2, 5)
-"""Invalid parameter, not installed: after such a probe, the resource silently stays off that node."""
+"""The return codes "invalid parameter" and "not installed". After a probe with one of them, the resource
+silently stays off that node."""
 ELECTION = 30
 """Seconds after the start within which a first designated controller is elected: dc-deadtime, 20 s
 by default, and then the election."""
@@ -51,57 +52,61 @@ def cluster(world: World) -> ClusterState | Unknown:
 
 
 def glance(world: World) -> ClusterState | Unknown:
-    """The state before any probe runs: see `confirmed`."""
+    """Returns the state before any probe runs, for `recheck_state`."""
     return _shown(world, GLANCE)
 
 
 def confirmed(world: World, state: ClusterState, before: ClusterState | Unknown) -> ClusterState:
-    """Looks again after the last probe. Probes read at different moments, so if a resource has moved
-    meanwhile, addresses, units and the CIB may contradict `state` although nothing is wrong."""
+    """Reads the state again after the last probe, and returns `state` with a note if it has changed.
+
+    Probes read at different moments. So if a resource has moved meanwhile, addresses, units and the CIB may
+    contradict `state` although nothing is wrong."""
     changed = any(
-        (one.nodes, one.resources) != (state.nodes, state.resources)
-        for one in (before, _shown(world))
-        if isinstance(one, ClusterState)
+        (other.nodes, other.resources) != (state.nodes, state.resources)
+        for other in (before, _shown(world))
+        if isinstance(other, ClusterState)
     )
     return state._replace(at_work=state.at_work or changed, changed=changed)
 
 
 def _shown(world: World, limit: float = 10.0) -> ClusterState | Unknown:
-    ran = world.run(*COMMAND, limit=limit)
-    if isinstance(ran, Unknown):
-        return ran
-    root = reply(" ".join(COMMAND), ran.out)
-    if root is None and not ran.ok:
+    result = world.run(*COMMAND, limit=limit)
+    if isinstance(result, Unknown):
+        return result
+    root = reply(" ".join(COMMAND), result.out)
+    if root is None and not result.ok:
         older = world.run(*OLDER, limit=limit)
         root = None if isinstance(older, Unknown) else reply(" ".join(OLDER), older.out)
     if root is None:
-        return refused(world, COMMAND, (ran.err.strip().splitlines() or ["no XML"])[-1])
+        return refused(world, COMMAND, (result.err.strip().splitlines() or ["no XML"])[-1])
     return read_cluster(root) or refused(world, COMMAND, error(root))
 
 
 def dc_state(world: World, cluster: ClusterState) -> str:
-    """The state of the designated controller, e.g. S_IDLE or S_TRANSITION_ENGINE; empty if unknown."""
+    """Returns the state of the designated controller, e.g. S_IDLE or S_TRANSITION_ENGINE, or an empty
+    string if it is unknown."""
     if not cluster.dc:
         return ""
-    ran = world.run("crmadmin", "--status", cluster.dc, limit=3.0)
+    result = world.run("crmadmin", "--status", cluster.dc, limit=3.0)
     # Releases before 2.1 print to standard error.
-    found = None if isinstance(ran, Unknown) else _STATE.search(ran.out + ran.err)
-    return found[0] if found else ""
+    match = None if isinstance(result, Unknown) else _STATE.search(result.out + result.err)
+    return match[0] if match else ""
 
 
 def live_cib(world: World) -> bytes | Unknown:
-    """The configuration and status that the cluster uses now."""
-    ran = ask(world, "cibadmin", "--query", limit=8.0)
-    if isinstance(ran, Unknown):
-        return ran
-    if "<cib" not in ran.out:
+    """Returns the configuration and status that the cluster uses now."""
+    result = ask(world, "cibadmin", "--query", limit=8.0)
+    if isinstance(result, Unknown):
+        return result
+    if "<cib" not in result.out:
         return Unknown("unexpected output of cibadmin")
-    return ran.out.encode("utf-8", "replace")
+    return result.out.encode("utf-8", "replace")
 
 
 def _at_work(world: World, cluster: ClusterState) -> bool:
-    """Returns whether the cluster is acting now. Only asked if a resource may not have its final role."""
-    unpromoted = any(one.unpromoted for one in by_resource(cluster))
+    """Returns whether the cluster is running a transition. The controller is only asked if a resource may
+    not have its final role."""
+    unpromoted = any(resource.unpromoted for resource in by_resource(cluster))
     final = all(
         resource.active and not (resource.changing or resource.orphaned)
         for resource in cluster.resources
@@ -110,15 +115,17 @@ def _at_work(world: World, cluster: ClusterState) -> bool:
 
 
 def starting(world: World, cluster: ClusterState) -> bool:
-    found = {} if cluster.dc else running(world, ("pacemakerd",))
-    if isinstance(found, Unknown) or not found:
+    """Returns whether Pacemaker started so recently that the lack of a designated controller is normal."""
+    processes = {} if cluster.dc else running(world, ("pacemakerd",))
+    if isinstance(processes, Unknown) or not processes:
         return False
-    since = found["pacemakerd"].started
+    since = processes["pacemakerd"].started
     return since is not None and 0 <= world.now() - since < ELECTION
 
 
 def read_cluster(root: Element) -> ClusterState | None:
-    """None if there are no nodes, because crm_mon could not reach the daemons."""
+    """Reads the XML of crm_mon. Returns None if it lists no nodes, because crm_mon could not reach the
+    daemons."""
     by_tag = {child.tag: child for child in root.children}
     if "nodes" not in by_tag:
         return None
@@ -137,37 +144,40 @@ def read_cluster(root: Element) -> ClusterState | None:
         fencing=_true(options, *spellings("fencing-enabled", PACEMAKERS["3.0"])),
         stopped=_true(options, "stop-all-resources"),
         no_quorum_policy=(options.get("no-quorum-policy") or "") if options is not None else "",
-        nodes=tuple(_node(e) for e in by_tag["nodes"].all("node")),
+        nodes=tuple(_node(node) for node in by_tag["nodes"].all("node")),
         resources=tuple(_resources(by_tag.get("resources"))),
-        failures=tuple(_failure(e) for e in _all(by_tag.get("failures"), "failure")),
+        failures=tuple(_failure(failure) for failure in _all(by_tag.get("failures"), "failure")),
         fail_counts=tuple(_counts(by_tag.get("node_history"), now)),
         bans=tuple(
-            Ban(e.get("id") or "", e.get("resource") or "", e.get("node") or "")
-            for e in _all(by_tag.get("bans"), "ban")
+            Ban(ban.get("id") or "", ban.get("resource") or "", ban.get("node") or "")
+            for ban in _all(by_tag.get("bans"), "ban")
         ),
         pending=tuple(dict.fromkeys(operation.resource for operation in operations)),
         operations=operations,
         unfit=tuple(dict.fromkeys(_unfit(by_tag.get("node_history")))),
         attributes=telling(
-            Attribute(node.get("name") or "", one.get("name") or "", one.get("value") or "")
+            Attribute(node.get("name") or "", pair.get("name") or "", pair.get("value") or "")
             for node in _all(by_tag.get("node_attributes"), "node")
-            for one in node.all("attribute")
+            for pair in node.all("attribute")
         ),
     )
 
 
 def _pending(history: Element | None, now: str | None) -> Iterator[Operation]:
-    """An operation without a result has the code 193, PCMK_OCF_UNKNOWN."""
+    """Yields the operations that have no result yet. They have the code 193, PCMK_OCF_UNKNOWN."""
     for node in _all(history, "node"):
         for resource in node.all("resource_history"):
-            for one in resource.all("operation_history"):
-                if one.get("rc") == "193":
-                    task, age = one.get("task") or "", between(one.get("last-rc-change"), now)
+            for operation in resource.all("operation_history"):
+                if operation.get("rc") == "193":
+                    task, age = (
+                        operation.get("task") or "",
+                        between(operation.get("last-rc-change"), now),
+                    )
                     yield Operation(resource.id, task, node.get("name") or "", age or 0)
 
 
 def between(*times: str | None) -> int | None:
-    """Seconds between two local times of crm_mon."""
+    """Returns the seconds between two local times of crm_mon, or None if one cannot be read."""
     try:
         start, end = (datetime.strptime(time or "", "%a %b %d %H:%M:%S %Y") for time in times)
     except ValueError:
@@ -178,11 +188,11 @@ def between(*times: str | None) -> int | None:
 def _unfit(history: Element | None) -> Iterator[Failure]:
     for node in _all(history, "node"):
         for resource in node.all("resource_history"):
-            for one in resource.all("operation_history"):
-                code = number(one.get("rc"))
-                if one.get("task") == "probe" and code in UNFIT:
-                    meaning, where = one.get("rc_text") or "", node.get("name") or ""
-                    yield Failure(resource.get("id") or "", "probe", where, code, meaning)
+            for operation in resource.all("operation_history"):
+                code = number(operation.get("rc"))
+                if operation.get("task") == "probe" and code in UNFIT:
+                    meaning, node_name = operation.get("rc_text") or "", node.get("name") or ""
+                    yield Failure(resource.get("id") or "", "probe", node_name, code, meaning)
 
 
 def _all(element: Element | None, tag: str) -> Iterator[Element]:
@@ -220,11 +230,11 @@ def _resources(section: Element | None) -> Iterator[ResourceState]:
         if element.tag == "resource":
             yield _resource(element, ids, kinds, disabled)
         elif element.tag in AROUND:
-            own = element.get("id") or ""
+            parent_id = element.get("id") or ""
             # A replica is a numbered part of its bundle.
-            ids_in = ids if element.tag == "replica" else (*ids, own)
+            parent_ids = ids if element.tag == "replica" else (*ids, parent_id)
             disabled = disabled or _true(element, "disabled")
-            inside = (ids_in, (*kinds, element.tag), disabled)
+            inside = (parent_ids, (*kinds, element.tag), disabled)
             todo += [(child, *inside) for child in reversed(element.children)]
 
 
@@ -236,7 +246,7 @@ def _resource(
         element.get("id") or "",
         element.get("resource_agent") or "",
         element.get("role") or "",
-        tuple(n.get("name") or "" for n in element.all("node")),
+        tuple(node.get("name") or "" for node in element.all("node")),
         element.get("target_role") or "",
         _true(element, "orphaned"),
         _true(element, "blocked"),
@@ -291,8 +301,9 @@ IDLE = "S_IDLE"
 
 
 def unready(cluster: ClusterState, controller: str) -> Iterator[str]:
-    """Yields why the cluster must not be changed now. `controller`: what `pacemaker.dc_state` says; an
-    unknown state is for the caller to judge."""
+    """Yields the reasons why the cluster must not be changed now.
+
+    `controller` is the result of `dc_state`. The caller decides what to do if that is unknown."""
     if not cluster.dc:
         yield "there is no designated controller"
         return

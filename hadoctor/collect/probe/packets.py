@@ -21,7 +21,7 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.pings import ArpAnswer, Ping
 
 LIMIT = 2.5
-"""Seconds for everything."""
+"""Seconds for all pings and ARP probes together."""
 ARP_PROBES = 3
 ARP_GAP = 0.08
 _ARP = 0x0806
@@ -31,17 +31,18 @@ _REQUEST, _REPLY = (b"\0\1\x08\0\6\4\0" + kind for kind in (b"\1", b"\2"))
 def send(
     paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
 ) -> Answered | Unknown:
+    """Sends pings on all paths in parallel, and ARP probes for the addresses. See `World.send`."""
     deadline = time.monotonic() + LIMIT
-    found: dict[int, Ping] = {}
+    results: dict[int, Ping] = {}
 
     def work(number: int, echo: Echo, path: Ping) -> None:
-        found[number] = measure(echo, path)
+        results[number] = measure(echo, path)
 
     with ExitStack() as stack:
         threads = []
-        for number, (link, own, peer, size) in enumerate(paths):
+        for number, (link, source, peer, size) in enumerate(paths):
             try:
-                echo = stack.enter_context(closing(Echo(own, peer, deadline)))
+                echo = stack.enter_context(closing(Echo(source, peer, deadline)))
             except PermissionError:
                 if not _may_ping():
                     return Unknown("sending pings needs root", Missing.NO_PERMISSION)
@@ -50,27 +51,30 @@ def send(
             else:
                 arguments = number, echo, Ping(link, peer, size, answered=False)
                 threads.append(threading.Thread(target=work, args=arguments, daemon=True))
-        wires = _wires(stack, {interface for interface, _ in addresses})
-        asked = [(interface, address) for interface, address in addresses if interface in wires]
+        arp_sockets = _wires(stack, {interface for interface, _ in addresses})
+        asked = [
+            (interface, address) for interface, address in addresses if interface in arp_sockets
+        ]
         for thread in threads:
             thread.start()
         for _ in range(ARP_PROBES if asked else 0):
             for interface, address in asked:
-                _ask(wires[interface], address)
+                _ask(arp_sockets[interface], address)
             # Nothing tells when the last host has answered, so each probe gets a fixed time.
             time.sleep(ARP_GAP)
         for thread in threads:
             thread.join()
-        heard = {one for name, wire in wires.items() for one in _answers(name, wire)}
+        heard = {answer for name, sock in arp_sockets.items() for answer in _answers(name, sock)}
     return Answered(
-        tuple(found[number] for number in sorted(found)),
-        tuple(sorted(one for one in heard if (one.interface, one.address) in asked)),
-        tuple(sorted(wires)),
+        tuple(results[number] for number in sorted(results)),
+        tuple(sorted(answer for answer in heard if (answer.interface, answer.address) in asked)),
+        tuple(sorted(arp_sockets)),
     )
 
 
 def _may_ping() -> bool:
-    """A route of type prohibit gives the same error as a lack of privileges."""
+    """Returns whether this user may open an ICMP socket. A PermissionError alone does not tell, as a route
+    of type prohibit causes one, too."""
     for kind in (socket.SOCK_RAW, socket.SOCK_DGRAM):
         with suppress(OSError), socket.socket(socket.AF_INET, kind, socket.IPPROTO_ICMP):
             return True
@@ -78,29 +82,29 @@ def _may_ping() -> bool:
 
 
 def _wires(stack: ExitStack, interfaces: set[str]) -> dict[str, socket.socket]:
-    """A socket for ARP on each interface where that is possible. It needs root."""
-    found = {}
+    """Returns a socket for ARP on each interface where one can be opened. That needs root."""
+    sockets = {}
     for name in interfaces:
         with suppress(OSError):
-            wire = stack.enter_context(socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, 0))
-            wire.bind((name, _ARP))
-            wire.setblocking(False)
-            found[name] = wire
-    return found
+            sock = stack.enter_context(socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, 0))
+            sock.bind((name, _ARP))
+            sock.setblocking(False)
+            sockets[name] = sock
+    return sockets
 
 
-def _ask(wire: socket.socket, address: str) -> None:
+def _ask(sock: socket.socket, address: str) -> None:
     with suppress(OSError):
-        name, *_, mac = wire.getsockname()
+        name, *_, mac = sock.getsockname()
         packet = _REQUEST + mac + bytes(10) + socket.inet_aton(address)
-        wire.sendto(packet, (name, _ARP, 0, 0, b"\xff" * 6))
+        sock.sendto(packet, (name, _ARP, 0, 0, b"\xff" * 6))
 
 
-def _answers(interface: str, wire: socket.socket) -> Iterator[ArpAnswer]:
+def _answers(interface: str, sock: socket.socket) -> Iterator[ArpAnswer]:
     with suppress(OSError):
-        # Not without end: the network may be flooded.
+        # The loop is limited, as the network may be flooded.
         for _ in range(10_000):
-            data = wire.recv(64)
+            data = sock.recv(64)
             if len(data) >= 28 and data.startswith(_REPLY):
                 mac = ":".join(f"{byte:02x}" for byte in data[8:14])
                 yield ArpAnswer(socket.inet_ntoa(data[14:18]), interface, mac)
@@ -111,12 +115,12 @@ def _answers(interface: str, wire: socket.socket) -> Iterator[ArpAnswer]:
 # A healthy path costs 21 packets and 0.2 s. More follow only if some are lost, at most 150.
 
 SMALL = 104
-"""Bytes, with the headers."""
+"""The size of a small ping in bytes, with the headers."""
 FIRST, MORE, BURST = 20, 40, 30
-"""Small pings: to notice a loss, to count it, and to tell it from a rate limit."""
+"""The numbers of small pings: to notice a loss, to count it, and to distinguish it from a rate limit."""
 GAP = 0.01
 STEPS = 8
-"""Each round of the search for the largest packet divides the range by this."""
+"""Each round of the search for the largest packet divides the range into this many parts."""
 ROUNDS = 5
 _SO_TIMESTAMP, _SOL_RAW, _FILTER, _DO_NOT_FRAGMENT = 29, 255, 1, 2
 _MTU_DISCOVER = {False: (socket.IPPROTO_IP, 10), True: (socket.IPPROTO_IPV6, 23)}
@@ -124,24 +128,25 @@ _TIME = struct.Struct("@ll")
 
 
 class Echo:
-    """A socket that can only send to one peer, and what became of each ping. Raises OSError."""
+    """A socket that sends pings to one peer, and records their round trips. The constructor raises
+    OSError."""
 
-    def __init__(self, own: str, peer: str, deadline: float) -> None:
+    def __init__(self, source: str, peer: str, deadline: float) -> None:
         self.deadline = deadline
         self.too_large = False
         """Whether the kernel knows that the path's MTU is smaller. It then fragments other packets."""
         self.times: dict[int, float] = {}
         """The round trips in seconds, by sequence number."""
         self._sent: list[float] = []
-        self._six = ":" in peer
+        self._ipv6 = ":" in peer
         self._mark = os.urandom(8)
-        self._socket = open_socket(six=self._six)
+        self._socket = open_socket(ipv6=self._ipv6)
         try:
-            self._socket.setsockopt(*_MTU_DISCOVER[self._six], _DO_NOT_FRAGMENT)
+            self._socket.setsockopt(*_MTU_DISCOVER[self._ipv6], _DO_NOT_FRAGMENT)
             # The kernel's time of arrival does not depend on how busy this process is.
             self._socket.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMP, 1)
             self._socket.setblocking(False)
-            self._socket.bind((own, 0))
+            self._socket.bind((source, 0))
             self._socket.connect((peer, 0))
         except OSError:
             self.close()
@@ -153,12 +158,13 @@ class Echo:
         self._socket.close()
 
     def send(self, sizes: Sequence[int], gap: float = 0.0) -> list[int]:
-        """Returns the sequence numbers. The deadline may cut a series short."""
+        """Sends a ping of each size, `gap` seconds apart, and returns their sequence numbers. The deadline
+        may cut the series short."""
         first = len(self._sent)
         for size in sizes:
             if time.monotonic() > self.deadline:
                 break
-            packet = echo_request(self._mark, len(self._sent), size, six=self._six)
+            packet = echo_request(self._mark, len(self._sent), size, ipv6=self._ipv6)
             self._sent.append(time.time())
             try:
                 self._socket.send(packet)
@@ -170,7 +176,7 @@ class Echo:
         return list(range(first, len(self._sent)))
 
     def wait(self, numbers: Sequence[int]) -> bool:
-        """Until these pings are answered or overdue. False if the deadline comes first."""
+        """Waits until these pings are answered or overdue. Returns False if the deadline comes first."""
         start = time.monotonic()
         while True:
             now = time.monotonic()
@@ -183,65 +189,67 @@ class Echo:
             self._poll.poll(1000 * (min(overdue, self.deadline) - now))
 
     def answered(self, numbers: Sequence[int]) -> int:
+        """Returns how many of these pings were answered."""
         return sum(number in self.times for number in numbers)
 
     @property
     def patience(self) -> float:
-        """Seconds after which a ping counts as lost."""
+        """Returns the seconds after which a ping counts as lost."""
         return 0.1 + 1.5 * max(self.times.values(), default=float("inf"))
 
     def _receive(self) -> None:
-        # Not without end: the peer may flood this socket.
+        # The loop is limited, as the peer may flood this socket.
         for _ in range(1000):
             try:
-                data, extra, _, _ = self._socket.recvmsg(128, 64)
+                data, ancillary, _, _ = self._socket.recvmsg(128, 64)
             except BlockingIOError:
                 return
             except OSError as error:
                 self._note(error)
                 continue
-            number = reply_number(self._mark, data, six=self._six)
+            number = reply_number(self._mark, data, ipv6=self._ipv6)
             if number is not None and number < len(self._sent):
-                self.times.setdefault(number, max(0.0, _arrival(extra) - self._sent[number]))
+                self.times.setdefault(number, max(0.0, _arrival(ancillary) - self._sent[number]))
 
     def _note(self, error: OSError) -> None:
-        """Other errors only mean that a ping is lost."""
+        """Records whether an error says that a packet was too large. Other errors only mean that a ping is
+        lost."""
         self.too_large |= error.errno == errno.EMSGSIZE
 
 
-def echo_request(mark: bytes, number: int, size: int, *, six: bool) -> bytes:
+def echo_request(mark: bytes, number: int, size: int, *, ipv6: bool) -> bytes:
     """Builds a request of `size` bytes with all headers. `mark`: eight bytes that identify its reply."""
-    kind, headers = (128, 48) if six else (8, 28)
+    kind, headers = (128, 48) if ipv6 else (8, 28)
     # The padding adds nothing to the checksum. For IPv6 the kernel replaces it.
     total = (kind << 8) + number + sum(struct.unpack("!4H", mark))
     checksum = 0xFFFF - (total % 0xFFFF or 0xFFFF)
     return struct.pack("!BBHHH", kind, 0, checksum, 0, number) + mark.ljust(size - headers, b"\0")
 
 
-def reply_number(mark: bytes, data: bytes, *, six: bool) -> int | None:
+def reply_number(mark: bytes, data: bytes, *, ipv6: bool) -> int | None:
     """Returns the sequence number if the packet is a reply with this mark. An IP header may come first."""
-    at = data.find(mark)
-    is_reply = at >= 8 and data[at - 8] == (129 if six else 0)
-    return int.from_bytes(data[at - 2 : at], "big") if is_reply else None
+    position = data.find(mark)
+    is_reply = position >= 8 and data[position - 8] == (129 if ipv6 else 0)
+    return int.from_bytes(data[position - 2 : position], "big") if is_reply else None
 
 
-def open_socket(*, six: bool) -> socket.socket:
-    family, protocol = (socket.AF_INET6, 58) if six else (socket.AF_INET, 1)
+def open_socket(*, ipv6: bool) -> socket.socket:
+    family, protocol = (socket.AF_INET6, 58) if ipv6 else (socket.AF_INET, 1)
     try:
-        made = socket.socket(family, socket.SOCK_RAW, protocol)
+        sock = socket.socket(family, socket.SOCK_RAW, protocol)
     except PermissionError:
         # Many systems allow these to all users.
         return socket.socket(family, socket.SOCK_DGRAM, protocol)
     # Only echo replies: the peer's own pings must not fill the buffer.
     blocked = [0xFFFFFFFF] * 8
-    blocked[4 if six else 0] ^= 2 if six else 1
+    blocked[4 if ipv6 else 0] ^= 2 if ipv6 else 1
     mask = struct.pack("@8I", *blocked)
-    made.setsockopt(protocol if six else _SOL_RAW, _FILTER, mask if six else mask[:4])
-    return made
+    sock.setsockopt(protocol if ipv6 else _SOL_RAW, _FILTER, mask if ipv6 else mask[:4])
+    return sock
 
 
-def _arrival(extra: list[tuple[int, int, bytes]]) -> float:
-    for _, kind, data in extra:
+def _arrival(ancillary: list[tuple[int, int, bytes]]) -> float:
+    for _, kind, data in ancillary:
         if kind == _SO_TIMESTAMP and len(data) == _TIME.size:
             seconds, microseconds = _TIME.unpack(data)
             return float(seconds + microseconds / 1e6)
@@ -249,7 +257,8 @@ def _arrival(extra: list[tuple[int, int, bytes]]) -> float:
 
 
 def measure(echo: Echo, path: Ping) -> Ping:
-    """Fills in a path of which only the peer and the size are known."""
+    """Returns `path`, of which only the peer and the size are known, with its loss, round trip and largest
+    packet."""
     # The large one goes first, before a rate limit can take effect.
     large = echo.send([path.size])
     small = echo.send([SMALL] * FIRST, GAP)
@@ -274,8 +283,11 @@ def measure(echo: Echo, path: Ping) -> Ping:
 
 
 def _count_loss(echo: Echo) -> tuple[list[int], bool]:
-    """Further pings, and whether a rate limit may explain the loss. A limit lets the same number pass
-    per second however many are sent, but a bad link loses the same share."""
+    """Sends more pings. Returns the sequence numbers that count, and whether a rate limit may explain the
+    loss.
+
+    A limit lets the same number pass per second however many are sent, but a bad link loses the same
+    share."""
     if time.monotonic() + 2 * GAP * MORE + echo.patience > echo.deadline:
         return [], True
     start = time.monotonic()
@@ -294,7 +306,9 @@ def _count_loss(echo: Echo) -> tuple[list[int], bool]:
 
 
 def _search(echo: Echo, path: Ping) -> Ping:
-    """Each round ends with a small ping, whose answer shows that the others had their chance."""
+    """Returns `path` with the size of the largest packet that gets through.
+
+    Each round ends with a small ping, whose answer shows that the larger ones had enough time."""
     low, high = SMALL, path.size
     for turn in range(ROUNDS):
         sizes = sorted({low + (high - low) * n // STEPS for n in range(1, STEPS)} - {low})

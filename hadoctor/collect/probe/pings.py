@@ -1,4 +1,4 @@
-"""Probes that measure the paths to the other nodes, and follow corosync's packets."""
+"""Probes that measure the paths to the other nodes, and trace corosync's packets."""
 
 from __future__ import annotations
 
@@ -25,40 +25,46 @@ from hadoctor.model.address import Literal, parse
 # Measures the paths to the other nodes, and asks who has the addresses of the nodelist.
 
 PINGS_MOST = 31 * 8
-"""32 nodes with 8 links."""
+"""Enough for 32 nodes with 8 links."""
 LARGEST = 65535
 
 
 def pings(world: World) -> Pings | Unknown:
-    conf, here = corosync(world), own_interfaces(world)
+    conf, interfaces = corosync(world), own_interfaces(world)
     if isinstance(conf, Unknown):
         return conf
-    if isinstance(here, Unknown):
-        return here
-    having = {
-        str(own.literal): interface for interface in here.interfaces for own in interface.addresses
+    if isinstance(interfaces, Unknown):
+        return interfaces
+    by_address = {
+        str(address.literal): interface
+        for interface in interfaces.interfaces
+        for address in interface.addresses
     }
-    routes = [one for one in islice(pairs(world, conf, here), PINGS_MOST) if having[one.own].mtu]
+    routes = [
+        route
+        for route in islice(pairs(world, conf, interfaces), PINGS_MOST)
+        if by_address[route.own].mtu
+    ]
     if not routes:
         return Pings(())
-    near = {
+    on_link = {
         address: route.expected
         for route in routes
-        if route.expected and having[route.own].has_arp and ":" not in route.own
+        if route.expected and by_address[route.own].has_arp and ":" not in route.own
         for address in (route.own, route.peer)
     }
-    found = world.send(
+    replies = world.send(
         [
-            (route.link, route.own, route.peer, min(having[route.own].mtu, LARGEST))
+            (route.link, route.own, route.peer, min(by_address[route.own].mtu, LARGEST))
             for route in routes
         ],
-        [(interface, address) for address, interface in near.items()],
+        [(interface, address) for address, interface in on_link.items()],
     )
-    if isinstance(found, Unknown):
-        return found
+    if isinstance(replies, Unknown):
+        return replies
     # Linux answers for its addresses on each of its interfaces.
-    ours = {interface.mac for interface in here.interfaces}
-    answers = [answer for answer in found.answers if answer.mac not in ours]
+    own_macs = {interface.mac for interface in interfaces.interfaces}
+    answers = [answer for answer in replies.answers if answer.mac not in own_macs]
 
     by_peer = {route.peer: route for route in routes}
     names = {entry.text: node.label for node in conf.nodes for entry in node.addresses.values()}
@@ -68,14 +74,14 @@ def pings(world: World) -> Pings | Unknown:
         ping = ping._replace(own=route.own, node=names[route.listed])
         macs = tuple(answer.mac for answer in answers if answer.address == ping.peer)
         # Some networks answer no ARP probes.
-        known = near.get(ping.peer) in found.interfaces and (macs or not ping.answered)
+        known = on_link.get(ping.peer) in replies.interfaces and (macs or not ping.answered)
         return ping._replace(macs=macs) if known else ping
 
-    own = {node.label for node in conf.nodes} - {names[route.listed] for route in routes}
+    own_names = {node.label for node in conf.nodes} - {names[route.listed] for route in routes}
     return Pings(
-        tuple(with_hosts(ping) for ping in found.pings if ping.peer in by_peer),
-        tuple(answer for answer in answers if answer.address in having),
-        own.pop() if len(own) == 1 else "",
+        tuple(with_hosts(ping) for ping in replies.pings if ping.peer in by_peer),
+        tuple(answer for answer in answers if answer.address in by_address),
+        own_names.pop() if len(own_names) == 1 else "",
     )
 
 
@@ -85,35 +91,36 @@ ARP_MOST = 32
 
 
 def arp_answers(world: World) -> ArpAnswers | Unknown:
-    here, cib = own_interfaces(world), live_cib(world)
-    if isinstance(here, Unknown):
-        return here
+    interfaces, cib = own_interfaces(world), live_cib(world)
+    if isinstance(interfaces, Unknown):
+        return interfaces
     if isinstance(cib, Unknown):
         return cib
     wanted: list[Local] = []
-    for interface in here.interfaces:
-        own = [address for address in interface.addresses if address.literal.family == 4]
-        floating = [one for one in own[1:] if f'value="{one.literal}"'.encode() in cib]
+    for interface in interfaces.interfaces:
+        ipv4 = [address for address in interface.addresses if address.literal.family == 4]
+        floating = [address for address in ipv4[1:] if f'value="{address.literal}"'.encode() in cib]
         if floating and interface.has_arp:
             # The fixed address shows whether a router answers for everything.
-            wanted += [own[0], *floating]
+            wanted += [ipv4[0], *floating]
     if not wanted:
         return ArpAnswers()
-    found = world.send([], [(one.interface, str(one.literal)) for one in wanted[:ARP_MOST]])
-    if isinstance(found, Unknown):
-        return found
-    return ArpAnswers(found.answers) if found.interfaces else Unknown("ARP probes need root")
+    replies = world.send([], [(local.interface, str(local.literal)) for local in wanted[:ARP_MOST]])
+    if isinstance(replies, Unknown):
+        return replies
+    return ArpAnswers(replies.answers) if replies.interfaces else Unknown("ARP probes need root")
 
 
 # Follows corosync's packets through this node, once there is a sign that some get lost.
 
 BRIEFLY = 0.3
-"""Seconds. An idle ring sends to its multicast address every 0.2 s."""
+"""Seconds to listen on a healthy node. An idle ring sends to its multicast address every 0.2 s."""
 SHORTEST, LONGEST = 1.5, 2.1
-"""Seconds. Linux sends one ICMP error a second, and knet should send two pings."""
+"""Seconds to listen when packets get lost. Linux sends one ICMP error a second, and knet should send two
+pings in that time."""
 TRAFFIC_MOST = 31 * 8
 KNET = (*STATISTICS[:3], "stats.knet.node")
-"""A question of its own, as the answers must come right before and after the listening."""
+"""A command that no other probe shares, as its answers must come right before and after the capture."""
 UNRESOLVED = ("ip", "neigh", "show", "nud", "failed", "nud", "incomplete")
 FILES = ("snmp", "netstat", "snmp6", "udp", "udp6")
 ERRORS = re.compile(
@@ -121,29 +128,31 @@ ERRORS = re.compile(
 )
 
 
-def traffic(world: World, *, curious: bool = False) -> Traffic | Unknown:
-    """A healthy node only gets questions that other probes ask anyway, at the same time.
-    `curious`: it listens briefly even then, for other senders."""
+def traffic(world: World, *, always_listen: bool = False) -> Traffic | Unknown:
+    """Captures corosync's packets if the ring shows trouble.
+
+    On a healthy node, this only makes the queries that other probes make at the same time anyway. With
+    `always_listen`, it listens briefly even then, to find other senders."""
     before, due = statistics(optional(world)), world.now() + BETWEEN
-    # That ends the head start of this probe.
+    # A pause ends the head start of this probe, so that the others can start.
     world.pause(0)
-    keys = running(optional(world))
-    if isinstance(keys, Unknown):
-        hangs = keys.kind is Missing.NO_ANSWER and world.root
-        conf = corosync(optional(world)) if hangs else keys
+    cmap = running(optional(world))
+    if isinstance(cmap, Unknown):
+        hangs = cmap.kind is Missing.NO_ANSWER and world.root
+        conf = corosync(optional(world)) if hangs else cmap
         if isinstance(conf, Unknown) or not conf.links:
-            return keys
+            return cmap
         return _followed(world, RunningMap({}), sorted({link.port for link in conf.links}))
-    ports = sorted({keys.port(link) for link in keys.links or (0,)})
+    ports = sorted({cmap.port(link) for link in cmap.links or (0,)})
     state = "" if isinstance(before, Unknown) else before
-    if not ring_troubled({RunningMap: keys, Ring: read_ring(state), KnetLinks: read_links(state)}):
-        wanted = world.root and (curious or keys.group)
+    if not ring_troubled({RunningMap: cmap, Ring: read_ring(state), KnetLinks: read_links(state)}):
+        wanted = world.root and (always_listen or cmap.group)
         brief = world.listen([], ports, BRIEFLY) if wanted else Traffic().capture
         world.pause(min(BETWEEN, max(0.0, due - world.now())))
         after = statistics(optional(world))
         if not _worse(before, after):
             return brief if isinstance(brief, Unknown) else Traffic(brief)
-    return _followed(world, keys, ports)
+    return _followed(world, cmap, ports)
 
 
 def _worse(*states: str | Unknown) -> bool:
@@ -151,67 +160,82 @@ def _worse(*states: str | Unknown) -> bool:
     return len({(ring.retransmitted, ring.tokens_lost) for ring in rings}) > 1
 
 
-def _followed(world: World, keys: RunningMap, ports: list[int]) -> Traffic | Unknown:
-    extra = optional(world)
-    seconds = min(LONGEST, max(SHORTEST, 2.2 * keys.ping_interval(0)))
-    peers, links, errors = _peers(extra, keys), _links(extra, keys), _errors(extra, ports)
+def _followed(world: World, cmap: RunningMap, ports: list[int]) -> Traffic | Unknown:
+    """Captures corosync's packets, and compares the counters of knet and the kernel before and after
+    that."""
+    optional_world = optional(world)
+    seconds = min(LONGEST, max(SHORTEST, 2.2 * cmap.ping_interval(0)))
+    peers, links, errors = (
+        _peers(optional_world, cmap),
+        _links(optional_world, cmap),
+        _errors(optional_world, ports),
+    )
     capture = world.listen(peers, ports, seconds)
     if isinstance(capture, Unknown):
         return capture
-    more = grown(errors, _errors(extra, ports))
+    increase = grown(errors, _errors(optional_world, ports))
     exchanges = tuple(
         Exchange(*key, new.pings - old.pings, new.heard - old.heard + answers, answers)
-        for key, new in _links(extra, keys).items()
+        for key, new in _links(optional_world, cmap).items()
         if (old := links.get(key)) and (answers := new.pongs - old.pongs) >= 0
     )
-    policies = extra.run("ip", "-o", "xfrm", "policy")
-    plain = isinstance(policies, Ran) and "tmpl" not in policies.out
-    grew = {name: count for name, count in more.items() if count}
-    return Traffic(capture, exchanges, grew, True, not plain, _unresolved(extra, peers))
+    policies = optional_world.run("ip", "-o", "xfrm", "policy")
+    no_ipsec = isinstance(policies, Ran) and "tmpl" not in policies.out
+    new_errors = {name: count for name, count in increase.items() if count}
+    return Traffic(
+        capture, exchanges, new_errors, True, not no_ipsec, _unresolved(optional_world, peers)
+    )
 
 
 def _unresolved(world: World, peers: list[str]) -> tuple[str, ...]:
-    ran = world.run(*UNRESOLVED)
-    if isinstance(ran, Unknown) or not ran.ok:
+    """Returns the addresses without a hardware address in the neighbour table; all `peers` if the table
+    cannot be read."""
+    result = world.run(*UNRESOLVED)
+    if isinstance(result, Unknown) or not result.ok:
         return tuple(peers)
-    return tuple(line.partition(" ")[0] for line in ran.out.splitlines()[:4096])
+    return tuple(line.partition(" ")[0] for line in result.out.splitlines()[:4096])
 
 
-def _peers(world: World, keys: RunningMap) -> list[str]:
-    own, conf, here = keys.own, corosync(world), own_interfaces(world)
-    texts = [text for node in keys.nodes if node != own for text in keys.addresses(node).values()]
-    texts += [
-        a
-        for member in keys.members
-        if member.nodeid != keys.own_id
-        for a in member.addresses.values()
+def _peers(world: World, cmap: RunningMap) -> list[str]:
+    own_node, conf, interfaces = cmap.own, corosync(world), own_interfaces(world)
+    texts = [
+        text for node in cmap.nodes if node != own_node for text in cmap.addresses(node).values()
     ]
-    if not isinstance(conf, Unknown) and not isinstance(here, Unknown):
+    texts += [
+        address
+        for member in cmap.members
+        if member.nodeid != cmap.own_id
+        for address in member.addresses.values()
+    ]
+    if not isinstance(conf, Unknown) and not isinstance(interfaces, Unknown):
         # The nodelist may have names.
-        texts += [route.peer for route in pairs(world, conf, here)]
-    return sorted({str(one) for one in map(parse, texts) if isinstance(one, Literal)})[
+        texts += [route.peer for route in pairs(world, conf, interfaces)]
+    return sorted({str(address) for address in map(parse, texts) if isinstance(address, Literal)})[
         :TRAFFIC_MOST
     ]
 
 
-def _links(world: World, keys: RunningMap) -> dict[tuple[int, int], LinkState]:
-    ran = world.run(*KNET, limit=1.0) if keys.keys and keys.transport == "knet" else None
-    found = read_links(ran.out) if isinstance(ran, Ran) else None
-    return {(one.nodeid, one.link): one for one in (found.links if found else ())}
+def _links(world: World, cmap: RunningMap) -> dict[tuple[int, int], LinkState]:
+    result = world.run(*KNET, limit=1.0) if cmap.keys and cmap.transport == "knet" else None
+    knet = read_links(result.out) if isinstance(result, Ran) else None
+    return {(link.nodeid, link.link): link for link in (knet.links if knet else ())}
 
 
 def _errors(world: World, ports: list[int]) -> dict[str, int]:
+    """Returns the kernel's counters of packet errors, and the drops of the UDP sockets on `ports`."""
     snmp, netstat, snmp6, *sockets = map(
         lines, world.reads([f"/proc/net/{name}" for name in FILES], 1 << 20)
     )
-    found = dict(words for words in map(str.split, snmp6) if len(words) == 2)
+    counters = dict(words for words in map(str.split, snmp6) if len(words) == 2)
     tables = [line.split() for line in snmp + netstat if line.strip()]
     for names, values in zip(tables[::2], tables[1::2], strict=False):
-        found |= {names[0][:-1] + a: b for a, b in zip(names[1:], values[1:], strict=False)}
-    ends = tuple(f":{port:04X}" for port in ports)
+        counters |= {
+            names[0][:-1] + name: value for name, value in zip(names[1:], values[1:], strict=False)
+        }
+    port_suffixes = tuple(f":{port:04X}" for port in ports)
     rows = (line.split() for table in sockets for line in table)
-    drops = sum(number(row[12]) for row in rows if len(row) > 12 and row[1].endswith(ends))
-    errors = {name: number(value) for name, value in found.items() if ERRORS.fullmatch(name)}
+    drops = sum(number(row[12]) for row in rows if len(row) > 12 and row[1].endswith(port_suffixes))
+    errors = {name: number(value) for name, value in counters.items() if ERRORS.fullmatch(name)}
     return errors | {"SocketDrops": drops}
 
 
@@ -219,7 +243,7 @@ PROBES = (
     Probe(Pings, "pings", pings, waits=True, sends=True),
     Probe(ArpAnswers, "arp", arp_answers, waits=True, sends=True),
     Probe(Traffic, "packets", traffic, waits=True),
-    Probe(Traffic, "packets", partial(traffic, curious=True), waits=True, sends=True),
+    Probe(Traffic, "packets", partial(traffic, always_listen=True), waits=True, sends=True),
 )
 
 

@@ -14,12 +14,12 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
 
-# The output of a command, or its own explanation why there is none.
+# Runs a command, and returns its output or the reason why it failed.
 
 BUSY = ("TRY_AGAIN", "error 6", "timed out")
 """What corosync's tools print when the daemon runs but is not ready."""
 NO_OPTION = "invalid option"
-"""getopt(3), before the usage text."""
+"""The message of getopt(3), which comes before the usage text."""
 
 
 def ask(
@@ -29,23 +29,27 @@ def ask(
     codes: tuple[int, ...] = (0,),
     having: str = "",
 ) -> Ran | Unknown:
-    """`codes`: the exit codes that come with an answer. `having`: a text in every answer that is not
-    empty. It does not apply to a `PlainOutput`, which has another format."""
-    ran = world.run(*command, limit=limit)
-    if isinstance(ran, Unknown | PlainOutput):
-        return ran
-    if ran.code not in codes:
-        return refused(world, command, complaint(ran))
-    if ran.out.strip() and having not in ran.out:
+    """Runs a command. Returns Unknown if it fails or prints something unexpected.
+
+    `limit` is the timeout in seconds, and `codes` are the exit codes that come with an answer. `having` is
+    a text that any output must contain; it does not apply to a `PlainOutput`, which has another format."""
+    result = world.run(*command, limit=limit)
+    if isinstance(result, Unknown | PlainOutput):
+        return result
+    if result.code not in codes:
+        return refused(world, command, complaint(result))
+    if result.out.strip() and having not in result.out:
         return missed(world, Unknown(f"unexpected output of {command[0]}"))
-    return ran
+    return result
 
 
 def refused(world: World, command: tuple[str, ...], why: str) -> Unknown:
-    """The daemons reject other users in many ways, and rarely mention missing permissions."""
-    rights = "" if world.root else " (not asked as root)"
-    found = Unknown(f"{sh('{}', command)}: {why}{rights}", _kind(why, root=world.root))
-    return missed(world, found)
+    """Records and returns the failure of a command, with a remark if it did not run as root.
+
+    The daemons reject other users in many ways, and rarely mention missing permissions."""
+    remark = "" if world.root else " (not asked as root)"
+    failure = Unknown(f"{sh('{}', command)}: {why}{remark}", _kind(why, root=world.root))
+    return missed(world, failure)
 
 
 def _kind(why: str, *, root: bool) -> Missing:
@@ -56,11 +60,11 @@ def _kind(why: str, *, root: bool) -> Missing:
     return Missing.OTHER if root else Missing.NO_PERMISSION
 
 
-def complaint(ran: Ran) -> str:
-    """The error message of a failed command: the last line, unless that belongs to a usage text."""
-    said = (ran.err.strip() or ran.out.strip()).splitlines() or ["<"]
-    line = next((one for one in said if NO_OPTION in one), said[-1]).strip()
-    return f"exit code {ran.code}" if line.startswith("<") else line
+def complaint(result: Ran) -> str:
+    """Returns the error message of a failed command: the last line, unless that belongs to a usage text."""
+    lines = (result.err.strip() or result.out.strip()).splitlines() or ["<"]
+    line = next((line for line in lines if NO_OPTION in line), lines[-1]).strip()
+    return f"exit code {result.code}" if line.startswith("<") else line
 
 
 def field(output: str | None, name: str) -> str:
@@ -75,7 +79,8 @@ def field(output: str | None, name: str) -> str:
 # Most nodes give the same answers, and crm_mon is asked three times on each.
 @lru_cache(maxsize=8)
 def reply(command: str, text: str) -> Element | None:
-    """The `<pacemaker-result>`; None if there is none (old release, broken tool)."""
+    """Returns the root element, usually `<pacemaker-result>`, or None if the text is not complete XML (old
+    release, broken tool)."""
     from hadoctor.syntax.xml import parse
 
     if not text.lstrip().startswith("<"):
@@ -86,7 +91,7 @@ def reply(command: str, text: str) -> Element | None:
 
 
 def error(root: Element) -> str:
-    """The error message of the tool."""
+    """Returns the error message in a `<pacemaker-result>`."""
     for status in root.all("status"):
         message = status.get("message") or ""
         if message and message != "OK":
@@ -95,7 +100,7 @@ def error(root: Element) -> str:
 
 
 def text(element: Element) -> str:
-    """The text of an element that only contains text."""
+    """Returns the text of an element that only contains text."""
     from html import unescape
 
     inside = element.source.data[element.head_end : element.end].partition(b"<")[0]
@@ -107,12 +112,12 @@ def text(element: Element) -> str:
 T = TypeVar("T")
 N = TypeVar("N", int, float)
 BETWEEN = 0.4
-"""In seconds. Corosync requests a lost message about every 0.2 s, and the other probes take this
-long anyway."""
+"""Seconds between two readings. Corosync requests a lost message about every 0.2 s, and the other probes
+take this long anyway."""
 
 
 def twice(world: World, ask: Callable[[], T]) -> tuple[T, T, float]:
-    """The first and second answer, and the seconds between them."""
+    """Calls `ask` twice, and returns both answers and the seconds between them."""
     before, start = ask(), world.now()
     world.pause(BETWEEN)
     after = ask()
@@ -122,7 +127,7 @@ def twice(world: World, ask: Callable[[], T]) -> tuple[T, T, float]:
 
 
 def grown(before: dict[str, N], after: dict[str, N]) -> dict[str, N]:
-    """The increase of each counter; a counter that was reset counts from 0."""
+    """Returns the increase of each counter. A counter that was reset counts from 0."""
     return {
         name: count - before[name] if count >= before[name] else count
         for name, count in after.items()
@@ -134,12 +139,12 @@ def grown(before: dict[str, N], after: dict[str, N]) -> dict[str, N]:
 
 
 def running(world: World, names: Iterable[str]) -> dict[str, ProcessInfo] | Unknown:
-    """The running ones of these programs, with the first process of each."""
-    full = {name[:NAME_MAX]: name for name in names}
-    found = world.processes(full)
-    if isinstance(found, Unknown):
-        return found
-    return {full[one.name]: one for one in reversed(found)}
+    """Returns the first process of each of these programs that is running, by name."""
+    full_names = {name[:NAME_MAX]: name for name in names}
+    processes = world.processes(full_names)
+    if isinstance(processes, Unknown):
+        return processes
+    return {full_names[process.name]: process for process in reversed(processes)}
 
 
 # Files from several folders, in the way that systemd and kmod read them: sorted by name, and a
@@ -150,11 +155,12 @@ FOLDERS = ("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
 
 
 def files(world: World, folder: str) -> tuple[str, ...]:
-    """The effective files in `folder` (`systemd/logind.conf.d`, `modules-load.d`), in reading order."""
-    found: dict[str, str] = {}
+    """Returns the effective files in `folder`, such as `systemd/logind.conf.d` or `modules-load.d`, in
+    reading order."""
+    paths: dict[str, str] = {}
     listed = world.listings([f"{top}/{folder}" for top in FOLDERS])
     for top, names in zip(FOLDERS, listed, strict=True):
         for name in () if isinstance(names, Unknown) else names:
             if name.endswith(".conf"):
-                found.setdefault(name, f"{top}/{folder}/{name}")
-    return tuple(found[name] for name in sorted(found))
+                paths.setdefault(name, f"{top}/{folder}/{name}")
+    return tuple(paths[name] for name in sorted(paths))

@@ -14,7 +14,7 @@ from hadoctor.collect.probe.systemd import enabled, show
 from hadoctor.collect.probe.tasks import timed_resolve
 from hadoctor.collect.probe.world import PlainOutput, Ran, World
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts import interfaces as addresses
+from hadoctor.facts import interfaces as ip_addr
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.identity import Here, Identity
 from hadoctor.facts.node.network import (
@@ -101,62 +101,74 @@ def routes(world: World) -> Routes | Unknown:
     conf = corosync(world)
     if isinstance(conf, Unknown):
         return conf
-    here = own_interfaces(world)
-    if isinstance(here, Unknown):
-        return here
+    interfaces = own_interfaces(world)
+    if isinstance(interfaces, Unknown):
+        return interfaces
     neighbours = ask(optional(world), "ip", "-j", "neigh")
-    known = {} if isinstance(neighbours, Unknown) else _neighbour_table(neighbours)
-    if isinstance(known, Unknown):
-        return known
-    found = []
-    wanted = list(islice(pairs(world, conf, here), ROUTES_MOST))
-    said = world.each(
-        lambda r: world.run("ip", "-j", "route", "get", r.peer, "from", r.own), wanted
+    neighbour_table = {} if isinstance(neighbours, Unknown) else _neighbour_table(neighbours)
+    if isinstance(neighbour_table, Unknown):
+        return neighbour_table
+    completed = []
+    wanted = list(islice(pairs(world, conf, interfaces), ROUTES_MOST))
+    results = world.each(
+        lambda route: world.run("ip", "-j", "route", "get", route.peer, "from", route.own), wanted
     )
-    for route, ran in zip(wanted, said, strict=True):
-        if isinstance(ran, Unknown):
-            return ran
-        way = _complete_route(route, ran)
-        if isinstance(way, Unknown):
-            return way
-        state, mac = known.get((way.gateway or way.peer, way.interface), ("", ""))
-        found.append(way._replace(neighbour=state, mac=mac))
-    return Routes(tuple(found))
+    for route, result in zip(wanted, results, strict=True):
+        if isinstance(result, Unknown):
+            return result
+        resolved = _complete_route(route, result)
+        if isinstance(resolved, Unknown):
+            return resolved
+        state, mac = neighbour_table.get(
+            (resolved.gateway or resolved.peer, resolved.interface), ("", "")
+        )
+        completed.append(resolved._replace(neighbour=state, mac=mac))
+    return Routes(tuple(completed))
 
 
 def own_interfaces(world: World) -> Interfaces | Unknown:
-    ran = ask(world, "ip", "-j", "addr")
-    if isinstance(ran, Unknown):
-        return ran
-    return addresses.read(Source("ip -j addr", ran.out.encode("utf-8", "replace")))
+    result = ask(world, "ip", "-j", "addr")
+    if isinstance(result, Unknown):
+        return result
+    return ip_addr.read(Source("ip -j addr", result.out.encode("utf-8", "replace")))
 
 
 def pairs(world: World, conf: Corosync, interfaces: Interfaces) -> Iterator[Route]:
-    """From each own address to each peer on the same link."""
+    """Yields a route, without its next hop, from each of this node's addresses to each peer on the same
+    link."""
     entries = [entry for node in conf.nodes for entry in node.addresses.values()]
-    asked = (
+    resolved = (
         names(world) if any(isinstance(parse(entry.text), Name) for entry in entries) else Names(())
     )
     # The host's addresses show which node it is: packets can only leave from these.
-    here = Here(interfaces, Identity(""), Names(()) if isinstance(asked, Unknown) else asked)
+    host = Here(interfaces, Identity(""), Names(()) if isinstance(resolved, Unknown) else resolved)
     nodes = [
-        {n: (e.text, here.address(e, conf.families)) for n, e in node.addresses.items()}
+        {
+            link: (entry.text, host.address(entry, conf.families))
+            for link, entry in node.addresses.items()
+        }
         for node in conf.nodes
     ]
-    mine = [node for node in nodes if any(interfaces.own(found) for _, found in node.values())]
-    if len(mine) != 1:
+    own_nodes = [
+        node for node in nodes if any(interfaces.own(address) for _, address in node.values())
+    ]
+    if len(own_nodes) != 1:
         return
-    for link, (_, own) in mine[0].items():
-        local = interfaces.own(own)
-        if not isinstance(own, Literal) or local is None:
+    for link, (_, source) in own_nodes[0].items():
+        local = interfaces.own(source)
+        if not isinstance(source, Literal) or local is None:
             continue
         for node in nodes:
             text, peer = node.get(link, ("", None))
-            if node is not mine[0] and isinstance(peer, Literal) and peer.family == own.family:
-                near = network(peer, local.length) == local.network
-                expected = local.interface if near and local.length < BITS[own.family] else ""
+            if (
+                node is not own_nodes[0]
+                and isinstance(peer, Literal)
+                and peer.family == source.family
+            ):
+                on_link = network(peer, local.length) == local.network
+                expected = local.interface if on_link and local.length < BITS[source.family] else ""
                 written = text if text != str(peer) else ""
-                yield Route(link, str(own), str(peer), expected=expected, written=written)
+                yield Route(link, str(source), str(peer), expected=expected, written=written)
 
 
 def _complete_route(route: Route, result: Ran) -> Route | Unknown:
@@ -169,13 +181,14 @@ def _complete_route(route: Route, result: Ran) -> Route | Unknown:
     return read_route(route, result.out)
 
 
-def read_route(route: Route, said: str) -> Route | Unknown:
-    """The first route in the output of `ip -j route get`."""
+def read_route(route: Route, output: str) -> Route | Unknown:
+    """Returns `route` with the interface and gateway of the first route in the output of `ip -j route
+    get`."""
     import json
 
     try:
-        found = json.loads(said)
-        first = found[0]
+        entries = json.loads(output)
+        first = entries[0]
         return route._replace(
             interface=str(first.get("dev", "")), gateway=str(first.get("gateway", ""))
         )
@@ -197,29 +210,30 @@ def read_plain_neighbours(output: str) -> dict[tuple[str, str], tuple[str, str]]
     return neighbours
 
 
-def read_neighbours(said: str) -> dict[tuple[str, str], tuple[str, str]] | Unknown:
-    """State and hardware address, by address and interface."""
+def read_neighbours(output: str) -> dict[tuple[str, str], tuple[str, str]] | Unknown:
+    """Returns the state and hardware address in the output of `ip -j neigh`, by address and interface."""
     import json
 
     try:
-        found = json.loads(said or "[]")
+        entries = json.loads(output or "[]")
     except (ValueError, RecursionError):
         return _UNEXPECTED
-    known = {}
-    for one in found if isinstance(found, list) else []:
-        if isinstance(one, dict) and isinstance(one.get("state"), list):
-            place = str(one.get("dst", "")), str(one.get("dev", ""))
-            known[place] = " ".join(map(str, one["state"])), str(one.get("lladdr", ""))
-    return known
+    neighbours = {}
+    for entry in entries if isinstance(entries, list) else []:
+        if isinstance(entry, dict) and isinstance(entry.get("state"), list):
+            key = str(entry.get("dst", "")), str(entry.get("dev", ""))
+            neighbours[key] = " ".join(map(str, entry["state"])), str(entry.get("lladdr", ""))
+    return neighbours
 
 
-def _refused(route: Route, said: str) -> Route | Unknown:
-    """`RTNETLINK answers: Network is unreachable`. Other errors are not about the route."""
-    last = said.strip().rpartition("\n")[2]
+def _refused(route: Route, errors: str) -> Route | Unknown:
+    """Returns `route` with the kernel's error, such as `RTNETLINK answers: Network is unreachable`. Other
+    errors are not about the route, and give Unknown."""
+    last = errors.strip().rpartition("\n")[2]
     if not last.startswith(("RTNETLINK answers: ", "Error: ")):
         return Unknown(f"ip route get: {last or 'no answer'}")
     why = last.rpartition(": ")[2].lower()
-    # The kernel's message for a route of type blackhole.
+    # "Invalid argument" is the kernel's message for a route of type blackhole.
     return route._replace(
         why="a blackhole route" if why == "invalid argument" else why,
         forbidden=why in ("invalid argument", "permission denied", "no route to host"),
@@ -250,21 +264,22 @@ def read_plain_networks(output: str, family: int) -> list[NetworkRoute]:
     ]
 
 
-def read_networks(said: str) -> list[NetworkRoute] | Unknown:
-    """Without IPv6 the output is empty. A host route has no prefix length."""
+def read_networks(output: str) -> list[NetworkRoute] | Unknown:
+    """Returns the routes to networks in the output of `ip -j route`, which is empty for IPv6 if that is
+    disabled. Host routes, which have no prefix length, are left out."""
     import json
 
     try:
-        found = json.loads(said or "[]")
+        entries = json.loads(output or "[]")
     except (ValueError, RecursionError):
         return _UNEXPECTED
     return [
-        NetworkRoute(one["dst"], one["dev"])
-        for one in (found if isinstance(found, list) else [])
-        if isinstance(one, dict)
-        and isinstance(one.get("dst"), str)
-        and isinstance(one.get("dev"), str)
-        and "/" in one["dst"]
+        NetworkRoute(entry["dst"], entry["dev"])
+        for entry in (entries if isinstance(entries, list) else [])
+        if isinstance(entry, dict)
+        and isinstance(entry.get("dst"), str)
+        and isinstance(entry.get("dev"), str)
+        and "/" in entry["dst"]
     ]
 
 
@@ -276,23 +291,27 @@ NAMES_MOST = 64
 
 def names(world: World) -> Names | Unknown:
     hostname = world.read("/proc/sys/kernel/hostname", 256)
-    own = "" if isinstance(hostname, Unknown) else hostname.decode("utf-8", "replace").strip()
+    own_name = "" if isinstance(hostname, Unknown) else hostname.decode("utf-8", "replace").strip()
     conf = corosync(world)
-    wanted = [own, *(() if isinstance(conf, Unknown) else _named(conf))]
-    several = list(dict.fromkeys(n.lower() for n in wanted if isinstance(parse(n), Name)))[
+    wanted = [own_name, *(() if isinstance(conf, Unknown) else _named(conf))]
+    unique = list(dict.fromkeys(name.lower() for name in wanted if isinstance(parse(name), Name)))[
         :NAMES_MOST
     ]
-    if world.instant or not several:
-        return Names(tuple(_ask(world, name) for name in several))
+    if world.instant or not unique:
+        return Names(tuple(_ask(world, name) for name in unique))
     from concurrent.futures import ThreadPoolExecutor
 
     with ThreadPoolExecutor(16) as pool:
-        return Names(tuple(pool.map(lambda name: _ask(world, name), several)))
+        return Names(tuple(pool.map(lambda name: _ask(world, name), unique)))
 
 
 def _named(conf: Corosync) -> list[str]:
+    """Returns the addresses and names of all nodes in corosync.conf, and the host of the quorum server."""
     entries = [
-        e for node in conf.nodes for e in (*node.addresses.values(), node.name) if e is not None
+        entry
+        for node in conf.nodes
+        for entry in (*node.addresses.values(), node.name)
+        if entry is not None
     ]
     server = conf.text("quorum.device.net.host")
     return [
@@ -302,10 +321,10 @@ def _named(conf: Corosync) -> list[str]:
 
 def _ask(world: World, name: str) -> Answer:
     timed = world.on_node(timed_resolve, name)
-    found, seconds = (timed, 0.0) if isinstance(timed, Unknown) else timed
-    if isinstance(found, Unknown):
-        return Answer(name, (), found.why, seconds, found.kind is Missing.NO_ANSWER)
-    return Answer(name, found, "", seconds)
+    answer, seconds = (timed, 0.0) if isinstance(timed, Unknown) else timed
+    if isinstance(answer, Unknown):
+        return Answer(name, (), answer.why, seconds, answer.kind is Missing.NO_ANSWER)
+    return Answer(name, answer, "", seconds)
 
 
 # The programs that bring up the interfaces of the cluster's links.
@@ -331,23 +350,31 @@ def network_setup(world: World) -> NetworkSetup | Unknown:
     stanzas = read_interfaces(_interfaces_files(world))
     return NetworkSetup(
         tuple(_setup(world, interface, stanzas) for interface in used),
-        tuple(u for u, p in units.items() if enabled(p.get("UnitFileState", "")) is not False),
+        tuple(
+            unit
+            for unit, values in units.items()
+            if enabled(values.get("UnitFileState", "")) is not False
+        ),
         not isinstance(shown, Unknown),
     )
 
 
 def cluster_interfaces(world: World) -> list[Interface] | Unknown:
-    """The interfaces with an address in the nodelist."""
+    """Returns the interfaces that have an address of the nodelist."""
     conf = corosync(world)
     if isinstance(conf, Unknown):
         return conf
-    here = own_interfaces(world)
-    if isinstance(here, Unknown):
-        return here
+    host = own_interfaces(world)
+    if isinstance(host, Unknown):
+        return host
     used = []
-    for interface in here.interfaces:
-        own = {address.literal for address in interface.addresses if here.own(address.literal)}
-        if any(parse(e.text) in own for node in conf.nodes for e in node.addresses.values()):
+    for interface in host.interfaces:
+        literals = {address.literal for address in interface.addresses if host.own(address.literal)}
+        if any(
+            parse(entry.text) in literals
+            for node in conf.nodes
+            for entry in node.addresses.values()
+        ):
             used.append(interface)
     return used
 
@@ -355,6 +382,7 @@ def cluster_interfaces(world: World) -> list[Interface] | Unknown:
 def _setup(
     world: World, interface: Interface, stanzas: dict[str, tuple[str, str, str]]
 ) -> LinkSetup:
+    """Returns which program brings up an interface, and whether the boot waits for it."""
     name = interface.name
     link = dict(_pairs(lines(world.read(f"/run/systemd/netif/links/{interface.number}", 16384))))
     if link.get("ADMIN_STATE", "unmanaged") not in ("unmanaged", "initialized", "pending"):
@@ -378,8 +406,8 @@ def _setup(
 
 def _pairs(text: list[str]) -> Iterator[tuple[str, str]]:
     for line in text:
-        name, mark, value = line.partition("=")
-        if mark:
+        name, equals, value = line.partition("=")
+        if equals:
             yield name.strip(), value.strip()
 
 
@@ -394,9 +422,9 @@ def _interfaces_files(world: World) -> Iterator[tuple[str, list[str]]]:
 
 
 def read_interfaces(files: Iterator[tuple[str, list[str]]]) -> dict[str, tuple[str, str, str]]:
-    """interfaces(5): `auto` or `allow-hotplug` for each interface, with file and line; `auto` wins
-    if there are both."""
-    found: dict[str, tuple[str, str, str]] = {}
+    """Returns `auto` or `allow-hotplug` for each interface, with the file and line; see interfaces(5).
+    `auto` wins if there are both."""
+    stanzas: dict[str, tuple[str, str, str]] = {}
     for path, text in files:
         for line in text:
             words = line.split()
@@ -404,9 +432,9 @@ def read_interfaces(files: Iterator[tuple[str, list[str]]]) -> dict[str, tuple[s
             if word in ("auto", "allow-auto", "allow-hotplug"):
                 kind = "allow-hotplug" if word == "allow-hotplug" else "auto"
                 for name in words[1:]:
-                    if kind == "auto" or name not in found:
-                        found[name] = (kind, path, line.strip())
-    return found
+                    if kind == "auto" or name not in stanzas:
+                        stanzas[name] = (kind, path, line.strip())
+    return stanzas
 
 
 PROBES = (

@@ -41,10 +41,8 @@ from hadoctor.collect.probe.world import (
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.traffic import Capture
 
-# Files, commands and the clock of this machine. Also runs on remote nodes, under Python 3.6.
-
 _COMPRESSED = {"gz": "gzip", "bz2": "bz2", "xz": "lzma"}
-# A look at all of /etc would read passwd and group thousands of times.
+# Without a cache, a scan of all of /etc would read passwd and group thousands of times.
 _user_entry, _group_entry = lru_cache(64)(pwd.getpwuid), lru_cache(64)(grp.getgrgid)
 
 
@@ -62,17 +60,17 @@ class System(Direct):
 
     def stat(self, path: str) -> FileStat | Unknown:
         try:
-            found = os.lstat(path)
+            info = os.lstat(path)
         except OSError as error:
             return _unreadable(path, error)
         return FileStat(
-            _kind(found.st_mode),
-            stat.S_IMODE(found.st_mode),
-            _user(found.st_uid),
-            _group(found.st_gid),
-            found.st_size,
-            found.st_mtime,
-            found.st_ctime,
+            _kind(info.st_mode),
+            stat.S_IMODE(info.st_mode),
+            _user(info.st_uid),
+            _group(info.st_gid),
+            info.st_size,
+            info.st_mtime,
+            info.st_ctime,
         )
 
     def real(self, path: str) -> str:
@@ -86,15 +84,15 @@ class System(Direct):
 
     def space(self, path: str) -> Space | Unknown:
         try:
-            found = os.statvfs(path)
+            info = os.statvfs(path)
         except OSError as error:
             return _unreadable(path, error)
         return Space(
-            found.f_blocks * found.f_frsize,
-            found.f_bavail * found.f_frsize,
-            found.f_files,
-            found.f_favail,
-            bool(found.f_flag & os.ST_RDONLY),
+            info.f_blocks * info.f_frsize,
+            info.f_bavail * info.f_frsize,
+            info.f_files,
+            info.f_favail,
+            bool(info.f_flag & os.ST_RDONLY),
         )
 
     def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
@@ -104,14 +102,15 @@ class System(Direct):
         return run((program, *command[1:]), limit)
 
     def output(self, *command: str, limit: float) -> Iterator[bytes]:
-        """In pieces, for an output of any size. Raises OSError if the program fails."""
+        """Yields the output of a program in pieces, so it may have any size. Raises OSError if the program
+        fails."""
         program = find(command[0])
         if isinstance(program, Unknown):
             raise OSError(program.why)
         return streamed((program, *command[1:]), limit)
 
     def content(self, path: str) -> Iterator[bytes]:
-        """In pieces, and decompressed. Raises OSError."""
+        """Yields the decompressed content of a file in pieces. Raises OSError."""
         method = _COMPRESSED.get(path.rpartition(".")[2])
         try:
             handle = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC | os.O_NOFOLLOW)
@@ -137,16 +136,17 @@ class System(Direct):
 
 
 def _read(path: str, size: int, *, end: bool = False) -> bytes | Unknown:
-    """The first or last bytes of a file."""
+    """Returns the first `size` bytes of a file. With `end`, returns the last ones, without an incomplete
+    first line."""
     try:
         # A pipe instead of a file must not block us.
         handle = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
         with os.fdopen(handle, "rb") as stream:
-            found = os.fstat(handle)
-            if not stat.S_ISREG(found.st_mode):
+            info = os.fstat(handle)
+            if not stat.S_ISREG(info.st_mode):
                 return Unknown(f"{path} is not a regular file", Missing.NOT_A_FILE)
-            if end and found.st_size > size:
-                stream.seek(found.st_size - size)
+            if end and info.st_size > size:
+                stream.seek(info.st_size - size)
                 return stream.read(size).partition(b"\n")[2]
             return stream.read(size)
     except OSError as error:
@@ -174,7 +174,7 @@ def _kind(mode: int) -> str:
         "folder": stat.S_ISDIR(mode),
         "link": stat.S_ISLNK(mode),
     }
-    return next((name for name, is_it in kinds.items() if is_it), "other")
+    return next((name for name, matches in kinds.items() if matches), "other")
 
 
 def _user(number: int) -> str:
@@ -191,8 +191,7 @@ def _group(number: int) -> str:
         return str(number)
 
 
-# Runs commands and resolves names, with limits on time and size. Also runs on remote nodes, under
-# Python 3.6.
+# Runs commands and resolves names, with limits on time and size.
 
 PIECE = 256 * 1024
 RESOLVE_LIMIT = 4.0
@@ -206,23 +205,26 @@ _FIXED_SIZE = 2 | 4
 def find(
     name: str, allowed: frozenset[str] | None = None, folders: tuple[str, ...] = ()
 ) -> str | Unknown:
-    """The path of a program. `folders`: where to search instead of the default folders."""
+    """Returns the path of a program. `folders` replaces the default folders to search. Raises ValueError if
+    `allowed` is given and lacks the name."""
     if allowed is not None and name not in allowed:
         raise ValueError(f"{name} is not an allowed command")
-    found = list(filter(os.path.isfile, (f"{folder}/{name}" for folder in folders or FOLDERS)))
-    for path in found:
+    paths = list(filter(os.path.isfile, (f"{folder}/{name}" for folder in folders or FOLDERS)))
+    for path in paths:
         if os.access(path, os.X_OK):
             return path
-    if not found:
+    if not paths:
         return Unknown(f"{name} is not installed", Missing.NOT_INSTALLED)
     if os.geteuid() != 0:
-        return Unknown(f"{found[0]} cannot be executed by this user", Missing.NO_PERMISSION)
-    return Unknown(f"{found[0]} is not executable", Missing.NOT_EXECUTABLE)
+        return Unknown(f"{paths[0]} cannot be executed by this user", Missing.NO_PERMISSION)
+    return Unknown(f"{paths[0]} is not executable", Missing.NOT_EXECUTABLE)
 
 
 def run(command: tuple[str, ...], limit: float) -> Ran | Unknown:
-    """`command` begins with a path. The output goes to files in memory with a maximum size: the disk
-    may be full, a program may print endlessly, and a child that keeps a pipe open would block us."""
+    """Runs `command`, which begins with a path, for at most `limit` seconds.
+
+    The output goes to files in memory with a maximum size: the disk may be full, a program may print
+    endlessly, and a child that keeps a pipe open would block us."""
     name = os.path.basename(command[0])
     with _room() as out, _room() as err:
         try:
@@ -238,7 +240,8 @@ def run(command: tuple[str, ...], limit: float) -> Ran | Unknown:
 
 
 def streamed(command: tuple[str, ...], limit: float) -> Iterator[bytes]:
-    """Like `run`, for an output that is too large to keep. Raises OSError if the program fails."""
+    """Yields the output of a command in pieces, when it is too large for `run_program`. Raises OSError if
+    the program fails."""
     name, deadline = os.path.basename(command[0]), time.monotonic() + limit
     source, sink = os.pipe()
     with _room() as err, open(source, "rb", 0) as pipe:
@@ -275,7 +278,10 @@ def _start(command: tuple[str, ...], out: IO[bytes], err: IO[bytes]) -> subproce
 
 
 def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
-    """`wait` with a limit polls, and notices the end up to 50 ms late."""
+    """Waits at most `limit` seconds for a process, and returns its exit code.
+
+    This uses a pidfd where possible: `Popen.wait` with a timeout polls, and notices the end up to 50 ms
+    late."""
     try:
         handle = os.pidfd_open(process.pid)
     except (OSError, AttributeError):  # before Linux 5.3 or Python 3.9
@@ -300,8 +306,8 @@ def _end(process: subprocess.Popen[bytes]) -> None:
 
 
 def _room() -> IO[bytes]:
-    """A file of SIZE_MAX bytes in memory that only uses what is written; on disk if the kernel has
-    no such files."""
+    """Returns a file of SIZE_MAX bytes in memory, which only uses the space that is written. If the kernel
+    has no such files, it is on disk."""
     try:
         handle = _memory_file()
     except (OSError, ImportError, AttributeError):
@@ -332,15 +338,16 @@ def _command_text(stream: IO[bytes]) -> str:
 
 
 def resolve(name: str) -> tuple[str, ...] | Unknown:
-    """In a separate thread, as the C library's resolver has no timeout."""
+    """Returns the addresses for a name. The query runs in a separate thread, as the C library's resolver
+    has no timeout."""
     answer: list[tuple[str, ...] | Unknown] = []
 
     def ask() -> None:
         import socket
 
         try:
-            found = socket.getaddrinfo(name, None, type=socket.SOCK_DGRAM)
-            answer.append(tuple(dict.fromkeys(str(entry[4][0]) for entry in found)))
+            entries = socket.getaddrinfo(name, None, type=socket.SOCK_DGRAM)
+            answer.append(tuple(dict.fromkeys(str(entry[4][0]) for entry in entries)))
         except (OSError, UnicodeError) as error:
             answer.append(Unknown(f"{name} does not resolve: {error}"))
 
@@ -351,11 +358,11 @@ def resolve(name: str) -> tuple[str, ...] | Unknown:
     return answer[0] if answer else late
 
 
-# Finds processes by name. Also runs on remote nodes, under Python 3.6.
+# Finds processes by name.
 
 
 class ProcessList:
-    """The processes at one moment. `details` completes those that are asked for."""
+    """The processes at one moment. `details` is called to complete each process that is asked for."""
 
     def __init__(self, details: Callable[[ProcessInfo], ProcessInfo | None]) -> None:
         self._details = details
@@ -367,24 +374,26 @@ class ProcessList:
             why = "needs root: other users' processes are hidden here"
             return Unknown(why, Missing.NO_PERMISSION)
         wanted = {name[:NAME_MAX] for name in names}
-        found = (self._process(pid, name) for pid, name in self._names.items() if name in wanted)
-        return tuple(filter(None, found))
+        processes = (
+            self._process(pid, name) for pid, name in self._names.items() if name in wanted
+        )
+        return tuple(filter(None, processes))
 
     def _process(self, pid: int, name: str) -> ProcessInfo | None:
         # A new process has its name before its arguments; an ending one loses its arguments first.
-        found = self._details(ProcessInfo(name, pid))
+        process = self._details(ProcessInfo(name, pid))
         try:
-            state, own = _state(pid)
+            state, in_our_namespace = _state(pid)
         except OSError:
             return None
-        if found is None or not own or state in "ZX" or name_of(pid) != name:
+        if process is None or not in_our_namespace or state in "ZX" or name_of(pid) != name:
             return None
-        return found._replace(state=state)
+        return process._replace(state=state)
 
 
 def name_of(pid: int) -> str:
-    """Read directly from the kernel: this runs for each process of the node, and psutil takes five
-    times as long."""
+    """Returns the name of a process, or an empty string. It reads /proc directly, because this runs for
+    each process of the node, and psutil takes five times as long."""
     try:
         handle = os.open(f"/proc/{pid}/comm", os.O_RDONLY | os.O_CLOEXEC)
     except OSError:
@@ -398,8 +407,10 @@ def name_of(pid: int) -> str:
 
 
 def _state(pid: int) -> tuple[str, bool]:
-    """The letter of its state, and whether the process is in our own process namespace. A process in a
-    nested namespace, such as a container, has several IDs. psutil does not support namespaces."""
+    """Returns the state letter of a process, and whether the process is in our own PID namespace.
+
+    A process in a nested namespace, such as a container, has several IDs. psutil does not support
+    namespaces."""
     with open(f"/proc/{pid}/status", encoding="latin-1") as stream:
         fields = dict(line.partition(":")[::2] for line in stream)
     return fields["State"].strip()[:1], len(fields.get("NSpid", "").split()) < 2
@@ -412,24 +423,24 @@ _PARENT, _START = 1, 19
 """Fields of /proc/PID/stat, counted after the name."""
 
 
-def details(found: ProcessInfo) -> ProcessInfo | None:
-    """Adds arguments, start time and variables. None if the process has ended."""
+def details(info: ProcessInfo) -> ProcessInfo | None:
+    """Returns `info` with its arguments, start time and variables, or None if the process has ended."""
     try:
-        line = _procfs_text(f"{found.pid}/cmdline").rstrip("\0")
-        started = int(_table("stat")["btime"][0]) + int(_stat(found.pid)[_START]) / _TICKS
+        line = _procfs_text(f"{info.pid}/cmdline").rstrip("\0")
+        started = int(_table("stat")["btime"][0]) + int(_stat(info.pid)[_START]) / _TICKS
     except OSError:
         return None
     variables = {}
     with suppress(OSError):
-        pairs = (one.partition("=") for one in _procfs_text(f"{found.pid}/environ").split("\0"))
+        pairs = (entry.partition("=") for entry in _procfs_text(f"{info.pid}/environ").split("\0"))
         variables = {name: value for name, _, value in pairs if name in VARIABLES}
     # A process that has changed its title separates the words by blanks.
     arguments = tuple(line.split("\0" if "\0" in line else None))
-    return found._replace(arguments=arguments, started=started, variables=variables)
+    return info._replace(arguments=arguments, started=started, variables=variables)
 
 
 def children() -> Iterator[int]:
-    """The processes that this one has started."""
+    """Yields the IDs of the processes that this process has started."""
     for pid in map(int, filter(str.isdecimal, os.listdir("/proc"))):
         with suppress(OSError, IndexError):
             if int(_stat(pid)[_PARENT]) == os.getpid():
@@ -437,6 +448,8 @@ def children() -> Iterator[int]:
 
 
 def measure(kind: str) -> Any:
+    """Implements `World.measure` for the name of a type. Memory is returned as a dict of its fields, as
+    that class is not sent to nodes."""
     try:
         return _MEASURES[kind]()
     except (OSError, LookupError) as error:
@@ -457,7 +470,7 @@ def _memory() -> dict[str, int]:
 def _mounts() -> Mounts:
     rows = (line.split(" ") for line in _procfs_text("self/mounts").split("\n") if line)
     escape = re.compile(r"\\([0-7]{3})")
-    return Mounts({escape.sub(lambda m: chr(int(m[1], 8)), row[1]): row[2] for row in rows})
+    return Mounts({escape.sub(lambda match: chr(int(match[1], 8)), row[1]): row[2] for row in rows})
 
 
 def _times() -> ProcessorTimes:
@@ -470,6 +483,7 @@ def _stat(pid: int) -> list[str]:
 
 
 def _table(name: str) -> dict[str, list[str]]:
+    """Returns the words of each line of a file in /proc, by the line's first word."""
     return {row[0]: row[1:] for row in map(str.split, _procfs_text(name).splitlines()) if row}
 
 

@@ -43,7 +43,8 @@ _MADE_AT_RUN_TIME = (
 def show(
     world: World, units: Iterable[str], properties: Iterable[str]
 ) -> dict[str, dict[str, str]] | Unknown:
-    """By the given names, without units that are not installed."""
+    """Returns the requested properties of each unit, by the name given in `units`. Units that are not
+    installed are left out."""
     if not runs_systemd(world):
         return Unknown("systemd is not running", Missing.NOT_RUNNING)
     folders = [*UNIT_FOLDERS, *_MADE_AT_RUN_TIME]
@@ -52,24 +53,25 @@ def show(
     if not (units := units if isinstance(possible, Unknown) else list(possible)):
         return {}
     wanted = ",".join(("LoadState", *properties))
-    ran = ask(world, "systemctl", "show", "--no-pager", f"--property={wanted}", *units)
-    if isinstance(ran, Unknown):
-        return ran
-    blocks = read_show(ran.out)
+    result = ask(world, "systemctl", "show", "--no-pager", f"--property={wanted}", *units)
+    if isinstance(result, Unknown):
+        return result
+    blocks = read_show(result.out)
     if len(blocks) != len(units):
         return missed(world, Unknown("unexpected output of 'systemctl show'"))
-    both = zip(units, blocks, strict=True)
-    return {unit: found for unit, found in both if found.get("LoadState") != "not-found"}
+    pairs = zip(units, blocks, strict=True)
+    return {unit: values for unit, values in pairs if values.get("LoadState") != "not-found"}
 
 
-def read_show(said: str) -> list[dict[str, str]]:
-    """A block of NAME=VALUE lines for each unit, in the given order, separated by empty lines."""
+def read_show(output: str) -> list[dict[str, str]]:
+    """Reads the output of `systemctl show`: a block of NAME=VALUE lines for each unit, separated by empty
+    lines."""
     blocks = []
-    for block in said.split("\n\n"):
+    for block in output.split("\n\n"):
         pairs = (line.partition("=") for line in block.splitlines())
-        found = {name: value for name, mark, value in pairs if mark}
-        if found:
-            blocks.append(found)
+        values = {name: value for name, equals, value in pairs if equals}
+        if values:
+            blocks.append(values)
     return blocks
 
 
@@ -105,14 +107,21 @@ def services(world: World) -> Services | Unknown:
     if isinstance(shown, Unknown):
         return shown
     world = optional(world)
-    found = [
+    states = [
         with_reasons(
-            world, read_service(unit.removesuffix(".service"), p), p.get("Requires", "").split()
+            world,
+            read_service(unit.removesuffix(".service"), values),
+            values.get("Requires", "").split(),
         )
-        for unit, p in shown.items()
+        for unit, values in shown.items()
     ]
     return Services(
-        tuple(world.each(lambda s: s._replace(stale=s.stale or _unread(world, s)), found))
+        tuple(
+            world.each(
+                lambda service: service._replace(stale=service.stale or _unread(world, service)),
+                states,
+            )
+        )
     )
 
 
@@ -128,10 +137,10 @@ def _unread(world: World, service: Service) -> bool:
         for name in () if isinstance(names, Unknown) else names:
             if name.endswith(".conf") and name not in seen:
                 # An empty drop-in, or a link to /dev/null, disables all others with its name.
-                found = world.stat(f"{path}/{name}")
-                there = not isinstance(found, Unknown) and found.kind == "file"
-                seen[name] = there and not isinstance(found, Unknown) and found.size > 0
-    return any(there for name, there in seen.items() if name not in known)
+                state = world.stat(f"{path}/{name}")
+                is_file = not isinstance(state, Unknown) and state.kind == "file"
+                seen[name] = is_file and not isinstance(state, Unknown) and state.size > 0
+    return any(effective for name, effective in seen.items() if name not in known)
 
 
 def read_service(name: str, properties: dict[str, str]) -> Service:
@@ -139,7 +148,7 @@ def read_service(name: str, properties: dict[str, str]) -> Service:
         return properties.get(key, "")
 
     def words(*keys: str) -> tuple[str, ...]:
-        return tuple(w for key in keys for w in text(key).split())
+        return tuple(word for key in keys for word in text(key).split())
 
     refused = text("LoadState") in ("bad-setting", "error")
     return Service(
@@ -168,33 +177,33 @@ def read_service(name: str, properties: dict[str, str]) -> Service:
 
 
 def read_span(text: str) -> float | None:
-    """The seconds of a value like `1min 30s`; None for `infinity` or an invalid value."""
+    """Returns the seconds of a value like `1min 30s`, or None for `infinity` or an invalid value."""
     parts = _SPAN.findall(text)
-    return sum(float(n) * _UNITS[unit] for n, unit in parts) if parts else None
+    return sum(float(amount) * _UNITS[unit] for amount, unit in parts) if parts else None
 
 
 def _sysv(world: World) -> Services | Unknown:
     links: dict[str, str] = {}
-    known = False
+    has_runlevels = False
     for folder in RUNLEVELS:
         names = world.names(folder)
         if isinstance(names, Unknown):
             continue
-        known = True
+        has_runlevels = True
         for name in names:
             link = re.fullmatch(r"S\d\d(.+)", name)
             if link:
                 links.setdefault(link[1], f"{folder}/{name}")
-    if not known:
+    if not has_runlevels:
         return Unknown("neither systemd nor init scripts found: unknown what starts services")
-    found = []
+    states = []
     scripts = world.stats([f"/etc/init.d/{name}" for name in NAMES])
     for name, script in zip(NAMES, scripts, strict=True):
         if name in links:
-            found.append(Service(name, True, origin=links[name]))
+            states.append(Service(name, True, origin=links[name]))
         elif not isinstance(script, Unknown):
-            found.append(Service(name, False, origin=f"/etc/init.d/{name}"))
-    return Services(tuple(found), systemd=False)
+            states.append(Service(name, False, origin=f"/etc/init.d/{name}"))
+    return Services(tuple(states), systemd=False)
 
 
 # What may keep a daemon of the cluster from starting: its drop-ins, the units that it requires, and
@@ -202,20 +211,23 @@ def _sysv(world: World) -> Services | Unknown:
 
 DAEMONS = ("corosync", "pacemaker", "sbd", "corosync-qdevice")
 EXITED = ("exit-code", "start-limit-hit", "protocol", "timeout")
-"""Results of a unit whose daemon may have said why; one that was killed has not."""
+"""The results of a unit whose daemon may have logged why it failed. A daemon that was killed has not."""
 NOT_LOADED = 127
 """The exit code of a program that lacks a library."""
 VERSION = {"corosync": ("corosync", "-v"), "pacemaker": ("pacemakerd", "--version")}
 UNIT_FAILURE_MOST = 200
-"""Lines of the journal. Pacemaker logs dozens while it shuts down after an error."""
+"""Maximum number of lines to read from the journal. Pacemaker logs dozens while it shuts down after an
+error."""
 LAST_MOMENT = 5.0
-"""Seconds before its last line in which a daemon has logged why it gives up."""
+"""A daemon logs why it gives up within this time before its last line."""
 _SETTING = re.compile(r"\s*([A-Z]\w*)\s*=\s*(.*)")
 _PRIVATE = ("Environment=", "SetCredential", "StandardInput", "Exec")
 """Settings with free text, which may hold a password."""
 
 
 def with_reasons(world: World, service: Service, requires: list[str]) -> Service:
+    """Returns a daemon's service with its overrides and, if it is not running, with the possible
+    reasons."""
     if service.name not in DAEMONS:
         return service
     service = service._replace(overrides=tuple(_overrides(world, service)))
@@ -234,11 +246,11 @@ def _overrides(world: World, service: Service) -> Iterator[Override]:
     for path in service.drop_ins:
         continued = False
         for line in lines(world.read(path, 65536)):
-            found = None if continued else _SETTING.match(line)
+            setting = None if continued else _SETTING.match(line)
             continued = line.endswith("\\")
-            if found and found[2]:
-                value = "…" if f"{found[1]}=".startswith(_PRIVATE) else found[2].strip()
-                yield Override(path, f"{found[1]}={value}"[:SHOWN])
+            if setting and setting[2]:
+                value = "…" if f"{setting[1]}=".startswith(_PRIVATE) else setting[2].strip()
+                yield Override(path, f"{setting[1]}={value}"[:SHOWN])
 
 
 def _properties(world: World, service: Service, *names: str) -> dict[str, str]:
@@ -249,50 +261,54 @@ def _properties(world: World, service: Service, *names: str) -> dict[str, str]:
 
 def _skipped(world: World, service: Service) -> bool:
     # The result is also "no" before the first start.
-    found = _properties(world, service, "ConditionResult", "ConditionTimestamp")
-    return found.get("ConditionResult") == "no" and bool(found.get("ConditionTimestamp"))
+    values = _properties(world, service, "ConditionResult", "ConditionTimestamp")
+    return values.get("ConditionResult") == "no" and bool(values.get("ConditionTimestamp"))
 
 
 def _loader_error(world: World, service: Service) -> str:
-    """The units discard standard error, so the program has to be asked."""
+    """Returns the error of a daemon that lacks a library. The units discard standard error, so this runs
+    the program to get it."""
     if service.status != NOT_LOADED or service.name not in VERSION:
         return ""
-    ran = world.run(*VERSION[service.name])
-    return "" if isinstance(ran, Unknown) or ran.ok else quotable(ran.err.strip())
+    result = world.run(*VERSION[service.name])
+    return "" if isinstance(result, Unknown) or result.ok else quotable(result.err.strip())
 
 
 def _last_lines(world: World, service: Service) -> tuple[str, ...]:
-    run = _properties(world, service, "InvocationID").get("InvocationID")
-    matches = [f"_SYSTEMD_INVOCATION_ID={run}"]
-    found = world.on_node(journal, 0, 0, matches, UNIT_FAILURE_MOST, {"": 0}) if run else None
-    if not isinstance(found, Excerpt) or not found.records:
+    invocation = _properties(world, service, "InvocationID").get("InvocationID")
+    matches = [f"_SYSTEMD_INVOCATION_ID={invocation}"]
+    excerpt = (
+        world.on_node(journal, 0, 0, matches, UNIT_FAILURE_MOST, {"": 0}) if invocation else None
+    )
+    if not isinstance(excerpt, Excerpt) or not excerpt.records:
         return ()
     last = [
         record.line
-        for record in found.records
-        if record.time >= found.records[-1].time - LAST_MOMENT
+        for record in excerpt.records
+        if record.time >= excerpt.records[-1].time - LAST_MOMENT
     ]
     return telling(last)
 
 
 def telling(last: list[str]) -> tuple[str, ...]:
-    """The lines to quote."""
-    found = complaints_in(last)[:LAST_WORDS] or last[-LAST_WORDS:]
-    return tuple(map(quotable, found))
+    """Returns which of a daemon's last lines to quote: its error messages if there are any, otherwise the
+    final lines."""
+    chosen = complaints_in(last)[:LAST_WORDS] or last[-LAST_WORDS:]
+    return tuple(map(quotable, chosen))
 
 
 def _failed(world: World, requires: list[str]) -> tuple[str, ...]:
     # systemctl would take the root file system, -.mount, for an option.
     units = [unit for unit in requires if unit[0].isalnum()]
-    found = show(world, units, ("ActiveState",)) if units else {}
-    states = {} if isinstance(found, Unknown) else found
-    return tuple(unit for unit, one in states.items() if one.get("ActiveState") == "failed")
+    shown = show(world, units, ("ActiveState",)) if units else {}
+    states = {} if isinstance(shown, Unknown) else shown
+    return tuple(unit for unit, values in states.items() if values.get("ActiveState") == "failed")
 
 
 # Units of clustered services: which start at boot, and which run.
 #
-# Only those are asked for that a resource may have: for a list of all units systemd looks at every file, which
-# takes it a second on a busy host, and meanwhile it answers nobody else.
+# The probe only asks for units that a resource may use. To list all units, systemd reads every unit
+# file, which takes a second on a busy host, and meanwhile it answers nobody else.
 
 COMMAND = "systemctl list-unit-files --no-legend --no-pager --full".split()
 ACTIVE = "systemctl list-units --no-legend --no-pager --full --plain --state=active".split()
@@ -315,30 +331,36 @@ def unit_files(world: World) -> UnitFiles | Unknown:
     stems = sorted({name.removesuffix(".service") for name in names})
     patterns = [f"{stem}.{kind}" for stem in stems for kind in KINDS]
     # Newer releases give exit code 1 if none of them exists.
-    ran = ask(world, *COMMAND, "--", *patterns, codes=(0, 1), having=".")
-    if isinstance(ran, Unknown):
-        return ran
-    if ran.code and ran.err.strip():
-        return Unknown(f"systemctl list-unit-files: {ran.err.strip().splitlines()[-1]}")
-    return read_unit_files(ran.out)._replace(active=active)
+    result = ask(world, *COMMAND, "--", *patterns, codes=(0, 1), having=".")
+    if isinstance(result, Unknown):
+        return result
+    if result.code and result.err.strip():
+        return Unknown(f"systemctl list-unit-files: {result.err.strip().splitlines()[-1]}")
+    return read_unit_files(result.out)._replace(active=active)
 
 
 def _active(world: World, names: list[str]) -> tuple[str, ...]:
-    ran = ask(world, *ACTIVE, "--", *(f"{name.removesuffix('.service')}.service" for name in names))
-    return () if isinstance(ran, Unknown) else tuple(re.findall(r"^\S+", ran.out, re.MULTILINE))
+    result = ask(
+        world, *ACTIVE, "--", *(f"{name.removesuffix('.service')}.service" for name in names)
+    )
+    return (
+        () if isinstance(result, Unknown) else tuple(re.findall(r"^\S+", result.out, re.MULTILINE))
+    )
 
 
 def of_cib(stored: bytes) -> Iterator[str]:
-    """The units of resources that are units, from a CIB as Pacemaker stores it."""
-    for found in PRIMITIVE.finditer(stored):
-        name = _TYPE.search(found[0])
-        if name and _CLASS.search(found[0]):
+    """Yields the unit of each resource that is a systemd unit or init script, from a CIB as Pacemaker
+    stores it."""
+    for tag in PRIMITIVE.finditer(stored):
+        name = _TYPE.search(tag[0])
+        if name and _CLASS.search(tag[0]):
             yield name[1].decode("ascii")
 
 
-def read_unit_files(said: str) -> UnitFiles:
-    """Lines with a unit, its state, and in newer releases the preset."""
-    lines = (line.split() for line in said.splitlines())
+def read_unit_files(output: str) -> UnitFiles:
+    """Reads the output of `systemctl list-unit-files`: lines with a unit, its state, and in newer releases
+    the preset."""
+    lines = (line.split() for line in output.splitlines())
     return UnitFiles({words[0]: words[1] for words in lines if len(words) >= 2})
 
 
@@ -358,22 +380,24 @@ def restarts(world: World) -> Restarts | Unknown:
     shown = show(world, names, _PROPERTIES)
     if isinstance(shown, Unknown):
         return shown
-    found = []
-    for name, told in shown.items():
-        runs = told.get("ActiveState") == "active" and told.get("SubState") == "running"
-        if runs and told.get("Restart", "no") != "no" and told.get("Id", name) == name:
-            found.append(Restarting(name, told["Restart"], told.get("FragmentPath", "")))
-    return Restarts(tuple(found))
+    restarting = []
+    for name, values in shown.items():
+        runs = values.get("ActiveState") == "active" and values.get("SubState") == "running"
+        if runs and values.get("Restart", "no") != "no" and values.get("Id", name) == name:
+            restarting.append(Restarting(name, values["Restart"], values.get("FragmentPath", "")))
+    return Restarts(tuple(restarting))
 
 
 def _names(stored: bytes) -> Iterator[str]:
+    """Yields the service units that the CIB's resources are, or that belong to the programs their agents
+    run."""
     for name in of_cib(stored):
         stem = name.removesuffix(".service")
         # A template without an instance name never runs.
         if not stem.endswith("@") and "." not in stem and not stem.startswith("-"):
             yield f"{stem}.service"
-    for found in _AGENT.finditer(stored):
-        yield from (f"{unit}.service" for unit in SERVICES.get(found[1].decode(), "").split())
+    for agent in _AGENT.finditer(stored):
+        yield from (f"{unit}.service" for unit in SERVICES.get(agent[1].decode(), "").split())
 
 
 PROBES = (

@@ -1,8 +1,7 @@
-"""Work that is done on the node (`World.on_node`): its input must not travel, or the network would
-distort its result. Also runs under Python 3.6.
+"""Functions that run on the node itself, through `World.on_node`, because their input must not leave the
+node or the network would distort their result. This module also runs under Python 3.6.
 
-A remote node's result is validated against the return type of the task.
-"""
+A remote node's result is validated against the return type of the task."""
 
 from __future__ import annotations
 
@@ -22,21 +21,22 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.records import DAY, Record, having, in_json, in_text
 from hadoctor.facts.logs.scan import JOURNAL, Scan, Scanner
 
-# Whether anything has changed on a node since a moment. Also runs under Python 3.6.
+# Whether anything has changed on a node since a given time.
 
 _CLOCK_BOOTTIME = 7
 """From linux/time.h; Python has a name for it since 3.7."""
 
 
 def changed_since(world: World, places: list[str], moment: float, aftermath: float) -> bool:
-    """Returns whether the node has booted since, or a file in these folders has changed more than
-    `aftermath` seconds later."""
+    """Returns whether the node has booted since `moment`, or a file in the folders `places` has changed
+    more than `aftermath` seconds after it."""
     booted = time.time() - time.clock_gettime(_CLOCK_BOOTTIME)
-    return booted > moment or any(one > moment + aftermath for one in _changes(places))
+    return booted > moment or any(ctime > moment + aftermath for ctime in _changes(places))
 
 
 def monotonic_origin(world: World) -> float:
-    """When the clock that systemd reports was zero, in seconds since the epoch."""
+    """Returns when the monotonic clock, whose values systemd reports, was zero, in seconds since the
+    epoch."""
     return time.time() - time.monotonic()
 
 
@@ -48,49 +48,53 @@ def _changes(places: list[str]) -> Iterator[float]:
                     yield os.lstat(path).st_ctime
 
 
-# Reads logs on the node, so that only the lines with a clue travel. Also runs under Python 3.6.
+# Reads logs on the node, and returns only the lines that contain a clue: a text that marks a known message.
 
 TAIL = 1024 * 1024
 """Maximum number of bytes to read from the end of a log file."""
 
 
 class Excerpt(NamedTuple):
+    """The relevant records of a log."""
+
     records: tuple[Record, ...]
     zone: int
-    """That of the node, in seconds east of UTC."""
+    """The node's time zone, in seconds east of UTC."""
     cut: bool = False
     """Whether a part of the period was not read because of the size of the log."""
 
 
 def journal(
-    world: World, since: int, until: int, matches: list[str], most: int, clues: dict[str, int]
+    world: World, since: int, until: int, matches: list[str], max_lines: int, clues: dict[str, int]
 ) -> Excerpt | Unknown:
-    """From the latest entries with any of the matches. `until`: 0 for now."""
+    """Reads the latest `max_lines` journal entries that fit any of `matches`, and returns those with a
+    clue. `until` is 0 for now."""
     options = "-o json --output-fields=MESSAGE,SYSLOG_IDENTIFIER --no-pager -q"
     period = f"--since=@{since} --until=@{until}" if until else f"--since=@{since}"
     # Without -r, journalctl up to 252 prints the first entries of a period instead of the last.
-    command = f"journalctl {options} -r -n {most} {period} {' + '.join(matches)}"
-    ran = world.run(*command.split(), limit=15.0)
-    if isinstance(ran, Unknown):
-        return ran
-    if not ran.ok:
-        return Unknown(f"journalctl: {ran.err.strip() or ran.code}")
-    every = list(in_json(ran.out))[::-1]
-    found = tuple(every[number] for number in having(clues, [one.line for one in every]))
-    return Excerpt(found, time.localtime(world.now()).tm_gmtoff, len(every) >= most)
+    command = f"journalctl {options} -r -n {max_lines} {period} {' + '.join(matches)}"
+    result = world.run(*command.split(), limit=15.0)
+    if isinstance(result, Unknown):
+        return result
+    if not result.ok:
+        return Unknown(f"journalctl: {result.err.strip() or result.code}")
+    entries = list(in_json(result.out))[::-1]
+    records = tuple(entries[number] for number in having(clues, [entry.line for entry in entries]))
+    return Excerpt(records, time.localtime(world.now()).tm_gmtoff, len(entries) >= max_lines)
 
 
 def log_file(world: World, path: str, since: int, clues: dict[str, int]) -> Excerpt | Unknown:
+    """Reads the end of a log file, and returns the records with a clue since the time `since`."""
     data, now = world.tail(path, TAIL), world.now()
     if isinstance(data, Unknown):
         return data
-    every = in_text(data.decode("utf-8", "replace"), clues, now, None)
-    found = tuple(one for one in every if not 0 < one.time < since)
-    return Excerpt(found, time.localtime(now).tm_gmtoff, len(data) > TAIL - 4096)
+    entries = in_text(data.decode("utf-8", "replace"), clues, now, None)
+    records = tuple(entry for entry in entries if not 0 < entry.time < since)
+    return Excerpt(records, time.localtime(now).tm_gmtoff, len(data) > TAIL - 4096)
 
 
-# Reads all logs of a node for a period, with earlier boots and rotated files. It runs on the node,
-# so that only the lines with a clue travel. Also runs under Python 3.6.
+# Reads all logs of a node for a period, with earlier boots and rotated files. Only the lines with a clue
+# leave the node.
 
 OLD_LOGS_LIMIT = 90.0
 """Seconds for one call of journalctl."""
@@ -105,11 +109,13 @@ _ROTATED = r"(?:[.-][\d-]+)?(?:\.(?:gz|bz2|xz|zst))?"
 
 
 class OldLogs(NamedTuple):
+    """The relevant lines of all logs of a node."""
+
     scans: tuple[Scan, ...]
     zones: tuple[tuple[float, int], ...]
-    """The node's zone at several times of its own clock."""
+    """Pairs of a time on the node's local clock and its time zone then, in seconds east of UTC."""
     gaps: tuple[str, ...]
-    """What could not be read."""
+    """Messages about what could not be read."""
     volatile: bool
     """Whether the journal is only in memory."""
 
@@ -117,14 +123,17 @@ class OldLogs(NamedTuple):
 def old_logs(
     system: System, signs: list[Any], settings: list[str], since: float, until: float
 ) -> OldLogs:
-    """`signs`: from the catalogue. `settings`: files that may name further logs. `until`: 0 for now."""
+    """Scans the journal and all log files for a period. `until` is 0 for now.
+
+    `signs` are the catalogue's marks of relevant lines. `settings` are configuration files that may name
+    further logs."""
     now = system.now()
     scanner, gaps = Scanner(signs, (since, until), now), []
     if not isinstance(system.stat("/run/systemd/system"), Unknown):
         try:
             scanner.add(JOURNAL, _journal(system, int(since), int(min(until or now, now)) + 1), now)
         except OSError as error:
-            # Its end would look like that of a node that went silent.
+            # The end of a partly read journal would look as if the node had gone silent.
             scanner.forget_last()
             gaps.append(f"the journal was not read ({error}); try a shorter period")
         if not system.root:
@@ -155,26 +164,28 @@ def _journal(system: System, since: int, until: int) -> Iterator[bytes]:
 
 
 def _files(system: System, settings: list[str], gaps: list[str]) -> Iterator[str]:
+    """Yields the paths of all log files and their rotated copies. Adds a message to `gaps` for what cannot
+    be read."""
     paths = [f"/var/log/{name}" for name in _FILES]
     for data in system.reads(settings, 1024 * 1024):
         if not isinstance(data, Unknown):
-            paths += [one.decode("utf-8", "replace") for one in _NAMED.findall(data)[:8]]
+            paths += [path.decode("utf-8", "replace") for path in _NAMED.findall(data)[:8]]
         elif data.kind not in (Missing.NO_FILE, Missing.NOT_A_FILE):
             gaps.append(f"{data.why}; a log that it names may be missing")
     for folder, base in sorted({os.path.split(system.real(path)) for path in paths}):
         names = system.names(folder)
         if not isinstance(names, Unknown):
-            own = re.compile(re.escape(base) + _ROTATED).fullmatch
-            yield from (f"{folder}/{name}" for name in reversed(names) if own(name))
+            is_copy = re.compile(re.escape(base) + _ROTATED).fullmatch
+            yield from (f"{folder}/{name}" for name in reversed(names) if is_copy(name))
         elif names.kind is Missing.NO_PERMISSION:
             gaps.append(names.why)
 
 
 def _zones(since: float, now: float) -> Iterator[tuple[float, int]]:
-    """Before and after each change, and now."""
+    """Yields the local time and the time zone before and after each change of the zone, and now."""
     hours = range(int(max(since, now - 400 * DAY)) // 3600 * 3600, int(now), 3600)
     for hour in hours:
-        before, after = (time.localtime(one).tm_gmtoff for one in (hour - 1, hour))
+        before, after = (time.localtime(moment).tm_gmtoff for moment in (hour - 1, hour))
         if before != after:
             yield from sorted(
                 [(float(hour - 1 + min(before, after)), before), (float(hour + after), after)]
@@ -183,63 +194,67 @@ def _zones(since: float, now: float) -> Iterator[tuple[float, int]]:
     yield now + zone, zone
 
 
-# Asks sudo what a user may run. The rules stay on the node, and only the verdict travels. Also runs
-# under Python 3.6.
+# Asks sudo what a user may run. The rules stay on the node, and only the result is returned.
 
 _LISTED = ("may run the following commands", "is not allowed to run sudo")
 
 
 def refused_by_sudo(world: World, user: str, commands: list[str]) -> tuple[str, ...] | Unknown:
-    """Those that the user cannot run as root without a password. A `*` at the end of an argument
-    represents an unknown ending."""
+    """Returns the commands that the user cannot run as root without a password. A `*` at the end of an
+    argument represents an unknown ending."""
     if not world.root:
         # sudo would log the attempt, and may send a mail about it.
         return Unknown("the rules of sudo need root to be read", Missing.NO_PERMISSION)
-    ran = world.run("sudo", "-n", "-ll", "-U", user)
-    if isinstance(ran, Unknown):
-        return ran
-    if not any(one in ran.out for one in _LISTED):
+    result = world.run("sudo", "-n", "-ll", "-U", user)
+    if isinstance(result, Unknown):
+        return result
+    if not any(marker in result.out for marker in _LISTED):
         # Its error messages can quote lines of sudoers.
         return Unknown(f"sudo -ll -U {user} does not list the rules of that user")
-    rules = list(_rules(ran.out))
+    rules = list(_rules(result.out))
     if any(rule.startswith("^") or " ^" in rule for rule, _ in rules):
         return Unknown(f"the rules of sudo for {user} have regular expressions")
     # The last rule that matches counts.
     return tuple(
         command
         for command in commands
-        if not next((free for rule, free in reversed(rules) if _matches(rule, command)), False)
+        if not next(
+            (permitted for rule, permitted in reversed(rules) if _matches(rule, command)), False
+        )
     )
 
 
 def _rules(listing: str) -> Iterator[tuple[str, bool]]:
-    """Each command that may be run as root or is excluded, and whether it runs without a password."""
+    """Yields each command that may be run as root or is excluded, and whether it runs without a
+    password."""
     defaults, *entries = re.split(r"(?m)^ +RunAsUsers:", listing)
     for entry in entries:
-        users, _, rest = entry.partition("\n")
-        options, _, listed = rest.partition("Commands:\n")
+        users, _, body = entry.partition("\n")
+        options, _, listed = body.partition("Commands:\n")
         # sudo wraps long lines.
         listed = re.sub(r"\n +", " ", listed)
-        asks = re.findall(r"(!?)\bauthenticate\b", defaults + options)[-1:] != ["!"]
+        needs_password = re.findall(r"(!?)\bauthenticate\b", defaults + options)[-1:] != ["!"]
         # A group may have root as a member.
         if re.search(r"(?<![\w!-])(?:ALL|root|#0)(?![\w-])|[%+]", users):
             for line in re.findall(r"(?m)^\t(?:sha\d+:\S+ )*(!?) *(.+)", listed):
-                yield line[1].replace("\\", "").strip(), not asks and not line[0]
+                yield line[1].replace("\\", "").strip(), not needs_password and not line[0]
 
 
 def _matches(rule: str, command: str) -> bool:
-    """sudo compares the programs themselves, and /sbin is often a link to /usr/sbin."""
+    """Returns whether a rule of sudo covers a command. sudo compares the programs themselves, and /sbin is
+    often a link to /usr/sbin."""
     program, _, arguments = rule.partition(" ")
-    path, _, given = command.partition(" ")
+    path, _, actual = command.partition(" ")
     program += "*" if program.endswith("/") else ""
-    same = any(fnmatchcase(one, program) for one in (path, path.replace("/usr/", "/", 1)))
-    for start in re.findall(r"(\S+)\*(?: |$)", given):
+    same_program = any(
+        fnmatchcase(alias, program) for alias in (path, path.replace("/usr/", "/", 1))
+    )
+    for start in re.findall(r"(\S+)\*(?: |$)", actual):
         arguments = re.sub(re.escape(start) + r"[^\s*]+", start + "*", arguments)
-    return rule == "ALL" or (same and fnmatchcase(given, arguments or "*"))
+    return rule == "ALL" or (same_program and fnmatchcase(actual, arguments or "*"))
 
 
-# Asks a Redis server about its replication. The password stays on the node. Also runs under Python
-# 3.6.
+# Asks a Redis server about its replication. The password stays on the node.
 
 REDIS_TASK_LIMIT = 2.0
 """Seconds for the whole conversation."""
@@ -250,26 +265,26 @@ _ONLINE = re.compile(r"ip=([\w.:%-]{1,255}),port=\d+,state=online,offset=\d+,lag
 
 
 class RedisReplication(NamedTuple):
-    """This is what `INFO replication` says."""
+    """The reply of Redis to `INFO replication`."""
 
     primary: bool
     history: str
-    """A primary and its replicas share this ID. It is empty before Redis 4."""
+    """The replication ID, which a primary and its replicas share. It is empty before Redis 4."""
     offset: int
-    """The instance has this many bytes of that history."""
+    """How many bytes of that replication history the instance has."""
     linked: bool
     syncing: bool
     silence: int
-    """A replica last heard from its primary this many seconds ago."""
+    """On a replica, the seconds since it last heard from its primary."""
     online: dict[str, int]
-    """A primary last heard from the online replica at each address this many seconds ago."""
+    """On a primary, the seconds since it last heard from each online replica, by address."""
 
 
 def redis_replication(world: World, path: str, config: str) -> RedisReplication | Unknown:
     """Asks the server on the unix socket `path`. An empty `config` means the agent's default."""
-    missing = world.stat(path)
-    if isinstance(missing, Unknown):
-        return missing
+    state = world.stat(path)
+    if isinstance(state, Unknown):
+        return state
     deadline = time.monotonic() + REDIS_TASK_LIMIT
     try:
         with socket.socket(socket.AF_UNIX) as server:
@@ -289,7 +304,7 @@ def redis_replication(world: World, path: str, config: str) -> RedisReplication 
 
 
 def _ask(server: socket.socket, deadline: float, *words: bytes) -> bytes:
-    """Returns the whole reply, or nothing if it is cut off or too long."""
+    """Sends a command, and returns the whole reply, or nothing if it is cut off or too long."""
     sized = b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
     server.sendall(b"*%d\r\n%s" % (len(words), sized))
     reply = b""
@@ -307,7 +322,8 @@ def _ask(server: socket.socket, deadline: float, *words: bytes) -> bytes:
 
 
 def _password(world: World, config: str) -> bytes:
-    """Like the agent, this takes the last `requirepass` and follows no `include`."""
+    """Returns the password of Redis. Like the agent, this takes the last `requirepass` and follows no
+    `include`."""
     texts = map(world.read, [config] if config else CONFIGS)
     text = next((text for text in texts if isinstance(text, bytes)), b"")
     settings = re.findall(rb"""(?mi)^[ \t]*requirepass[ \t]+(["']?)(.*?)\1[ \t\r]*$""", text)
@@ -341,6 +357,8 @@ _SECRET = re.compile(rb"passw|secret|key|token|credential|auth", re.IGNORECASE)
 
 
 class KeySummary(NamedTuple):
+    """What may be known about a key without revealing it."""
+
     digest: str | None = None
     distinct: int = 256
     """The number of different bytes."""
@@ -348,8 +366,10 @@ class KeySummary(NamedTuple):
 
 
 def key_summary(world: World, path: str) -> KeySummary:
-    """Nobody can find a key of 128 bytes or more from the 16 digits that are kept of its hash;
-    shorter or guessable keys get no hash."""
+    """Returns the hash of a key, and how random it looks.
+
+    Nobody can find a key of 128 bytes or more from the 16 digits that are kept of its hash. Shorter or
+    guessable keys get no hash."""
     from hashlib import sha256
 
     data = world.read(path)
@@ -363,48 +383,50 @@ def key_summary(world: World, path: str) -> KeySummary:
     )
 
 
-def digests(world: World, paths: list[str], size: int, own: list[bytes]) -> dict[str, str]:
-    """The digest of each readable file. `own`: the names and addresses of the host."""
+def digests(world: World, paths: list[str], size: int, host_words: list[bytes]) -> dict[str, str]:
+    """Returns the digest of each readable file. `host_words` are the names and addresses of the host."""
     files = ((path, world.read(path, size)) for path in paths)
-    return {path: digest(data, own) for path, data in files if not isinstance(data, Unknown)}
+    return {path: digest(data, host_words) for path, data in files if not isinstance(data, Unknown)}
 
 
-def digest(data: bytes, own: Iterable[bytes]) -> str:
-    """The hash of the relevant content. Lines with a secret are left out: anyone who knows the rest
-    of a file could otherwise guess a short secret."""
+def digest(data: bytes, host_words: Iterable[bytes]) -> str:
+    """Returns a hash of the content, ignoring comments, spacing and the host's own names and addresses.
+
+    Lines with a secret are left out: anyone who knows the rest of a file could otherwise guess a short
+    secret."""
     from hashlib import sha256
 
-    words = b"|".join(map(re.escape, own))
+    words = b"|".join(map(re.escape, host_words))
     if words:
         data = re.sub(rb"(?<![\w.:-])(?:" + words + rb")(?![\w-]|\.\w)", b"<own>", data)
     lines = (line.split(b"#")[0].split() for line in data.splitlines() if not _SECRET.search(line))
-    said = b"\n".join(b" ".join(line) for line in lines if line)
-    return sha256(said).hexdigest()[:16]
+    content = b"\n".join(b" ".join(line) for line in lines if line)
+    return sha256(content).hexdigest()[:16]
 
 
 def timed_resolve(world: World, name: str) -> tuple[tuple[str, ...] | Unknown, float]:
-    """The resolver's answer, and how many seconds it took."""
+    """Returns the resolver's answer, and how many seconds it took."""
     start = time.monotonic()
-    found = world.resolve(name)
-    return found, round(time.monotonic() - start, 2)
+    addresses = world.resolve(name)
+    return addresses, round(time.monotonic() - start, 2)
 
 
 def excerpts(world: World, paths: list[str], size: int, pattern: bytes) -> dict[str, bytes]:
-    """Each readable file with only the matches of a pattern, which keep their line numbers. The
-    pattern has no groups."""
-    found = {}
+    """Returns each readable file reduced to the matches of `pattern`, which keep their line numbers. The
+    pattern must have no groups."""
+    contents = {}
     for path in paths:
         data = world.read(path, size)
         if not isinstance(data, Unknown):
             parts = re.split(b"(" + pattern + b")", data, flags=re.IGNORECASE | re.MULTILINE)
             parts[::2] = [b"\n" * between.count(b"\n") for between in parts[::2]]
-            found[path] = b"".join(parts)
-    return found
+            contents[path] = b"".join(parts)
+    return contents
 
 
 def possible_units(world: World, units: list[str], folders: list[str]) -> tuple[str, ...]:
-    """Without the services and timers that have no file. systemd takes as long to describe those
-    as the others, and answers nobody else meanwhile."""
+    """Returns `units` without the services and timers that have no file. systemd takes as long to describe
+    those as the others, and answers nobody else meanwhile."""
     files: set[str] = set()
     for names in world.listings(folders):
         if not isinstance(names, Unknown):

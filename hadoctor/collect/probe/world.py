@@ -1,9 +1,9 @@
-"""The only way to the machine: typed questions about files, commands, processes, names and the clock.
+"""Defines `World`, the only way to a machine: typed queries about files, commands, processes, names and the
+clock.
 
-Each question has a limit of time and size, and an answer: the value, or Unknown with the reason. Nothing here
-writes. Commands run from fixed folders with a fixed environment, so that a user's environment cannot
-mislead a root shell.
-"""
+Each query has limits on time and size, and returns a value or Unknown with the reason. Nothing here writes.
+Commands run from fixed folders with a fixed environment, so that a user's environment cannot mislead a root
+shell."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ VARIABLES = ("COROSYNC_MAIN_CONFIG_FILE",)
 
 
 class Ran(NamedTuple):
-    """A command that ended within its time limit."""
+    """The exit code, standard output and standard error of a command that ended within its time limit."""
 
     code: int
     out: str
@@ -57,12 +57,12 @@ class FileStat(NamedTuple):
     """Permission bits, e.g. 0o400."""
     owner: str
     group: str
-    """Names; an ID without a name is a number as text."""
+    """The names of the owner and the group. An ID without a name is given as a number in text."""
     size: int
     modified: float
-    """Seconds since the epoch."""
+    """When the content last changed, in seconds since the epoch."""
     changed: float = 0.0
-    """The same for any change, also of its owner, mode or name; 0 if that is not known."""
+    """When anything last changed, including the owner, mode or name (ctime); 0 if that is not known."""
 
 
 class Space(NamedTuple):
@@ -82,13 +82,14 @@ class ProcessInfo(NamedTuple):
     """The kernel's name, truncated to NAME_MAX characters."""
     pid: int
     arguments: tuple[str, ...] = ()
-    """Empty for a moment after its start, and always for kernel threads."""
+    """The command line. It is empty for a moment after the process starts, and always for kernel
+    threads."""
     state: str = "S"
     """The letter in proc_pid_status(5): S (sleeping), R, D (waiting for a disk), T (stopped)."""
     started: float | None = None
-    """Seconds since the epoch."""
+    """When the process started, in seconds since the epoch."""
     variables: Mapping[str, str] = {}
-    """Those of VARIABLES that are set and readable."""
+    """The environment variables in KEPT_VARIABLES that are set and readable."""
 
 
 class ProcessorTimes(NamedTuple):
@@ -111,7 +112,7 @@ class Mounts(NamedTuple):
 
     @property
     def shared(self) -> list[str]:
-        """The mount points that hang when the cluster or their server does."""
+        """Returns the mount points that hang when the cluster or their server does."""
         kinds = ("nfs", "cifs", "smb", "ceph", "fuse", "gfs2", "ocfs2", "autofs", "lustre")
         return [path for path, kind in self.types.items() if kind.startswith(kinds) and path != "/"]
 
@@ -120,41 +121,42 @@ class Answered(NamedTuple):
     """The answers to test packets."""
 
     pings: tuple[Ping, ...]
-    """Without the paths that have no route."""
+    """The result for each path that has a route."""
     answers: tuple[ArpAnswer, ...]
     interfaces: tuple[str, ...]
-    """Those on which ARP probes could be sent."""
+    """The interfaces on which ARP probes could be sent."""
 
 
 class World(Protocol):
-    """The questions that probes can ask. Paths are absolute."""
+    """The queries that probes can make about a machine. Paths are absolute."""
 
     def read(self, path: str, size: int = SIZE_MAX) -> bytes | Unknown: ...
 
     def tail(self, path: str, size: int) -> bytes | Unknown:
-        """The last bytes of a file, without an incomplete first line."""
+        """Returns the last bytes of a file, without an incomplete first line."""
 
     def stat(self, path: str) -> FileStat | Unknown: ...
 
     def real(self, path: str) -> str:
-        """The target of a path after following all symbolic links; `stat` follows none."""
+        """Returns the target of a path after following all symbolic links; `stat` follows none."""
 
     def names(self, folder: str) -> tuple[str, ...] | Unknown:
-        """The names in a folder, sorted."""
+        """Returns the sorted names in a folder."""
 
     def space(self, path: str) -> Space | Unknown: ...
 
     def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
-        """Runs a program. Unknown if it is missing or does not end in time."""
+        """Runs a program for at most `limit` seconds. Returns Unknown if it is missing or does not end in
+        time."""
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
-        """The addresses from the node's resolver for a name, preferred one first."""
+        """Returns the addresses that the node's resolver has for a name, the preferred one first."""
 
     def processes(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
-        """The processes with one of these names, sorted by ID."""
+        """Returns the processes with one of these names, sorted by ID."""
 
     def measure(self, kind: type[T]) -> T | Unknown:
-        """Data from the kernel: Memory, Mounts, Sockets or ProcessorTimes."""
+        """Returns data from the kernel. `kind` is Memory, Mounts, Sockets or ProcessorTimes."""
 
     def send(
         self, paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
@@ -166,40 +168,42 @@ class World(Protocol):
         """Counts the packets from and to these addresses, and to these ports. Sends nothing."""
 
     def now(self) -> float:
-        """Seconds since the epoch."""
+        """Returns the node's time, in seconds since the epoch."""
 
     def pause(self, seconds: float) -> None:
-        """Waits between two questions."""
+        """Waits between two queries."""
 
     @property
     def root(self) -> bool:
-        """Returns whether all of them can be read."""
+        """Returns whether the queries run as root, so that all files can be read."""
 
     @property
     def instant(self) -> bool:
-        """Returns whether no answer has to be waited for. Threads then gain nothing, but cost memory."""
+        """Returns whether all answers are available at once. Threads then gain nothing, but cost memory."""
 
     @property
     def route(self) -> Any:
-        """The `Route` to a remote node, otherwise None. That type belongs to a later package."""
+        """Returns the route to a remote node, otherwise None. Its type is in `collect.remote`, which this
+        package must not import."""
 
     def reads(self, paths: Sequence[str], size: int) -> tuple[bytes | Unknown, ...]:
-        """Many small files in one request."""
+        """Reads many small files in one request."""
 
     def stats(self, paths: Sequence[str]) -> tuple[FileStat | Unknown, ...]: ...
 
     def listings(self, folders: Sequence[str]) -> tuple[tuple[str, ...] | Unknown, ...]:
-        """The `names` of many folders in one request."""
+        """Returns the `names` of many folders in one request."""
 
     def each(self, function: Callable[[Item], T], items: Iterable[Item]) -> list[T]:
-        """Like `map`, for independent questions: a remote node gets them all at once."""
+        """Calls `function` for each item, like `map`. The queries must be independent, as a remote node
+        gets them all at once."""
 
     def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
-        """Calls a function of `tasks` where the data is, so that only its result travels."""
+        """Calls a function of `tasks.TASKS` on the node, so that only its result is transferred."""
 
 
 class Direct:
-    """The last methods of `World`, for all worlds without a network in between."""
+    """Default methods of `World`, for all worlds that are not reached over a network."""
 
     instant = False
     route = None
@@ -229,6 +233,6 @@ class Direct:
 
 
 def absent(world: World, path: str) -> bool:
-    """Returns whether a path certainly does not exist; this is unknown without permission to look."""
-    found = world.stat(path)
-    return isinstance(found, Unknown) and found.kind is Missing.NO_FILE
+    """Returns whether a path certainly does not exist. Returns False without permission to check."""
+    state = world.stat(path)
+    return isinstance(state, Unknown) and state.kind is Missing.NO_FILE

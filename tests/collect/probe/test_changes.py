@@ -182,7 +182,7 @@ def test_a_restart_without_the_units_that_follow_it():
 
 def test_a_stop_of_a_resource_counts_only_if_pacemaker_did_not_expect_it():
     class Shop(Uses):
-        def of_unit(self, name):
+        def users_of_unit(self, name):
             return thing.resources(name)
 
     def after_a_stop(kind, **values):

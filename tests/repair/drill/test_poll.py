@@ -65,13 +65,13 @@ def test_what_never_answered_is_not_measured() -> None:
 
 def test_only_a_reply_with_the_mark_counts() -> None:
     mark, header = b"12345678", bytes([0x45, *([0] * 19)])
-    request = echo_request(mark, 7, SMALL, six=False)
+    request = echo_request(mark, 7, SMALL, ipv6=False)
     reply = b"\0" + request[1:]
-    assert reply_number(mark, header + reply, six=False) == 7
-    assert reply_number(mark, bytes([129]) + reply[1:], six=True) == 7
-    assert reply_number(b"87654321", header + reply, six=False) is None
+    assert reply_number(mark, header + reply, ipv6=False) == 7
+    assert reply_number(mark, bytes([129]) + reply[1:], ipv6=True) == 7
+    assert reply_number(b"87654321", header + reply, ipv6=False) is None
     for other in (header + request, b"", b"\x45", header, reply[:7], mark):
-        assert reply_number(mark, other, six=False) is None
+        assert reply_number(mark, other, ipv6=False) is None
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="echo requests need root")

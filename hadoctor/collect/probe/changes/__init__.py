@@ -1,9 +1,9 @@
-"""What has changed on a node, and when its problems began. It is asked after all other probes, and
-only if they show trouble (`collect/probe/node.py`).
+"""Finds what has changed on a node, and when its problems began. This runs after all other probes, and only
+if they show trouble (`collect/probe/node.py`).
 
-`run` joins the changes of `files`, of the `cib` and in the logs (`logged`) with the `onsets`. `uses`
-knows the files and units of each resource. `origins` dates maintenance, standby, bans and orderly stops.
-"""
+* `files` finds the changed files, and knows the files and units that each resource uses.
+* `cib` finds the changes to the CIB, and dates maintenance, standby, bans and orderly stops.
+* `logged` finds the changes that the logs show."""
 
 from __future__ import annotations
 
@@ -27,14 +27,13 @@ from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.util.secrets import Masks
 
-# The fact `Changes`.
-
 MOST = 60
-"""The latest changes that are kept of those with a topic or a resource, and again of all."""
+"""How many of the latest changes are kept. As many again are kept of those that concern a topic or a
+resource."""
 TICKS = 100
-"""Of the clock in /proc, in a second."""
+"""The rate of the clock that /proc/PID/stat counts in."""
 STARTING = 2.0
-"""Seconds that a boot takes at least."""
+"""The shortest time that a boot takes."""
 
 
 def changes(
@@ -44,8 +43,10 @@ def changes(
     roots: Sequence[str] = files.ROOTS,
     zone: int | None = None,
 ) -> Changes:
-    """`events`: those of `logged`, if the logs were read already. `roots`: where to look for
-    changed files. `zone`: that of a bundle."""
+    """Returns the recent changes on a node, and the onsets of its problems.
+
+    `events` are the events from `logged`, if the logs were read already. `roots` are the places to search
+    for changed files. `zone` is the time zone of a bundle, in seconds east of UTC."""
     since, text = node.taken - PERIOD, node.texts.get(CIB)
     stored = text.data if isinstance(text, Text) else b""
     facts = _of_cib(node)
@@ -60,31 +61,41 @@ def changes(
         else list(cib.changes(versions, model)),
         "files": files.changes(world, roots, uses, since, installs),
     }
-    unread = {name: one for name, one in sources.items() if isinstance(one, Unknown)}
-    found = list(logged.changes(events, uses))
-    found += (one for some in sources.values() if not isinstance(some, Unknown) for one in some)
-    found = [change for change in _with_boot(found, boot, events) if change.time >= since]
-    hidden = Masks([stored]).line
-    found.sort(key=lambda one: one.time)
-    relevant = [one for one in found if one.topic is not Topic.OTHER or one.of_resources]
-    latest = {*found[-MOST:], *relevant[-MOST:]}
-    kept = (
-        one._replace(
-            text=hidden(one.text), name=hidden(one.name), details=tuple(map(hidden, one.details))
-        )
-        for one in found
-        if one in latest
+    unread = {name: source for name, source in sources.items() if isinstance(source, Unknown)}
+    all_changes = list(logged.changes(events, uses))
+    all_changes += (
+        change
+        for source in sources.values()
+        if not isinstance(source, Unknown)
+        for change in source
     )
-    dated = (
+    all_changes = [
+        change for change in _with_boot(all_changes, boot, events) if change.time >= since
+    ]
+    mask = Masks([stored]).line
+    all_changes.sort(key=lambda change: change.time)
+    relevant = [
+        change for change in all_changes if change.topic is not Topic.OTHER or change.of_resources
+    ]
+    latest = {*all_changes[-MOST:], *relevant[-MOST:]}
+    kept = (
+        change._replace(
+            text=mask(change.text), name=mask(change.name), details=tuple(map(mask, change.details))
+        )
+        for change in all_changes
+        if change in latest
+    )
+    origins = (
         *_of_settings(facts, versions, node.taken),
         *cib.of_attributes(events, node.taken),
         *cib.of_stops(node, events, boot or 0.0),
     )
-    return Changes(tuple(kept), tuple(onsets(node, stored, events)), node.taken, unread, dated)
+    return Changes(tuple(kept), tuple(onsets(node, stored, events)), node.taken, unread, origins)
 
 
 def only_origins(world: World, node: NodeSnapshot) -> Changes:
-    """For a node without trouble, whose files and logs are not searched."""
+    """Returns only the origins of temporary settings, for a node without trouble, whose files and logs are
+    not searched."""
     versions = cib.versions(world, node.taken - PERIOD)
     return Changes(now=node.taken, origins=_of_settings(_of_cib(node), versions, node.taken))
 
@@ -104,37 +115,49 @@ def _of_settings(
 
 
 def _of_cib(node: NodeSnapshot) -> Facts:
-    """The rules get the same model, so the CIB is still read only once."""
-    only = node._replace(texts={name: one for name, one in node.texts.items() if name == CIB})
-    every = (one for one in subjects(only, installed(node)) if isinstance(one, Subject))
-    return next(every).facts
+    """Returns the facts that the node's CIB gives. The rules get the same model, so the CIB is still parsed
+    only once."""
+    cib_only = node._replace(texts={name: text for name, text in node.texts.items() if name == CIB})
+    cib_subjects = (
+        subject for subject in subjects(cib_only, installed(node)) if isinstance(subject, Subject)
+    )
+    return next(cib_subjects).facts
 
 
 def _booted(world: World) -> float | None:
-    """The start of the first process, which is also right in a container."""
-    uptime, first = world.read("/proc/uptime", 64), world.read("/proc/1/stat", 4096)
-    if isinstance(uptime, Unknown) or isinstance(first, Unknown):
+    """Returns when the first process started, which is also the right boot time in a container."""
+    uptime, init_stat = world.read("/proc/uptime", 64), world.read("/proc/1/stat", 4096)
+    if isinstance(uptime, Unknown) or isinstance(init_stat, Unknown):
         return None
     running = re.match(rb"\d+\.\d+", uptime)
-    started = re.search(rb"\) (?:\S+ ){19}(\d+) ", first)
+    started = re.search(rb"\) (?:\S+ ){19}(\d+) ", init_stat)
     if not running or not started:
         return None
     return world.now() - float(running[0]) + int(started[1]) / TICKS
 
 
-def _with_boot(found: list[Change], boot: float | None, events: Sequence[Event]) -> list[Change]:
-    """The boot takes the place of all that it starts and writes."""
+def _with_boot(
+    all_changes: list[Change], boot: float | None, events: Sequence[Event]
+) -> list[Change]:
+    """Replaces the changes that a shutdown and boot cause automatically with entries for the shutdown and
+    the boot."""
     boot = boot or max((event.time for event in events if event.kind == "boot"), default=None)
     if boot is None:
-        return found
+        return all_changes
     ends = (event.time for event in events if event.kind == "booted" and event.time > boot)
     end = min(ends, default=boot + STARTING)
-    downs = (event.time for event in events if event.kind == "host-stopping" and event.time < boot)
-    down = max((down for down in downs if down > boot - 3600), default=boot - STARTING)
+    shutdowns = (
+        event.time for event in events if event.kind == "host-stopping" and event.time < boot
+    )
+    shutdown = max((time for time in shutdowns if time > boot - 3600), default=boot - STARTING)
     automatic = (Sort.FILE, Sort.FOLDER, Sort.UNIT, Sort.SETTING)
-    kept = [one for one in found if one.sort not in automatic or not down <= one.time <= end]
-    if down < boot - STARTING:
-        kept.append(Change(Sort.BOOT, down, "the host was shut down", topic=Topic.HOST))
+    kept = [
+        change
+        for change in all_changes
+        if change.sort not in automatic or not shutdown <= change.time <= end
+    ]
+    if shutdown < boot - STARTING:
+        kept.append(Change(Sort.BOOT, shutdown, "the host was shut down", topic=Topic.HOST))
     return [*kept, Change(Sort.BOOT, boot, "the host was booted", topic=Topic.HOST, applies=True)]
 
 
@@ -149,8 +172,10 @@ RECOVERED = 60.0
 
 
 def onsets(node: NodeSnapshot, cib: bytes, events: Sequence[Event]) -> Iterator[Onset]:
+    """Yields when each current problem began: stopped daemons, missing nodes, broken links, failed
+    resources and log symptoms."""
     stack, running = node.facts.get(Stack), node.facts.get(RunningMap)
-    links, cluster, log = (node.facts.get(one) for one in (KnetLinks, ClusterState, Log))
+    links, cluster, log = (node.facts.get(kind) for kind in (KnetLinks, ClusterState, Log))
     if isinstance(stack, Stack) and not stack.corosync:
         yield from _down(
             Trouble.COROSYNC, events, ("ring-members",), "stopped", "exited", "start-refused"
@@ -160,9 +185,9 @@ def onsets(node: NodeSnapshot, cib: bytes, events: Sequence[Event]) -> Iterator[
             Trouble.PACEMAKER, events, ("joined",), "pacemaker-stopping", "corosync-lost"
         )
     if isinstance(running, RunningMap):
-        for one in running.nodes:
-            if one.nodeid not in running.joined:
-                yield from _missing(one, events)
+        for member in running.nodes:
+            if member.nodeid not in running.joined:
+                yield from _missing(member, events)
     elif isinstance(cluster, ClusterState):
         offline = {node.name for node in cluster.nodes if not node.online}
         lost = {event.values["peer"]: event.time for event in events if event.kind == "lost"}
@@ -181,27 +206,31 @@ def onsets(node: NodeSnapshot, cib: bytes, events: Sequence[Event]) -> Iterator[
 def _down(
     daemon: Trouble, events: Sequence[Event], working: Sequence[str], stopping: str, *failing: str
 ) -> Iterator[Onset]:
-    """The first failure since it last worked, as later ones are attempts to start it again."""
+    """Yields the first failure or stop of a daemon since it last worked; later ones are attempts to start
+    it again.
+
+    `working`, `stopping` and `failing` are the kinds of events that show each of these."""
     unit = f"{daemon.value}.service"
     worked = max((event.time for event in events if event.kind in working), default=0.0)
     # Lines of the same second may be in any order.
     later = [event for event in events if event.time >= worked - 1]
     failed = [
-        one.time
-        for one in later
-        if one.kind in failing or (one.kind == "unit-failed" and one.values["unit"] == unit)
+        event.time
+        for event in later
+        if event.kind in failing or (event.kind == "unit-failed" and event.values["unit"] == unit)
     ]
-    stopped = [one.time for one in later if one.kind == stopping]
+    stopped = [event.time for event in later if event.kind == stopping]
     # Only the first exit counts, because `corosync -t` also logs "exiting normally".
-    stopped = [one for one in stopped if one >= worked > 0][:1] or stopped
+    stopped = [time for time in stopped if time >= worked > 0][:1] or stopped
     if failed or stopped:
         text = f"{daemon.value} {'failed' if failed else 'stopped'}"
         yield Onset(daemon, "", failed[0] if failed else stopped[-1], text, worked)
 
 
 def _missing(node: RunningNode, events: Sequence[Event]) -> Iterator[Onset]:
-    """The first membership without a node since the last one with it. A later restart changes
-    nothing, unless the node had only left because the whole cluster was stopped."""
+    """Yields the time of the first membership without `node` since the last one with it.
+
+    A later restart changes nothing, unless the node had only left because the whole cluster was stopped."""
     since: float | None = None
     known, crashed, worked, nodeid = False, 0.0, 0.0, str(node.nodeid)
     for event in events:
@@ -225,7 +254,8 @@ def _missing(node: RunningNode, events: Sequence[Event]) -> Iterator[Onset]:
 
 
 def _link_down(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
-    """A link that has never come up is down since the start of corosync."""
+    """Yields when a link went down. A link that has never come up counts as down since the start of
+    corosync."""
     wanted = "link", {"id": str(link.nodeid), "link": str(link.link)}
     start = max((event.time for event in events if event.kind == "corosync"), default=0.0)
     down = max(
@@ -237,34 +267,40 @@ def _link_down(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
 
 
 def _resources(cluster: ClusterState, cib: bytes, events: Sequence[Event]) -> Iterator[Onset]:
-    failed = {plain(one.resource) for one in (*cluster.failures, *cluster.unfit)}
+    """Yields when each failed or stopped resource failed or stopped."""
+    failed = {plain(failure.resource) for failure in (*cluster.failures, *cluster.unfit)}
     stopped = {plain(resource.id) for resource in cluster.resources if not resource.active}
     failures: dict[str, list[float]] = {}
     stops: dict[str, list[float]] = {}
     for tag in re.findall(rb"<lrm_rsc_op [^<>]*", cib):
-        given = dict(re.findall(r' ([\w-]+)="([^"]*)"', tag.decode("utf-8", "replace")))
-        name, _, rest = given.get("id", "").rpartition("_last_")
-        time = given.get("last-rc-change", "")
+        attributes = dict(re.findall(r' ([\w-]+)="([^"]*)"', tag.decode("utf-8", "replace")))
+        name, _, suffix = attributes.get("id", "").rpartition("_last_")
+        time = attributes.get("last-rc-change", "")
         if re.fullmatch(r"[0-9]{1,11}", time):
-            if rest == "failure_0" and given.get("rc-code") not in ("0", "8"):
+            if suffix == "failure_0" and attributes.get("rc-code") not in ("0", "8"):
                 failures.setdefault(plain(name), []).append(float(time))
-            elif given.get("operation") == "stop":
+            elif attributes.get("operation") == "stop":
                 stops.setdefault(plain(name), []).append(float(time))
     for name in sorted((failed & failures.keys()) | ((stopped - failed) & stops.keys())):
-        own = [event for event in events if event.values.get("resource") == name]
-        began = _first(failures[name], own) if name in failed else max(stops[name])
-        starts = (one.time for one in own if one.kind == "started" and one.time < began + 1)
+        resource_events = [event for event in events if event.values.get("resource") == name]
+        began = _first(failures[name], resource_events) if name in failed else max(stops[name])
+        starts = (
+            event.time
+            for event in resource_events
+            if event.kind == "started" and event.time < began + 1
+        )
         text = f"'{name}' {'failed' if name in failed else 'stopped'}"
         yield Onset(Trouble.RESOURCE, name, began, text, max(starts, default=0.0))
 
 
 def _first(recorded: Sequence[float], events: Sequence[Event]) -> float:
-    """The first of the latest series of failures. The CIB has only the last one on each node."""
-    first = max(recorded)
-    logged = (event.time for event in events if event.kind == "failed" and event.time < first)
+    """Returns the time of the first failure in the latest series. The CIB records only the last failure on
+    each node."""
+    earliest = max(recorded)
+    logged = (event.time for event in events if event.kind == "failed" and event.time < earliest)
     starts = [event.time for event in events if event.kind == "started"]
     for time in sorted((*recorded, *logged), reverse=True):
-        if first - time > GAP or any(time <= start < first - RECOVERED for start in starts):
+        if earliest - time > GAP or any(time <= start < earliest - RECOVERED for start in starts):
             break
-        first = time
-    return first
+        earliest = time
+    return earliest

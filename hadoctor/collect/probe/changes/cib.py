@@ -36,6 +36,9 @@ DAEMONS = ("crmd", "attrd", "pacemaker-controld", "pacemaker-attrd")
 
 
 class Version(NamedTuple):
+    """A stored version of the CIB. `number` is its admin_epoch and epoch; `of_scheduler` is true for an
+    input of the scheduler."""
+
     time: float
     number: tuple[int, int]
     cib: Element
@@ -43,30 +46,35 @@ class Version(NamedTuple):
 
 
 def changes(versions: Sequence[Version], model: Pacemaker | None) -> Iterator[Change]:
+    """Yields a change for each version that differs from the previous one by more than automatic edits."""
     for before, (time, number, after, _) in pairwise(versions):
-        first, second = before.cib.first("configuration"), after.first("configuration")
-        if first is None or second is None:
+        old_section, new_section = before.cib.first("configuration"), after.first("configuration")
+        if old_section is None or new_section is None:
             continue
-        old, new = objects(first), objects(second)
-        own = after.get("update-client") in DAEMONS
-        edits = [one for one in split(old, new) if not _automatic(one, own)]
+        old, new = objects(old_section), objects(new_section)
+        by_daemon = after.get("update-client") in DAEMONS
+        edits = [edit for edit in split(old, new) if not _automatic(edit, by_daemon)]
         if not edits:
             continue
-        said = [quotable(describe(edit, old, new), 110) for edit in edits[:SHOWN]]
-        said += [f"and {len(edits) - SHOWN} more"] if edits[SHOWN:] else []
-        about = dict.fromkeys(one for edit in edits for one in _about(edit, old, new, model))
-        author = "" if own else _author(after)
-        # A node has inputs only from its times as the designated controller.
+        details = [quotable(describe(edit, old, new), 110) for edit in edits[:SHOWN]]
+        details += [f"and {len(edits) - SHOWN} more"] if edits[SHOWN:] else []
+        about = dict.fromkeys(
+            subject for edit in edits for subject in _about(edit, old, new, model)
+        )
+        author = "" if by_daemon else _author(after)
+        # A node has inputs only from the periods in which it was the designated controller.
         gap = before.of_scheduler and number != (before.number[0], before.number[1] + 1)
         text = f"the CIB was changed{', last' if gap and author else ''}{author}"
         version = f"{number[0]}.{number[1]}"
-        yield Change(Sort.CIB, time, text, version, Topic.PACEMAKER, tuple(about), tuple(said))
+        yield Change(Sort.CIB, time, text, version, Topic.PACEMAKER, tuple(about), tuple(details))
 
 
 def versions(world: World, since: float, zone: int | None = None) -> list[Version] | Unknown:
-    """The oldest first. A backup is a link to the file that was replaced, so it still has the time
-    at which that was written. Inputs and the copies in a bundle do not. `zone`: that of a bundle,
-    in seconds east of UTC."""
+    """Returns the stored versions of the CIB, the oldest first. `zone` is the time zone of a bundle, in
+    seconds east of UTC.
+
+    A backup is a link to the file that was replaced, so it still has the time at which that file was
+    written. The scheduler's inputs and the copies in a bundle do not."""
     backups = _latest(world, FOLDER, r"cib\.xml|cib-(\d{1,9})\.raw")
     if isinstance(backups, Unknown):
         return backups
@@ -80,29 +88,32 @@ def versions(world: World, since: float, zone: int | None = None) -> list[Versio
         inputs = _latest(world, INPUTS, INPUT)
         if isinstance(inputs, Unknown):
             return inputs
-        paths += [p for p, one in inputs if zone is not None or one.modified < oldest][:INPUTS_MAX]
+        paths += [path for path, stat in inputs if zone is not None or stat.modified < oldest][
+            :INPUTS_MAX
+        ]
     stored = world.on_node(stored_cibs, paths, zone) if paths else ()
     if isinstance(stored, Unknown):
         return stored
-    found = []
+    parsed = []
     for path, text, written in stored:
         time = times.get(path, written) if zone is None else written
         root = reply(path, text.decode("utf-8", "replace"))
         if time and root is not None:
-            found.append(Version(time, number_of(root), root, path not in times))
-    return sorted(found, key=lambda one: (one.time, one.number))
+            parsed.append(Version(time, number_of(root), root, path not in times))
+    return sorted(parsed, key=lambda version: (version.time, version.number))
 
 
 def _latest(world: World, folder: str, pattern: str) -> list[tuple[str, FileStat]] | Unknown:
-    """The latest file first. The pattern's group is its number."""
+    """Returns the files in a folder that match `pattern`, the latest first. The pattern's group is the
+    file's number."""
     names = world.names(folder)
     if isinstance(names, Unknown):
         return names if names.kind in (Missing.NO_ANSWER, Missing.NO_PERMISSION) else []
     matches = filter(None, map(re.compile(pattern).fullmatch, names))
     numbers = {f"{folder}/{match[0]}": _count(match[1]) for match in matches}
     states = zip(numbers, world.stats(list(numbers)), strict=True)
-    found = [(path, one) for path, one in states if not isinstance(one, Unknown)]
-    return sorted(found, key=lambda one: (one[1].modified, numbers[one[0]]), reverse=True)
+    existing = [(path, state) for path, state in states if not isinstance(state, Unknown)]
+    return sorted(existing, key=lambda pair: (pair[1].modified, numbers[pair[0]]), reverse=True)
 
 
 def number_of(cib: Element) -> tuple[int, int]:
@@ -114,8 +125,11 @@ def _count(text: str | None) -> int:
 
 
 def _automatic(edit: Parts, by_daemon: bool) -> bool:
-    """A change of a person may be stored together with a later one of a daemon."""
-    return all(_OWN.match(one.name) or (by_daemon and one.key.section == "nodes") for one in edit)
+    """Returns whether Pacemaker or an agent made an edit. `by_daemon` alone does not decide, as a person's
+    change may be stored together with a daemon's later one."""
+    return all(
+        _OWN.match(part.name) or (by_daemon and part.key.section == "nodes") for part in edit
+    )
 
 
 def _author(cib: Element) -> str:
@@ -126,11 +140,14 @@ def _author(cib: Element) -> str:
 def _about(
     edit: Parts, old: Objects, new: Objects, model: Pacemaker | None
 ) -> Iterator[thing.Thing]:
+    """Yields the resources, nodes and options that an edit concerns."""
     for key, _, setting in edit:
         names = named(new[key] if key in new else old[key])
         for name in sorted(names | {key.name} if key.section == "resources" else names):
             inside = (
-                one.id for found in (model.named(name) if model else ()) for one in found.walk()
+                member.id
+                for resource in (model.named(name) if model else ())
+                for member in resource.walk()
             )
             yield from thing.resources(name, *inside)
         if key.section == "nodes":
@@ -139,14 +156,15 @@ def _about(
             yield thing.option(setting)
 
 
-# Since when the temporary settings and orderly stops of a node have been in effect, and who made
-# them. A time is never earlier than the evidence, because old settings are ended without asking.
+# Finds since when the temporary settings and orderly stops of a node have been in effect, and who made
+# them. A reported time is never earlier than the evidence shows, because repairs end old settings without
+# asking.
 
 STOPPING = 600.0
 """Seconds from a command to the stop of a daemon, which may first wait for the resources."""
 _SWITCHES = ("maintenance-mode", "stop-all-resources", "standby", "maintenance")
 _SIGNS = {"corosync": ("ring-members", "stopped"), "pacemaker": ("joined", "pacemaker-stopping")}
-"""What a daemon logs while it works, and when it stops."""
+"""The kinds of events that each daemon logs while it works, and when it stops."""
 _FORCED = ("exited", "config-version", "corosync-lost")
 _STOP_COMMAND = re.compile(
     r"\S*\b(?:(?:pcs|crm) cluster stop\b|systemctl .*(?:stop|--now) .*(?:corosync|pacemaker)"
@@ -155,8 +173,10 @@ _STOP_COMMAND = re.compile(
 
 
 def of_settings(current: Element, versions: Sequence[Version], now: float) -> Iterator[Origin]:
-    """Follows each setting of the current CIB back through the stored versions, of which there is at least
-    one. It stops at a missing version, in which somebody may have ended it for a while."""
+    """Yields the origin of each temporary setting in the current CIB, by following it back through
+    `versions`, which must not be empty.
+
+    The search stops at a missing version, in which somebody may have removed the setting for a while."""
     if versions[-1].number != number_of(current):
         versions = [*versions, Version(now, number_of(current), current, of_scheduler=False)]
     latest = _settings(versions[-1].cib)
@@ -177,7 +197,8 @@ def of_settings(current: Element, versions: Sequence[Version], now: float) -> It
 
 
 def _first_seen(key: str, older: Version, newer: Version, now: float, *, adjacent: bool) -> Origin:
-    """Pacemaker stores changes in quick succession as one version, with the last author."""
+    """Returns the origin of a setting that first appears in `newer`. Pacemaker stores changes in quick
+    succession as one version, with the last author."""
     exact = newer.time < now and (adjacent or newer.time - older.time < ECHO)
     if adjacent and newer.cib.get("update-client") not in DAEMONS:
         user, node = (newer.cib.get(name) or "" for name in ("update-user", "update-origin"))
@@ -205,8 +226,10 @@ def _temporary(element: Element) -> bool:
 
 
 def of_attributes(events: Sequence[Event], now: float) -> Iterator[Origin]:
-    """Of transient standby and maintenance. crmsh bypasses the daemon that logs them, so an old line
-    proves nothing. A daemon that starts logs the existing ones as new."""
+    """Yields the origins of the transient attributes standby and maintenance.
+
+    crmsh bypasses the daemon that logs them, so an old log line proves nothing. A daemon that starts logs
+    the existing attributes as new."""
     latest = {
         f"{name}[{event.values['node']}]": (event.time, event.values[name])
         for event in events
@@ -219,7 +242,10 @@ def of_attributes(events: Sequence[Event], now: float) -> Iterator[Origin]:
 
 
 def of_stops(node: NodeSnapshot, events: Sequence[Event], boot: float) -> Iterator[Origin]:
-    """From the logs, because systemd forgets the times of a stopped unit that is not enabled."""
+    """Yields when corosync and Pacemaker were stopped in an orderly way, and by whom.
+
+    The times come from the logs, because systemd forgets the times of a stopped unit that is not
+    enabled."""
     stack, services = node.facts.get(Stack), node.facts.get(Services)
     units = services.services if isinstance(services, Services) else ()
     if not isinstance(stack, Stack) or any(
@@ -243,13 +269,15 @@ def of_stops(node: NodeSnapshot, events: Sequence[Event], boot: float) -> Iterat
 
 
 def _stopped(name: str, events: Sequence[Event], *, masked: bool) -> float | None:
-    """The first stop since the daemon was last started, unless a failure came with it. The stop of a
-    masked unit always fails, as systemd then signals all of its processes at once."""
+    """Returns the time of the first stop since the daemon was last started, or None if a failure came with
+    it.
+
+    The stop of a masked unit always fails, as systemd then signals all of its processes at once."""
     working, stopping = _SIGNS[name]
     stop, ordered, running, failed = None, False, name == "pacemaker", False
     for event in events:
-        own = event.kind in ("unit", "unit-failed") and unit_of(event) == name
-        verb = event.values.get("verb") if own else None
+        about_unit = event.kind in ("unit", "unit-failed") and unit_of(event) == name
+        verb = event.values.get("verb") if about_unit else None
         # A daemon still works while it waits for the resources to stop.
         if verb in ("Starting", "Started") or (event.kind == working and not ordered):
             stop, ordered, running, failed = None, False, True, False
@@ -257,6 +285,6 @@ def _stopped(name: str, events: Sequence[Event], *, masked: bool) -> float | Non
             running = False  # `corosync -t` logs a start and a normal exit, too.
         elif verb == "Stopping" or (event.kind == stopping and running):
             stop, ordered = stop or event.time, ordered or verb == "Stopping"
-        elif (own and not verb) or (event.kind in _FORCED and stop is None):
+        elif (about_unit and not verb) or (event.kind in _FORCED and stop is None):
             failed = True
     return None if failed and not (masked and ordered) else stop

@@ -31,19 +31,21 @@ FOLDERS = {
     "/var/log/corosync": ("root", "hacluster"),
     "/var/log/cluster": ("root", "hacluster"),
 }
-"""With their usual owners. The daemons write to them, so only unusual permissions count."""
+"""The folders of the daemons, with their usual owners. The daemons write to them, so only unusual
+permissions count as a change."""
 SETTINGS = (".conf", ".cnf", ".cfg", ".ini", ".ora", ".toml", ".yaml", ".yml", ".properties")
-"""How to tell settings from data, in a folder that a resource names."""
+"""The suffixes that distinguish settings from data, in a folder that a resource names."""
 REPAIRS = "/var/lib/hadoctor/repairs"
 COPIES = ("/root", "/var/backups")
 """Where people keep earlier versions, apart from the file's own folder."""
 DIFFERENCES_MAX = 12
 SAME_MOMENT, SAVING = 0.05, 60.0
-"""Seconds."""
+"""In seconds: how close two times must be to count as equal, and how long saving a file may take."""
 INSTALLING = 30.0
 """Seconds between the files of a package and its line in the log."""
 MANY = 20
-"""More files than that in such a time come from a package, even if no log says so."""
+"""If more files than this change within INSTALL_SECONDS, they come from a package, even if no log says
+so."""
 _IRRELEVANT = (
     r"^/etc/(?:mtab|motd|issue|adjtime|ld\.so\.cache|machine-id|blkid|g?shadow|sub[ug]id|aliases\.db"
     r"|alternatives|ssl/certs|pki/ca-trust|lvm/(?:archive|backup|cache)|selinux/\w+/|rc\w\.d"
@@ -60,58 +62,66 @@ _COPY = re.compile(
 def changes(
     world: World, roots: Sequence[str], uses: Uses, since: float, installs: Sequence[float]
 ) -> list[Change] | Unknown:
-    """`installs`: when packages were changed. Their files are left out."""
+    """Returns the changes to files since the time `since`. `installs` has the times at which packages were
+    changed; their files are left out."""
     mounts = world.measure(Mounts)
     if isinstance(mounts, Unknown):
         # Any path might then be on a network file system that hangs.
         return mounts._replace(why=f"the mounts are not known: {mounts.why}")
     risky = map(re.escape, mounts.shared)
-    skipped = "|".join((_IRRELEVANT, *(f"^{one}(?:/|$)" for one in risky)))
-    named = {path for some in uses.named.values() for path in some}
-    outside = sorted(one for one in (*named, *FOLDERS) if not re.search(skipped, one))
+    skipped = "|".join((_IRRELEVANT, *(f"^{mount}(?:/|$)" for mount in risky)))
+    named = {path for paths in uses.named.values() for path in paths}
+    outside = sorted(path for path in (*named, *FOLDERS) if not re.search(skipped, path))
     states = dict(zip(outside, world.stats(outside), strict=True))
     folders = {
-        path: one
-        for path, one in states.items()
-        if not isinstance(one, Unknown) and one.kind == "folder"
+        path: state
+        for path, state in states.items()
+        if not isinstance(state, Unknown) and state.kind == "folder"
     }
-    single = (path for path, one in states.items() if _is_setting(one))
+    named_files = (path for path, state in states.items() if _is_setting(state))
     inside = _settings_in(world, sorted(named & folders.keys()))
-    roots = [*roots, *(one for one in sorted({*single, *inside}) if not one.startswith("/etc/"))]
-    every = world.on_node(touched, roots, skipped, int(since))
-    if isinstance(every, Unknown):
-        return every
-    data = [
-        Touched(path, one, 0)
-        for path, one in folders.items()
-        if not path.startswith("/etc/") and not _is_usual(path, one)
+    roots = [
+        *roots,
+        *(path for path in sorted({*named_files, *inside}) if not path.startswith("/etc/")),
     ]
-    missing = [one for one in named if isinstance(states.get(one), Unknown) and absent(world, one)]
-    made = [
-        *_of_files(world, _without_installation([*every, *data])),
-        *_removed(world, missing, every),
+    entries = world.on_node(touched, roots, skipped, int(since))
+    if isinstance(entries, Unknown):
+        return entries
+    data_folders = [
+        Touched(path, state, 0)
+        for path, state in folders.items()
+        if not path.startswith("/etc/") and not _is_usual(path, state)
+    ]
+    missing = [
+        path for path in named if isinstance(states.get(path), Unknown) and absent(world, path)
+    ]
+    candidates = [
+        *_of_files(world, _without_installation([*entries, *data_folders])),
+        *_removed(world, missing, entries),
     ]
     kept = [
-        one._replace(topic=topic(one.name), about=(*one.about, *uses.of_file(one.name)))
-        for one in _without_packages(made, installs)
-        if since <= one.time <= world.now() + 1
+        change._replace(topic=topic(change.name), about=(*change.about, *uses.of_file(change.name)))
+        for change in _without_packages(candidates, installs)
+        if since <= change.time <= world.now() + 1
     ]
-    kept.sort(key=lambda one: (one.topic is Topic.OTHER and not one.of_resources, -one.time))
+    kept.sort(
+        key=lambda change: (change.topic is Topic.OTHER and not change.of_resources, -change.time)
+    )
     copies = _Copies(world)
     return [
-        one._replace(details=one.details or copies.compared(one.name))
-        for one in kept[:DIFFERENCES_MAX]
+        change._replace(details=change.details or copies.diff_with_latest(change.name))
+        for change in kept[:DIFFERENCES_MAX]
     ] + kept[DIFFERENCES_MAX:]
 
 
 def _settings_in(world: World, folders: Sequence[str]) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
-        found = (
+        settings = (
             []
             if isinstance(names, Unknown)
             else [name for name in names if name.endswith(SETTINGS)]
         )
-        yield from (f"{folder}/{name}" for name in found[:MANY])
+        yield from (f"{folder}/{name}" for name in settings[:MANY])
 
 
 def _is_usual(path: str, folder: FileStat) -> bool:
@@ -119,33 +129,39 @@ def _is_usual(path: str, folder: FileStat) -> bool:
 
 
 def _is_setting(state: FileStat | Unknown) -> bool:
-    """Or a program. A large file holds data, which its service writes until it fails."""
+    """Returns whether a file may be a configuration file or a program. A large file holds data, which its
+    service writes until it fails."""
     if isinstance(state, Unknown) or state.kind == "folder":
         return False
     return state.size <= SIZE_MAX or bool(state.mode & 0o111)
 
 
 def _without_packages(
-    made: Sequence[tuple[Change, bool]], installs: Sequence[float]
+    candidates: Sequence[tuple[Change, bool]], installs: Sequence[float]
 ) -> Iterator[Change]:
-    """Each change comes with whether a package manager may have made it."""
-    times = sorted([*(one.time for one, possible in made if possible), *list(installs) * MANY])
-    for one, possible in made:
-        near = bisect(times, one.time + INSTALLING) - bisect(times, one.time - INSTALLING)
+    """Yields the changes that do not come from packages. `candidates` pairs each change with whether a
+    package manager may have made it."""
+    times = sorted(
+        [*(change.time for change, possible in candidates if possible), *list(installs) * MANY]
+    )
+    for change, possible in candidates:
+        near = bisect(times, change.time + INSTALLING) - bisect(times, change.time - INSTALLING)
         if not possible or near <= MANY:
-            yield one
+            yield change
 
 
-def _without_installation(every: Sequence[Touched]) -> list[Touched]:
-    """Without the files that were written when the host got its name and was set up."""
-    named = next((one.state.modified for one in every if one.path == "/etc/hostname"), 0)
-    later = [one for one in every if abs(_time(one) - named) > 2]
-    return later if len(every) - len(later) > 10 else list(every)
+def _without_installation(entries: Sequence[Touched]) -> list[Touched]:
+    """Returns the entries without the files that were written when the host got its name and was set up."""
+    setup_time = next(
+        (entry.state.modified for entry in entries if entry.path == "/etc/hostname"), 0
+    )
+    others = [entry for entry in entries if abs(_time(entry) - setup_time) > 2]
+    return others if len(entries) - len(others) > 10 else list(entries)
 
 
-def _time(one: Touched) -> float:
-    """Bundles have no ctime."""
-    return one.state.changed or one.state.modified
+def _time(entry: Touched) -> float:
+    """Returns the ctime of a file, or its mtime in a bundle, which has no ctime."""
+    return entry.state.changed or entry.state.modified
 
 
 def _change(path: str, time: float, what: str, *details: str) -> Change:
@@ -154,25 +170,27 @@ def _change(path: str, time: float, what: str, *details: str) -> Change:
     )
 
 
-def _of_files(world: World, every: Sequence[Touched]) -> Iterator[tuple[Change, bool]]:
-    below = _below(every)
+def _of_files(world: World, entries: Sequence[Touched]) -> Iterator[tuple[Change, bool]]:
+    """Yields the changes that the times of each file show, each with whether a package manager may have
+    made it."""
+    below = _below(entries)
     # If a package has replaced somebody's own settings, that is worth a line.
-    saved = {copy[1] for one in every if (copy := _COPY.fullmatch(one.path))}
-    for one in every:
-        path, state, time = one.path, one.state, _time(one)
-        moved = abs(time - one.folder) < SAME_MOMENT
+    saved = {copy[1] for entry in entries if (copy := _COPY.fullmatch(entry.path))}
+    for entry in entries:
+        path, state, time = entry.path, entry.state, _time(entry)
+        moved = abs(time - entry.folder) < SAME_MOMENT
         # Many programs write a new file, and then move it into place.
         written = time - state.modified < (SAVING if moved else 1)
-        now = FileState(path, state.kind, state.mode, state.owner, state.group)
+        current = FileState(path, state.kind, state.mode, state.owner, state.group)
         access = "had its permissions or timestamp changed"
-        listed = f"now {now.permissions} {now.owner}:{now.group}"
+        permissions = f"now {current.permissions} {current.owner}:{current.group}"
         if copy := _COPY.fullmatch(path):
             if moved and absent(world, copy[1]):
                 yield _change(copy[1], time, f"was renamed to {os.path.basename(path)}"), False
         elif state.kind == "folder":
             # On an overlay, the first write below a folder changes its ctime.
             if not written and time - below.get(path, 0) > 1:
-                yield _change(path, time, access, listed), True
+                yield _change(path, time, access, permissions), True
         elif state.kind == "link":
             yield _change(path, time, f"became a link to {world.real(path)}"), True
         elif written or moved:
@@ -180,36 +198,42 @@ def _of_files(world: World, every: Sequence[Touched]) -> Iterator[tuple[Change, 
             yield _change(path, time, what), not written and path not in saved
         else:
             yield _change(path, state.modified, "was edited"), True
-            yield _change(path, time, access, listed), True
+            yield _change(path, time, access, permissions), True
 
 
-def _below(every: Sequence[Touched]) -> dict[str, float]:
-    """When something below each folder last changed."""
-    found: dict[str, float] = {}
-    for one in sorted(every, key=_time):
-        folder = one.path
+def _below(entries: Sequence[Touched]) -> dict[str, float]:
+    """Returns when something below each folder last changed."""
+    times: dict[str, float] = {}
+    for entry in sorted(entries, key=_time):
+        folder = entry.path
         while folder := folder.rpartition("/")[0]:
-            found[folder] = _time(one)
-    return found
+            times[folder] = _time(entry)
+    return times
 
 
 def _removed(
-    world: World, missing: Sequence[str], every: Sequence[Touched]
+    world: World, missing: Sequence[str], entries: Sequence[Touched]
 ) -> Iterator[tuple[Change, bool]]:
-    """A removed file leaves only the time of its folder."""
-    below, times = _below(every), {(os.path.dirname(o.path), round(_time(o))) for o in every}
+    """Yields the probable removals of files, in the form of `_classify_changes`. The only trace of a
+    removed file is the time of its folder."""
+    below, times = (
+        _below(entries),
+        {(os.path.dirname(entry.path), round(_time(entry))) for entry in entries},
+    )
     folders = {path: os.path.dirname(path) for path in missing}
     for path, folder in folders.items():
         state = world.stat(folder)
         if not isinstance(state, Unknown) and (folder, round(state.modified)) not in times:
             change = _change(path, state.modified, "is missing, and its folder changed")
             yield change._replace(sort=Sort.FOLDER), True
-    for path, state, parent in every:
+    for path, state, parent in entries:
         # An editor removes its own files when it ends, which may be long after it has saved.
-        alone = state.kind == "folder" and state.modified > below.get(path, 0) + 10 * SAVING
+        only_folder_changed = (
+            state.kind == "folder" and state.modified > below.get(path, 0) + 10 * SAVING
+        )
         created = abs(state.modified - parent) < SAME_MOMENT
         if (
-            alone
+            only_folder_changed
             and not created
             and topic(path) is not Topic.OTHER
             and path not in folders.values()
@@ -225,85 +249,103 @@ class _Copies:
         self._world = world
         self._repaired: dict[str, list[str]] = {}
         names = world.names(REPAIRS)
-        folders = [f"{REPAIRS}/{one}" for one in (() if isinstance(names, Unknown) else names[-5:])]
+        folders = [
+            f"{REPAIRS}/{repair}" for repair in (() if isinstance(names, Unknown) else names[-5:])
+        ]
         entries = world.reads([f"{folder}/entry.json" for folder in folders], 1 << 20)
         for folder, data in zip(folders, entries, strict=True):
             for path, copy in () if isinstance(data, Unknown) else _saved(data):
                 self._repaired.setdefault(path, []).append(f"{folder}/{copy}")
 
-    def compared(self, path: str) -> tuple[str, ...]:
+    def diff_with_latest(self, path: str) -> tuple[str, ...]:
+        """Returns the lines in which a file differs from its latest earlier copy, or nothing if there is
+        none."""
         folder, name = os.path.split(path)
-        found = [*self._repaired.get(path, ())]
+        copies = [*self._repaired.get(path, ())]
         folders = (folder, *COPIES)
         for place, names in zip(folders, self._world.listings(folders), strict=True):
             for other in () if isinstance(names, Unknown) else names:
                 copy = other.startswith(name) and _COPY.fullmatch(other)
                 if (copy and copy[1] == name) or (other == name and place != folder):
-                    found.append(f"{place}/{other}")
-        states = zip(found, self._world.stats(found), strict=True)
-        dated = [(s.changed or s.modified, one) for one, s in states if not isinstance(s, Unknown)]
+                    copies.append(f"{place}/{other}")
+        states = zip(copies, self._world.stats(copies), strict=True)
+        dated = [
+            (state.changed or state.modified, copy_path)
+            for copy_path, state in states
+            if not isinstance(state, Unknown)
+        ]
         # Only the latest copy says something about the latest edit.
-        said = self._world.on_node(difference, path, max(dated)[1]) if dated else ()
-        if isinstance(said, Unknown) or not said:
+        diff_lines = self._world.on_node(difference, path, max(dated)[1]) if dated else ()
+        if isinstance(diff_lines, Unknown) or not diff_lines:
             return ()
-        return (*said, f"(compared with {max(dated)[1].removeprefix(f'{folder}/')})")
+        return (*diff_lines, f"(compared with {max(dated)[1].removeprefix(f'{folder}/')})")
 
 
 def _saved(entry: bytes) -> list[tuple[str, str]]:
-    """The files that a repair has changed, with the names of their copies."""
+    """Returns the files that a repair has changed, with the names of their copies. `entry` is its
+    entry.json."""
     try:
         records = json.loads(entry)["records"]
         files = (file for record in records for file in record.get("touched", [record]))
         saved = (file for file in files if isinstance(file.get("before"), dict))
-        return [(str(one["path"]), os.path.basename(one["before"]["copy"])) for one in saved]
+        return [(str(file["path"]), os.path.basename(file["before"]["copy"])) for file in saved]
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
         return []
 
-
-# The files and units that each resource uses.
 
 _VOLATILE = re.compile(r"/(?:run|proc|sys|dev|var/(?:run|log|lock))/|.*\.(?:pid|log|sock|lock)$")
 _IN_UNIT = ("Exec", "EnvironmentFile", "WorkingDirectory", "Condition", "Assert")
 
 
 class Uses:
+    """The files and systemd units that each resource uses."""
+
     def __init__(self, world: World, model: Pacemaker | None) -> None:
-        every = model.primitives if model else ()
-        self._units = {one.id: units(one) for one in every}
-        names = sorted({unit for some in self._units.values() for unit in some})
+        resources = model.primitives if model else ()
+        self._units = {resource.id: units(resource) for resource in resources}
+        names = sorted({unit for unit_names in self._units.values() for unit in unit_names})
         paths = [f"{folder}/{unit}" for unit in names for folder in UNIT_FOLDERS]
         in_units: dict[str, list[str]] = {}
         for path, data in zip(paths, world.reads(paths, 65536), strict=True):
-            said = " ".join(line for line in lines(data) if line.startswith(_IN_UNIT))
-            in_units.setdefault(os.path.basename(path), []).extend(PATH.findall(said))
+            settings = " ".join(line for line in lines(data) if line.startswith(_IN_UNIT))
+            in_units.setdefault(os.path.basename(path), []).extend(PATH.findall(settings))
         self.named = {
-            one.id: {
+            resource.id: {
                 os.path.normpath(path)
-                for path in (*read_paths(one), *(p for unit in units(one) for p in in_units[unit]))
+                for path in (
+                    *read_paths(resource),
+                    *(unit_path for unit in units(resource) for unit_path in in_units[unit]),
+                )
                 if not _VOLATILE.match(path)
             }
-            for one in every
+            for resource in resources
         }
-        """The paths that a resource or its unit names."""
-        self._places = {one.id: (*self.named[one.id], *_usual(one)) for one in every}
+        """The paths that each resource or its unit names, by the resource's ID."""
+        self._places = {
+            resource.id: (*self.named[resource.id], *_usual(resource)) for resource in resources
+        }
 
     def of_file(self, path: str) -> tuple[thing.Thing, ...]:
+        """Returns the resources that use a file."""
+
         def within(place: str) -> bool:
             return path == place or path.startswith((f"{place}/", f"{place}."))
 
         return thing.resources(
-            *(id_ for id_, some in self._places.items() if any(map(within, some)))
+            *(id_ for id_, places in self._places.items() if any(map(within, places)))
         )
 
-    def of_unit(self, name: str) -> tuple[thing.Thing, ...]:
-        """`name` may also be that of a package."""
+    def users_of_unit(self, name: str) -> tuple[thing.Thing, ...]:
+        """Returns the resources that use a unit. `name` may also be the name of a package."""
         names = {name, f"{name}.service"}
-        return thing.resources(*(id_ for id_, some in self._units.items() if names & set(some)))
+        return thing.resources(
+            *(id_ for id_, unit_names in self._units.items() if names & set(unit_names))
+        )
 
 
 def _usual(resource: Resource) -> Iterator[str]:
-    """Where a service of this name has its settings."""
-    yield from (one.rstrip("/") for one in service_files(resource))
+    """Yields the paths at which the resource's service usually has its settings."""
+    yield from (path.rstrip("/") for path in service_files(resource))
     for unit in units(resource):
         stem = unit.rpartition(".")[0].partition("@")[0]
         yield from (f"/etc/{folder}{stem}" for folder in ("", "default/", "sysconfig/"))
