@@ -1,8 +1,7 @@
-"""The one agent that writes. It runs on the node, from memory and under Python 3.6.
+"""The only agent that changes a node. It runs there from memory, under Python 3.6.
 
 It applies repairs with the node's own journal, and rolls each back unless hadoctor confirms it over the
-same connection. For rollouts it executes single steps. It also answers the questions of the probes.
-"""
+same connection. It also executes the steps of rollouts, and answers the remote calls of the probes."""
 
 from __future__ import annotations
 
@@ -37,7 +36,6 @@ from hadoctor.repair.step import Argv, FileRecord, Repair, Result, RunRecord, St
 from hadoctor.util.secrets import KEY_MIN, Masks
 
 KEY_SIZE = 256
-"""As corosync-keygen makes it."""
 LIMIT = 20.0
 LOCK_WAIT = 2.0
 """Seconds for an interrupted run to finish its rollback."""
@@ -46,7 +44,7 @@ _STATUS = {State.KEPT: Status.KEPT, State.UNDONE: Status.UNDONE}
 
 
 class Node:
-    """A repair runs in a thread of its own, because it lasts from one question to the next."""
+    """Applies and undoes repairs. A repair runs in its own thread, as it spans several remote calls."""
 
     def __init__(self, journal: Journal) -> None:
         self.journal = journal
@@ -57,35 +55,34 @@ class Node:
         self._busy = threading.Lock()
 
     def lock(self) -> list[Entry] | str:
-        """Takes the journal until the end. Returns what an interrupted run had left, or why not."""
+        """Locks the journal until the agent ends. Returns the recovered entries, or why it cannot lock."""
         with self._busy, ExitStack() as held:
             try:
                 held.enter_context(self.journal.lock(LOCK_WAIT))
-                left = recover(self.journal)
+                recovered = recover(self.journal)
             except RefusedError as error:
                 return str(error)
             self._held = held.pop_all()
-        return list(map(_public, left))
+        return list(map(_public, recovered))
 
     def listing(self) -> list[Listed | Unreadable]:
-        """Needs no lock, and changes nothing."""
         return [
-            one._replace(entry=_public(one.entry)) if isinstance(one, Listed) else one
-            for one in listed(self.journal)
+            item._replace(entry=_public(item.entry)) if isinstance(item, Listed) else item
+            for item in listed(self.journal)
         ]
 
-    def begin(self, sent: Any, *timer: Any) -> Result:
-        """`timer`: the program and seconds of the dead man's timer, as for `apply`."""
-        repair: Repair = load(Repair, sent, "the repair")
+    def begin(self, raw_repair: Any, *timer: Any) -> Result:
+        """Starts a repair. `timer` is the program and the seconds of the rollback timer; see `apply`."""
+        repair: Repair = load(Repair, raw_repair, "the repair")
         try:
             steps = tuple(map(unmasked, repair.steps))
         except RefusedError as error:
             return Result(Status.UNCHANGED, str(error))
         return self.run(repair._replace(steps=steps), *timer)
 
-    def install(self, ordered: Any, data: bytes | None) -> Result:
+    def install(self, raw_order: Any, data: bytes | None) -> Result:
         """Installs the file of another node. `data` is None for a key, which this node fetches itself."""
-        order: Order = load(Order, ordered)
+        order: Order = load(Order, raw_order)
         try:
             data = fetched(order.origin) if data is None else data
         except RefusedError as error:
@@ -96,7 +93,7 @@ class Node:
             return Result(Status.UNCHANGED, str(error))
 
     def run(self, repair: Repair, *timer: Any) -> Result:
-        """WAITING if all steps are done."""
+        """Runs the steps of a repair. Returns WAITING if all succeeded; `decide` must follow."""
         if self._held is None or self._waiting:
             return Result(Status.UNCHANGED, "the node is not ready for a repair")
         threading.Thread(target=self._work, args=(repair, *timer), daemon=True).start()
@@ -171,7 +168,7 @@ class Node:
 
 
 def _public(entry: Entry) -> Entry:
-    """The records stay here: a command may have a secret in its arguments."""
+    """Returns an entry without its records, as a command may have a secret in its arguments."""
     return entry._replace(records=(), why=_masked(entry.why))
 
 
@@ -185,19 +182,20 @@ _writing = threading.Lock()
 
 
 def execute(command: list[str], limit: float) -> None:
-    """`allowed` has limited what hadoctor sends."""
+    """Runs a command or raises RefusedError. `actions.violations` limits what hadoctor sends."""
     program = find(command[0])
-    ran = program if isinstance(program, Unknown) else run((program, *command[1:]), limit)
-    if isinstance(ran, Unknown):
-        raise RefusedError(ran.why)
-    if not ran.ok:
-        said = (ran.err.strip() or ran.out.strip()).splitlines() or [f"exit code {ran.code}"]
+    proc = program if isinstance(program, Unknown) else run((program, *command[1:]), limit)
+    if isinstance(proc, Unknown):
+        raise RefusedError(proc.why)
+    if not proc.ok:
+        lines = (proc.err.strip() or proc.out.strip()).splitlines() or [f"exit code {proc.code}"]
         # The last line of systemctl only says where to read more.
-        line = said[0 if command[0] == "systemctl" else -1].encode()
+        line = lines[0 if command[0] == "systemctl" else -1].encode()
         raise RefusedError(f"{command[0]}: {Masks(()).messages(line).decode('utf-8', 'replace')}")
 
 
 def disarm(name: str) -> None:
+    """Stops a fallback service, which would act if the connection to hadoctor were lost."""
     for verb in ("stop", "reset-failed"):
         # Both fail if there is no such service.
         _answered(execute)(["systemctl", verb, name], LIMIT)
@@ -211,21 +209,23 @@ def arm_start(units: list[str], members: int) -> None:
 
 
 def arm(name: str, command: list[str]) -> None:
+    """Starts a fallback service that runs `command` as soon as hadoctor releases the journal's lock."""
     disarm(name)
     execute([*_SERVICE, f"--unit={name}", "flock", store.LOCK, *command], LIMIT)
 
 
 def holds(path: str, versions: list[bytes | None]) -> None:
-    found = disk.look(path)
-    if (found.data if found else None) not in versions:
+    """Raises RefusedError unless the file has one of these contents."""
+    file = disk.look(path)
+    if (file.data if file else None) not in versions:
         raise RefusedError(f"{path}: has changed since the plan, or contains a secret")
 
 
 def text(path: str) -> bytes:
-    found = disk.look(path)
-    if found is None or Masks(()).text(found.data) != found.data:
+    file = disk.look(path)
+    if file is None or Masks(()).text(file.data) != file.data:
         raise RefusedError(f"{path}: is missing, or contains a secret")
-    return found.data
+    return file.data
 
 
 def make_key(identity: str, number: int) -> None:
@@ -245,8 +245,7 @@ def check(identity: str, number: int, command: list[str], placeholder: str) -> N
 
 
 def processes(names: list[str]) -> Any:
-    """Those of this moment; the probes' own list is that of the login. Only daemons are asked for,
-    whose arguments have no secrets."""
+    """Returns a fresh list of daemons (their arguments have no secrets); the probes' list is from login."""
     return ProcessList(details).named(names)
 
 
@@ -258,7 +257,7 @@ def finish() -> None:
 
 
 def _answered(function: Callable[..., Any]) -> Callable[..., Any]:
-    """The answer is the refusal, which is empty after a success, and the result."""
+    """Wraps a function so that it returns the reason for a refusal (or an empty string) and its result."""
 
     @wraps(function)
     def answer(*arguments: Any) -> tuple[str, Any]:
@@ -271,6 +270,8 @@ def _answered(function: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def _whole(function: Callable[..., None]) -> Callable[..., None]:
+    """Wraps a function so that `finish` waits for it, and no write is left half done."""
+
     @wraps(function)
     def write(*arguments: Any) -> None:
         with _writing:

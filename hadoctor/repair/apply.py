@@ -1,4 +1,4 @@
-"""Applies one repair on its node, with a journal. This module also runs under Python 3.6."""
+"""Applies one repair on its node, and installs files from other nodes. Also runs under Python 3.6."""
 
 from __future__ import annotations
 
@@ -28,11 +28,10 @@ CONFIRMED_WITHIN = 120
 
 
 class Applied(NamedTuple):
-    """The result. `entry` is None if nothing was started."""
+    """The result of `apply`. `entry` is None if nothing was started; `why` says why it was not kept."""
 
     entry: Entry | None
     why: str = ""
-    """Why it was not kept."""
 
     @property
     def kept(self) -> bool:
@@ -46,32 +45,33 @@ def apply(
     timer: bytes = b"",
     within: int = CONFIRMED_WITHIN,
 ) -> Applied:
-    """`verify` returns why the repair has not helped, or nothing. A repair that could cut the
-    connection needs `timer`, the program that rolls it back after `within` seconds, or as soon as this
-    process ends."""
+    """Runs a repair, and rolls it back if it fails or `verify` returns an objection.
+
+    A repair that could cut the connection needs `timer`, the program that rolls it back after `within`
+    seconds, or as soon as this process ends."""
     try:
         entry = journal.begin(repair)
     except RefusedError as error:
         return Applied(None, str(error))
     deadman = Timer(entry.identity, journal, timer)
-    with DeferSignals() as ends:
+    with DeferSignals() as signals:
         try:
             try:
                 if repair.cuts_off:
                     deadman.start(within)
-                entry = _steps(journal, repair, entry, ends)
+                entry = _steps(journal, repair, entry, signals)
                 why = verify()
                 failed = bool(why)
-                with ends.shield():
+                with signals.shield():
                     entry = journal.get(entry.identity) or entry
                     if not why and entry.state is State.APPLIED:
                         return Applied(journal.save(entry._replace(state=State.KEPT)))
             except (RefusedError, StoppedError) as error:
                 why, failed = str(error), isinstance(error, RefusedError)
-            with ends.shield(check=False):
+            with signals.shield(check=False):
                 return Applied(_undone(journal, entry.identity, why, failed=failed), why)
         except BaseException as error:
-            with ends.shield(check=False):
+            with signals.shield(check=False):
                 _undone(journal, entry.identity, f"{type(error).__name__}: {error}")
             raise
         finally:
@@ -79,20 +79,20 @@ def apply(
             deadman.stop()
 
 
-def _steps(journal: Journal, repair: Repair, entry: Entry, ends: DeferSignals) -> Entry:
-    hand = Executor(journal, entry.identity)
+def _steps(journal: Journal, repair: Repair, entry: Entry, signals: DeferSignals) -> Entry:
+    executor = Executor(journal, entry.identity)
     for number, step in enumerate(repair.steps):
-        with ends.shield():
-            record = hand.look(step, number)
+        with signals.shield():
+            record = executor.prepare(step, number)
             # On disk before the step begins, so that it can be undone whatever happens.
             entry = journal.save(entry._replace(records=(*entry.records, record)))
-            done = hand.do(step, record)
-            entry = entry._replace(records=(*entry.records[:-1], done))
+            completed = executor.do(step, record)
+            entry = entry._replace(records=(*entry.records[:-1], completed))
     return journal.save(entry._replace(state=State.APPLIED))
 
 
 def _undone(journal: Journal, identity: str, why: str, *, failed: bool = False) -> Entry | None:
-    """Reads the entry from disk again: the timer may have changed it."""
+    """Undoes an entry that is still open. Reads it from disk again, as the timer may have changed it."""
     entry = journal.get(identity)
     if entry is None or not entry.state.open:
         return entry
@@ -104,50 +104,49 @@ class StoppedError(Exception):
 
 
 class DeferSignals:
-    """Turns a signal into an exception, so that a repair can be rolled back first. Behind a shield
-    the signal waits, so that no command is left running."""
+    """Turns a signal into an exception, so that a repair can be rolled back first. Inside `shield` the
+    signal is deferred, so that no command is left running."""
 
     NUMBERS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
 
     def __init__(self) -> None:
         self._shielded = False
-        self._came: int | None = None
-        self._before: dict[int, Any] = {}
+        self._pending: int | None = None
+        self._handlers: dict[int, Any] = {}
 
     def __enter__(self) -> DeferSignals:
         # Signals never interrupt other threads.
         if threading.current_thread() is threading.main_thread():
-            self._before = {number: signal.signal(number, self._come) for number in self.NUMBERS}
+            self._handlers = {sig: signal.signal(sig, self._on_signal) for sig in self.NUMBERS}
         return self
 
     def __exit__(self, *_: object) -> None:
-        for number, old in self._before.items():
+        for number, old in self._handlers.items():
             signal.signal(number, old)
 
-    def _come(self, number: int, _frame: Any) -> None:
-        self._came = number
+    def _on_signal(self, number: int, _frame: Any) -> None:
+        self._pending = number
         if not self._shielded:
-            self._check()
+            self._raise_pending()
 
-    def _check(self) -> None:
-        if self._came is not None:
-            number, self._came = self._came, None
+    def _raise_pending(self) -> None:
+        if self._pending is not None:
+            number, self._pending = self._pending, None
             raise StoppedError(f"ended by {signal.Signals(number).name}")
 
     @contextlib.contextmanager
     def shield(self, *, check: bool = True) -> Iterator[None]:
-        """`check`: raise a signal that came meanwhile at the end; otherwise forget it."""
+        """Defers signals. At the end, raises StoppedError for a deferred one if `check` is true."""
         self._shielded = True
         try:
             yield
         finally:
             self._shielded = False
         if check:
-            self._check()
+            self._raise_pending()
 
 
-# A repair that was planned from another computer has seen stars instead of the secrets in a file.
-# On the node, its change is applied line by line to the real text. Also runs under Python 3.6.
+# A repair planned on another computer saw stars for secrets. Its change is applied to the real lines.
 
 IN_A_COMMAND = "it affects a secret, which does not leave the node"
 _STAR = ord("*")
@@ -155,46 +154,42 @@ _STARS = re.compile(r'\*{3}|value="\*+"')
 
 
 def has_stars(step: Step) -> bool:
-    """Returns whether a command or its undo would write stars in place of a secret, as a patch of the CIB
-    can."""
+    """Returns whether a command or its undo, such as a CIB patch, would write stars for a secret."""
     return isinstance(step, Run) and any(map(_STARS.search, (*step.do, *step.undo)))
 
 
 def unmasked(step: Step) -> Step:
-    """Raises RefusedError if the step changes a secret, or a line that has one."""
+    """Returns the step for the unmasked file. Raises RefusedError if it changes a line with a secret."""
     if has_stars(step):
         raise RefusedError(IN_A_COMMAND)
     if not isinstance(step, WriteFile) or step.before is None or _STAR not in step.before:
         return step
-    found = disk.look(step.path)
-    if found is None or found.data == step.before or not _hides(step.before, found.data):
+    file = disk.look(step.path)
+    if file is None or file.data == step.before or not _hides(step.before, file.data):
         return step
     if step.after is None:
-        return step._replace(before=found.data)
-    real, seen, wanted = (one.split(b"\n") for one in (found.data, step.before, step.after))
-    hidden = {line for number, line in enumerate(seen) if line != real[number]}
+        return step._replace(before=file.data)
+    real, masked, wanted = (data.split(b"\n") for data in (file.data, step.before, step.after))
+    hidden = {line for number, line in enumerate(masked) if line != real[number]}
     lines = []
-    for kind, start, end, first, last in SequenceMatcher(None, seen, wanted, False).get_opcodes():
+    for kind, start, end, first, last in SequenceMatcher(None, masked, wanted, False).get_opcodes():
         if kind == "equal":
             lines += real[start:end]
-        elif hidden.intersection(seen[start:end] + wanted[first:last]):
+        elif hidden.intersection(masked[start:end] + wanted[first:last]):
             raise RefusedError(
                 f"{step.path}: the change affects a line with a secret, which does not leave the node;"
                 " edit the file there"
             )
         else:
             lines += wanted[first:last]
-    return step._replace(before=found.data, after=b"\n".join(lines))
+    return step._replace(before=file.data, after=b"\n".join(lines))
 
 
 def _hides(masked: bytes, real: bytes) -> bool:
-    """Masks keep the length of each line."""
+    """Returns whether `masked` is `real` with stars. Masking keeps the length of each line."""
     same_lines = list(map(len, masked.split(b"\n"))) == list(map(len, real.split(b"\n")))
     return same_lines and all(byte in (_STAR, real[at]) for at, byte in enumerate(masked))
 
-
-# Runs on the node that gets a file, under Python 3.6: what hadoctor orders, and the repair that
-# installs it. A key never travels through hadoctor.
 
 SSH = (
     "-T",
@@ -218,15 +213,15 @@ class Content(NamedTuple):
 
 
 class Origin(NamedTuple):
-    """Where the correct file is."""
-
     node: str
     path: str
     addresses: tuple[str, ...] = ()
-    """To try if ssh does not reach the node by its name."""
+    """The addresses to try if ssh does not reach the node by its name."""
 
 
 class Order(NamedTuple):
+    """An order to install the file of another node. A key never travels through hadoctor."""
+
     title: str
     path: str
     before: Content | None
@@ -234,22 +229,22 @@ class Order(NamedTuple):
     after: Content
     origin: Origin
     mode: int
-    """For a new file. An existing key also gets it, if other users could read that."""
+    """The mode of a new file. An existing key also gets it, if other users can read that key."""
     check: Argv = ()
 
 
 def installation(order: Order, data: bytes) -> Repair:
-    found = disk.look(order.path)
-    before = found.data if found else None
+    file = disk.look(order.path)
+    before = file.data if file else None
     if not _matches(before, order.before):
         raise RefusedError(f"{order.path}: has changed since the plan")
     if not _matches(data, order.after):
         raise RefusedError(f"the file from {order.origin.node} is not the one that was compared")
     access = Access(order.mode, str(os.geteuid()), str(os.getegid()))
     write = WriteFile(order.path, before, data, access, order.check)
-    if found is None or order.mode & 0o077:
+    if file is None or order.mode & 0o077:
         return Repair(order.title, (), (write,))
-    state = found.state
+    state = file.state
     old = Access(stat.S_IMODE(state.st_mode), str(state.st_uid), str(state.st_gid))
     if old.mode & 0o077 or old.owner != access.owner:
         # The new file inherits the permissions, which would reveal the cluster's key.
@@ -264,8 +259,7 @@ def _matches(data: bytes | None, content: Content | None) -> bool:
 
 
 def fetched(origin: Origin) -> bytes:
-    """The key, through this node's own ssh. What ssh prints on standard output never gets into a
-    message."""
+    """Fetches a key with this node's own ssh. No error message contains ssh's standard output."""
     ssh = find("ssh", frozenset(("ssh",)))
     if isinstance(ssh, Unknown):
         raise RefusedError(ssh.why)
@@ -275,14 +269,14 @@ def fetched(origin: Origin) -> bytes:
     by_address = ((alias, "--", address) for address in origin.addresses if is_host(address))
     failures = []
     for destination in (("--", origin.node), *by_address):
-        ran = run((ssh, *SSH, *destination, command), FETCH_LIMIT)
-        if isinstance(ran, Unknown):
-            failures.append(ran.why)
-        elif not ran.ok:
-            failures.append(ran.err.strip().rpartition("\n")[2][:200] or f"exit code {ran.code}")
+        proc = run((ssh, *SSH, *destination, command), FETCH_LIMIT)
+        if isinstance(proc, Unknown):
+            failures.append(proc.why)
+        elif not proc.ok:
+            failures.append(proc.err.strip().rpartition("\n")[2][:200] or f"exit code {proc.code}")
         else:
             try:
-                return base64.b64decode(ran.out.rpartition("\n")[2], validate=True)
+                return base64.b64decode(proc.out.rpartition("\n")[2], validate=True)
             except ValueError:
                 failures.append("the answer is not a key")
     raise RefusedError(failures[0])

@@ -1,5 +1,7 @@
-"""Changes of the live CIB: as steps of a repair, as commands for a human, and what the scheduler makes
-of them."""
+"""Changes of the live CIB: as steps of a repair, as shell commands, and as the scheduler predicts them.
+
+A patch is a single update of the CIB, so the cluster reacts only once. Pacemaker 1.1.12 and later support
+patches, and reject one whose result violates the schema."""
 
 from __future__ import annotations
 
@@ -17,13 +19,7 @@ from hadoctor.scheduler.status import STANDBY
 from hadoctor.scheduler.transition import Action
 from hadoctor.util.secrets import masked
 
-# Changes elements of the live CIB with one patch, and restores them with another one.
-#
-# A patch is a single update of the CIB, so the cluster reacts only once. Pacemaker 1.1.12 and later
-# support patches, and reject one whose result violates the schema.
-
 PATCH_LIMIT = 15.0
-"""Timeout of cibadmin in seconds."""
 SETTLED = 300
 """Seconds for the cluster to finish its reaction to a change."""
 CONFIGURATION = "configuration"
@@ -38,21 +34,20 @@ class _OtherwiseError(Exception):
 
 
 def patch_steps(before: bytes, after: bytes, section: str = CONFIGURATION) -> tuple[Run, ...]:
-    """The patch that changes a section, and a step that waits until the cluster has reacted. Empty
-    if the change cannot be expressed element by element."""
+    """Returns a step that patches a section and one that waits, or nothing if no patch can express it."""
     try:
         old, new, path = _section(before, section), _section(after, section), f"/cib/{section}"
-        there, back = list(_changes(old, new, path)), _changes(new, old, path)
+        do, undo = list(_changes(old, new, path)), _changes(new, old, path)
         patch = Run(
-            _patch_command(there), _patch_command(back), _done(old, new, path), limit=PATCH_LIMIT
+            _patch_command(do), _patch_command(undo), _done(old, new, path), limit=PATCH_LIMIT
         )
     except (_OtherwiseError, ET.ParseError):
         return ()
-    return (patch, at_rest()) if there else ()
+    return (patch, at_rest()) if do else ()
 
 
 def at_rest() -> Run:
-    """Waits until the cluster is idle, after a change and before its undo."""
+    """Returns a step that waits until the cluster is idle, after a change and before its undo."""
     wait = ("crm_resource", "--wait", f"--timeout={SETTLED}s")
     return Run(wait, wait, limit=SETTLED + 10.0)
 
@@ -62,13 +57,13 @@ def changes_of(patch: Argv) -> list[ET.Element]:
 
 
 def difference(run: Run) -> list[str]:
-    """What a patch changes, for people: old elements with -, new ones with +; empty for other commands."""
+    """Returns the old (-) and new (+) elements of a patch as lines; nothing for other commands."""
     if run.do[: len(_PATCH)] != _PATCH:
         return []
     return [
-        f"{sign}{ET.tostring(one, encoding='unicode')}"
+        f"{sign}{ET.tostring(element, encoding='unicode')}"
         for sign, patch in (("-", run.undo), ("+", run.do))
-        for one in _written(patch)
+        for element in _written(patch)
     ]
 
 
@@ -81,10 +76,10 @@ def _written(patch: Argv) -> Iterator[ET.Element]:
 def _section(cib: bytes, name: str) -> ET.Element:
     # The position of an element counts comments, too.
     parser = ET.XMLParser(target=ET.TreeBuilder(insert_comments=True))
-    found = ET.fromstring(cib, parser).find(name)
-    if found is None:
+    section = ET.fromstring(cib, parser).find(name)
+    if section is None:
         raise _OtherwiseError
-    return found
+    return section
 
 
 def _changes(old: ET.Element, new: ET.Element, path: str) -> Iterator[ET.Element]:
@@ -93,13 +88,13 @@ def _changes(old: ET.Element, new: ET.Element, path: str) -> Iterator[ET.Element
     if (old.text or "").strip() != (new.text or "").strip():
         raise _OtherwiseError
     before, after = _children(old), _children(new)
-    stay = [key for key in before if key in after]
-    if stay != [key for key in after if key in before]:
+    common = [key for key in before if key in after]
+    if common != [key for key in after if key in before]:
         raise _OtherwiseError
     for key, (_, child) in before.items():
         if key not in after:
             yield ET.Element("change", operation="delete", path=path + _step(child))
-    for key in stay:
+    for key in common:
         yield from _changes(before[key][1], after[key][1], path + _step(after[key][1]))
     for key, (position, child) in after.items():
         if key not in before:
@@ -108,25 +103,24 @@ def _changes(old: ET.Element, new: ET.Element, path: str) -> Iterator[ET.Element
             yield change
 
 
-def _children(one: ET.Element) -> dict[tuple[str, str], tuple[int, ET.Element]]:
-    """By tag and id, with their positions."""
-    found: dict[tuple[str, str], tuple[int, ET.Element]] = {}
-    for position, child in enumerate(one):
+def _children(parent: ET.Element) -> dict[tuple[str, str], tuple[int, ET.Element]]:
+    children: dict[tuple[str, str], tuple[int, ET.Element]] = {}
+    for position, child in enumerate(parent):
         if isinstance(child.tag, str):
             key = child.tag, child.get("id", "")
-            if key in found:
+            if key in children:
                 raise _OtherwiseError
-            found[key] = position, child
-    return found
+            children[key] = position, child
+    return children
 
 
-def _step(one: ET.Element) -> str:
-    identity = one.get("id")
-    return f"/{one.tag}" + (f"[@id={_quoted(identity)}]" if identity else "")
+def _step(element: ET.Element) -> str:
+    identity = element.get("id")
+    return f"/{element.tag}" + (f"[@id={_quoted(identity)}]" if identity else "")
 
 
 def _quoted(text: str) -> str:
-    """As an XPath string, which has no escapes."""
+    """Quotes a text as an XPath string, which has no escapes."""
     if "'" not in text:
         return f"'{text}'"
     if '"' in text:
@@ -136,21 +130,21 @@ def _quoted(text: str) -> str:
 
 def _modified(old: ET.Element, new: ET.Element, path: str) -> ET.Element:
     change = ET.Element("change", operation="modify", path=path)
-    listed = ET.SubElement(change, "change-list")
+    change_list = ET.SubElement(change, "change-list")
     for name in dict.fromkeys((*old.attrib, *new.attrib)):
         value = new.get(name)
         if value is None:
-            ET.SubElement(listed, "change-attr", name=name, operation="unset")
+            ET.SubElement(change_list, "change-attr", name=name, operation="unset")
         elif value != old.get(name):
-            ET.SubElement(listed, "change-attr", name=name, operation="set", value=value)
+            ET.SubElement(change_list, "change-attr", name=name, operation="set", value=value)
     ET.SubElement(ET.SubElement(change, "change-result"), new.tag, new.attrib)
     return change
 
 
-def _whole(one: ET.Element) -> ET.Element:
-    copy = ET.fromstring(ET.tostring(one))
-    for each in copy.iter():
-        each.text = each.tail = None
+def _whole(element: ET.Element) -> ET.Element:
+    copy = ET.fromstring(ET.tostring(element))
+    for descendant in copy.iter():
+        descendant.text = descendant.tail = None
     return copy
 
 
@@ -161,66 +155,70 @@ def _patch_command(changes: Iterator[ET.Element] | list[ET.Element]) -> Argv:
 
 
 def _done(old: ET.Element, new: ET.Element, path: str) -> Argv:
-    """A command that succeeds only if the CIB has all new elements and none of the old ones."""
+    """Returns a command that succeeds only if the CIB has all new elements and none of the old ones."""
     conditions = list(_conditions(old, new))
     query = f"{path}[{' and '.join(conditions)}]"
     return ("cibadmin", "--query", "--xpath", query)
 
 
 def _conditions(old: ET.Element, new: ET.Element) -> Iterator[str]:
-    """For added and removed elements it is enough to check whether they exist."""
-    was, will = _by_id(old), _by_id(new)
-    for key, one in was.items():
-        if key not in will:
-            yield f"not(.//{one.tag}[@id={_quoted(key[1])}])"
-        elif one.attrib != will[key].attrib:
-            pairs = " and ".join(f"@{n}={_quoted(v)}" for n, v in will[key].attrib.items())
-            missing = "".join(f" and not(@{n})" for n in one.attrib if n not in will[key].attrib)
-            yield f".//{one.tag}[{pairs}{missing}]"
-    for key, one in will.items():
-        if key not in was:
-            yield f".//{one.tag}[@id={_quoted(key[1])}]"
+    """Yields XPath conditions for the change. Added and removed elements are only tested for existence."""
+    before, after = _by_id(old), _by_id(new)
+    for key, item in before.items():
+        if key not in after:
+            yield f"not(.//{item.tag}[@id={_quoted(key[1])}])"
+        elif item.attrib != after[key].attrib:
+            pairs = " and ".join(
+                f"@{attr}={_quoted(text)}" for attr, text in after[key].attrib.items()
+            )
+            missing = "".join(
+                f" and not(@{attr})" for attr in item.attrib if attr not in after[key].attrib
+            )
+            yield f".//{item.tag}[{pairs}{missing}]"
+    for key, item in after.items():
+        if key not in before:
+            yield f".//{item.tag}[@id={_quoted(key[1])}]"
 
 
 def _by_id(root: ET.Element) -> dict[tuple[str, str], ET.Element]:
     return {
-        (str(one.tag), one.get("id", "")): one
-        for one in root.iter()
-        if isinstance(one.tag, str) and one.get("id")
+        (str(element.tag), element.get("id", "")): element
+        for element in root.iter()
+        if isinstance(element.tag, str) and element.get("id")
     }
 
 
 # A change of the CIB as commands that people can read and type. Repairs use a patch instead.
 
 LONGEST = 240
-"""Characters of a command. A larger change is easier to make in an editor."""
+"""The maximum length of a printed command. A larger change is easier to make in an editor."""
 
 
 def instructions(patch: Run, before: bytes, after: bytes, shell: Shell) -> Iterator[str]:
-    """The lines of a procedure. They follow a condition, and so have no `$`."""
-    there = commands(patch.do, before, shell)
+    """Yields the lines of a procedure for a patch. They follow a condition, and so have no `$`."""
+    forward = commands(patch.do, before, shell)
     # The shells reject an old value that is invalid, and choose their own ids.
-    back = commands(patch.undo, after, Shell.NONE)
-    if not there:
+    backward = commands(patch.undo, after, Shell.NONE)
+    if not forward:
         yield f"  {shell.edit}"
         yield "Remove what is marked with -, and add what is marked with +:"
         yield from (f"  {line}" for line in difference(patch))
         return
-    yield from (f"  {command}" for command in there)
-    if back:
+    yield from (f"  {command}" for command in forward)
+    if backward:
         yield "To undo it:"
-        yield from (f"  {command}" for command in back)
+        yield from (f"  {command}" for command in backward)
 
 
 def commands(patch: Argv, cib: bytes, shell: Shell) -> list[str]:
-    """One command for each change. Empty if that is not safe: the cluster would react to half of
-    the change, or a password would be printed as stars."""
+    """Returns one shell command for each change, or nothing if that is unsafe: the cluster would react to
+    half of the change, or a password would be printed as stars."""
     root, changes = ET.fromstring(cib), changes_of(patch)
     text = patch[-1].encode()
     if len({change.get("operation") for change in changes}) > 1 or masked(text) != text:
         return []
-    found = [_shell_command(change, root, shell) for change in changes]
-    return found if all(0 < len(command) <= LONGEST for command in found) else []
+    lines = [_shell_command(change, root, shell) for change in changes]
+    return lines if all(0 < len(command) <= LONGEST for command in lines) else []
 
 
 def _shell_command(change: ET.Element, root: ET.Element, shell: Shell) -> str:
@@ -232,17 +230,17 @@ def _shell_command(change: ET.Element, root: ET.Element, shell: Shell) -> str:
         return _created(change, element, root, path, shell)
     if change.get("operation") == "delete":
         return _deleted(element, root, path, shell)
-    values = {one.get("name", ""): one.get("value") for one in change.iter("change-attr")}
+    values = {attr.get("name", ""): attr.get("value") for attr in change.iter("change-attr")}
     if element.tag == "nvpair" and list(values) == ["value"]:
-        named = _pair(root, f"{path}/..", element.get("name", ""), values["value"], shell)
-        if named:
-            return named
+        command = _pair(root, f"{path}/..", element.get("name", ""), values["value"], shell)
+        if command:
+            return command
     new = {name: value for name, value in values.items() if value is not None}
     if len(new) == len(values):
         return _cibadmin("--modify", ET.Element(element.tag, {"id": element.get("id", ""), **new}))
     # Only a replacement can remove an attribute.
-    whole = change.findall("change-result/*")[0]
-    return "" if len(element) else _cibadmin("--replace", whole)
+    replacement = change.findall("change-result/*")[0]
+    return "" if len(element) else _cibadmin("--replace", replacement)
 
 
 def _created(
@@ -250,9 +248,9 @@ def _created(
 ) -> str:
     (new,) = change
     if new.tag == "nvpair" and (
-        named := _pair(root, path, new.get("name", ""), new.get("value", ""), shell)
+        command := _pair(root, path, new.get("name", ""), new.get("value", ""), shell)
     ):
-        return named
+        return command
     # cibadmin appends, but the order of members and sets has a meaning.
     ordered = new.tag in ("primitive", "resource_ref", "resource_set")
     if ordered and int(change.get("position", "0")) < len(parent):
@@ -273,15 +271,14 @@ def _deleted(element: ET.Element, root: ET.Element, path: str, shell: Shell) -> 
     if element in root.findall("configuration/constraints/*"):
         return shell.delete_constraint(element.get("id", ""))
     if element.tag == "nvpair" and (
-        named := _pair(root, f"{path}/..", element.get("name", ""), None, shell)
+        command := _pair(root, f"{path}/..", element.get("name", ""), None, shell)
     ):
-        return named
+        return command
     return sh("cibadmin --delete --xpath {}", _xpath(path))
 
 
 def _pair(root: ET.Element, path: str, name: str, value: str | None, shell: Shell) -> str:
-    """Sets or deletes (None) a value by name, in the set at `path`. Empty if the tools could choose
-    another set."""
+    """Returns the command to set or delete (None) a value at `path`; empty if it might hit another set."""
     (pairs,), (owner,) = root.findall(path), root.findall(f"{path}/..")
     same = [pair for pair in pairs if pair.get("name") == name]
     plain = all(pair.tag == "nvpair" for pair in pairs) and len(same) <= 1
@@ -302,16 +299,16 @@ def _pair(root: ET.Element, path: str, name: str, value: str | None, shell: Shel
     return shell.set_meta(resource, name, value)
 
 
-def _only_here(root: ET.Element, owner: ET.Element, name: str, own: list[ET.Element]) -> bool:
-    """crm_resource changes the attribute of a parent or a member instead, if that has one."""
+def _only_here(root: ET.Element, owner: ET.Element, name: str, pairs: list[ET.Element]) -> bool:
+    """Returns whether no parent or member has the attribute: crm_resource would change that one instead."""
     for top in root.iterfind("configuration/resources/*"):
         if owner.tag in ("primitive", "group") and owner in top.iter():
-            return [one for one in top.iter("nvpair") if one.get("name") == name] == own
+            return [pair for pair in top.iter("nvpair") if pair.get("name") == name] == pairs
     return False
 
 
 def _xpath(path: str) -> str:
-    """From the last element that has an id."""
+    """Shortens a path so that it starts at the last element that has an id."""
     last = path.rpartition("[@id=")[0].rfind("/")
     return "/" + path[max(last, 1) :].replace("'", '"')
 
@@ -321,7 +318,6 @@ def _cibadmin(action: str, element: ET.Element) -> str:
 
 
 SCHEDULER_LIMIT = 20.0
-"""Seconds."""
 _STARTS = ("start", "promote", "monitor", "probe", "notify", "cancel", "reload")
 
 
@@ -330,12 +326,10 @@ class Outlook(NamedTuple):
     """One line for each action; empty if nothing happens."""
     disruption: Disruption
     touched: frozenset[str] = frozenset()
-    """The affected resources."""
 
 
 def outlook(before: bytes, after: bytes, world: World | None = None) -> Outlook | str:
-    """The actions after the change; or why they are unknown. `world`: where the CIB is from, as only
-    that node has its passwords."""
+    """Returns the actions after a change, or why they are unknown. Only `world` has the CIB's passwords."""
     try:
         with Scheduler(SCHEDULER_LIMIT, world.route if world else None) as scheduler:
             _, transition = preview(scheduler, before, after, steps=1)
@@ -354,15 +348,13 @@ def _disruption(action: Action) -> Disruption:
     return Disruption.RESTART if action.task.lower().split()[0] in _STARTS else Disruption.FAILOVER
 
 
-# The only change that a drill makes: a node's transient attribute `standby`, which disappears when
-# the node restarts. Like any repair, it is written to the journal first and guarded by a timer.
+# A drill only sets the transient attribute `standby`, which disappears when the node restarts.
 
 LIMIT = 20.0
-"""Timeout of the command in seconds."""
 
 
-def _command(node: str, *what: str) -> Argv:
-    return ("crm_attribute", "--node", node, "--name", STANDBY, "--lifetime", "reboot", *what)
+def _command(node: str, *options: str) -> Argv:
+    return ("crm_attribute", "--node", node, "--name", STANDBY, "--lifetime", "reboot", *options)
 
 
 def standby_command(node: str) -> Argv:
@@ -370,7 +362,7 @@ def standby_command(node: str) -> Argv:
 
 
 def online_command(node: str) -> Argv:
-    """Ends the standby; does nothing if the node is not on standby."""
+    """Returns the command that ends a standby; it does nothing if the node is not on standby."""
     return _command(node, "--delete")
 
 

@@ -1,5 +1,6 @@
-"""Reads and replaces single files and symbolic links, safely against somebody who swaps a name
-meanwhile."""
+"""Reads and replaces single files and symbolic links, safely against somebody who swaps a name.
+
+All writes are relative to the opened folder, and a symbolic link at the end of a path is not followed."""
 
 from __future__ import annotations
 
@@ -15,22 +16,15 @@ from typing import NamedTuple
 
 from hadoctor.repair.step import LinkRecord, Saved
 
-# Everything is relative to the opened folder, and a symbolic link at the end of a path is not
-# followed: so nobody can redirect a step by replacing a name.
-
 FOLDER = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
-"""Flags for opening a folder."""
 SIZE_MAX = 16 * 1024 * 1024
-"""Largest file that a repair may change, in bytes."""
 
 
 class RefusedError(Exception):
-    """Something is not as expected, so nothing was done. The text says what, in lower case."""
+    """Nothing was done because the state is not as expected. The message says why, in lower case."""
 
 
 class There(NamedTuple):
-    """An existing file."""
-
     data: bytes
     state: os.stat_result
     attributes: dict[str, str]
@@ -53,8 +47,6 @@ class There(NamedTuple):
 
 
 class Making(NamedTuple):
-    """The attributes of a new file."""
-
     mode: int
     owner: int
     group: int
@@ -87,7 +79,7 @@ def _words(error: OSError) -> str:
 
 
 def look(path: str) -> There | None:
-    """The regular file at a path; None if nothing exists there. Raises RefusedError for anything else."""
+    """Returns the regular file at a path, or None if it is missing. Raises RefusedError otherwise."""
     with told(path):
         try:
             handle = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW | os.O_CLOEXEC)
@@ -113,11 +105,11 @@ def _attributes(handle: int) -> dict[str, str]:
         names = os.listxattr(handle)
     except OSError:  # a file system without attributes
         return {}
-    found = {}
+    attributes = {}
     for name in names:
         with contextlib.suppress(OSError):
-            found[name] = base64.b64encode(os.getxattr(handle, name)).decode()
-    return found
+            attributes[name] = base64.b64encode(os.getxattr(handle, name)).decode()
+    return attributes
 
 
 @contextlib.contextmanager
@@ -139,25 +131,25 @@ def folder_of(path: str, owner: int = 0) -> Iterator[int]:
 
 
 class Draft:
-    """A new file next to its final place, complete and on disk. `put` moves it there, `drop` deletes it."""
+    """A new file next to its final place. `put` moves it there, `drop` deletes it."""
 
     def __init__(self, folder: int, path: str, temporary: str) -> None:
         self.folder = folder
         self.name = os.path.basename(path)
         self.temporary = temporary
 
-    def write(self, data: bytes, like: Making) -> None:
+    def write(self, data: bytes, attributes: Making) -> None:
         flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC
         handle = os.open(self.temporary, flags, 0o600, dir_fd=self.folder)
         with os.fdopen(handle, "wb") as stream:
             stream.write(data)
             stream.flush()
-            os.fchown(handle, like.owner, like.group)
-            os.fchmod(handle, like.mode)
-            for name, value in like.attributes.items():
+            os.fchown(handle, attributes.owner, attributes.group)
+            os.fchmod(handle, attributes.mode)
+            for name, value in attributes.attributes.items():
                 os.setxattr(handle, name, base64.b64decode(value))
-            if like.modified is not None:
-                os.utime(handle, ns=(like.modified, like.modified))
+            if attributes.modified is not None:
+                os.utime(handle, ns=(attributes.modified, attributes.modified))
             os.fsync(handle)
 
     def put(self) -> None:
@@ -170,23 +162,22 @@ class Draft:
 
 
 @contextlib.contextmanager
-def draft(path: str, temporary: str, data: bytes, like: Making) -> Iterator[Draft]:
-    """A draft of the file at a path, under a temporary name in the same folder. It is always
-    deleted at the end; a draft that an earlier run has left is deleted first."""
+def draft(path: str, temporary: str, data: bytes, attrs: Making) -> Iterator[Draft]:
+    """Writes a temporary file next to `path`, replacing any stale one, and always deletes it at the end."""
     with folder_of(path) as folder, told(path):
-        made = Draft(folder, path, temporary)
-        made.drop()
+        temp = Draft(folder, path, temporary)
+        temp.drop()
         try:
-            made.write(data, like)
-            yield made
+            temp.write(data, attrs)
+            yield temp
         finally:
-            made.drop()
+            temp.drop()
 
 
-def put_file(path: str, temporary: str, data: bytes, like: Making) -> None:
+def put_file(path: str, temporary: str, data: bytes, attributes: Making) -> None:
     """Replaces or creates a file atomically."""
-    with draft(path, temporary, data, like) as made:
-        made.put()
+    with draft(path, temporary, data, attributes) as temp:
+        temp.put()
 
 
 def remove(path: str) -> None:
@@ -196,13 +187,11 @@ def remove(path: str) -> None:
 
 
 def forget(path: str, temporary: str) -> None:
-    """Deletes a draft that a killed run has left."""
     with contextlib.suppress(RefusedError, OSError), folder_of(path) as folder:
         os.unlink(temporary, dir_fd=folder)
 
 
 def access(path: str) -> tuple[int, int, int]:
-    """Mode, owner and group of a file or folder."""
     with opened(path) as handle:
         return _access(handle)
 
@@ -217,7 +206,7 @@ def set_access(path: str, wanted: tuple[int, int, int], known: list[tuple[int, i
         if _access(handle) == wanted:
             return
         with told(path):
-            # The mode first, as it may remove rights; again, as chown clears some bits.
+            # Set the mode first, as it may remove rights, and again afterwards, as chown clears some bits.
             os.fchmod(handle, mode)
             os.fchown(handle, owner, group)
             os.fchmod(handle, mode)
@@ -244,19 +233,16 @@ def opened(path: str) -> Iterator[int]:
         os.close(handle)
 
 
-# The symbolic links that start units at boot: finds them and restores them.
-
-
 def find_links(folders: Iterable[str]) -> dict[str, str]:
-    """The links in folders and their direct subfolders, with their targets."""
-    found: dict[str, str] = {}
+    """Returns the symbolic links in these folders and their direct subfolders, with their targets."""
+    links: dict[str, str] = {}
     for folder in folders:
-        for below in (folder, *_folders(folder)):
-            with contextlib.suppress(OSError), os.scandir(below) as entries:
+        for directory in (folder, *_folders(folder)):
+            with contextlib.suppress(OSError), os.scandir(directory) as entries:
                 for entry in entries:
                     if entry.is_symlink():
-                        found[entry.path] = os.readlink(entry.path)
-    return found
+                        links[entry.path] = os.readlink(entry.path)
+    return links
 
 
 def _folders(folder: str) -> list[str]:
@@ -274,7 +260,7 @@ def link_changes(before: Mapping[str, str], after: Mapping[str, str]) -> tuple[L
 
 
 def link_target(path: str) -> str | None:
-    """The target of a link; None if nothing exists there. Raises RefusedError for anything else."""
+    """Returns the target of a link, or None if it is missing. Raises RefusedError if it is not a link."""
     try:
         return os.readlink(path)
     except FileNotFoundError:
@@ -284,25 +270,25 @@ def link_target(path: str) -> str | None:
 
 
 def restore_links(
-    records: Iterable[LinkRecord], there: Mapping[str, str], folders: Iterable[str], temporary: str
+    records: Iterable[LinkRecord], prior: Mapping[str, str], folders: Iterable[str], temporary: str
 ) -> bool:
-    """Restores links after the undo command: those in the records as they were before the repair, all
-    others as they were before that command (`there`). Returns whether anything was left to do."""
+    """Restores links after the undo command: those in `records` as they were before the repair, all others
+    as in `prior`. Returns whether any link had to be changed."""
     wanted = {record.link: record.before for record in records}
-    for one in link_changes(there, find_links(folders)):
-        wanted.setdefault(one.link, one.before)
-    left = [path for path, target in wanted.items() if put_link(path, temporary, target)]
-    return bool(left)
+    for change in link_changes(prior, find_links(folders)):
+        wanted.setdefault(change.link, change.before)
+    changed = [path for path, target in wanted.items() if put_link(path, temporary, target)]
+    return bool(changed)
 
 
 def put_link(path: str, temporary: str, wanted: str | None) -> bool:
-    """Creates or removes a link; False if it is already right."""
+    """Creates or removes a link. Returns False if it is already right."""
     if link_target(path) == wanted:
         return False
     folder = os.path.dirname(path)
     if wanted is not None and not os.path.isdir(folder):
-        with folder_of(folder) as above, told(folder):
-            os.mkdir(os.path.basename(folder), 0o755, dir_fd=above)
+        with folder_of(folder) as parent, told(folder):
+            os.mkdir(os.path.basename(folder), 0o755, dir_fd=parent)
     with folder_of(path) as handle, told(path):
         if wanted is None:
             os.unlink(os.path.basename(path), dir_fd=handle)

@@ -34,22 +34,15 @@ from hadoctor.source import Source
 from hadoctor.target import DEFAULTS, Target
 from hadoctor.util.secrets import KEY_MIN, Masks
 
-# Decides which version of a file is correct, by the majority and by what is running.
-#
-# A wrong choice spreads a mistake to the whole cluster, so any doubt leaves the choice to a human.
-
 
 class Version(NamedTuple):
-    """Copies of a file that mean the same."""
+    """Equivalent copies of a file. `number` is their config_version; a `defect` forbids distributing it."""
 
     nodes: tuple[str, ...]
-    """The nodes that have it on disk."""
     running: tuple[str, ...] = ()
     """The nodes that have quorum and run with it, whatever is on their disks."""
     number: int = 0
-    """Its config_version."""
     defect: str = ""
-    """Why it must not be distributed."""
 
     @property
     def names(self) -> str:
@@ -66,13 +59,16 @@ class Undecided(NamedTuple):
 
 
 def choose(versions: Sequence[Version], unseen: int, *, proven: bool) -> Chosen | Undecided:
-    """`unseen`: the number of nodes whose file is unknown. `proven`: whether corosync itself has
-    reported what it runs with. Only then can that decide without a majority."""
+    """Chooses the correct version, by the majority and by what is running.
+
+    A wrong choice spreads a mistake to the whole cluster, so any uncertainty leaves it to a human. `unseen`
+    counts the nodes whose file is unknown. `proven` means that corosync itself has reported what it runs
+    with; only then can that decide without a majority."""
     usable = [version for version in versions if not version.defect]
     if not usable:
         return Undecided("no node has a usable version")
-    best = max(usable, key=lambda one: (len(one.nodes), bool(one.running)))
-    rivals = [one for one in usable if one is not best]
+    best = max(usable, key=lambda version: (len(version.nodes), bool(version.running)))
+    rivals = [version for version in usable if version is not best]
     running = [rival for rival in rivals if rival.running]
     if running and not best.running:
         return Undecided(
@@ -83,7 +79,7 @@ def choose(versions: Sequence[Version], unseen: int, *, proven: bool) -> Chosen 
     if not decisive and len(best.nodes) <= sum(len(rival.nodes) for rival in rivals) + unseen:
         hidden = ", and not all nodes could be compared" if unseen else ""
         return Undecided(f"no version has a majority{hidden}")
-    newest = max(versions, key=lambda one: one.number)
+    newest = max(versions, key=lambda version: version.number)
     if newest.number > best.number:
         return Undecided(
             f"config_version is {newest.number} on {newest.names}, but {best.number} on"
@@ -105,18 +101,17 @@ class Host(NamedTuple):
     name: str
     facts: Facts
     release: Target
-    """Of its corosync."""
     python: tuple[int, int]
 
     @property
     def conf(self) -> CorosyncFile | None:
-        found = self.facts.get(CorosyncFile)
-        return None if isinstance(found, Unknown) else found
+        conf = self.facts.get(CorosyncFile)
+        return None if isinstance(conf, Unknown) else conf
 
     @property
     def key(self) -> FileState | None:
-        found = self.facts.get(Authkey)
-        return None if isinstance(found, Unknown) else found.file
+        authkey = self.facts.get(Authkey)
+        return None if isinstance(authkey, Unknown) else authkey.file
 
     @property
     def quorate(self) -> bool:
@@ -125,23 +120,23 @@ class Host(NamedTuple):
 
     def lacks(self, kind: type) -> bool:
         """Returns whether a file certainly does not exist."""
-        found: object = self.facts.get(kind)
-        return isinstance(found, Unknown) and found.kind is Missing.NO_FILE
+        fact: object = self.facts.get(kind)
+        return isinstance(fact, Unknown) and fact.kind is Missing.NO_FILE
 
     def drift(self, conf: CorosyncFile | None) -> tuple[drift.Difference, ...] | None:
-        """How its running corosync differs from a file; None if they cannot be compared."""
+        """Returns how the running corosync differs from a file, or None if they cannot be compared."""
         running = self.facts.get(RunningMap)
         if isinstance(running, Unknown) or not isinstance(conf, Corosync):
             return None
         return drift.differences(conf, running, self.facts.get(Sockets))
 
     def runs_with(self, conf: CorosyncFile) -> bool:
-        found = self.drift(conf)
-        return found is not None and not any(one.key.startswith(SHARED) for one in found)
+        diffs = self.drift(conf)
+        return diffs is not None and not any(diff.key.startswith(SHARED) for diff in diffs)
 
 
 def conf_versions(hosts: Sequence[Host]) -> tuple[Version, ...]:
-    """Comments, order and logging do not make a new version."""
+    """Returns the versions of corosync.conf. Comments, order and logging do not make a new version."""
     groups: dict[CorosyncFile, list[str]] = {}
     for host in hosts:
         if (conf := host.conf) is not None:
@@ -159,8 +154,7 @@ def conf_versions(hosts: Sequence[Host]) -> tuple[Version, ...]:
 
 
 def with_addresses(version: Version, hosts: Sequence[Host]) -> Version:
-    """Returns a version of corosync.conf with a defect if it gives a node an address that the host lacks,
-    and no cluster runs with it."""
+    """Marks a version as defective if no cluster runs with it and a host lacks its address in it."""
     conf = next(host.conf for host in hosts if host.name in version.nodes)
     if version.defect or version.running or not isinstance(conf, Corosync):
         return version
@@ -169,19 +163,15 @@ def with_addresses(version: Version, hosts: Sequence[Host]) -> Version:
         interfaces = known.get(node.label)
         for entry in node.addresses.values() if isinstance(interfaces, Interfaces) else ():
             assert isinstance(interfaces, Interfaces)
-            address = parse(entry.text)
+            ip = parse(entry.text)
             # An interface that is down, or has lost its address, is not the fault of the file.
-            if (
-                isinstance(address, Literal)
-                and interfaces.near(address)
-                and not interfaces.own(address)
-            ):
-                return version._replace(defect=f"{node.label} does not have the address {address}")
+            if isinstance(ip, Literal) and interfaces.near(ip) and not interfaces.own(ip):
+                return version._replace(defect=f"{node.label} does not have the address {ip}")
     return version
 
 
 def key_versions(hosts: Sequence[Host]) -> tuple[Version, ...]:
-    """Without keys that cannot be compared because they have no digest."""
+    """Returns the versions of the authkey. Skips keys that have no digest and cannot be compared."""
     groups: dict[tuple[int, str | None], list[Host]] = {}
     for host in hosts:
         if (key := host.key) is not None and (key.digest or key.size < KEY_MIN):
@@ -202,8 +192,7 @@ def encrypted(conf: CorosyncFile | None) -> bool:
 
 @lru_cache(maxsize=32)
 def rejection(text: bytes, release: Target) -> str:
-    """Returns why corosync rejects a file on any host; empty if it accepts it. Settings and suppressions do
-    not count."""
+    """Returns why corosync rejects a file on any host, if it does. Ignores settings and suppressions."""
     file = subject(Source(CONF, text), release)._replace(remarks=())
     report = run([file], chosen(), DEFAULTS._replace(corosync=release))
     return next((str(reported) for reported in report.findings if reported.finding.blocks), "")
@@ -222,15 +211,15 @@ def _number(conf: CorosyncFile) -> int:
     return conf.number("totem.config_version") or 0
 
 
-def _alike(one: CorosyncFile, other: CorosyncFile) -> bool:
-    if one.source.data == other.source.data:
+def _alike(conf: CorosyncFile, other: CorosyncFile) -> bool:
+    if conf.source.data == other.source.data:
         return True
     return (
-        isinstance(one, Corosync)
+        isinstance(conf, Corosync)
         and isinstance(other, Corosync)
-        and not (_defect(one) or _defect(other))
-        and _number(one) == _number(other)
-        and not any(differences(Cluster((one, other))))
+        and not (_defect(conf) or _defect(other))
+        and _number(conf) == _number(other)
+        and not any(differences(Cluster((conf, other))))
     )
 
 
@@ -241,13 +230,14 @@ _OWN = re.compile(r"totem\.(?:keyfile|interface\.\d+\.bindnetaddr)|(?:system|uid
 
 
 class Transfer(NamedTuple):
+    """The copy of a file to one node. `old` and `new` are the texts of corosync.conf; None for a key."""
+
     node: str
     order: Order
     doubt: str
-    """Why a human should agree to it."""
+    """Why a human should confirm the transfer; empty if it is certainly right."""
     old: bytes | None = None
     new: bytes | None = None
-    """The texts of corosync.conf; None for a key."""
 
     @property
     def is_key(self) -> bool:
@@ -255,23 +245,23 @@ class Transfer(NamedTuple):
 
     @property
     def disruption(self) -> Disruption:
-        """Installing a file disrupts nothing, but a doubtful one counts like the restart that uses it."""
+        """Returns RESTART if the transfer needs confirmation, as a restart will use the file; else NONE."""
         return Disruption.RESTART if self.doubt else Disruption.NONE
 
 
 class Unfit(NamedTuple):
-    """The file must not be copied to a node."""
+    """A node to which the file must not be copied."""
 
     node: str
     why: str
 
 
 def conf_transfer(source: Host, target: Host) -> Transfer | Unfit:
-    right, wrong = source.conf, target.conf
-    assert right is not None
-    if why := _stranger(source, target) or _conf_objection(right, target):
+    correct, current = source.conf, target.conf
+    assert correct is not None
+    if why := _stranger(source, target) or _conf_objection(correct, target):
         return Unfit(target.name, why)
-    new, old = right.source.data, wrong.source.data if wrong else None
+    new, old = correct.source.data, current.source.data if current else None
     order = Order(
         f"install the corosync.conf of {source.name} on {target.name}",
         CONF,
@@ -281,32 +271,32 @@ def conf_transfer(source: Host, target: Host) -> Transfer | Unfit:
         0o644,
         tested(FILE, target.release),
     )
-    doubt = "" if old is None or rejection(old, target.release) else _ON_PURPOSE
-    if source.quorate and not source.runs_with(right):
-        doubt = f"corosync on {source.name} does not run with this version"
-    return Transfer(target.name, order, doubt, old, new)
+    concern = "" if old is None or rejection(old, target.release) else _ON_PURPOSE
+    if source.quorate and not source.runs_with(correct):
+        concern = f"corosync on {source.name} does not run with this version"
+    return Transfer(target.name, order, concern, old, new)
 
 
 def key_transfer(source: Host, target: Host) -> Transfer | Unfit:
-    right, wrong, conf = source.key, target.key, target.conf or source.conf
-    assert right is not None
+    good, old, conf = source.key, target.key, target.conf or source.conf
+    assert good is not None
     if why := _stranger(source, target):
         return Unfit(target.name, why)
-    path = wrong.path if wrong else (conf and conf.text("totem.keyfile")) or AUTHKEY
-    if path not in (AUTHKEY, right.path):
+    path = old.path if old else (conf and conf.text("totem.keyfile")) or AUTHKEY
+    if path not in (AUTHKEY, good.path):
         # If totem.keyfile is the mistake, it may name any file of the node.
-        return Unfit(target.name, f"its key file is {path}, but {source.name} uses {right.path}")
+        return Unfit(target.name, f"its key file is {path}, but {source.name} uses {good.path}")
     entry = _entry(source, source)
-    addresses = [one.text for one in entry.addresses.values()] if entry else []
+    addresses = [address.text for address in entry.addresses.values()] if entry else []
     order = Order(
         f"install the authkey of {source.name} on {target.name}",
         path,
-        _key(wrong) if wrong else None,
-        _key(right),
-        Origin(source.name, right.path, tuple(addresses[:ADDRESSES_MAX])),
+        _key(old) if old else None,
+        _key(good),
+        Origin(source.name, good.path, tuple(addresses[:ADDRESSES_MAX])),
         0o400,
     )
-    return Transfer(target.name, order, _ON_PURPOSE if wrong and wrong.size >= KEY_MIN else "")
+    return Transfer(target.name, order, _ON_PURPOSE if old and old.size >= KEY_MIN else "")
 
 
 def may_be_masked(text: bytes) -> bool:
@@ -323,7 +313,6 @@ def _key(file: FileState) -> Content:
 
 
 def _entry(source: Host, host: Host) -> Node | None:
-    """The entry of a host in the nodelist of `source`."""
     conf = source.conf
     return Peer(host.name, "", host.facts, conf).node if isinstance(conf, Corosync) else None
 
@@ -332,27 +321,27 @@ def _stranger(source: Host, target: Host) -> str:
     """Returns why a host may belong to another cluster."""
     if _entry(source, target) is None:
         return f"it is not in the nodelist of {source.name}"
-    theirs = target.conf
-    works = isinstance(theirs, Corosync) and len(theirs.nodes) > 1 and target.quorate
-    if works and target.drift(theirs) == () and _entry(target, source) is None:
+    conf = target.conf
+    works = isinstance(conf, Corosync) and len(conf.nodes) > 1 and target.quorate
+    if works and target.drift(conf) == () and _entry(target, source) is None:
         return f"it runs in a cluster without {source.name}"
     return ""
 
 
-def _conf_objection(right: CorosyncFile, target: Host) -> str:
+def _conf_objection(correct: CorosyncFile, target: Host) -> str:
     if not reads_it(target.facts.get(Stack)):
         return "its corosync was started with another file"
-    if why := rejection(right.source.data, target.release):
+    if why := rejection(correct.source.data, target.release):
         return f"its corosync {target.release.name} would reject the file: {why}"
-    if right.entry("totem.nodeid"):
+    if correct.entry("totem.nodeid"):
         return "totem.nodeid must be different on each node"
-    ours, theirs = _own(right), _own(target.conf) if target.conf else {}
-    lost = [key for key, value in theirs.items() if ours.get(key) != value]
+    new, old = _own(correct), _own(target.conf) if target.conf else {}
+    lost = [key for key, value in old.items() if new.get(key) != value]
     return f"it would lose its own setting {lost[0]}" if lost else ""
 
 
 def _own(conf: CorosyncFile) -> dict[str, str]:
-    return {key: one.text for key, one in conf.cmap.entries.items() if _OWN.fullmatch(key)}
+    return {key: entry.text for key, entry in conf.cmap.entries.items() if _OWN.fullmatch(key)}
 
 
 PYTHON = (3, 10)
@@ -373,8 +362,6 @@ _CONF = _File("corosync.conf", CorosyncFile, "CLU001", conf_versions, conf_trans
 
 
 class Manual(NamedTuple):
-    """A transfer that is left to a human."""
-
     transfer: Transfer
     why: str
 
@@ -386,7 +373,6 @@ class Proposal(NamedTuple):
     code: str
     versions: tuple[Version, ...]
     missing: tuple[str, ...]
-    """The nodes without the file."""
     choice: Chosen | Undecided
     transfers: tuple[Transfer, ...] = ()
     manual: tuple[Manual, ...] = ()
@@ -396,33 +382,32 @@ class Proposal(NamedTuple):
 
     @property
     def doubtful(self) -> frozenset[str]:
-        """The nodes that may not have the correct file."""
-        right = self.choice.version if isinstance(self.choice, Chosen) else None
+        """Returns the nodes that may not have the correct file."""
+        correct = self.choice.version if isinstance(self.choice, Chosen) else None
         return frozenset(self.missing).union(
-            *(version.nodes for version in self.versions if version != right)
+            *(version.nodes for version in self.versions if version != correct)
         )
 
 
 def proposals(hosts: Sequence[Host], *, everywhere: bool = False) -> tuple[Proposal, ...]:
-    """The key comes first, because corosync cannot test a configuration without it.
+    """Returns a proposal for each file that differs; the key first, as corosync needs it for its test.
 
-    `everywhere`: also install on nodes with an old Python or corosync 2, and let the hosts' addresses
-    decide a tie, as --fix-cluster does.
-    """
+    With `everywhere` (--fix-cluster), nodes with an old Python or corosync 2 also get files, and the hosts'
+    addresses decide a tie."""
     inline = any(host.conf and host.conf.entry("totem.key") for host in hosts)
-    found = (_proposal(file, hosts, everywhere) for file in ((_CONF,) if inline else (_KEY, _CONF)))
-    return tuple(one for one in found if one is not None)
+    plans = (_proposal(file, hosts, everywhere) for file in ((_CONF,) if inline else (_KEY, _CONF)))
+    return tuple(plan for plan in plans if plan is not None)
 
 
 def unverified(transfer: Transfer, hosts: Sequence[Host]) -> str:
-    """Returns why a new look at the cluster does not confirm a transfer; empty if it does."""
-    both = (transfer.node, transfer.order.origin.node)
-    for name in both:
+    """Returns why a new poll of the cluster does not confirm a transfer; empty if it does."""
+    ends = (transfer.node, transfer.order.origin.node)
+    for name in ends:
         if all(host.name != name for host in hosts):
             return f"{name} no longer answers"
     versions = (_KEY if transfer.is_key else _CONF).versions(hosts)
-    same = any({*both} <= {*version.nodes} for version in versions)
-    return "" if same else f"the file still differs between {' and '.join(both)}"
+    same = any({*ends} <= {*version.nodes} for version in versions)
+    return "" if same else f"the file still differs between {' and '.join(ends)}"
 
 
 def _proposal(file: _File, hosts: Sequence[Host], everywhere: bool) -> Proposal | None:
@@ -433,41 +418,41 @@ def _proposal(file: _File, hosts: Sequence[Host], everywhere: bool) -> Proposal 
     if any(host.facts.get(Proxmox) == Proxmox(present=True) for host in hosts):
         why = f"Proxmox VE manages the files of corosync; its original is {PROXMOX}"
         return Proposal(file.name, file.code, versions, missing, Undecided(why))
-    seen = {*missing, *(name for version in versions for name in version.nodes)}
+    compared = {*missing, *(name for version in versions for name in version.nodes)}
     listed = (len(host.conf.nodes) for host in hosts if isinstance(host.conf, Corosync))
     # corosync does not reveal its key, and the file may have changed since it was read.
-    unseen = max((len(hosts), *listed)) - len(seen)
+    unseen = max((len(hosts), *listed)) - len(compared)
     choice = choose(versions, unseen, proven=file is _CONF)
     if isinstance(choice, Undecided) and file is _CONF and everywhere:
-        fit = tuple(with_addresses(version, hosts) for version in versions)
-        if isinstance(by_addresses := choose(fit, unseen, proven=True), Chosen):
-            versions, choice = fit, by_addresses
+        checked = tuple(with_addresses(version, hosts) for version in versions)
+        if isinstance(by_addresses := choose(checked, unseen, proven=True), Chosen):
+            versions, choice = checked, by_addresses
     proposal = Proposal(file.name, file.code, versions, missing, choice)
-    known = {host.name: host for host in hosts if host.name in seen}
+    known = {host.name: host for host in hosts if host.name in compared}
     if isinstance(choice, Undecided):
-        each = (_transfers(file, version, known) for version in versions if not version.defect)
-        fitting = (tuple(one for one in some if isinstance(one, Transfer)) for some in each)
+        groups = (_transfers(file, version, known) for version in versions if not version.defect)
+        fitting = (tuple(copy for copy in group if isinstance(copy, Transfer)) for group in groups)
         return proposal._replace(alternatives=tuple(filter(None, fitting)))
-    every = list(_transfers(file, choice.version, known))
+    copies = list(_transfers(file, choice.version, known))
     obstacles = {
-        one: _obstacle(one, known[one.node], everywhere)
-        for one in every
-        if isinstance(one, Transfer)
+        copy: _obstacle(copy, known[copy.node], everywhere)
+        for copy in copies
+        if isinstance(copy, Transfer)
     }
     return proposal._replace(
-        transfers=tuple(one for one, why in obstacles.items() if not why),
-        manual=tuple(Manual(one, why) for one, why in obstacles.items() if why),
-        unfit=tuple(one for one in every if isinstance(one, Unfit)),
+        transfers=tuple(copy for copy, why in obstacles.items() if not why),
+        manual=tuple(Manual(copy, why) for copy, why in obstacles.items() if why),
+        unfit=tuple(copy for copy in copies if isinstance(copy, Unfit)),
     )
 
 
-def _transfers(file: _File, right: Version, hosts: dict[str, Host]) -> Iterator[Transfer | Unfit]:
-    source = max((hosts[name] for name in right.nodes), key=_trust)
-    return (file.transfer(source, host) for name, host in hosts.items() if name not in right.nodes)
+def _transfers(file: _File, best: Version, hosts: dict[str, Host]) -> Iterator[Transfer | Unfit]:
+    source = max((hosts[name] for name in best.nodes), key=_trust)
+    return (file.transfer(source, host) for name, host in hosts.items() if name not in best.nodes)
 
 
 def _trust(host: Host) -> tuple[bool, bool, bool]:
-    """The best source has a nodelist, and runs with exactly its file."""
+    """Ranks a host as a source. The best one has a nodelist, and runs with exactly its file."""
     listed = isinstance(host.conf, Corosync) and len(host.conf.nodes) > 1
     return listed, host.quorate, host.drift(host.conf) == ()
 
@@ -478,16 +463,16 @@ def _obstacle(transfer: Transfer, target: Host, everywhere: bool) -> str:
     if everywhere:
         return ""
     if target.python < PYTHON:
-        has = ".".join(map(str, target.python))
-        return f"{target.name} has Python {has}, so only --fix-cluster installs it"
+        version = ".".join(map(str, target.python))
+        return f"{target.name} has Python {version}, so only --fix-cluster installs it"
     if not transfer.is_key and target.release.before("3.0"):
         return "corosync 2 has no option to test a new file, so only --fix-cluster installs it"
     return ""
 
 
 def commands(transfer: Transfer) -> tuple[str, str]:
-    """For root on the node that gets the file. The first command only copies it next to the old
-    one, so any other way of copying can replace it."""
+    """Returns root's commands for the receiver: a replaceable copy next to the old file, and the
+    install."""
     order = transfer.order
     node = order.origin.node
     mode = f"{order.mode:o}"

@@ -1,5 +1,4 @@
-"""The failover drill: puts a node of a running cluster on standby, measures the outage, and brings it
-back."""
+"""The failover drill: puts a node on standby, measures the outage, and brings the node back."""
 
 from __future__ import annotations
 
@@ -40,40 +39,36 @@ from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
 from hadoctor.scheduler.status import with_standby
 from hadoctor.target import Targets
 
-# Pacemaker's prediction for putting a node on standby. The scheduler knows neither agents nor
-# applications: only the drill itself shows whether a resource really starts on the other node.
-
 LIMIT = 60.0
-"""Seconds for all simulations together."""
 
 
 class Preview(NamedTuple):
+    """Pacemaker's prediction for a standby. Only the drill shows whether a resource really starts."""
+
     program: str
     """The scheduler and its version: `crm_simulate 2.1.5`."""
     before: ClusterState
     moves: tuple[Move, ...] = ()
     down: tuple[Down, ...] = ()
-    """Resources that would be down."""
     busy: bool = False
     """The cluster already has pending actions; nothing else is known then."""
     rests: bool = True
 
     def same(self, other: Preview) -> bool:
-        """Returns whether both make the same prediction."""
         return self[2:] == other[2:]
 
 
 def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> Preview:
-    """Raises SchedulerError if the scheduler gives no answer."""
+    """Predicts a standby of the node. Raises SchedulerError if the scheduler gives no answer."""
     with Scheduler(LIMIT) as scheduler:
         program = f"{NAME} {scheduler.version()}".strip()
         try:
             before, after = preview(scheduler, cib, with_standby(cib, node))
         except BusyError:
             return Preview(program, ClusterState(""), busy=True)
-        rest = without(after.state, node, pacemaker)
+        state = without(after.state, node, pacemaker)
         search = partial(reasons, scheduler, Situation(pacemaker, after.cib), gone=node)
-        missing = down(stopped(before, rest, pacemaker), rest, pacemaker, search)
+        missing = down(stopped(before, state, pacemaker), state, pacemaker, search)
     return Preview(
         program, before, moves(before, after.state, pacemaker), missing, rests=after.finished
     )
@@ -85,17 +80,15 @@ RUNTIME = "RUN"
 
 
 def blocking_errors(findings: Iterable[Reported]) -> Iterator[str]:
-    """Errors that rule out a drill."""
-    for one in findings:
-        about = one.code.startswith(RUNTIME) or layer(one.code) in LAYERS
-        if about and one.severity is Severity.ERROR:
-            yield f"{one} (override with --ignore {one.code})"
+    for error in findings:
+        counts = error.code.startswith(RUNTIME) or layer(error.code) in LAYERS
+        if counts and error.severity is Severity.ERROR:
+            yield f"{error} (override with --ignore {error.code})"
 
 
-def state_objections(seen: PacemakerStatus, node: str) -> Iterator[str]:
-    """Reasons in the state of the cluster not to put a node on standby."""
-    cluster = seen.cluster
-    yield from unready(cluster, seen.controller)
+def state_objections(polled: PacemakerStatus, node: str) -> Iterator[str]:
+    cluster = polled.cluster
+    yield from unready(cluster, polled.controller)
     if not cluster.dc:
         return
     if cluster.maintenance:
@@ -103,16 +96,16 @@ def state_objections(seen: PacemakerStatus, node: str) -> Iterator[str]:
     if cluster.stopped:
         yield "stop-all-resources is on"
     others = []
-    for one in cluster.nodes:
-        why = trouble(one)
-        if why and not (one.unclean or one.pending):
-            yield f"node '{one.name}' is {why}"
-        elif not why and one.type == "member" and one.name != node:
-            others.append(one.name)
+    for member in cluster.nodes:
+        why = trouble(member)
+        if why and not (member.unclean or member.pending):
+            yield f"node '{member.name}' is {why}"
+        elif not why and member.type == "member" and member.name != node:
+            others.append(member.name)
     if not others:
         yield f"no node could take over from '{node}'"
     yield from _resources(cluster)
-    if not seen.controller:
+    if not polled.controller:
         yield "cannot check whether the cluster is busy: its controller does not answer"
 
 
@@ -138,7 +131,7 @@ def fencing_objections(history: FenceHistory | Unknown) -> Iterator[str]:
 
 
 def quorum_objections(quorum: QuorumState | Unknown) -> Iterator[str]:
-    """A node on standby keeps its vote, so it is enough to have quorum now."""
+    """Yields an objection unless there is quorum now. That is enough, as a standby node keeps its vote."""
     if isinstance(quorum, Unknown):
         yield f"cannot check quorum: {quorum.why}"
     elif not quorum.quorate:
@@ -146,7 +139,7 @@ def quorum_objections(quorum: QuorumState | Unknown) -> Iterator[str]:
 
 
 def preview_objections(preview: Preview) -> Iterator[str]:
-    """Reasons in the scheduler's prediction, except resources that would be down."""
+    """Yields the objections in the scheduler's prediction, except resources that would be down."""
     if preview.busy:
         yield "the cluster is still busy"
     if not preview.rests:
@@ -157,13 +150,11 @@ class Leg(NamedTuple):
     """One half of a drill: putting the node on standby, or bringing it back."""
 
     seconds: float
-    """The time until the cluster had settled."""
     trips: Mapping[Move, float | None]
     """The moves, each with the seconds from the change until its arrival, if that was observed."""
     down: tuple[Down, ...]
     """Resources that ran before the drill and are now down."""
     failures: tuple[Failure, ...] = ()
-    """Actions that failed during this time."""
 
 
 class Gap(NamedTuple):
@@ -172,7 +163,7 @@ class Gap(NamedTuple):
     resource: str
     address: str
     away: Silence | None = None
-    """While the node went on standby. None if unknown, with the reason in `why`."""
+    """The gap while the node went on standby (`back`: while it returned). None if unknown; see `why`."""
     back: Silence | None = None
     seen_from: str = ""
     """The node that sent the requests, and whether it had the address itself."""
@@ -182,7 +173,7 @@ class Gap(NamedTuple):
 class Outcome(NamedTuple):
     node: str
     away: Leg | None = None
-    """None if the drill did not get that far."""
+    """The standby phase (`back` is the return); None if the drill did not get that far."""
     back: Leg | None = None
     gaps: tuple[Gap, ...] = ()
     elsewhere: tuple[Move, ...] = ()
@@ -194,7 +185,6 @@ class Outcome(NamedTuple):
     stuck: str = ""
     """Why the node could not be brought back online."""
     problems: tuple[str, ...] = ()
-    """Remaining problems at the end."""
 
     @property
     def passed(self) -> bool:
@@ -212,20 +202,21 @@ class Arrival(NamedTuple):
 
 class Settled(NamedTuple):
     seconds: float
-    """The time from the change until the cluster had settled."""
     cluster: ClusterState
     arrivals: dict[Arrival, float]
-    """When something was first seen there, in seconds from the change."""
+    """When each resource was first seen on a node, in seconds from the change."""
     ended: float
     """time.monotonic() at the end."""
 
     def seconds_of(self, move: Move, pacemaker: Pacemaker) -> float | None:
-        """The duration of a move: until the last of its resources had arrived."""
+        """Returns the seconds until the last resource of a move had arrived."""
         resource = pacemaker.resources.get(move.resource)
-        ids = [one.id for one in resource.primitives()] if resource else [move.resource]
-        seen = [self.arrivals.get(Arrival(i, n, move.promoted)) for i in ids for n in move.to]
-        known = [one for one in seen if one is not None]
-        return max(known) if known and len(known) == len(seen) else None
+        ids = [member.id for member in resource.primitives()] if resource else [move.resource]
+        times = [
+            self.arrivals.get(Arrival(rsc, node, move.promoted)) for rsc in ids for node in move.to
+        ]
+        known = [seconds for seconds in times if seconds is not None]
+        return max(known) if known and len(known) == len(times) else None
 
 
 def settle(
@@ -245,21 +236,21 @@ def settle(
 
     def obstacle() -> str:
         nonlocal settled
-        seen = pacemaker_status(world)
-        if isinstance(seen, Unknown):
-            return seen.why
-        now = time.monotonic() - start
+        polled = pacemaker_status(world)
+        if isinstance(polled, Unknown):
+            return polled.why
+        elapsed = time.monotonic() - start
         if before is not None:
-            lost(before, seen, node)
-        for arrival in _active(seen.cluster.resources):
-            arrivals.setdefault(arrival, now)
-        state = _waits(seen, node, standby=standby) or _at_rest(world)
+            lost(before, polled, node)
+        for arrival in _active(polled.cluster.resources):
+            arrivals.setdefault(arrival, elapsed)
+        state = _waits(polled, node, standby=standby) or _at_rest(world)
         if isinstance(state, str):
             settled = settled._replace(seconds=0.0)
             return state
         # The scheduler's state is newer than that of crm_mon, which has the failures and bans.
-        cluster = seen.cluster._replace(resources=state.resources)
-        settled = Settled(settled.seconds or now, cluster, arrivals, time.monotonic())
+        cluster = polled.cluster._replace(resources=state.resources)
+        settled = Settled(settled.seconds or elapsed, cluster, arrivals, time.monotonic())
         return ""
 
     if why := wait(obstacle, start + limit - time.monotonic(), times=2, longest_pause=PAUSE):
@@ -267,24 +258,23 @@ def settle(
     return settled
 
 
-def lost(before: ClusterState, seen: PacemakerStatus, node: str) -> None:
-    """Raises RefusedError if the drill must not continue."""
-    if seen.cluster.dc and not seen.cluster.quorate:
+def lost(before: ClusterState, polled: PacemakerStatus, node: str) -> None:
+    """Raises RefusedError if the cluster has lost quorum or a node since `before`."""
+    if polled.cluster.dc and not polled.cluster.quorate:
         raise RefusedError("the cluster has lost quorum")
     known = {node.name: node for node in before.nodes}
-    for one in seen.cluster.nodes:
-        old = known.get(one.name)
-        why = trouble(one._replace(standby=one.standby and one.name != node))
+    for new in polled.cluster.nodes:
+        old = known.get(new.name)
+        why = trouble(new._replace(standby=new.standby and new.name != node))
         if why and old is not None and not trouble(old._replace(standby=False)):
-            raise RefusedError(f"node '{one.name}' is {why}")
+            raise RefusedError(f"node '{new.name}' is {why}")
 
 
-def _waits(seen: PacemakerStatus, node: str, *, standby: bool) -> str:
-    """What the drill is still waiting for."""
-    own = next((one for one in seen.cluster.nodes if one.name == node), None)
-    if own is None or own.standby is not standby:
+def _waits(polled: PacemakerStatus, node: str, *, standby: bool) -> str:
+    state = next((state for state in polled.cluster.nodes if state.name == node), None)
+    if state is None or state.standby is not standby:
         return f"'{node}' is {'not yet' if standby else 'still'} on standby"
-    return "" if seen.idle else f"its controller says {seen.controller or 'nothing'}"
+    return "" if polled.idle else f"its controller says {polled.controller or 'nothing'}"
 
 
 def _active(resources: tuple[ResourceState, ...]) -> Iterator[Arrival]:
@@ -297,8 +287,7 @@ def _active(resources: tuple[ResourceState, ...]) -> Iterator[Arrival]:
 
 
 def _at_rest(world: World) -> ClusterState | str:
-    """The state according to the scheduler if it has no pending actions; otherwise why the cluster
-    has not settled."""
+    """Returns the scheduler's state if it has no pending actions, or else why the cluster is busy."""
     cib = live_cib(world)
     if isinstance(cib, Unknown):
         return cib.why
@@ -338,126 +327,125 @@ class _Before(NamedTuple):
 
 
 def own_name(world: World) -> str | Unknown:
-    """Returns the cluster's name for this node."""
-    ran = ask(world, "crm_node", "-n")
-    if isinstance(ran, Unknown):
-        return ran
-    return ran.out.strip() or Unknown("crm_node -n printed nothing")
+    result = ask(world, "crm_node", "-n")
+    if isinstance(result, Unknown):
+        return result
+    return result.out.strip() or Unknown("crm_node -n printed nothing")
 
 
 def replica_risks(plan: Plan) -> tuple[list[str], list[str]]:
-    """Asks the gate. Returns its objections, and the primaries that would not come back as replicas."""
+    """Returns the gate's objections, and the primaries that would not come back as replicas."""
     prediction = Gate(this_machine(plan.own, plan.targets), [plan.own]).drill(plan.node)
     stay_down = (loss for loss in prediction.losses if loss.kind is LossKind.REPLICA)
     return list(prediction.objections), sorted(loss.text for loss in stay_down)
 
 
-def drill(world: World, session: NodeSession, plan: Plan, say: Tell) -> Outcome:
-    """Whatever happens, the node is back online at the end, or `stuck` says why not."""
+def drill(world: World, session: NodeSession, plan: Plan, notify: Tell) -> Outcome:
+    """Runs the drill. Whatever happens, the node is back online at the end, or `stuck` says why not."""
     before = _before(world, plan)
     if isinstance(before, str):
         return Outcome(plan.node, refused=before)
-    with DeferSignals() as ends, contextlib.ExitStack() as stack:
-        run = _Drill(world, session, plan, before, say)
+    with DeferSignals() as signals, contextlib.ExitStack() as stack:
+        run = _Drill(world, session, plan, before, notify)
         try:
             for address in plan.addresses:
                 run.pollers[address] = stack.enter_context(Poller(address.address))
             time.sleep(WARM_UP if plan.addresses else 0)
-            return run.whole(ends)
+            return run.run(signals)
         except StoppedError as error:
             # This interrupts only the measurement; the standby is already over, or never began.
             return run.outcome._replace(aborted=str(error))
 
 
 def _before(world: World, plan: Plan) -> _Before | str:
-    """The state right before the drill, or what has changed since the preview."""
-    seen, cib = pacemaker_status(world), live_cib(world)
-    if isinstance(seen, Unknown):
-        return seen.why
+    """Returns the state right before the drill, or what has changed since the preview."""
+    polled, cib = pacemaker_status(world), live_cib(world)
+    if isinstance(polled, Unknown):
+        return polled.why
     if isinstance(cib, Unknown):
         return cib.why
-    for why in state_objections(seen, plan.node):
+    for why in state_objections(polled, plan.node):
         return why
     if status.STANDBY in status.attributes(cib, plan.node):
         return f"'{plan.node}' already has a transient attribute '{status.STANDBY}'"
     try:
-        now = standby_preview(cib, plan.node, plan.pacemaker)
+        current = standby_preview(cib, plan.node, plan.pacemaker)
     except SchedulerError as error:
         return str(error)
     for why in replica_risks(plan)[0]:
         return why
-    if not now.same(plan.expected):
+    if not current.same(plan.expected):
         return "the prediction has changed since the preview"
-    return _Before(seen.cluster._replace(resources=now.before.resources), cib)
+    return _Before(polled.cluster._replace(resources=current.before.resources), cib)
 
 
 class _Drill:
     def __init__(
-        self, world: World, session: NodeSession, plan: Plan, before: _Before, say: Tell
+        self, world: World, session: NodeSession, plan: Plan, before: _Before, notify: Tell
     ) -> None:
         self.world, self.session, self.plan = world, session, plan
-        self.before, self.say = before, say
+        self.before, self.notify = before, notify
         self.pollers: dict[Floating, Poller] = {}
         self.outcome = Outcome(plan.node)
-        self._changed = 0.0
+        self._changed_at = 0.0
         """The start of the last change, by time.monotonic()."""
         self._spans: list[tuple[float, float]] = []
         self._away: Settled | None = None
 
-    def whole(self, ends: DeferSignals) -> Outcome:
+    def run(self, signals: DeferSignals) -> Outcome:
         node = self.plan.node
-        self._changed = first = time.monotonic()
+        self._changed_at = start = time.monotonic()
         result = Result(Status.UNCHANGED)
         try:
-            with ends.shield():
+            with signals.shield():
                 result = self.session.begin(standby_repair(node), int(self.plan.limit) + SPARE)
-            broken = self._there() if result.status is Status.WAITING else result.why
+            abort = self._run_standby() if result.status is Status.WAITING else result.why
         except StoppedError as error:
-            broken = str(error)
+            abort = str(error)
         if result.status is Status.UNCHANGED:
-            return self.outcome._replace(refused=broken)
-        with ends.shield(check=False):
-            if stuck := self._until_online(result, broken or OVER):
+            return self.outcome._replace(refused=abort)
+        with signals.shield(check=False):
+            if stuck := self._end_standby(result, abort or OVER):
                 return self.outcome._replace(stuck=stuck)
-        if broken:
-            self.outcome = self.outcome._replace(aborted=broken)
-            self.say(f"aborted: {broken}")
-            # After an abort, the whole time counts as the way back.
-            self._spans = [(first, first)]
-        self._back(AFTER_ABORT if broken else self.plan.limit, broken=bool(broken))
+        if abort:
+            self.outcome = self.outcome._replace(aborted=abort)
+            self.notify(f"aborted: {abort}")
+            # After an abort, the whole time counts as the return phase.
+            self._spans = [(start, start)]
+        self._run_return(AFTER_ABORT if abort else self.plan.limit, broken=bool(abort))
         self.outcome = self.outcome._replace(gaps=tuple(self._gaps()))
         return self.outcome._replace(problems=tuple(self._problems()))
 
-    def _there(self) -> str:
-        """Runs while the node is on standby; returns why the drill is aborted, or nothing."""
-        node, start, cluster = self.plan.node, self._changed, self.before.cluster
-        self.say(f"'{node}' is on standby")
+    def _run_standby(self) -> str:
+        """Waits for the standby to take effect. Returns why the drill must be aborted, or nothing."""
+        node, start, cluster = self.plan.node, self._changed_at, self.before.cluster
+        self.notify(f"'{node}' is on standby")
         try:
             away = settle(self.world, node, cluster, self.plan.limit, start, standby=True)
         except RefusedError as error:
             return str(error)
         finally:
-            self._changed = time.monotonic()
+            self._changed_at = time.monotonic()
         self._spans.append((start, away.ended))
-        self.outcome = self.outcome._replace(away=self._leg(away, cluster))
+        self.outcome = self.outcome._replace(away=self._phase(away, cluster))
         self._away = away
-        self.say(f"settled after {away.seconds:.1f} s; bringing '{node}' back online")
+        self.notify(f"settled after {away.seconds:.1f} s; bringing '{node}' back online")
         return ""
 
-    def _until_online(self, result: Result, why: str) -> str:
+    def _end_standby(self, result: Result, why: str) -> str:
         """Ends the standby, with retries. Returns the reason for the failure, or nothing."""
         result = self.session.decide(why) if result.status is Status.WAITING else result
         for _ in range(TRIES):
             if result.status is not Status.STUCK:
                 break
-            self.say(f"'{self.plan.node}' cannot be brought online: {result.why}")
+            self.notify(f"'{self.plan.node}' cannot be brought online: {result.why}")
             time.sleep(BETWEEN)
             result = self.session.undo(result.entry)
         by_hand = sh("{}", online_command(self.plan.node))
         return "" if result.status is Status.UNDONE else f"{result.why}; by hand: {by_hand}"
 
-    def _back(self, limit: float, *, broken: bool) -> None:
-        node, start = self.plan.node, self._changed
+    def _run_return(self, limit: float, *, broken: bool) -> None:
+        node, start = self.plan.node, self._changed_at
         before = self.before.cluster if self._away is None else self._away.cluster
         try:
             # After an abort, a node may be just coming back.
@@ -467,14 +455,14 @@ class _Drill:
             self.outcome = self.outcome._replace(problems=(f"after the drill: {error}",))
             return
         self._spans.append((self._spans[0][0] if broken else start, back.ended))
-        leg = self._leg(back, before)
+        leg = self._phase(back, before)
         elsewhere = moves(self.before.cluster, back.cluster, self.plan.pacemaker)
         self.outcome = self.outcome._replace(back=leg, elsewhere=elsewhere)
 
-    def _leg(self, settled: Settled, cluster: ClusterState) -> Leg:
+    def _phase(self, settled: Settled, cluster: ClusterState) -> Leg:
         pacemaker = self.plan.pacemaker
-        seen = moves(cluster, settled.cluster, pacemaker)
-        trips = {move: settled.seconds_of(move, pacemaker) for move in seen}
+        moved = moves(cluster, settled.cluster, pacemaker)
+        trips = {move: settled.seconds_of(move, pacemaker) for move in moved}
         gone = stopped(self.before.cluster, settled.cluster, pacemaker)
         missing = down(gone, settled.cluster, pacemaker)
         failures = tuple(
@@ -483,33 +471,33 @@ class _Drill:
         return Leg(settled.seconds, trips, missing, failures)
 
     def _gaps(self) -> Iterator[Gap]:
-        was = holders(self.plan.addresses, self.before.cluster)
-        then = holders(self.plan.addresses, self._away.cluster) if self._away else {}
-        for one, poller in self.pollers.items():
-            gap = Gap(one.resource, str(one.address))
-            if one.resource not in was:
+        before = holders(self.plan.addresses, self.before.cluster)
+        during = holders(self.plan.addresses, self._away.cluster) if self._away else {}
+        for ip, poller in self.pollers.items():
+            gap = Gap(ip.resource, str(ip.address))
+            if ip.resource not in before:
                 continue
             if poller.why:
                 yield gap._replace(why=poller.why)
                 continue
-            found = [poller.silence(*span) for span in self._spans]
-            away = found[0] if found and self.outcome.away and not self.outcome.aborted else None
-            back = found[1] if len(found) > 1 else None
+            gaps = [poller.silence(*span) for span in self._spans]
+            away = gaps[0] if gaps and self.outcome.away and not self.outcome.aborted else None
+            back = gaps[1] if len(gaps) > 1 else None
             why = "" if away or back else "it does not answer echo requests (ICMP)"
-            held = was[one.resource], then.get(one.resource, "")
-            yield gap._replace(away=away, back=back, seen_from=self._from(*held), why=why)
+            held = before[ip.resource], during.get(ip.resource, "")
+            yield gap._replace(away=away, back=back, seen_from=self._sender(*held), why=why)
 
-    def _from(self, was: str, then: str) -> str:
-        own = self.plan.own
-        if was == own != then:
-            return f"{own}, which held it before, so this is the gap seen from inside"
-        if then == own != was:
-            return f"{own}, which held it during the test, so this is the gap seen from inside"
-        return f"{own}, which held it itself" if own == was else own
+    def _sender(self, before: str, during: str) -> str:
+        local = self.plan.own
+        if before == local != during:
+            return f"{local}, which held it before, so this is the gap seen from inside"
+        if during == local != before:
+            return f"{local}, which held it during the test, so this is the gap seen from inside"
+        return f"{local}, which held it itself" if local == before else local
 
     def _problems(self) -> Iterator[str]:
         yield from self.outcome.problems
-        allowed = {one.resource for one in self.plan.expected.down}
+        allowed = {expected.resource for expected in self.plan.expected.down}
         legs = {"during the test": self.outcome.away, "at the end": self.outcome.back}
         for when, leg in ((when, leg) for when, leg in legs.items() if leg):
             for missing in leg.down:
@@ -532,31 +520,23 @@ class _Drill:
             yield f"'{self.plan.node}' still has the attribute: {sh('{}', online_command(self.plan.node))}"
 
 
-# Measures how long the floating IPs of a cluster do not answer.
-
-
 class Floating(NamedTuple):
     resource: str
     address: Literal
 
 
 def floating(pacemaker: Pacemaker) -> tuple[Floating, ...]:
-    """Floating IPs with an address in the configuration that are on one node at a time."""
-    found = []
+    """Returns the floating IPs that have an address in the configuration and are not cloned."""
+    addresses = []
     for resource in pacemaker.services:
-        one = Address(resource) if is_address(resource) else None
-        if one is None or one.depends or one.lvs or resource.clone is not None:
+        ip = Address(resource) if is_address(resource) else None
+        if ip is None or ip.depends or ip.lvs or resource.clone is not None:
             continue
-        if one.literal is not None and not one.literal.loopback:
-            found.append(Floating(resource.id, one.literal))
-    return tuple(found)
+        if ip.literal is not None and not ip.literal.loopback:
+            addresses.append(Floating(resource.id, ip.literal))
+    return tuple(addresses)
 
 
 def holders(addresses: Iterable[Floating], cluster: ClusterState) -> dict[str, str]:
-    """The node of each address, by resource; addresses that are on no node are missing."""
     where = {resource.id: resource.nodes for resource in cluster.resources}
-    return {
-        address.resource: nodes[0]
-        for address in addresses
-        if (nodes := where.get(address.resource))
-    }
+    return {ip.resource: nodes[0] for ip in addresses if (nodes := where.get(ip.resource))}

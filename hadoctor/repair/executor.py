@@ -1,5 +1,7 @@
-"""Runs the steps of a repair on the machine, and undoes them: on request, after an interruption, or by
-a timer."""
+"""Runs the steps of a repair, and undoes them: on request, after an interruption, or by a timer.
+
+Commands come from a fixed list, are found in fixed folders and run with a fixed environment. A step is
+refused if the state is not as planned, and an undo if somebody has changed the state since."""
 
 from __future__ import annotations
 
@@ -44,65 +46,53 @@ from hadoctor.repair.step import (
     of_records,
 )
 
-# The only place that changes the machine: it runs steps, and undoes them with their records.
-#
-# Commands come from a fixed list, are found in fixed folders and run with a fixed environment. A step
-# is refused if the state is not as planned, and an undo if somebody has changed the state since.
-
 COMMANDS = frozenset(
     "chronyc cibadmin corosync corosync-cfgtool crm_attribute crm_resource firewall-cmd ip6tables"
     " ip6tables-legacy ip6tables-legacy-restore ip6tables-nft ip6tables-restore iptables"
     " iptables-legacy iptables-legacy-restore iptables-nft iptables-restore journalctl nft stonith_admin"
     " sysctl systemctl timedatectl ufw".split()
 )
-"""Programs that a step may run."""
 LIMIT = 15.0
-"""Timeout in seconds of a command that only checks or reads."""
 
 
 class Executor:
-    """Runs and undoes the steps of the repair with this ID in the journal."""
-
     def __init__(self, journal: Journal, identity: str) -> None:
         self.journal, self.identity = journal, identity
         self.temporary = f".hadoctor-{identity}"
 
-    # --- before: the state, which must be as planned
-
-    def look(self, step: Step, number: int) -> Record:
-        """The record of a step before it runs. Changes nothing. Raises RefusedError if the state is
-        not as planned."""
-        kinds: dict[type, Callable[..., Record]] = {
-            WriteFile: self._look_file,
-            SetAccess: self._look_access,
-            MakeFolder: self._look_folder,
-            Run: self._look_run,
-            NftRule: self._look_nft,
+    def prepare(self, step: Step, number: int) -> Record:
+        """Returns the undo record of a step before it runs. Raises RefusedError if not as planned."""
+        handlers: dict[type, Callable[..., Record]] = {
+            WriteFile: self._prepare_file,
+            SetAccess: self._prepare_access,
+            MakeFolder: self._prepare_folder,
+            Run: self._prepare_run,
+            NftRule: self._prepare_nft,
         }
-        return kinds[type(step)](step, number)
+        return handlers[type(step)](step, number)
 
-    def _look_file(self, step: WriteFile, number: int) -> Record:
-        found = self._saved(step.path, f"{number}")
-        if (found and found.digest) != (None if step.before is None else disk.digest(step.before)):
+    def _prepare_file(self, step: WriteFile, number: int) -> Record:
+        saved = self._back_up(step.path, f"{number}")
+        if (saved and saved.digest) != (None if step.before is None else disk.digest(step.before)):
             raise RefusedError(f"{step.path}: has changed since the plan")
-        return FileRecord(step.path, found, None if step.after is None else disk.digest(step.after))
+        return FileRecord(step.path, saved, None if step.after is None else disk.digest(step.after))
 
-    def _look_access(self, step: SetAccess, number: int) -> Record:
+    def _prepare_access(self, step: SetAccess, number: int) -> Record:
         before, after = _numbers(step.before), _numbers(step.after)
         if disk.access(step.path) != before:
             raise RefusedError(f"{step.path}: its owner or mode has changed since the plan")
         return AccessRecord(step.path, before, after)
 
-    def _look_folder(self, step: MakeFolder, number: int) -> Record:
+    def _prepare_folder(self, step: MakeFolder, number: int) -> Record:
         if os.path.lexists(step.path):
             raise RefusedError(f"{step.path}: already exists")
         return FolderRecord(step.path, *_numbers(step.access))
 
-    def _look_run(self, step: Run, number: int) -> Record:
-        if step.done and self._in_force(step.done):
+    def _prepare_run(self, step: Run, number: int) -> Record:
+        if step.done and self._succeeds(step.done):
             raise RefusedError(f"{sh('{}', step.do)}: already in effect")
-        touched = [
-            FileRecord(path, self._saved(path, f"{number}.{n}"), None)
+        files = [
+            FileRecord(path, self._back_up(path, f"{number}.{n}"), None)
             for n, path in enumerate(step.touches)
         ]
         return RunRecord(
@@ -110,54 +100,51 @@ class Executor:
             step.undo,
             step.done,
             step.limit,
-            tuple(touched),
+            tuple(files),
             step.links,
             harmless=step.harmless,
         )
 
-    def _look_nft(self, step: NftRule, number: int) -> Record:
+    def _prepare_nft(self, step: NftRule, number: int) -> Record:
         if self._handles(step.table, step.chain, step.comment):
             raise RefusedError(f"{step.table} {step.chain}: the rule already exists")
         return NftRecord(step.table, step.chain, step.words, step.comment)
 
-    def _saved(self, path: str, name: str) -> Saved | None:
-        found = disk.look(path)
-        if found is None:
+    def _back_up(self, path: str, name: str) -> Saved | None:
+        file = disk.look(path)
+        if file is None:
             return None
-        self.journal.keep(self.identity, name, found.data)
-        return found.saved(name)
-
-    # --- do
+        self.journal.keep(self.identity, name, file.data)
+        return file.saved(name)
 
     def do(self, step: Step, record: Record) -> Record:
-        """Runs a step and completes its record. Raises RefusedError if it fails; `undo` then
-        reverses the part that was done."""
-        kinds: dict[type, Callable[..., Record]] = {
+        """Runs a step and completes its record. After a RefusedError, `undo` reverses the part done."""
+        handlers: dict[type, Callable[..., Record]] = {
             WriteFile: self._do_file,
             SetAccess: self._do_access,
             MakeFolder: self._do_folder,
             Run: self._do_run,
             NftRule: self._do_nft,
         }
-        return kinds[type(step)](step, record)
+        return handlers[type(step)](step, record)
 
     def _do_file(self, step: WriteFile, record: FileRecord) -> Record:
         if step.after is None:
-            self._unchanged(step, record)
+            self._check_unchanged(step, record)
             disk.remove(step.path)
             return record
-        like = _making(record.before, step.access)
-        with disk.draft(step.path, self.temporary, step.after, like) as draft:
+        attributes = _making(record.before, step.access)
+        with disk.draft(step.path, self.temporary, step.after, attributes) as draft:
             if step.check:
                 copy = os.path.join(os.path.dirname(step.path), self.temporary)
-                self._must(tuple(word.replace(FILE, copy) for word in step.check), LIMIT)
-            self._unchanged(step, record)
+                self._execute(tuple(word.replace(FILE, copy) for word in step.check), LIMIT)
+            self._check_unchanged(step, record)
             draft.put()
         return record
 
-    def _unchanged(self, step: WriteFile, record: FileRecord) -> None:
-        found = disk.look(step.path)
-        if (found and found.digest) != (record.before and record.before.digest):
+    def _check_unchanged(self, step: WriteFile, record: FileRecord) -> None:
+        file = disk.look(step.path)
+        if (file and file.digest) != (record.before and record.before.digest):
             raise RefusedError(f"{step.path}: has changed since the plan")
 
     def _do_access(self, step: SetAccess, record: AccessRecord) -> Record:
@@ -179,24 +166,22 @@ class Executor:
 
     def _do_run(self, step: Run, record: RunRecord) -> Record:
         before = disk.find_links(step.links)
-        self._must(step.do, step.limit)
+        self._execute(step.do, step.limit)
         changed = disk.link_changes(before, disk.find_links(step.links))
-        found = ((one, disk.look(one.path)) for one in record.touched)
-        touched = [one._replace(after=there and there.digest) for one, there in found]
+        files = ((file, disk.look(file.path)) for file in record.touched)
+        touched = [file._replace(after=current and current.digest) for file, current in files]
         return record._replace(touched=tuple(touched), links=changed, ended=True)
 
     def _do_nft(self, step: NftRule, record: NftRecord) -> Record:
-        self._must(step.command, LIMIT)
+        self._execute(step.command, LIMIT)
         return record
 
-    # --- undo
-
     def may_undo(self, record: Record) -> None:
-        """Raises RefusedError if somebody has changed it since."""
+        """Raises RefusedError if somebody has changed what the record covers since the repair."""
         if isinstance(record, FileRecord):
-            found = disk.look(record.path)
+            file = disk.look(record.path)
             known = [record.before and record.before.digest, record.after]
-            if (found and found.digest) not in known:
+            if (file and file.digest) not in known:
                 raise RefusedError(f"{record.path}: changed since the repair")
         elif isinstance(record, AccessRecord) and disk.access(record.path) not in _between(record):
             raise RefusedError(f"{record.path}: its owner or mode has changed since the repair")
@@ -207,24 +192,24 @@ class Executor:
 
     def undo(self, record: Record) -> None:
         """Reverses a step, even if it was done only in part or not at all. Can be repeated."""
-        kinds: dict[type, Callable[..., None]] = {
+        handlers: dict[type, Callable[..., None]] = {
             FileRecord: self._undo_file,
             AccessRecord: self._undo_access,
             FolderRecord: self._undo_folder,
             RunRecord: self._undo_run,
             NftRecord: self._undo_nft,
         }
-        kinds[type(record)](record)
+        handlers[type(record)](record)
 
     def _undo_file(self, record: FileRecord) -> None:
         disk.forget(record.path, self.temporary)
-        found = disk.look(record.path)
-        if (found and found.digest) == (record.before and record.before.digest):
+        file = disk.look(record.path)
+        if (file and file.digest) == (record.before and record.before.digest):
             return
         self.may_undo(record)
-        self._put_back(record)
+        self._restore_file(record)
 
-    def _put_back(self, record: FileRecord) -> None:
+    def _restore_file(self, record: FileRecord) -> None:
         if record.before is None:
             disk.remove(record.path)
         else:
@@ -243,52 +228,49 @@ class Executor:
 
     def _undo_run(self, record: RunRecord) -> None:
         # After the command, restore the exact contents of files that nobody has changed since.
-        ours = [one for one in record.touched if record.ended and _digest(one.path) == one.after]
-        there = disk.find_links(record.folders)
+        intact = [old for old in record.touched if record.ended and _digest(old.path) == old.after]
+        links = disk.find_links(record.folders)
         certain = record.harmless or not record.done
         # Links are restored one by one, so the command may fail: a unit that was disabled by its alias no
         # longer has this name.
         by_links = record.ended and bool(record.folders)
-        if record.undo and (certain or self._in_force(record.done)):
+        if record.undo and (certain or self._succeeds(record.done)):
             if (record.harmless or record.done) and not by_links:
-                self._must(record.undo, record.limit)
+                self._execute(record.undo, record.limit)
             else:
                 self._run(record.undo, record.limit)
-        if record.ended and disk.restore_links(record.links, there, record.folders, self.temporary):
+        if record.ended and disk.restore_links(record.links, links, record.folders, self.temporary):
             self._run(("systemctl", "daemon-reload"), record.limit)
-        for one in ours:
-            if _digest(one.path) != (one.before and one.before.digest) or not _dated(one):
-                self._put_back(one)
+        for old in intact:
+            if _digest(old.path) != (old.before and old.before.digest) or not _dated(old):
+                self._restore_file(old)
 
     def _undo_nft(self, record: NftRecord) -> None:
         place = (*record.table.split(" ", 1), record.chain)
         for handle in self._handles(record.table, record.chain, record.comment):
-            self._must(("nft", "delete", "rule", *place, "handle", str(handle)), LIMIT)
-
-    # --- commands
+            self._execute(("nft", "delete", "rule", *place, "handle", str(handle)), LIMIT)
 
     def _handles(self, table: str, chain: str, comment: str) -> list[int]:
-        """The handles of the rules with a comment in a chain."""
-        ran = self._run(("nft", "-j", "list", "chain", *table.split(" ", 1), chain), LIMIT)
-        if isinstance(ran, Unknown) or not ran.ok:
+        proc = self._run(("nft", "-j", "list", "chain", *table.split(" ", 1), chain), LIMIT)
+        if isinstance(proc, Unknown) or not proc.ok:
             return []
-        listed: list[dict[str, Any]] = json.loads(ran.out).get("nftables", [])
-        rules = [one["rule"] for one in listed if "rule" in one]
+        items: list[dict[str, Any]] = json.loads(proc.out).get("nftables", [])
+        rules = [item["rule"] for item in items if "rule" in item]
         return [rule["handle"] for rule in rules if rule.get("comment") == comment]
 
-    def _in_force(self, done: Argv) -> bool:
-        ran = self._run(done, LIMIT)
-        return not isinstance(ran, Unknown) and ran.ok
+    def _succeeds(self, query: Argv) -> bool:
+        result = self._run(query, LIMIT)
+        return not isinstance(result, Unknown) and result.ok
 
-    def _must(self, command: Argv, limit: float) -> None:
-        ran = self._run(command, limit)
-        if isinstance(ran, Unknown):
-            raise RefusedError(ran.why)
-        if not ran.ok:
-            said = (ran.err.strip() or ran.out.strip()).splitlines()
+    def _execute(self, command: Argv, limit: float) -> None:
+        result = self._run(command, limit)
+        if isinstance(result, Unknown):
+            raise RefusedError(result.why)
+        if not result.ok:
+            lines = (result.err.strip() or result.out.strip()).splitlines()
             # The last line of systemctl only says where to read more.
-            why = said[0 if command[0] == "systemctl" else -1] if said else "no error message"
-            raise RefusedError(f"{sh('{}', command)}: exit code {ran.code}: {why}")
+            why = lines[0 if command[0] == "systemctl" else -1] if lines else "no error message"
+            raise RefusedError(f"{sh('{}', command)}: exit code {result.code}: {why}")
 
     def _run(self, command: Argv, limit: float) -> Ran | Unknown:
         # Corosync 2 takes the path of its file only from a variable.
@@ -301,15 +283,14 @@ class Executor:
 
 def _digest(path: str) -> str | None:
     try:
-        found = disk.look(path)
+        file = disk.look(path)
     except RefusedError:
         return ""
-    return found and found.digest
+    return file and file.digest
 
 
-def _dated(one: FileRecord) -> bool:
-    """Returns whether a file has its old modification time."""
-    return one.before is None or os.stat(one.path).st_mtime_ns == one.before.modified
+def _dated(file: FileRecord) -> bool:
+    return file.before is None or os.stat(file.path).st_mtime_ns == file.before.modified
 
 
 def _making(before: Saved | None, access: Access) -> Making:
@@ -319,14 +300,9 @@ def _making(before: Saved | None, access: Access) -> Making:
 
 
 def _between(record: AccessRecord) -> list[tuple[int, int, int]]:
-    """The intermediate states while the access of a file is changed."""
+    """Returns every mode, owner and group that a file passes through while its access is changed."""
     (mode, owner, group), (new_mode, new_owner, new_group) = record.before, record.after
-    return [
-        record.before,
-        (new_mode, owner, group),
-        (mode, new_owner, new_group),
-        record.after,
-    ]
+    return [record.before, (new_mode, owner, group), (mode, new_owner, new_group), record.after]
 
 
 def _numbers(access: Access) -> tuple[int, int, int]:
@@ -351,17 +327,13 @@ def _group(name: str) -> int:
         raise RefusedError(f"group '{name}' does not exist") from None
 
 
-# Undoes a repair: on request, after an interruption, or by a timer if the operator has lost the
-# connection.
-
-
 class Listed(NamedTuple):
-    """An entry, and how much of it can be undone now."""
+    """A journal entry, and how much of it can be undone now (`way`)."""
 
     entry: Entry
     way: WayBack
     failed_at: float | None = None
-    """On the node's clock; None unless it was started and has failed."""
+    """When the repair failed, on the node's clock; None unless it was started and has failed."""
 
     @property
     def identity(self) -> str:
@@ -369,8 +341,9 @@ class Listed(NamedTuple):
 
 
 def listed(journal: Journal) -> list[Listed | Unreadable]:
-    """All entries, oldest first."""
-    return [_listed(journal, one) if isinstance(one, Entry) else one for one in journal.listing()]
+    return [
+        _listed(journal, item) if isinstance(item, Entry) else item for item in journal.listing()
+    ]
 
 
 def _listed(journal: Journal, entry: Entry) -> Listed:
@@ -380,31 +353,30 @@ def _listed(journal: Journal, entry: Entry) -> Listed:
 
 
 def undo(journal: Journal, entry: Entry, why: str = "") -> Entry:
-    """Raises RefusedError, without any change, if somebody has changed a part of it since. An
-    interrupted repair is undone as far as it got. `why`: empty if the user asked for it.
+    """Undoes a repair as far as it got. `why` is empty if the user asked for it.
 
-    The returned entry is UNDONE, or STUCK if a step failed or nothing of the repair can be undone.
-    """
-    hand = Executor(journal, entry.identity)
+    Returns the entry as UNDONE, or as STUCK if a step failed or nothing can be undone. Raises RefusedError,
+    without any change, if somebody has changed a part of the repair since."""
+    executor = Executor(journal, entry.identity)
     for record in entry.records:
-        hand.may_undo(record)
+        executor.may_undo(record)
     entry = _noted(journal, entry._replace(state=State.UNDOING, why=why))
-    left = _tried(hand, reversed(entry.records))
+    to_retry = _tried(executor, reversed(entry.records))
     # A stopped service may only start again under a name that the next record restores.
-    failed = _tried(hand, (record for record, _ in left))
-    way = of_records(entry.records)
-    stays = "; ".join((*(text for _, text in failed), *way.lasting))
-    state = State.STUCK if failed or not way.open else State.UNDONE
-    why = "; ".join(text for text in (why, stays) if text)
+    failed = _tried(executor, (record for record, _ in to_retry))
+    reversibility = of_records(entry.records)
+    leftovers = "; ".join((*(text for _, text in failed), *reversibility.lasting))
+    state = State.STUCK if failed or not reversibility.open else State.UNDONE
+    why = "; ".join(text for text in (why, leftovers) if text)
     return _noted(journal, entry._replace(state=state, why=why))
 
 
-def _tried(hand: Executor, records: Iterable[Record]) -> list[tuple[Record, str]]:
+def _tried(executor: Executor, records: Iterable[Record]) -> list[tuple[Record, str]]:
     """Undoes records; returns those that failed, and why."""
     failed = []
     for record in records:
         try:
-            hand.undo(record)
+            executor.undo(record)
         except RefusedError as error:
             failed.append((record, str(error)))
     return failed
@@ -419,7 +391,7 @@ def _noted(journal: Journal, entry: Entry) -> Entry:
 
 
 def undo_or_stuck(journal: Journal, entry: Entry, why: str) -> Entry:
-    """The same if nobody can read an error message: it is saved in the entry."""
+    """Undoes a repair when nobody can read an error message: a refusal is saved in the entry."""
     try:
         return undo(journal, entry, why)
     except RefusedError as error:
@@ -428,12 +400,9 @@ def undo_or_stuck(journal: Journal, entry: Entry, why: str) -> Entry:
 
 def recover(journal: Journal) -> list[Entry]:
     """Undoes what killed runs have left half done, newest first."""
-    left = [entry for entry in journal.entries() if entry.state.open]
-    return [undo_or_stuck(journal, entry, "hadoctor was interrupted") for entry in reversed(left)]
+    stale = [entry for entry in journal.entries() if entry.state.open]
+    return [undo_or_stuck(journal, entry, "hadoctor was interrupted") for entry in reversed(stale)]
 
-
-# The dead man's timer: rolls a repair back unless it is stopped in time. It survives the end of the
-# operator's session, as a separate process and as a transient timer of systemd.
 
 UNATTENDED = "hadoctor.repair.executor"
 SCRIPT = "timer.py"
@@ -445,11 +414,11 @@ _UNIT = "hadoctor-undo-{}"
 _SYSTEMD = "/run/systemd/system"
 _COMMANDS = frozenset(("systemd-run", "systemctl"))
 _LIMIT = 10.0
-"""Timeout of systemd's commands in seconds."""
 
 
 class Timer:
-    """`script`: UNATTENDED as a single file."""
+    """A dead man's timer: rolls a repair back unless it is stopped in time. It outlives the operator's
+    session, as a process and as a systemd timer. `script` is TIMER_MODULE as a single file."""
 
     def __init__(self, identity: str, journal: Journal, script: bytes) -> None:
         self.identity, self.journal, self._script = identity, journal, script
@@ -462,7 +431,7 @@ class Timer:
         self.journal.keep(self.identity, SCRIPT, self._script)
         self._started = True
         if os.path.isdir(_SYSTEMD):
-            self._by_systemd(seconds)
+            self._start_systemd_timer(seconds)
         try:
             self._process = subprocess.Popen(
                 [*self._command(seconds), WATCHED],
@@ -477,7 +446,7 @@ class Timer:
         except OSError as error:
             raise RefusedError(f"cannot start the rollback timer: {error.strerror}") from error
 
-    def _by_systemd(self, seconds: int) -> None:
+    def _start_systemd_timer(self, seconds: int) -> None:
         options = (f"--on-active={seconds}", f"--unit={_UNIT.format(self.identity)}", "--collect")
         variables = (f"--setenv={name}={value}" for name, value in _LOCALE.items())
         settings = (*variables, "--quiet", "--timer-property=AccuracySec=1s")
@@ -497,7 +466,6 @@ class Timer:
 
 
 def dismiss(identity: str, journal: Journal) -> None:
-    """Stops the timer of systemd, and deletes its program."""
     if os.path.isdir(_SYSTEMD):
         _try("systemctl", "stop", f"{_UNIT.format(identity)}.timer")
     journal.drop(identity, SCRIPT)
@@ -509,33 +477,30 @@ def _try(*command: str) -> None:
         run((program, *command[1:]), _LIMIT)
 
 
-# The program of the dead man's timer. It rolls a repair back if nobody has confirmed it in time;
-# `watched`: also as soon as standard input closes, which happens when the repairing process ends.
-
 PATIENCE = 30.0
-"""Seconds to wait for the lock of the repairing process. If that process hangs, the operator must
-not stay cut off."""
+"""Seconds to wait for the lock: if the repairing process hangs, the operator must not stay cut off."""
 ORPHAN = 2.0
 """Seconds for the last command of the dead process to end, so that the rollback comes after it."""
 TRIES = 12
 BETWEEN = 5.0
-"""Seconds between two attempts to roll back."""
 
 
 def main(identity: str, seconds: str, base: str, *watched: str) -> None:
+    """Runs the timer: rolls a repair back if nobody has confirmed it in time. If `watched`, it also does so
+    when standard input closes, which happens when the repairing process ends."""
     why = "nobody confirmed it in time"
     if watched:
-        gone, _, _ = select.select([sys.stdin], [], [], float(seconds))
-        if gone:
+        closed, _, _ = select.select([sys.stdin], [], [], float(seconds))
+        if closed:
             why = "hadoctor ended unexpectedly"
             time.sleep(ORPHAN)
     else:
         time.sleep(float(seconds))
     journal = Journal(base)
-    with contextlib.ExitStack() as held:
-        held.callback(dismiss, identity, journal)
+    with contextlib.ExitStack() as stack:
+        stack.callback(dismiss, identity, journal)
         with contextlib.suppress(RefusedError):
-            held.enter_context(journal.lock(PATIENCE))
+            stack.enter_context(journal.lock(PATIENCE))
         entry = journal.get(identity)
         if entry is None or not entry.state.open:
             return

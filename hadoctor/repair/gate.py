@@ -1,8 +1,7 @@
-"""The gate that every change passes: repairs, rollouts, undo, drills and printed procedures.
+"""The safety check ("gate") for every change: repairs, rollouts, undo, drills and printed procedures.
 
-It runs for the plan, and again when the turn of a step comes. It objects if the predicted state is
-worse than the present one, and if there is no prediction.
-"""
+It runs during planning, and again right before each step. It objects if the predicted state is worse than
+the present one, or if there is no prediction."""
 
 from __future__ import annotations
 
@@ -65,7 +64,6 @@ from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.thing import Kind, port
 
 LIMIT = 60.0
-"""Seconds for the scheduler."""
 NOTHING_MOVES = "no resource moves or stops"
 _BLOCKED_LINKS = ("FW001", "FW003", "FW004")
 _QNETD = port("tcp", 5403, out=True)
@@ -74,7 +72,7 @@ _NEVER = frozenset({LossKind.MEMBER})
 
 
 def narrowed(rollout: Rollout, reached: Collection[str]) -> Rollout:
-    """Returns a rollout without the nodes that it does not need: commands only need their own."""
+    """Drops the unreachable nodes that a rollout does not name, if it only runs commands."""
     named: set[str] = set()
     for action in rollout.actions:
         if not isinstance(action, (Require, Expect, Execute)):
@@ -90,7 +88,7 @@ def opens_links(cures: Iterable[Symptom]) -> bool:
 
 
 class Gate:
-    """Judges changes by the cluster as it is at one moment. It changes nothing, and takes no lock."""
+    """Judges changes against the cluster's state at one moment. It changes nothing, and takes no lock."""
 
     def __init__(
         self, access: NodeAccess, names: Iterable[str], status: ClusterStatus | None = None
@@ -109,12 +107,10 @@ class Gate:
             if name not in status.nodes
         ]
         tasks = tasks_of(rollout)
-        conditions = takewhile(
-            lambda action: isinstance(action, (Require, Expect)), rollout.actions
-        )
-        if unmet := unmet or [*unmet_conditions(conditions, tasks, self._access, status)]:
+        checks = takewhile(lambda action: isinstance(action, (Require, Expect)), rollout.actions)
+        if unmet := unmet or [*unmet_conditions(checks, tasks, self._access, status)]:
             return Prediction(objections=tuple(unmet), applies=False)
-        return self.whole(tasks)
+        return self.whole_run(tasks)
 
     def printed(self, rollout: Rollout) -> Prediction:
         """Judges a rollout whose conditions a human checks."""
@@ -123,7 +119,7 @@ class Gate:
         prediction = self.tasks(tasks_of(rollout))
         return prediction._replace(objections=tuple(_lost(prediction, _ALL_BUT_MOVES)))
 
-    def whole(self, tasks: tuple[Task, ...], undoing: str = "") -> Prediction:
+    def whole_run(self, tasks: tuple[Task, ...], undoing: str = "") -> Prediction:
         """Judges a whole rollout, or the undo of the run with this ID: nothing may be lost at its end."""
         prediction = self.tasks(tasks, undoing)
         refused = _ALL_BUT_MOVES - ({LossKind.LINK} if undoing else set())
@@ -145,8 +141,7 @@ class Gate:
         return Membership(self._access, self.status).stop(nodes, [COROSYNC])
 
     def rest(self, run: Run) -> Prediction:
-        """Predicts the rest of an interrupted run. Its steps are only judged in their turn, as the
-        cluster must not stay halfway."""
+        """Predicts the rest of an interrupted run. No loss is refused yet: it must not stay half done."""
 
         def follow(simulation: Simulation) -> None:
             simulation.end_maintenance()
@@ -180,7 +175,7 @@ class Gate:
     def undo(self, node: str, cures: Collection[Symptom], commands: Collection[Argv]) -> Prediction:
         """Judges the undo of a repair, which brings its findings back."""
         blocked = [symptom.about for symptom in cures if opens_links([symptom])]
-        links = [{int(t.name) for t in about if t.kind is Kind.LINK} for about in blocked]
+        links = [{int(part.name) for part in about if part.kind is Kind.LINK} for about in blocked]
 
         def follow(simulation: Simulation) -> None:
             if blocked:
@@ -194,46 +189,45 @@ class Gate:
             return Prediction(objections=(self.status.lost.get(node, f"{node} does not answer"),))
         prediction = self._simulate(follow, _NEVER)
         if blocked and prediction.objections:
-            fenced = ", and a node would be fenced" * self._fences()
-            why = f"it would cut {node} off from the other nodes{fenced}; stop the cluster there first"
+            fencing_note = ", and a node would be fenced" * self._has_fencing()
+            why = f"it would cut {node} off from the other nodes{fencing_note}; stop the cluster there first"
             return prediction._replace(objections=(why,))
         return prediction
 
-    def _fences(self) -> bool:
+    def _has_fencing(self) -> bool:
         answer = self.status.pacemaker()
         return answer is not None and answer[1].cluster.fencing
 
     def _simulate(
-        self, follow: Callable[[Simulation], None], refused: Collection[LossKind], undoing: str = ""
+        self, steps: Callable[[Simulation], None], refused: Collection[LossKind], undoing: str = ""
     ) -> Prediction:
         answer = self.status.pacemaker()
         try:
             with Scheduler(LIMIT, self._access.routes[answer[0]] if answer else None) as scheduler:
                 simulation = Simulation(self._access, self.status, scheduler, undoing)
-                follow(simulation)
+                steps(simulation)
                 prediction = simulation.result()
         except (SchedulerError, SyntaxError) as error:
             return Prediction(objections=(f"cannot ask the scheduler: {error}",))
         return prediction._replace(objections=(*prediction.objections, *_lost(prediction, refused)))
 
 
-def seen_from(access: NodeAccess, own: str, running: RunningMap | Unknown) -> Gate:
-    """Returns a gate for printed procedures where only one node can be asked. It assumes that the
-    other members are like this one."""
-    node = poll(access, [own]).nodes.get(own)
+def seen_from(access: NodeAccess, local: str, running: RunningMap | Unknown) -> Gate:
+    """Returns a gate that asks only the local node, and assumes that the other members are like it."""
+    node = poll(access, [local]).nodes.get(local)
     if node is None or isinstance(node.quorum, Unknown) or isinstance(running, Unknown):
-        return Gate(access, [own], ClusterStatus({}, {}))
+        return Gate(access, [local], ClusterStatus({}, {}))
     members = {
         member.name: node._replace(quorum=node.quorum._replace(nodeid=member.nodeid))
         for member in running.nodes
         if member.nodeid in node.members
     }
-    alike = NodeAccess(
-        lambda _: access.world(own),
-        dict.fromkeys(members, access.routes[own]),
-        dict.fromkeys(members, access.targets[own]),
+    local_access = NodeAccess(
+        lambda _: access.world(local),
+        dict.fromkeys(members, access.routes[local]),
+        dict.fromkeys(members, access.targets[local]),
     )
-    return Gate(alike, members, ClusterStatus(members, {}))
+    return Gate(local_access, members, ClusterStatus(members, {}))
 
 
 def _changes_cib(command: Argv) -> bool:
@@ -245,8 +239,7 @@ def _lost(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str
         yield f"the cluster would be worse afterwards: {'; '.join(texts)}"
 
 
-# Conditions of single actions that a simulation does not show: watchdogs, DLM, and the files and
-# members that a rollout expects. Each function yields what speaks against the action.
+# These functions yield objections that a simulation does not show: watchdogs, DLM, files and members.
 
 
 def unmet_conditions(
@@ -258,21 +251,21 @@ def unmet_conditions(
             yield from unmet_requirement(status, action)
         elif isinstance(action, Expect):
             for name in action.nodes:
-                ran = ask(access.world(name), *action.command)
-                if isinstance(ran, Unknown):
-                    yield f"{name}: {ran.why}"
-                elif action.text not in ran.out:
+                result = ask(access.world(name), *action.command)
+                if isinstance(result, Unknown):
+                    yield f"{name}: {result.why}"
+                elif action.text not in result.out:
                     yield f"{name}: {sh('{}', action.command)} does not show '{action.text}'"
-    first: dict[tuple[tuple[str, ...], str], Install] = {}
+    first_installs: dict[tuple[tuple[str, ...], str], Install] = {}
     for task in every(tasks):
         if isinstance(task.action, Install):
-            first.setdefault((task.action.nodes, task.action.path), task.action)
-    for install in first.values():
-        content, path = install.content, install.path
-        if isinstance(content, Copied) and not source(install, content.sources, access, status):
+            first_installs.setdefault((task.action.nodes, task.action.path), task.action)
+    for step in first_installs.values():
+        content, path = step.content, step.path
+        if isinstance(content, Copied) and not source(step, content.sources, access, status):
             yield f"no node on which corosync runs has a different {path}"
         elif isinstance(content, Edited):
-            texts = {name: file_version(access.world(name), path) for name in install.nodes}
+            texts = {name: file_version(access.world(name), path) for name in step.nodes}
             if others := [name for name, text in texts.items() if text != content.before]:
                 yield f"{path} is different on {listed(others)}"
 
@@ -295,11 +288,11 @@ def unmet_requirement(status: ClusterStatus, action: Require) -> Iterator[str]:
 def present_dangers(
     tasks: tuple[Task, ...], access: NodeAccess, status: ClusterStatus
 ) -> Iterator[str]:
-    """Yields what the present state shows for a whole rollout. All its nodes must be in the status."""
+    """Yields objections to a whole rollout from the present state. `status` must have all its nodes."""
     actions = [task.action for task in every(tasks)]
-    asks = any(isinstance(action, (InMaintenance, OnStandby, SetProperty)) for action in actions)
+    edits = any(isinstance(action, (InMaintenance, OnStandby, SetProperty)) for action in actions)
     if (
-        asks
+        edits
         and status.pacemaker() is None
         and not any(isinstance(action, Start) for action in actions)
     ):
@@ -313,44 +306,42 @@ def present_dangers(
     for action in (action for action in actions if isinstance(action, WhileStopped)):
         yield from watchdog_objections(access, status, action)
         yield from _set_aside(action, access, status)
-    frozen = [task for task in every(tasks) if isinstance(task.action, InMaintenance)]
-    in_maintenance = {task.number for task in every(frozen)}
+    unmanaged = [task for task in every(tasks) if isinstance(task.action, InMaintenance)]
+    frozen = {task.number for task in every(unmanaged)}
     for task in every(tasks):
         if isinstance(task.action, (Start, WhileStopped)):
             yield from start_objections(status, task.action)
         if isinstance(task.action, (Start, Reload, Execute)):
             return  # From here on, the members may be different.
         if isinstance(task.action, WhileStopped):
-            yield from stop_objections(
-                status, task.action, maintenance=task.number in in_maintenance
-            )
+            yield from stop_objections(status, task.action, maintenance=task.number in frozen)
 
 
 def unsettled(status: ClusterStatus, nodes: Collection[str] = ()) -> Iterator[str]:
-    """Yields why Pacemaker is not idle. `nodes`: those that may be stuck while joining, or not answer.
-    Without quorum it fences nobody, unless it is told to ignore that."""
+    """Yields why Pacemaker is not idle. `nodes` may be stuck while joining, or not answer. A node without
+    quorum is skipped: it fences nobody, unless no-quorum-policy is ignore."""
     excused = {status.uname(name) for name in nodes}
     for name in status.running(PACEMAKER):
-        seen = status.nodes[name].pacemaker
-        if isinstance(seen, Unknown):
+        state = status.nodes[name].pacemaker
+        if isinstance(state, Unknown):
             if name not in nodes:
-                yield f"Pacemaker on {name} does not answer: {seen.why}"
+                yield f"Pacemaker on {name} does not answer: {state.why}"
             continue
-        cluster = seen.cluster
+        cluster = state.cluster
         acts = status.nodes[name].quorate or cluster.no_quorum_policy == "ignore"
-        stuck = not (cluster.starting or (cluster.dc and seen.controller))
+        stuck = not (cluster.starting or (cluster.dc and state.controller))
         if not acts or (stuck and name in nodes):
             continue
         others = tuple(node for node in cluster.nodes if node.unclean or node.name not in excused)
-        yield from unready(cluster._replace(nodes=others, quorate=True), seen.controller)
-        if cluster.dc and not seen.controller:
+        yield from unready(cluster._replace(nodes=others, quorate=True), state.controller)
+        if cluster.dc and not state.controller:
             yield f"the controller on {cluster.dc} does not answer"
 
 
 def stop_objections(
     status: ClusterStatus, action: WhileStopped, *, maintenance: bool = False
 ) -> Iterator[str]:
-    """`maintenance`: whether it will be on by then."""
+    """Yields objections to a stop. `maintenance` says whether maintenance mode will be on by then."""
     nodes, units = action.nodes, action.units
     for unit in (DEVICE, PACEMAKER) if COROSYNC in units else ():
         for name in status.running(unit):
@@ -360,16 +351,16 @@ def stop_objections(
     cluster = answer[1].cluster if answer else ClusterState("")
     for name in nodes:
         daemons, uname = status.nodes[name].running, status.uname(name)
-        here = [resource for resource in cluster.resources if uname in resource.nodes]
-        if COROSYNC in units and DLM in daemons and not any(map(_is_tied, here)):
+        active = [resource for resource in cluster.resources if uname in resource.nodes]
+        if COROSYNC in units and DLM in daemons and not any(map(_is_tied, active)):
             yield f"DLM runs on {name} outside Pacemaker: the node would be fenced without corosync"
         if PACEMAKER not in units or PACEMAKER not in daemons:
             continue
         if answer is None:
             yield f"cannot check which resources run on {name}: Pacemaker does not answer"
-        frozen = any(node.maintenance for node in cluster.nodes if node.name == uname)
-        for resource in here:
-            stays = maintenance or cluster.maintenance or frozen or not resource.managed
+        node_maintenance = any(node.maintenance for node in cluster.nodes if node.name == uname)
+        for resource in active:
+            stays = maintenance or cluster.maintenance or node_maintenance or not resource.managed
             if resource.blocked:
                 yield f"resource '{resource.id}' is blocked on {name}"
             elif stays and SBD in daemons:
@@ -379,7 +370,7 @@ def stop_objections(
 
 
 def start_objections(status: ClusterStatus, action: Start | WhileStopped) -> Iterator[str]:
-    """The first Pacemaker of a cluster fences the nodes that are not members."""
+    """Yields an objection if the first Pacemaker to start would fence nodes that are not members."""
     if PACEMAKER not in action.units:
         return
     members = set(status.running(COROSYNC)).union(action.nodes if COROSYNC in action.units else ())
@@ -397,13 +388,13 @@ def watchdog_objections(
     yield from _proxmox(access, status)
     for name, node in status.nodes.items():
         if has_two_node(node.quorum) and node.disks and name not in action.nodes:
-            dumps = [ask(access.world(name), "sbd", "-d", disk, "dump") for disk in node.disks]
+            dumps = [ask(access.world(name), "sbd", "-d", dev, "dump") for dev in node.disks]
             if 2 * sum(isinstance(dump, Unknown) for dump in dumps) >= len(dumps):
                 yield f"the watchdog would reset {name} when it is alone: it cannot read its SBD disks"
 
 
 def reload_objections(access: NodeAccess, status: ClusterStatus, node: str) -> Iterator[str]:
-    """Each member reads its own files, and leaves the cluster if they differ."""
+    """Yields objections to a reload. Each member reads its own files, and leaves if they differ."""
     yield from _proxmox(access, status)
     members = sorted(status.partition(node))
     if len(members) != len(status.nodes[node].members) or not members:
@@ -420,7 +411,6 @@ def reload_objections(access: NodeAccess, status: ClusterStatus, node: str) -> I
 
 
 def apart(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
-    """Yields why these nodes have not joined the cluster."""
     together = status.partition(min(nodes))
     others = together.difference(nodes)
     missing = sorted(set(status.running(COROSYNC)) - together)
@@ -431,14 +421,13 @@ def apart(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
 
 
 def offline(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
-    """Yields why Pacemaker has not taken these nodes back."""
     for name in nodes:
-        seen = status.nodes[name].pacemaker
-        if isinstance(seen, Unknown):
-            yield f"Pacemaker on {name} does not answer: {seen.why}"
+        polled = status.nodes[name].pacemaker
+        if isinstance(polled, Unknown):
+            yield f"Pacemaker on {name} does not answer: {polled.why}"
             continue
-        states = [node for node in seen.cluster.nodes if node.name == status.uname(name)]
-        if not (seen.cluster.dc and states and states[0].steady):
+        states = [node for node in polled.cluster.nodes if node.name == status.uname(name)]
+        if not (polled.cluster.dc and states and states[0].steady):
             yield f"node '{name}' is {(trouble(states[0]) if states else '') or 'not yet online'}"
 
 
@@ -456,7 +445,7 @@ def _proxmox(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
 
 
 def _set_aside(action: WhileStopped, access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
-    """A restart of Pacemaker would end a standby or maintenance that somebody else has begun."""
+    """Objects if a restart of Pacemaker would end a standby or maintenance that somebody else began."""
     answer = status.pacemaker(action.nodes)
     cib = live_cib(access.world(answer[0])) if answer and PACEMAKER in action.units else None
     for name in action.nodes:

@@ -29,7 +29,7 @@ from hadoctor.scheduler.moves import moves, placed, stopped
 VETO = "-INFINITY"
 """The promotion score of an instance that must not be promoted."""
 CATCH_UP = 600.0
-"""Seconds for a replica to catch up after its start."""
+"""Seconds that a replica may take to catch up after its start."""
 
 
 class LossKind(Enum):
@@ -89,7 +89,7 @@ class Resources(NamedTuple):
     cib: bytes
     pacemaker: Pacemaker
     unfit: Mapping[tuple[str, str], str] = {}
-    """By resource and node: why a replica must not be promoted, according to the service itself."""
+    """Why a replica must not be promoted according to the service itself, by resource and node."""
 
 
 class Health(NamedTuple):
@@ -128,7 +128,7 @@ def resources(access: NodeAccess, status: ClusterStatus) -> Resources | Unknown 
 
 
 def losses(before: Health, after: Health) -> Iterator[Loss]:
-    """Yields every way in which the cluster is worse afterwards. What can no longer be seen is lost."""
+    """Yields every way in which the cluster is worse afterwards. Anything now invisible counts as lost."""
     yield from node_losses(before.nodes, after.nodes)
     if isinstance(before.resources, Resources) and isinstance(after.resources, Resources):
         yield from resource_losses(before.resources, after.resources)
@@ -175,10 +175,10 @@ def resource_losses(before: Resources, after: Resources) -> Iterator[Loss]:
         text = f"{move.resource} {verb} {listed(move.to)}, with a short outage"
         yield Loss(LossKind.MOVE, move.resource, text)
     places = placed(new, model)
-    for resource, was in placed(old, model).items():
+    for resource, old_place in placed(old, model).items():
         nodes = places[resource].nodes if resource in places else ()
-        if model.resources[resource].clone and 0 < len(nodes) < len(was.nodes):
-            text = f"{resource} stops on {listed(sorted({*was.nodes} - {*nodes}))}"
+        if model.resources[resource].clone and 0 < len(nodes) < len(old_place.nodes):
+            text = f"{resource} stops on {listed(sorted({*old_place.nodes} - {*nodes}))}"
             yield Loss(LossKind.INSTANCE, resource, text)
     yield from _replica_losses(before, after)
     for ticket in sorted(status.tickets(before.cib) - status.tickets(after.cib)):
@@ -194,7 +194,6 @@ def resource_losses(before: Resources, after: Resources) -> Iterator[Loss]:
 
 
 def described(losses: Iterable[Loss]) -> list[str]:
-    """Returns the losses in words, with all outages in one line."""
     texts = {loss.text: loss for loss in losses}
     down = [loss.subject for loss in texts.values() if loss.kind is LossKind.OUTAGE]
     others = [text for text, loss in texts.items() if loss.kind is not LossKind.OUTAGE]
@@ -202,15 +201,14 @@ def described(losses: Iterable[Loss]) -> list[str]:
 
 
 def score_attribute(resource: str) -> str:
-    """Returns the name of the node attribute with a promotion score."""
     return f"master-{resource}"
 
 
 def _replica_losses(before: Resources, after: Resources) -> Iterator[Loss]:
-    now = _promotable(after)
+    current = _promotable(after)
     for resource, old in _promotable(before).items():
-        if len(now.get(resource, ())) < len(old):
-            nodes = listed(sorted(old - now.get(resource, set())))
+        if len(current.get(resource, ())) < len(old):
+            nodes = listed(sorted(old - current.get(resource, set())))
             yield Loss(LossKind.REPLICA, resource, f"{resource} cannot be promoted on {nodes}")
 
 
@@ -236,25 +234,21 @@ def _paused(cluster: ClusterState) -> dict[str, str]:
     return paused | ({"": "the cluster is in maintenance mode"} if cluster.maintenance else {})
 
 
-# Judges a change by its outcome. It is verified if its findings are gone, there is no new error, and
-# nothing else is worse. It is rolled back if the cluster is as it was before.
-
 RECOVERY = 20.0
 """Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
 _FINAL = (LossKind.MOVE, LossKind.UNCHECKED)
-"""No wait makes up for these."""
 _REACTING = "the cluster is still reacting"
 
 
 class Baseline:
-    """Records the health of the cluster before a change."""
+    """Records the health of the cluster before a change, to judge the change and its rollback."""
 
-    def __init__(self, access: NodeAccess, tell: Tell) -> None:
-        self._access, self._tell = access, tell
+    def __init__(self, access: NodeAccess, notify: Tell) -> None:
+        self._access, self._notify = access, notify
         self._health = health(access, poll(access, access.routes))
 
     def losses(self, accepted: Accepted) -> list[Loss]:
-        """Returns what is worse than before and was not accepted, once the cluster has had its time."""
+        """Waits for the cluster to recover, and returns the losses that the user has not accepted."""
         worse: list[Loss] = []
         busy, start = False, time.monotonic()
 
@@ -271,7 +265,7 @@ class Baseline:
             catching_up = {loss.kind for loss in worse} - {LossKind.MOVE} == {LossKind.REPLICA}
             return bool(worse) and (busy or catching_up) and time.monotonic() < start + CATCH_UP
 
-        wait(obstacle, RECOVERY, self._tell, progressing=progressing)
+        wait(obstacle, RECOVERY, self._notify, progressing=progressing)
         return worse
 
 
@@ -281,23 +275,21 @@ def unresolved(
     diagnose: Callable[[], Report],
     limit: float,
     reacting: Callable[[], bool] = lambda: False,
-    tell: Tell = lambda _: None,
+    notify: Tell = lambda _: None,
 ) -> str:
-    """Returns why a change has not helped, or nothing.
+    """Returns why a change has not helped, or nothing if its findings are gone and no error is new.
 
-    Daemons need a while to react, so this diagnoses until all is well or `limit` seconds are over. All
-    must be well twice in a row, as something may undo the change at once. While the cluster is still
-    `reacting`, a good result does not count yet.
-    """
-    early = symptoms_of(before.upgrade.preparations) if before.upgrade else ()
-    prepared = {symptom.key for symptom in cures if symptom in early}
+    Daemons need a while to react, so this diagnoses for up to `limit` seconds. All must be well twice in a
+    row, as something may undo the change at once, and not while the cluster is still `reacting`."""
+    preparations = symptoms_of(before.upgrade.preparations) if before.upgrade else ()
+    prepared = {symptom.key for symptom in cures if symptom in preparations}
     before, deadline = _for_target(before, prepared), time.monotonic() + limit
 
     def obstacle() -> str:
         why = _still_wrong(cures, before, _for_target(diagnose(), prepared))
         return why or _REACTING * (reacting() and time.monotonic() < deadline)
 
-    why = wait(obstacle, limit, tell, times=2)
+    why = wait(obstacle, limit, notify, times=2)
     return "" if why == _REACTING else why
 
 
@@ -308,33 +300,28 @@ def added_errors(before: Report, after: Report) -> Iterable[str]:
 
 def _still_wrong(cures: Collection[Symptom], before: Report, after: Report) -> str:
     # Counted, because another file may have and keep the same finding.
-    was, now = (
-        Counter((reported.code, reported.finding.about) for reported in r.findings)
-        for r in (before, after)
+    old, new = (
+        Counter((reported.code, reported.finding.about) for reported in report.findings)
+        for report in (before, after)
     )
     cured = Counter(symptom.key for symptom in cures)
     for finding in after.findings:
         key = finding.code, finding.finding.about
-        if key in cured and now[key] > max(was[key] - cured[key], 0):
+        if key in cured and new[key] > max(old[key] - cured[key], 0):
             return f"still found: {finding}"
     # A rule that could not run proves nothing.
-    blind = {skipped.code: skipped.why for skipped in after.skipped if skipped.at is None}
+    unchecked = {skipped.code: skipped.why for skipped in after.skipped if skipped.at is None}
     for symptom in cures:
-        if symptom.code in blind and symptom.code not in after.checked:
-            return f"{symptom.code} could not be checked afterwards: {blind[symptom.code]}"
+        if symptom.code in unchecked and symptom.code not in after.checked:
+            return f"{symptom.code} could not be checked afterwards: {unchecked[symptom.code]}"
     return next(iter(added_errors(before, after)), "")
 
 
 def _for_target(report: Report, keys: Collection[object]) -> Report:
-    """Returns the report with the findings of the next release for these symptoms, which today's
-    release may not have."""
+    """Replaces the findings with these keys by those for the release that an upgrade will install."""
     if not report.upgrade:
         return report
     future = (change.reported for change in report.upgrade.changes)
-    findings = [
-        reported
-        for reported in report.findings
-        if (reported.code, reported.finding.about) not in keys
-    ]
-    findings += (f for f in future if (f.code, f.finding.about) in keys)
+    findings = [item for item in report.findings if (item.code, item.finding.about) not in keys]
+    findings += (new for new in future if (new.code, new.finding.about) in keys)
     return report._replace(findings=tuple(findings))

@@ -45,7 +45,6 @@ from hadoctor.rule import When
 from hadoctor.target import Targets
 
 _FOR_ALL = ("cibadmin", "corosync-cfgtool", "crm_attribute", "crm_resource", "stonith_admin")
-"""Programs whose effect reaches the whole cluster."""
 SELECTED_WITH = {"FEN008": "RES022"}
 """Without RES022, no stopped resource is started, not even a fence device."""
 _WARNING = "Do not follow these steps until the reason above is resolved."
@@ -63,7 +62,7 @@ class Job(NamedTuple):
 
     @property
     def key(self) -> object:
-        """A run tries each job only once, even if its steps change."""
+        """Identifies the job, so that a run tries it only once even if its steps change."""
         return self.title, self.node, frozenset(symptom.key for symptom in self.cures)
 
     @property
@@ -86,7 +85,7 @@ class Job(NamedTuple):
 
     @property
     def prepares(self) -> bool:
-        """Returns whether nodes must not restart before it is done."""
+        """Returns whether this job must be done before any node restarts."""
         return isinstance(self.work, Transfer) or opens_links(self.cures)
 
     def reveals(self, finding: Reported) -> bool:
@@ -97,8 +96,7 @@ class Job(NamedTuple):
         return bool(self.prediction.joining) and when(finding) is When.SETUP
 
     def like(self, other: Job) -> bool:
-        """Returns whether both do the same, with the same effect. Messages may differ, as some contain
-        numbers."""
+        """Returns whether both jobs have the same work and effect. Messages may differ in numbers."""
         return (self.key, _what(self), self.preview) == (other.key, _what(other), other.preview)
 
 
@@ -106,20 +104,20 @@ class RepairPlan(NamedTuple):
     proposals: tuple[Proposal, ...] = ()
     jobs: tuple[Job, ...] = ()
     by_node: Mapping[str, Plan] = {}
-    """What each node needs, as it is shown to somebody who works there."""
+    """The plan of each node, as it is shown to somebody who works there."""
 
     @property
     def by_hand(self) -> dict[str, Plan]:
         """Returns for each node the procedures that no job replaces, and that cannot wait."""
         cured = {symptom.key for job in self.jobs for symptom in job.cures}
 
-        def left(plan: Plan) -> Plan:
-            urgent = (
-                procedure for procedure in plan.procedures if procedure.turn is not Turn.LATER
+        def manual(plan: Plan) -> Plan:
+            urgent = (step for step in plan.procedures if step.turn is not Turn.LATER)
+            return Plan(
+                (), tuple(item for item in urgent if not _cured(item.cures, cured)), plan.broken
             )
-            return Plan((), tuple(p for p in urgent if not _cured(p.cures, cured)), plan.broken)
 
-        return {name: left(plan) for name, plan in self.by_node.items()}
+        return {name: manual(plan) for name, plan in self.by_node.items()}
 
 
 def stops_cluster(rollout: Rollout) -> bool:
@@ -139,27 +137,25 @@ def repair_plan(
     gate: Gate,
     judge: Callable[[Rollout], Prediction],
 ) -> RepairPlan:
-    """`joint`: planned with the facts of all nodes. `plans`: those of single nodes. `judge`: the gate
-    for rollouts, which need all nodes."""
+    """Turns all plans into ordered jobs. `joint` was planned with the facts of all nodes, `plans` for
+    single nodes. `judge` passes a rollout, which needs all nodes, through the gate."""
     copies = [
-        Job(copy.order.title, copy, copy.node)
-        for proposal in proposals
-        for copy in proposal.transfers
+        Job(copy.order.title, copy, copy.node) for file in proposals for copy in file.transfers
     ]
     repairs: list[Job] = []
-    left: dict[str, list[Procedure]] = {name: [] for name in plans}
+    manual: dict[str, list[Procedure]] = {name: [] for name in plans}
     for name, plan in plans.items():
         for repair in plan.repairs:
             job = _on_node(name, repair, plan, gate)
-            repairs.append(job) if isinstance(job, Job) else left[name].append(job)
+            repairs.append(job) if isinstance(job, Job) else manual[name].append(job)
     waiting = any(job.prepares for job in (*copies, *repairs))
-    together: list[Job] = []
+    shared: list[Job] = []
     for procedure in joint:
         job = _on_cluster(procedure, facts, judge, later=waiting)
         if isinstance(job, Job):
-            together.append(job)
+            shared.append(job)
         else:
-            left.setdefault(procedure.rollouts[0].nodes[0], []).append(job)
+            manual.setdefault(procedure.rollouts[0].nodes[0], []).append(job)
     turns: dict[Turn, list[Job]] = {turn: [] for turn in Turn}
     judged: set[tuple[Rollout, ...]] = set()
     for name, plan in plans.items():
@@ -173,11 +169,11 @@ def repair_plan(
             elif procedure.turn is not Turn.LATER:
                 job = _on_cluster(procedure, facts, judge)
             turns[procedure.turn] += [job] if isinstance(job, Job) else []
-            left[name].append(procedure if isinstance(job, Job) else job)
+            manual[name].append(procedure if isinstance(job, Job) else job)
     harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.prepares]
-    cured = {symptom.key for job in together for symptom in job.cures}
-    rest = (*turns[Turn.FIRST], *repairs, *turns[Turn.AFTER])
-    jobs = (*copies, *harmless, *together, *(job for job in rest if not _cured(job.cures, cured)))
+    cured = {symptom.key for job in shared for symptom in job.cures}
+    later = (*turns[Turn.FIRST], *repairs, *turns[Turn.AFTER])
+    jobs = (*copies, *harmless, *shared, *(job for job in later if not _cured(job.cures, cured)))
     by_node = {
         name: plans.get(name, Plan((), ()))._replace(
             repairs=tuple(
@@ -187,7 +183,7 @@ def repair_plan(
             ),
             procedures=tuple(procedures),
         )
-        for name, procedures in left.items()
+        for name, procedures in manual.items()
     }
     return RepairPlan(tuple(proposals), _once(jobs), by_node)
 
@@ -201,10 +197,8 @@ def _on_node(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Procedu
         disruption=max(repair.disruption, prediction.disruption),
         preview=repair.preview or prediction.lines,
     )
-    intents = (plan.intents.get(symptom.key) for symptom in repair.cures)
-    return Job(
-        repair.title, repair, node, repair.cures, prediction, next(filter(None, intents), "")
-    )
+    notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
+    return Job(repair.title, repair, node, repair.cures, prediction, next(filter(None, notes), ""))
 
 
 def _on_cluster(
@@ -214,8 +208,8 @@ def _on_cluster(
     *,
     later: bool = False,
 ) -> Job | Procedure:
-    """Returns the procedure if hadoctor cannot carry it out. `later`: its turn comes after other jobs,
-    and only then is it clear whether it is safe."""
+    """Returns a job, or the procedure if hadoctor cannot carry it out. `later` means that it runs after
+    other jobs, and only then is it clear whether it is safe."""
     for rollout in procedure.rollouts:
         prediction = judge(rollout)
         other = _with_standby(rollout) if prediction.applies and prediction.objections else None
@@ -234,15 +228,15 @@ def _on_cluster(
 
 
 def _with_standby(rollout: Rollout) -> Rollout | None:
-    """Returns a rolling restart in maintenance mode as one in which the resources leave each node
-    first. Their agents then restore what Pacemaker forgets."""
-    *first, last = rollout.actions
+    """Converts a rolling restart in maintenance mode to one with a standby of each node. The agents then
+    restore the attributes that Pacemaker forgets."""
+    *leading, last = rollout.actions
     stops = last.actions if isinstance(last, InMaintenance) else ()
     single = [stop for stop in stops if isinstance(stop, WhileStopped) and not stop.nodes[1:]]
     if not stops or len(single) < len(stops):
         return None
     in_turn = (OnStandby(stop.nodes[0], (stop,)) for stop in single)
-    return Rollout(rollout.nodes, (*first, *in_turn), Disruption.FAILOVER)
+    return Rollout(rollout.nodes, (*leading, *in_turn), Disruption.FAILOVER)
 
 
 def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str]:
@@ -253,7 +247,7 @@ def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str
 
 
 def _unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
-    """What stops hadoctor is as dangerous for a human who pastes the commands."""
+    """Adds the gate's objections to a procedure, as its commands are just as dangerous for a human."""
     lines = (_WARNING, *conditional(procedure.lines)) if procedure.lines else ()
     return procedure._replace(why="; ".join(prediction.objections), lines=lines, rollouts=())
 
@@ -263,7 +257,7 @@ def _cured(cures: tuple[Symptom, ...], keys: Collection[object]) -> bool:
 
 
 def _once(jobs: Iterable[Job]) -> tuple[Job, ...]:
-    """Several nodes may plan the same change of the cluster."""
+    """Removes duplicate jobs: several nodes may plan the same change of the cluster."""
     unique: dict[object, Job] = {}
     for job in jobs:
         steps = job.work.steps if isinstance(job.work, Repair) else (None,)
@@ -277,7 +271,7 @@ def _what(job: Job) -> object:
 
 
 def plan_on(
-    visit: Visit,
+    result: Visit,
     targets: Targets,
     codes: Collection[str],
     rules: RuleSet,
@@ -286,16 +280,17 @@ def plan_on(
     selected: bool = False,
     future: Targets | None = None,
 ) -> Plan | None:
-    """`codes`: the causes that the diagnosis of the cluster has found on this node. On its own, it
-    would also plan for the consequences of faults elsewhere. `selected`: the user asked for these
-    rules. `future`: the distribution to prepare for. None if the node no longer answers."""
-    alone = diagnose(this_node(visit.node, targets), rules, settings)
+    """Plans for one node, or returns None if it no longer answers.
+
+    `codes` are the causes that the cluster's diagnosis found on it; others follow from faults elsewhere.
+    `selected` means that the user asked for these rules. `future` is the distribution to prepare for."""
+    alone = diagnose(this_node(result.node, targets), rules, settings)
     report = with_upgrade(alone.report, future, rules, settings) if future else alone.report
     try:
-        planned = _plan_there(visit, report, alone.facts, targets, codes)
+        planned = _plan_there(result, report, alone.facts, targets, codes)
     except LostError:
         return None
-    if Site.derived(alone.facts).own not in ("", visit.name):
+    if Site.derived(alone.facts).local not in ("", result.name):
         # The node takes itself for another one, so its rollouts would address the wrong host.
         manual = tuple(procedure._replace(rollouts=()) for procedure in planned.procedures)
         planned = planned._replace(procedures=manual)
@@ -303,20 +298,20 @@ def plan_on(
 
 
 def _plan_there(
-    visit: Visit, report: Report, facts: Facts, targets: Targets, codes: Collection[str]
+    result: Visit, report: Report, facts: Facts, targets: Targets, codes: Collection[str]
 ) -> Plan:
     """Plans through a connection. Raises LostError if an answer was missing because it ended."""
-    with connect(visit.route, program.PROGRAM) as connection:
+    with connect(result.route, program.PROGRAM) as connection:
         world = Remote(connection)
         planned = plan_node(report, facts, world, targets, lambda finding: finding.code in codes)
         if planned.repairs and not absent(world, Journal().folder):
             # As on the node itself, a journal that cannot be read prevents no plan.
-            with suppress(LostError), connect(visit.route, sessions.AGENT) as agent:
+            with suppress(LostError), connect(result.route, sessions.AGENT) as agent:
                 planned = without_failures(planned, sessions.listing(agent), world)
         if connection.lost is not None:
             raise connection.lost
     masked = [repair for repair in planned.repairs if any(map(has_stars, repair.steps))]
     lines = ("Run 'hadoctor diagnose --fix' on the node itself, or make this change there.",)
-    there = (Procedure(repair.title, repair.cures, IN_A_COMMAND, lines) for repair in masked)
+    local_only = (Procedure(repair.title, repair.cures, IN_A_COMMAND, lines) for repair in masked)
     repairs = tuple(repair for repair in planned.repairs if repair not in masked)
-    return planned._replace(repairs=repairs, procedures=(*there, *planned.procedures))
+    return planned._replace(repairs=repairs, procedures=(*local_only, *planned.procedures))

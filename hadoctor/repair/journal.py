@@ -1,9 +1,6 @@
-"""The journal of repairs. It survives a crash or a power failure at any moment: an entry is on disk
-before its repair changes anything.
+"""The journal of repairs. An entry is on disk before any change, to survive a crash or power failure.
 
-Each repair has a folder with `entry.json`, `format` and copies of the files that it changes. Only root can
-read it.
-"""
+Each repair has a folder, only readable by root, with `entry.json`, `format` and copies of changed files."""
 
 from __future__ import annotations
 
@@ -52,9 +49,8 @@ class Entry(NamedTuple):
     cures: tuple[Symptom, ...]
     state: State
     records: tuple[Record, ...] = ()
-    """Of the steps that were started; the last one may be incomplete."""
+    """The records of the steps that were started; the last step may be incomplete."""
     why: str = ""
-    """Why it was undone, or could not be."""
     failed: bool = False
     """Whether it did not help, or one of its steps failed."""
 
@@ -107,17 +103,16 @@ class Journal:
             return stream.read()
 
     def written(self, entry: Entry) -> float:
-        """When an entry was last written, in seconds since the epoch."""
+        """Returns when an entry was last written, in seconds since the epoch."""
         path = os.path.join(self.folder, entry.identity, _ENTRY)
         with told(path):
             return os.stat(path).st_mtime
 
     def entries(self) -> list[Entry]:
-        """All readable entries, oldest first."""
-        return [one for one in self.listing() if isinstance(one, Entry)]
+        return [item for item in self.listing() if isinstance(item, Entry)]
 
     def listing(self) -> list[Entry | Unreadable]:
-        """All entries, oldest first."""
+        """Returns all entries, oldest first."""
         try:
             names = sorted(filter(_NAME.fullmatch, os.listdir(self.folder)), key=_order)
         except FileNotFoundError:
@@ -129,8 +124,8 @@ class Journal:
         return list(filter(None, map(self._read, names)))
 
     def get(self, identity: str) -> Entry | None:
-        found = self._read(identity) if _NAME.fullmatch(identity) else None
-        return found if isinstance(found, Entry) else None
+        entry = self._read(identity) if _NAME.fullmatch(identity) else None
+        return entry if isinstance(entry, Entry) else None
 
     def _read(self, identity: str) -> Entry | Unreadable | None:
         with contextlib.suppress(RefusedError):
@@ -147,7 +142,7 @@ class Journal:
 
     @contextlib.contextmanager
     def lock(self, wait: float = 0.0) -> Iterator[None]:
-        """Allows only one repair at a time. `wait`: seconds; RefusedError names the process that holds it."""
+        """Allows only one repair at a time. After `wait` seconds, raises RefusedError with the holder."""
         with told(self.base):
             os.makedirs(self.base, 0o700, exist_ok=True)
             handle = os.open(os.path.join(self.base, "lock"), os.O_RDWR | os.O_CREAT, 0o600)

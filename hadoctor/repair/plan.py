@@ -15,7 +15,6 @@ from hadoctor.collect.probe.world import World
 from hadoctor.defect import STOPS, Intent
 from hadoctor.diagnosis.graph import current, deliberate
 from hadoctor.engine import Report
-from hadoctor.engine import Report as OutcomeReport
 from hadoctor.engine.judge import describe
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.changes import Changes
@@ -57,7 +56,7 @@ class Plan(NamedTuple):
 def makers() -> Iterator[Maker]:
     for name in MODULES:
         module = import_module(f"hadoctor.repair.planners.{name}")
-        yield from (one for one in vars(module).values() if isinstance(one, Maker))
+        yield from (value for value in vars(module).values() if isinstance(value, Maker))
 
 
 def plan_node(
@@ -65,36 +64,37 @@ def plan_node(
     facts: Facts,
     world: World,
     targets: Targets,
-    shown: Callable[[Reported], bool] = lambda one: one.severity > Severity.INFO,
+    shown: Callable[[Reported], bool] = lambda reported: reported.severity > Severity.INFO,
 ) -> Plan:
-    """Repairs and procedures for the findings, in the order of MODULES.
+    """Plans repairs and procedures for the findings, in the order of MODULES.
 
-    `report` names the cause of each consequence (`diagnosis.run`). A consequence gets no
-    repair of its own: it disappears with its cause, or is planned for when the cause is gone.
-    `shown`: whether the user sees a finding; the others get no repair, but can prevent one.
-    """
+    `report` names the cause of each consequence (`diagnosis.run`). A consequence gets no repair: it
+    disappears with its cause, or is planned when the cause is gone. `shown` says whether the user sees a
+    finding; hidden findings get no repair, but can prevent one."""
     repairs: list[Repair] = []
     procedures: list[Procedure] = []
     broken: list[str] = []
     files = shared(facts)
-    early = report.upgrade.preparations if report.upgrade else ()
-    for maker in makers():
-        every = tuple(reported for reported in report.findings if reported.within(maker.codes))
-        given = (r for r in early if r.within(maker.codes)) if maker.upgrade else every
-        found = tuple(r for r in given if shown(r) and not r.follows_from)
-        arguments = _arguments(maker, facts)
-        if not found or arguments is None:
+    future = report.upgrade.preparations if report.upgrade else ()
+    for planner in makers():
+        matching = tuple(reported for reported in report.findings if reported.within(planner.codes))
+        pool = (
+            (prep for prep in future if prep.within(planner.codes)) if planner.upgrade else matching
+        )
+        causes = tuple(cause for cause in pool if shown(cause) and not cause.follows_from)
+        arguments = _arguments(planner, facts)
+        if not causes or arguments is None:
             continue
         try:
-            for one in maker.make(Context(found, every, world, targets), **arguments):
-                if isinstance(one, Procedure):
-                    procedures.append(one)
-                elif procedure := by_hand(one, files):
+            for item in planner.make(Context(causes, matching, world, targets), **arguments):
+                if isinstance(item, Procedure):
+                    procedures.append(item)
+                elif procedure := by_hand(item, files):
                     procedures.append(procedure)
-                elif one.steps:
-                    repairs.append(one)
+                elif item.steps:
+                    repairs.append(item)
         except Exception as error:  # one broken function must not stop the others
-            broken.append(f"{'/'.join(maker.codes)}: {describe(error)}")
+            broken.append(f"{'/'.join(planner.codes)}: {describe(error)}")
     if facts.get(Proxmox) == Proxmox(present=True):
         procedures = [with_ha_paused(procedure) for procedure in procedures]
     intents = {
@@ -105,7 +105,7 @@ def plan_node(
 
 
 def _merged(procedures: list[Procedure]) -> tuple[Procedure, ...]:
-    """Several findings can lead to the same commands, e.g. each chain of firewalld's panic mode."""
+    """Merges procedures with the same commands, e.g. those for each chain of firewalld's panic mode."""
     merged: dict[tuple[str, ...], Procedure] = {}
     for procedure in procedures:
         key = (
@@ -114,25 +114,23 @@ def _merged(procedures: list[Procedure]) -> tuple[Procedure, ...]:
             *(line for line in procedure.lines if line.startswith(("$", " "))),
         )
         first = merged.setdefault(key, procedure)
-        more = tuple(symptom for symptom in procedure.cures if symptom not in first.cures)
-        merged[key] = first._replace(cures=first.cures + more)
+        new_cures = tuple(symptom for symptom in procedure.cures if symptom not in first.cures)
+        merged[key] = first._replace(cures=first.cures + new_cures)
     return tuple(merged.values())
 
 
-def _arguments(maker: Maker, facts: Facts) -> dict[str, Any] | None:
-    found = {name: facts.get(kind) for name, kind in maker.needs.items()}
-    missing = {name for name, fact in found.items() if isinstance(fact, Unknown)}
-    return None if missing - maker.optional else found
+def _arguments(planner: Maker, facts: Facts) -> dict[str, Any] | None:
+    arguments = {name: facts.get(kind) for name, kind in planner.needs.items()}
+    missing = {name for name, fact in arguments.items() if isinstance(fact, Unknown)}
+    return None if missing - planner.optional else arguments
 
-
-# Protects procedures from the HA watchdog of Proxmox VE, which resets a node without quorum.
 
 _STOPS = re.compile(r"\b(?:stop|restart) (?:pacemaker )?corosync(?![\w-])|corosync-cfgtool -H")
 
 
 def with_ha_paused(procedure: Procedure) -> Procedure:
-    """Applied to every procedure, so that none can forget it. One that stops corosync is not safe to
-    paste there: its commands lose their `$`."""
+    """Pauses the HA manager of Proxmox VE in a procedure that stops corosync, as its watchdog resets a node
+    without quorum. The commands are not safe to paste there, so they lose their `$`."""
     if not any(map(_STOPS.search, procedure.lines)):
         return procedure
     lines = (
@@ -143,11 +141,11 @@ def with_ha_paused(procedure: Procedure) -> Procedure:
     return procedure._replace(lines=lines)
 
 
-# What a person may have set on purpose. hadoctor ends it unasked only if it is older than a day.
+# Settings that a person may have made on purpose. hadoctor ends them unasked only after a day.
 
 
 def intent_of_finding(reported: Reported, facts: Facts) -> str:
-    """Who set what a finding is about, and when. Empty if it is a fault, or left over."""
+    """Returns who set what a finding is about, and when. Empty if it is a fault or a forgotten setting."""
     changes = facts.get(Changes)
     for intent in reported.finding.intents:
         if intent in STOPS.values():
@@ -158,7 +156,7 @@ def intent_of_finding(reported: Reported, facts: Facts) -> str:
 
 
 def intent_of_stop(facts: Facts) -> str:
-    """The same for an orderly stop of corosync or Pacemaker on this node."""
+    """Returns a note if corosync or Pacemaker may have been stopped on purpose on this node."""
     changes, services = facts.get(Changes), facts.get(Services)
     for name, stop in STOPS.items():
         if isinstance(changes, Unknown):
@@ -180,46 +178,42 @@ def _setting(intent: Intent, changes: Changes | Unknown) -> str:
 
 class _Rank(NamedTuple):
     waits: bool
-    """Whether it is only about the configuration or the past."""
+    """Whether the finding can wait, as it is only about the configuration or the past."""
     place: int
     chosen: bool = False
-    """Whether it is probably on purpose, and not the most urgent error either."""
+    """Whether the setting is probably intentional, and not the most urgent error either."""
 
 
-def by_urgency(planned: Plan, report: OutcomeReport, *, selected: bool = False) -> Plan:
-    """Repairs keep their order, because later ones may depend on earlier ones. `selected`: the user
-    asked for these, so none is postponed."""
+def by_urgency(planned: Plan, report: Report, *, selected: bool = False) -> Plan:
+    """Sorts the procedures by urgency. Repairs keep their order, as later ones may depend on earlier ones.
+    `selected` means that the user asked for these rules, so nothing is postponed."""
     groups = [cause.findings for cause in report.causes]
     groups += ((reported,) for reported in report.findings if reported.severity is Severity.INFO)
     # The user has asked for an upgrade, and so no longer wants the settings that it makes obsolete.
-    outdated = (
-        {preparation.code for preparation in report.upgrade.preparations}
-        if report.upgrade
-        else set()
-    )
+    outdated = {prep.code for prep in report.upgrade.preparations} if report.upgrade else set()
     ranks: dict[object, _Rank] = {}
     for place, group in enumerate(groups):
         waits = group[0].severity is Severity.INFO or not current(group)
         chosen = deliberate(group[0]) and (place > 0 or group[0].severity < Severity.ERROR)
         chosen = chosen and group[0].code not in outdated
-        for one in group:
-            ranks.setdefault((one.code, one.finding.about), _Rank(waits, place, chosen))
+        for finding in group:
+            ranks.setdefault((finding.code, finding.finding.about), _Rank(waits, place, chosen))
     broken = any(not rank.waits for rank in ranks.values())
 
-    def rank(of: Repair | Procedure) -> _Rank:
+    def rank(item: Repair | Procedure) -> _Rank:
         last = _Rank(False, len(ranks))
-        return min((ranks.get(symptom.key, last) for symptom in of.cures), default=last)
+        return min((ranks.get(symptom.key, last) for symptom in item.cures), default=last)
 
     repaired = min(map(rank, planned.repairs), default=_Rank(False, -1))
 
     def turn(procedure: Procedure) -> Turn:
-        own = rank(procedure)
-        if own.waits and (broken or own.chosen) and not selected:
+        urgency = rank(procedure)
+        if urgency.waits and (broken or urgency.chosen) and not selected:
             return Turn.LATER
-        return Turn.FIRST if own < repaired else Turn.AFTER
+        return Turn.FIRST if urgency < repaired else Turn.AFTER
 
     ordered = sorted(planned.procedures, key=rank)
-    return planned._replace(procedures=tuple(one._replace(turn=turn(one)) for one in ordered))
+    return planned._replace(procedures=tuple(item._replace(turn=turn(item)) for item in ordered))
 
 
 PLACES = (
@@ -239,23 +233,23 @@ _AFTERMATH = 5.0
 
 
 def without_failed(planned: Plan, journal: Journal) -> Plan:
-    """The plan for this node, with a procedure instead of each repair that has failed before."""
+    """Applies `defer_failed` to the plan for this node, with the local journal."""
     with contextlib.suppress(RefusedError):  # an ordinary user may see the plan, too
         return without_failures(planned, listed(journal), Machine())
     return planned
 
 
 def without_failures(planned: Plan, journal: Iterable[Listed | Unreadable], world: World) -> Plan:
-    """The same for any node."""
-    latest = {one.entry.title: one for one in journal if isinstance(one, Listed)}
-    kept, left = [], []
+    """Replaces each repair with a procedure if it has failed before and nothing has changed since."""
+    latest = {item.entry.title: item for item in journal if isinstance(item, Listed)}
+    kept, manual = [], []
     for repair in planned.repairs:
-        one = latest.get(repair.title)
-        if one and one.failed_at is not None and _unchanged(world, one.failed_at, _AFTERMATH):
-            left.append(_procedure(repair, one.entry))
+        last = latest.get(repair.title)
+        if last and last.failed_at is not None and _unchanged(world, last.failed_at, _AFTERMATH):
+            manual.append(_procedure(repair, last.entry))
         else:
             kept.append(repair)
-    return planned._replace(repairs=tuple(kept), procedures=(*left, *planned.procedures))
+    return planned._replace(repairs=tuple(kept), procedures=(*manual, *planned.procedures))
 
 
 def _procedure(repair: Repair, entry: Entry) -> Procedure:
@@ -268,8 +262,7 @@ def _procedure(repair: Repair, entry: Entry) -> Procedure:
 
 
 def unchanged_since_failed_start(world: World, name: str) -> bool:
-    """Returns whether the last start of a service failed, no matter who started it, and nothing has changed
-    since."""
+    """Returns whether a service's last start failed, whoever started it, and nothing has changed since."""
     unit = f"{name}.service"
     shown = show(world, [unit], _START)
     if isinstance(shown, Unknown) or unit not in shown:
@@ -282,5 +275,5 @@ def unchanged_since_failed_start(world: World, name: str) -> bool:
 
 
 def _unchanged(world: World, moment: float, aftermath: float) -> bool:
-    """Also if that is not known: a repair that has failed is only repeated for a reason."""
+    """Returns True unless a change since `moment` is certain: a failed repair needs a reason to rerun."""
     return world.on_node(changed_since, PLACES, moment, aftermath) is not True

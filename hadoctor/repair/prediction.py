@@ -1,5 +1,4 @@
-"""Follows the cluster through the steps of a change, without making it: corosync's membership, and the
-resources."""
+"""Simulates the steps of a change without making it: corosync's membership, and the resources."""
 
 from __future__ import annotations
 
@@ -65,26 +64,21 @@ from hadoctor.scheduler.moves import placed
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 
-# Predicts which nodes are members and have quorum after daemons stop, start or reload, or links fail.
-#
-# last_man_standing and auto_tie_breaker only ever help, and are not relied on.
-
 TWO_NODE = "2Node"
 
 
 class Votes(NamedTuple):
-    """How one running corosync counts."""
+    """The votes as one running corosync counts them: its own, the device's, and those for quorum."""
 
-    own: int
+    local: int
     device: int
-    """What the quorum device gives to its partition."""
     needed: int
     waits_for: int = 0
     """With wait_for_all after a start: how many nodes it must see first."""
 
 
 def file_version(world: World, path: str, copy: str = "") -> object:
-    """Returns a value that is equal for equal files, or None. `copy`: where the file is read instead."""
+    """Returns a value that is equal for equal files, or None. A path in `copy` is read instead."""
     if path in TEXTS:
         text = world.read(copy or path)
         return None if isinstance(text, Unknown) else text
@@ -96,16 +90,18 @@ def source(
     action: Install, sources: Iterable[str], access: NodeAccess, status: ClusterStatus
 ) -> str | None:
     """Returns the first source on which corosync runs, and whose file is different."""
-    own = {file_version(access.world(name), action.path) for name in action.nodes}
+    current = {file_version(access.world(name), action.path) for name in action.nodes}
     for name in (name for name in sources if name in status.running(COROSYNC)):
         version = file_version(access.world(name), action.path)
-        if version is not None and {version} != own:
+        if version is not None and {version} != current:
             return name
     return None
 
 
 class Membership:
-    """Starts as the cluster is now. Each change yields what speaks against it."""
+    """Predicts members and quorum as daemons stop, start or reload, or links fail; yields objections.
+
+    last_man_standing and auto_tie_breaker only ever help, and are not relied on."""
 
     def __init__(self, access: NodeAccess, status: ClusterStatus) -> None:
         self._access, self._status = access, status
@@ -125,7 +121,7 @@ class Membership:
         staying = [name for name in self._status.running(COROSYNC) if name not in names]
         if COROSYNC not in units:
             for name, votes in self._votes.items() if DEVICE in units else ():
-                if self.nodes[name].quorate and self._sum(self.partitions[name]) < votes.needed:
+                if self.nodes[name].quorate and self._total(self.partitions[name]) < votes.needed:
                     yield f"without the quorum device, {name} would lose quorum"
             return
         for name in staying:
@@ -133,13 +129,13 @@ class Membership:
             if isinstance(node.quorum, Unknown) and name not in self._votes:
                 yield f"cannot check quorum on {name}: {node.quorum.why}"
         for name, partition in self.partitions.items():
-            left = frozenset() if name in names else partition.difference(names)
+            remaining = frozenset() if name in names else partition.difference(names)
             # A member that we cannot name may be one whose corosync hangs, and is about to stop.
-            if len(left) < self.nodes[name].members:
+            if len(remaining) < self.nodes[name].members:
                 had_quorum = self.nodes[name].quorate
-                self._form(name, left)
-                if left and had_quorum:
-                    yield from self._without(listed(names), name)
+                self._assign(name, remaining)
+                if remaining and had_quorum:
+                    yield from self._quorum_objections(listed(names), name)
 
     def start(self, names: Collection[str], units: Collection[str]) -> Iterator[str]:
         for name in names:
@@ -153,21 +149,23 @@ class Membership:
                 yield conf
                 return
             self._load(name, conf, started=True)
-            self._form(name, frozenset([name]))
+            self._assign(name, frozenset([name]))
         for name in starting:
             for other in [other for other, partition in self.partitions.items() if partition]:
-                if other not in self.partitions[name] and self._meet(name, other):
+                if other not in self.partitions[name] and self._can_join(name, other):
                     merged = self.partitions[name] | self.partitions[other]
                     if any(self.nodes[member].quorate for member in merged):
-                        self._votes |= {m: self._votes[m]._replace(waits_for=0) for m in merged}
+                        self._votes |= {
+                            member: self._votes[member]._replace(waits_for=0) for member in merged
+                        }
                     for member in merged:
-                        self._form(member, merged)
+                        self._assign(member, merged)
         for name in starting:
             for other in self.partitions[name] - {name}:
                 self._connect(name, other)
 
     def joined(self, name: str) -> bool:
-        """Returns whether a node is with all others that run, or with one that has quorum."""
+        """Returns whether a node is in a partition with all running nodes, or in one with quorum."""
         partition = self.partitions[name]
         everyone = all(other in partition for other, members in self.partitions.items() if members)
         return bool(partition) and (everyone or (len(partition) > 1 and self.nodes[name].quorate))
@@ -184,9 +182,9 @@ class Membership:
         self._recount(partition)
 
     def expect(self, name: str, votes: int) -> None:
-        """Follows `corosync-quorumtool -e`."""
+        """Simulates `corosync-quorumtool -e`."""
         for member in self.partitions[name]:
-            if votes > self._sum(self.partitions[name]):
+            if votes > self._total(self.partitions[name]):
                 self._votes[member] = self._votes[member]._replace(needed=votes // 2 + 1)
         self._recount(self.partitions[name])
 
@@ -196,38 +194,38 @@ class Membership:
             self._recount(self.partitions[name])
 
     def cut(self, name: str, links: Collection[int]) -> None:
-        """The node can no longer use these links; without any named, none of its links."""
+        """Takes these links of a node down; all of them if `links` is empty."""
         node, partition = self.nodes[name], self.partitions[name]
-        left = {key: up and bool(links) and key[1] not in links for key, up in node.links.items()}
-        self.nodes[name] = node._replace(links=left)
-        if partition and not any(left.values()):
+        states = {key: up and bool(links) and key[1] not in links for key, up in node.links.items()}
+        self.nodes[name] = node._replace(links=states)
+        if partition and not any(states.values()):
             for member in partition:
-                self._form(member, frozenset([name]) if member == name else partition - {name})
+                self._assign(member, frozenset([name]) if member == name else partition - {name})
 
-    def _without(self, leaving: str, name: str) -> Iterator[str]:
+    def _quorum_objections(self, leaving: str, name: str) -> Iterator[str]:
         node, votes = self._status.nodes[name], self._votes[name]
         if not self.nodes[name].quorate:
-            left = self._sum(self.partitions[name]) + votes.device
+            remaining = self._total(self.partitions[name]) + votes.device
             yield (
-                f"without {leaving}, {name} would lose quorum: {left} of {votes.needed} required votes"
+                f"without {leaving}, {name} would lose quorum: {remaining} of {votes.needed} required votes"
             )
         elif SBD in node.running and not node.disks and has_two_node(node.quorum):
             yield f"without {leaving}, the watchdog would reset {name}: its SBD has no disk"
 
-    def _sum(self, partition: Collection[str]) -> int:
-        return sum(self._votes[member].own for member in partition)
+    def _total(self, partition: Collection[str]) -> int:
+        return sum(self._votes[member].local for member in partition)
 
     def _recount(self, partition: frozenset[str]) -> None:
         # The votes of members that were not asked are unknown.
         for name in partition:
             if len(partition) == self.nodes[name].members:
-                self._form(name, partition)
+                self._assign(name, partition)
 
-    def _form(self, name: str, partition: frozenset[str]) -> None:
+    def _assign(self, name: str, partition: frozenset[str]) -> None:
         votes = self._votes.get(name, Votes(0, 0, 1))
         if len(partition) >= votes.waits_for:
             votes = self._votes[name] = votes._replace(waits_for=0)
-        enough = bool(partition) and self._sum(partition) + votes.device >= votes.needed
+        enough = bool(partition) and self._total(partition) + votes.device >= votes.needed
         self.partitions[name] = partition
         self.nodes[name] = self.nodes[name]._replace(
             members=len(partition), quorate=enough and not votes.waits_for
@@ -260,20 +258,20 @@ class Membership:
         if started:
             self._loaded[name] = conf
 
-    def _meet(self, name: str, other: str) -> bool:
+    def _can_join(self, name: str, other: str) -> bool:
         """Returns whether a node that starts and one that runs would form a cluster."""
         new, old = self._loaded[name], self._loaded.get(other)
         were_together = other in self._status.partition(name)
         if old is None:
-            # A node with quorum has much to lose, and nothing shows that its restart brings others back.
+            # A quorate node has much to lose, and nothing shows that its restart brings others back.
             if not were_together and self.before[name].quorate and self._runs_with(name, new):
                 return False
-            old = self._running(other, new)
+            old = self._running_conf(other, new)
         if old is None:
             return False
         for edit in edits(old, new):
-            stranger = edit.key == NODE and edit.node in (name, other)
-            if stranger or (edit.needs is Needs.FULL_STOP and not edit.by_name):
+            unlisted = edit.key == NODE and edit.node in (name, other)
+            if unlisted or (edit.needs is Needs.FULL_STOP and not edit.by_name):
                 return False
         key = new.text("totem.keyfile") or AUTHKEY
         if new.crypto.on and self._file(name, key) != self._file(other, key):
@@ -283,9 +281,9 @@ class Membership:
         return any(known) or not (were_together and known) or other in self._loaded
 
     def _connect(self, name: str, other: str) -> None:
-        """A link that worked before works again, unless its ends now use other addresses or ports."""
+        """Reconnects the links that worked before, unless their ends now use other addresses or ports."""
         new = self._loaded[name]
-        old = self._loaded.get(other) or self._running(other, new)
+        old = self._loaded.get(other) or self._running_conf(other, new)
         intact = intact_links(old, new) if old else set()
         for end, peer in ((name, other), (other, name)):
             nodeid, links = self._status.nodes[peer].nodeid, dict(self.nodes[end].links)
@@ -295,16 +293,16 @@ class Membership:
             self.nodes[end] = self.nodes[end]._replace(links=links)
 
     def _runs_with(self, name: str, conf: Corosync) -> bool:
-        old = self._running(name, conf)
+        old = self._running_conf(name, conf)
         return old is None or all(edit.needs < Needs.ROLLING_RESTART for edit in edits(old, conf))
 
-    def _running(self, name: str, like: Corosync) -> Corosync | None:
-        """Returns the settings that a daemon runs with. `like` supplies those that it does not show."""
+    def _running_conf(self, name: str, template: Corosync) -> Corosync | None:
+        """Returns the settings that a daemon runs with. `template` supplies those that it does not show."""
         world = self._access.world(name)
         keys = running(world)
         if isinstance(keys, Unknown):
             return None
-        return in_use(like, keys, sockets(world), self._status.nodes[name].quorum)
+        return in_use(template, keys, sockets(world), self._status.nodes[name].quorum)
 
 
 def has_two_node(state: QuorumState | Unknown) -> bool:
@@ -312,10 +310,10 @@ def has_two_node(state: QuorumState | Unknown) -> bool:
 
 
 def _counted(state: QuorumState) -> Votes:
-    own = [voter for voter in state.voters if voter.nodeid == state.nodeid]
-    has_device = any({"A", "V"} <= set(voter.device.split(",")) for voter in own)
+    local = [voter for voter in state.voters if voter.nodeid == state.nodeid]
+    has_device = any({"A", "V"} <= set(voter.device.split(",")) for voter in local)
     device = sum(voter.votes for voter in state.voters if not voter.nodeid and has_device)
-    return Votes(sum(voter.votes for voter in own), device, state.quorum)
+    return Votes(sum(voter.votes for voter in local), device, state.quorum)
 
 
 _SETTERS = {
@@ -325,23 +323,22 @@ _SETTERS = {
 }
 """Agents that set a transient attribute when they start: the parameter with its name, and the default."""
 _FAILS_PROBE = "ocf:pacemaker:attribute"
-"""It does not set its attribute again in a probe, but fails."""
+"""An agent whose probe fails instead of setting its attribute again."""
 _SCORES_IN_PROBE = ("drbd", "galera", "mysql", "pgsql", "redis", "SAPHana", "Stateful")
-"""The beginnings of the names of agents that are known to set their promotion score in a probe."""
+"""Name prefixes of the agents that are known to set their promotion score in a probe."""
 _TEMPORARY = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
-"""Every standby causes these, so the plan does not list them."""
+"""The losses that every standby causes, so the plan does not list them."""
 
 
 class Prediction(NamedTuple):
     lines: tuple[str, ...] = ()
-    """Every move, stop and outage, for people."""
     losses: frozenset[Loss] = frozenset()
-    """Those at any time during the change."""
+    """The losses at any time during the change."""
     lasting: tuple[Loss, ...] = ()
-    """Those at its end."""
+    """The losses that remain at its end."""
     objections: tuple[str, ...] = ()
     applies: bool = True
-    """If not, another rollout of the procedure may."""
+    """Whether the rollout's requirements hold. If not, another rollout of the procedure may apply."""
     alone: frozenset[str] = frozenset()
     """The nodes that start corosync, but do not join the others."""
     joining: frozenset[str] = frozenset()
@@ -349,18 +346,16 @@ class Prediction(NamedTuple):
 
     @property
     def interrupts(self) -> bool:
-        """Returns whether a service moves or stops."""
         return any(loss.kind not in (LossKind.LINK, LossKind.FENCING) for loss in self.losses)
 
     @property
     def disruption(self) -> Disruption:
-        """Returns the least that the user must allow for these losses."""
         return Disruption.FAILOVER if self.interrupts else Disruption.NONE
 
 
 class Simulation:
-    """Its methods raise SchedulerError or SyntaxError if the scheduler cannot answer. `undoing`: the ID
-    of the run whose tasks are taken backwards."""
+    """Simulates tasks with the scheduler. Its methods raise SchedulerError or SyntaxError if the scheduler
+    cannot answer. `undoing` is the ID of the run that the tasks undo."""
 
     def __init__(
         self, access: NodeAccess, status: ClusterStatus, scheduler: Scheduler, undoing: str = ""
@@ -409,7 +404,7 @@ class Simulation:
             elif isinstance(action, OnStandby):
                 self._leave((action.node,))
                 self.tasks(inner)
-                self._return((action.node,))
+                self._end_standby((action.node,))
             elif isinstance(action, InMaintenance):
                 self._lines.append(
                     "in maintenance mode, services keep running, but nothing monitors or recovers them"
@@ -419,7 +414,7 @@ class Simulation:
                 self.frozen = earlier
 
     def command(self, node: str, words: Argv) -> None:
-        """Follows one command. Those that are not named here change nothing in a running cluster."""
+        """Simulates one command. Those that are not named here change nothing in a running cluster."""
         options = dict(pairwise(words))
         sets_attribute = options.get("--lifetime") == "reboot" and "--update" in options
         if words[:2] == ("corosync-quorumtool", "-e"):
@@ -429,25 +424,24 @@ class Simulation:
         elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
             cib = status.patched(state.cib, words[-1])
             model = pacemaker_of(Text("cib.xml", cib), self._access.targets[node])
-            self._step("", state._replace(cib=cib, pacemaker=model or state.pacemaker))
+            self._advance("", state._replace(cib=cib, pacemaker=model or state.pacemaker))
         elif sets_attribute and (state := self._state(managed=False)):
             named = (options[option] for option in ("--node", "--name", "--update"))
-            self._step("", state._replace(cib=status.with_attribute(state.cib, *named)))
+            self._advance("", state._replace(cib=status.with_attribute(state.cib, *named)))
 
     def join(self, node: str) -> None:
-        """Follows a node on which Pacemaker already runs into the main partition."""
+        """Simulates that a node on which Pacemaker already runs joins the main partition."""
         state = self._state() if node not in self._main and not self.frozen else None
         name = state and state.cluster.name_of(self._status.nodes[node].nodeid)
         if state and name:
-            self._step(f"once {node} has joined", state, "--node-up", name)
+            self._advance(f"once {node} has joined", state, "--node-up", name)
 
     def end_maintenance(self) -> None:
-        """Follows what the cluster does at once when it manages its resources again."""
-        if self._actual and (state := self._state()):
-            self._note("when maintenance mode ends", self._actual, state)
+        if self._live_state and (state := self._state()):
+            self._record_losses("when maintenance mode ends", self._live_state, state)
 
     @cached_property
-    def _actual(self) -> Resources | None:
+    def _live_state(self) -> Resources | None:
         state = resources(self._access, self._status)
         if isinstance(state, Unknown):
             raise SchedulerError(state.why)
@@ -458,34 +452,34 @@ class Simulation:
         return state
 
     def _state(self, *, managed: bool = True) -> Resources | None:
-        """Returns the latest state. The first one is where the cluster comes to rest by itself.
-        `managed`: as if maintenance mode had ended, since that only postpones the damage."""
-        if self._now is None and self._actual:
-            cib = self._actual.cib
+        """Returns the latest simulated state, at first that in which the cluster settles by itself. With
+        `managed`, maintenance mode counts as ended, since it only postpones the damage."""
+        if self._now is None and self._live_state:
+            cib = self._live_state.cib
             cib = status.without_maintenance(cib) if managed else cib
-            self._now = self._baseline = self._settled(self._actual._replace(cib=cib))
+            self._now = self._baseline = self._settle(self._live_state._replace(cib=cib))
         return self._now
 
-    def _settled(self, state: Resources, *event: str) -> Resources:
+    def _settle(self, state: Resources, *event: str) -> Resources:
         transition = settle(self._scheduler, state.cib, *event)
         self._objections += (f"the scheduler would fence '{n}'" for n in sorted(transition.fenced))
         # The scheduler's output does not have the cluster's options.
         cluster = transition.state._replace(maintenance=status.in_maintenance(state.cib))
         return state._replace(cluster=cluster, cib=transition.cib)
 
-    def _step(self, when: str, changed: Resources, *event: str) -> None:
-        before, self._now = self._state(), self._settled(changed, *event)
+    def _advance(self, when: str, changed: Resources, *event: str) -> None:
+        before, self._now = self._state(), self._settle(changed, *event)
         assert before is not None
-        self._note(when, before, self._now)
+        self._record_losses(when, before, self._now)
 
-    def _note(self, when: str, before: Resources, after: Resources) -> None:
-        news = [
+    def _record_losses(self, when: str, before: Resources, after: Resources) -> None:
+        new_losses = [
             loss
             for loss in resource_losses(before, after)
             if not when or loss.kind not in _TEMPORARY
         ]
-        self._losses.update(news)
-        self._lines += (f"{when}: {text}" if when else text for text in described(news))
+        self._losses.update(new_losses)
+        self._lines += (f"{when}: {text}" if when else text for text in described(new_losses))
 
     def _unames(self, nodes: Iterable[str]) -> list[str]:
         """Returns Pacemaker's names for those of the nodes that take part in running the resources."""
@@ -493,31 +487,31 @@ class Simulation:
         return [self._status.uname(node) for node in sorted(active)]
 
     def _leave(self, nodes: tuple[str, ...]) -> None:
-        """A node that stops loses its resources like one on standby."""
+        """Simulates a stop of nodes: they lose their resources as on standby."""
         names = self._unames(nodes)
         if names and not self.frozen:
             self.standby(names, listed(nodes), everywhere=names == self._unames(self._main))
 
     def standby(self, names: list[str], label: str, *, everywhere: bool = False) -> None:
-        """Follows the resources away from the nodes with these names in Pacemaker."""
+        """Simulates a standby of the nodes with these Pacemaker names."""
         if state := self._state():
             cib = state.cib
             for name in names:
                 cib = status.with_standby(cib, name)
-            self._step(f"without {label}", state._replace(cib=cib))
+            self._advance(f"without {label}", state._replace(cib=cib))
             if not everywhere:
                 self._switch_over(state, names)
 
     def _switch_over(self, before: Resources, names: list[str]) -> None:
         assert self._now is not None
         places = placed(self._now.cluster, before.pacemaker)
-        for resource, was in placed(before.cluster, before.pacemaker).items():
-            for name in set(was.promoted).intersection(names):
+        for resource, old_place in placed(before.cluster, before.pacemaker).items():
+            for name in set(old_place.promoted).intersection(names):
                 if resource not in places or not places[resource].promoted:
-                    whys = (why for key, why in before.unfit.items() if key[0] == resource)
+                    reasons = (why for key, why in before.unfit.items() if key[0] == resource)
                     self._objections.append(
                         f"{resource} is promoted on {name}, and no replica can take over"
-                        + next((f": {why}" for why in whys), "")
+                        + next((f": {why}" for why in reasons), "")
                     )
                 elif why := stays_down(before.pacemaker.resources[resource]):
                     text = f"{resource} does not come back on {name} automatically: {why}"
@@ -527,12 +521,12 @@ class Simulation:
                     cib = status.with_attribute(self._now.cib, name, score, VETO)
                     self._now = self._now._replace(cib=cib)
 
-    def _return(self, nodes: tuple[str, ...]) -> None:
+    def _end_standby(self, nodes: tuple[str, ...]) -> None:
         names = self._unames(nodes)
         if names and (state := self._state()):
             cib = status.without_attributes(state.cib, names, status.STANDBY.__eq__)
             when = "when maintenance mode ends" if self.frozen else f"with {listed(nodes)} back"
-            self._step(when, state._replace(cib=cib))
+            self._advance(when, state._replace(cib=cib))
 
     def _restart(self, action: WhileStopped, inner: tuple[Task, ...]) -> None:
         with_pacemaker = PACEMAKER in action.units
@@ -543,7 +537,7 @@ class Simulation:
         self._start(action)
         if with_pacemaker and (state := self._state()):
             self._now = state._replace(cib=self._after_restart(state, action.nodes))
-            self._return(action.nodes)
+            self._end_standby(action.nodes)
 
     def _start(self, action: Start | WhileStopped) -> None:
         nodes = action.nodes
@@ -558,7 +552,7 @@ class Simulation:
 
     def _after_restart(self, state: Resources, nodes: tuple[str, ...]) -> bytes:
         """Returns the CIB without the parts of its status that Pacemaker only has in memory."""
-        names, kept = self._unames(nodes), {*self._restored(state, self._unames(nodes))}
+        names, kept = self._unames(nodes), {*self._restored_attributes(state, self._unames(nodes))}
         cib = status.without_attributes(state.cib, names, lambda name: name not in kept)
         for node in set(self._status.running(PACEMAKER)).intersection(nodes) - self._main:
             other = live_cib(self._access.world(node))
@@ -569,9 +563,8 @@ class Simulation:
                 )
         return status.without_tickets(cib) if names == self._unames(self._main) else cib
 
-    def _restored(self, state: Resources, names: Collection[str]) -> Iterator[str]:
-        """Yields the transient attributes that agents set again: when they start, or in maintenance
-        mode in their probe."""
+    def _restored_attributes(self, state: Resources, names: Collection[str]) -> Iterator[str]:
+        """Yields the transient attributes that agents set again at a start, or in a maintenance probe."""
         places = placed(state.cluster, state.pacemaker)
         for resource in state.pacemaker.primitives:
             agent = resource.agent
@@ -612,8 +605,8 @@ class Simulation:
             return set()
         named = {parse(word.partition("/")[0]) for word in words}
         ends = [
-            (n, parse(entry.text)) for peer in conf.nodes for n, entry in peer.addresses.items()
+            (link, parse(addr.text)) for peer in conf.nodes for link, addr in peer.addresses.items()
         ]
         local = ((link, interfaces.own(address)) for link, address in ends)
-        by_interface = {link for link, own in local if own and own.interface in words}
+        by_interface = {link for link, ip in local if ip and ip.interface in words}
         return {link for link, address in ends if address in named} or by_interface

@@ -53,15 +53,15 @@ class Procedure(NamedTuple):
     """The steps; a line that begins with `$ ` is a command."""
     turn: Turn = Turn.AFTER
     rollouts: tuple[Rollout, ...] = ()
-    """What the lines were written from, if hadoctor can do it: the first one whose requirements hold."""
+    """The rollouts behind the lines. hadoctor carries out the first one whose requirements hold."""
     deed: str = ""
     """The title when hadoctor carries it out, if `title` asks a human to decide."""
     repair: Repair | None = None
-    """The same change as an ordinary repair, if it is one that `--fix` has always left to a human."""
+    """The same change as an ordinary repair, for changes that `--fix` leaves to a human."""
 
 
 def conditional(lines: Iterable[str]) -> list[str]:
-    """Lines of a procedure without `$`: a human must first check the condition above them."""
+    """Removes the `$` from commands, to show that a human must first check the condition above them."""
     return [f"  {line[2:]}" if line.startswith("$ ") else line for line in lines]
 
 
@@ -97,7 +97,7 @@ def _lines(step: Step) -> Iterator[str]:
 
 
 def _is_text(data: bytes) -> bool:
-    """A key is random bytes, and a secret."""
+    """Returns whether data may be shown. A key is random bytes, and a secret."""
     try:
         return "\0" not in data.decode()
     except UnicodeDecodeError:
@@ -119,7 +119,7 @@ def shared(facts: Facts) -> frozenset[str]:
 
 
 def by_hand(repair: Repair, files: frozenset[str]) -> Procedure | None:
-    """The procedure instead of a repair that writes one of the files; None if it writes none."""
+    """Returns a procedure in place of a repair that writes one of `files`; None if it writes none."""
     written = [path for step in repair.steps for path in _written(step)]
     if not any(path in files or path.startswith(PROXMOX) for path in written):
         return None
@@ -137,15 +137,6 @@ def _written(step: Step) -> tuple[str, ...]:
     return (os.path.normpath(step.path),) if isinstance(step, WriteFile) else ()
 
 
-# Registers functions that plan repairs. Each is for some codes and asks for facts, like a rule.
-#
-#     @repairs("SEC003")
-#     def key_access(context: Context, authkey: Authkey) -> Repairs: ...
-#
-# The findings to repair are in `context.found`. `context.every` also has those that get no repair
-# now: look there for reasons against a repair. `context.world` gives access to the machine, to read
-# the state that a step expects. If nothing can be done, the function yields nothing.
-
 Repairs = Iterator[Repair | Procedure]
 
 
@@ -157,11 +148,11 @@ class Script(NamedTuple):
     """None if hadoctor must not carry it out."""
 
     def after_a_check(self) -> Script:
-        """A human must first check a condition that hadoctor can check itself."""
+        """Returns the script for a condition that a human must check, but hadoctor can check itself."""
         return self._replace(lines=tuple(conditional(self.lines)))
 
     def after_a_decision(self) -> Script:
-        """Only a human can say whether it is right."""
+        """Returns the script without its rollout, for a change that only a human can decide on."""
         return self.after_a_check()._replace(rollout=None)
 
 
@@ -170,10 +161,12 @@ T = TypeVar("T")
 
 
 class Context(NamedTuple):
-    found: tuple[Reported, ...]
-    """The findings to repair, of the codes that the function is for; at least one."""
-    every: tuple[Reported, ...]
-    """All findings of these codes, including consequences and info findings."""
+    """The first argument of a planner. `world` reads the state of the machine that a step expects."""
+
+    findings: tuple[Reported, ...]
+    """The findings to repair, with the codes that the planner is for; at least one."""
+    related: tuple[Reported, ...]
+    """All findings with these codes, even consequences and infos. Check them for reasons not to repair."""
     world: World
     targets: Targets
 
@@ -188,8 +181,7 @@ class Context(NamedTuple):
         cuts_off: bool = False,
         settle: float = 8.0,
     ) -> Repair:
-        """A repair for all the findings, or for those in `cures`."""
-        symptoms = symptoms_of(self.found if cures is None else cures)
+        symptoms = symptoms_of(self.findings if cures is None else cures)
         return Repair(title, symptoms, steps, disruption, risk, preview, cuts_off, settle)
 
     def procedure(
@@ -198,7 +190,7 @@ class Context(NamedTuple):
         scripts = [Script((part,), None) if isinstance(part, str) else part for part in parts]
         return Procedure(
             title,
-            symptoms_of(self.found if cures is None else cures),
+            symptoms_of(self.findings if cures is None else cures),
             why,
             tuple(line for script in scripts for line in script.lines),
             rollouts=tuple(script.rollout for script in scripts if script.rollout),
@@ -208,42 +200,38 @@ class Context(NamedTuple):
         return not isinstance(self.world.stat(path), Unknown)
 
     def new_file(self, path: str, text: bytes) -> tuple[Step, ...]:
-        """Returns the steps that create a file, and its folder if that is missing."""
         folder, write = os.path.dirname(path), WriteFile(path, None, text)
         return (write,) if self.exists(folder) else (MakeFolder(folder), write)
 
-    def about(self, *things: Thing) -> tuple[Reported, ...]:
-        """Returns the findings to repair that are about any of these things."""
-        return tuple(cure for cure in self.found if {*things} & {*cure.finding.about})
+    def about(self, *targets: Thing) -> tuple[Reported, ...]:
+        return tuple(cure for cure in self.findings if {*targets} & {*cure.finding.about})
 
     def coded(self, *codes: str) -> tuple[Reported, ...]:
-        """Returns the findings to repair that have one of these codes."""
-        return tuple(cure for cure in self.found if cure.code in codes)
+        return tuple(cure for cure in self.findings if cure.code in codes)
 
-    def each(self, kind: type[T]) -> list[tuple[T, tuple[Reported, ...]]]:
+    def with_data(self, kind: type[T]) -> list[tuple[T, tuple[Reported, ...]]]:
         """Returns each finding to repair whose data has this type: the data, and the finding as `cures`."""
-        pairs = ((cure.finding.data, (cure,)) for cure in self.found)
+        pairs = ((cure.finding.data, (cure,)) for cure in self.findings)
         return [(data, cures) for data, cures in pairs if isinstance(data, kind)]
 
     def by_data(self, kind: type[T]) -> list[tuple[T, tuple[Reported, ...]]]:
-        """Returns the same as `each`, with the findings that have equal data together."""
+        """Returns the pairs of `with_data`, with the findings that have equal data merged."""
         groups: dict[T, tuple[Reported, ...]] = {}
-        for data, cures in self.each(kind):
+        for data, cures in self.with_data(kind):
             groups[data] = groups.get(data, ()) + cures
         return list(groups.items())
 
 
-def symptoms_of(found: tuple[Reported, ...]) -> tuple[Symptom, ...]:
-    """One for each finding, as two files may have the same message."""
-    once = {id(r): r for r in found}.values()
-    return tuple(Symptom(r.code, r.finding.message, r.finding.about) for r in once)
+def symptoms_of(findings: tuple[Reported, ...]) -> tuple[Symptom, ...]:
+    """Returns one symptom for each finding, as two files may have the same message."""
+    once = {id(reported): reported for reported in findings}.values()
+    return tuple(Symptom(item.code, item.finding.message, item.finding.about) for item in once)
 
 
 class Maker(NamedTuple):
     """A function that plans repairs, and the facts that it needs."""
 
     codes: tuple[str, ...]
-    """Codes of rules, or prefixes of them."""
     make: Callable[..., Repairs]
     needs: dict[str, type]
     optional: frozenset[str]
@@ -253,9 +241,11 @@ class Maker(NamedTuple):
 
 
 def repairs(*codes: str, upgrade: bool = False) -> Callable[[Callable[..., Repairs]], Maker]:
+    """Registers a planner for some codes. Like a rule, it asks for facts by its parameters' types."""
+
     def maker(make: Callable[..., Repairs]) -> Maker:
-        asked = {name: kind for name, kind in get_type_hints(make).items() if name != "context"}
-        needs, optional = fact_kinds(asked)
+        hints = {name: kind for name, kind in get_type_hints(make).items() if name != "context"}
+        needs, optional = fact_kinds(hints)
         return Maker(codes, make, needs, optional, upgrade)
 
     return maker

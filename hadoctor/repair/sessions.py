@@ -40,14 +40,11 @@ STEP = 45.0
 UNDO = 600.0
 """Seconds for an undo whose steps are not known here."""
 LIMIT = 60.0
-"""Seconds for a command or a question of a rollout."""
+"""Seconds for a command or a remote call of a rollout."""
 
 
 class NodeSession:
-    """One node, whose journal stays locked until the connection is closed or lost.
-
-    Raises RefusedError if another run has the journal, and LostError.
-    """
+    """Holds a node's journal lock. Raises RefusedError if another run has it, and LostError."""
 
     def __init__(self, route: Route) -> None:
         self.connection = connect(route, AGENT)
@@ -57,7 +54,7 @@ class NodeSession:
             self.connection.close()
             raise RefusedError(answer)
         self.recovered: tuple[Entry, ...] = answer
-        """What an interrupted run had left, in its state after the rollback."""
+        """The entries that an interrupted run had left, in their state after the rollback."""
 
     def __enter__(self) -> NodeSession:
         return self
@@ -66,8 +63,8 @@ class NodeSession:
         self.connection.close()
 
     def begin(self, work: Repair | Transfer, within: int = CONFIRMED_WITHIN) -> Result:
-        """Runs the steps. WAITING: the node rolls them back unless `decide` confirms them; those that can
-        cut the connection also after `within` seconds."""
+        """Runs the steps. After WAITING, the node rolls them back unless `decide` confirms them. Steps that
+        can cut the connection are also rolled back after `within` seconds."""
         if isinstance(work, Transfer):
             return self._result("install", work.order, work.new, limit=STEP)
         # Each command may run once, and its undo twice.
@@ -81,29 +78,28 @@ class NodeSession:
         return self._result("decide", objection, limit=self._limit)
 
     def undo_commands(self, identity: str) -> tuple[Argv, ...]:
-        """Raises LostError."""
         return tuple(
             _asked(self.connection, tuple[Argv, ...], "undo_commands", identity, limit=STEP)
         )
 
     def undo(self, identity: str) -> Result:
-        """UNDONE with a `why`: only in part. UNCHANGED: refused."""
+        """Undoes a repair. Returns UNDONE with a `why` if only in part, and UNCHANGED if refused."""
         return self._result("undo", identity, limit=UNDO)
 
-    def _result(self, question: str, *arguments: Any, limit: float) -> Result:
+    def _result(self, call: str, *arguments: Any, limit: float) -> Result:
         try:
-            result: Result = _asked(self.connection, Result, question, *arguments, limit=limit)
+            result: Result = _asked(self.connection, Result, call, *arguments, limit=limit)
         except LostError as error:
             return Result(Status.LOST, error.why)
         return result
 
 
 class Sessions(Mapping[str, NodeSession]):
-    """Locks all nodes that it reaches, or raises RefusedError. Every run takes the locks in the same
-    order, so that one of two gets them all. `here`: the only node, if it is this machine."""
+    """Locks all nodes that it reaches, or raises RefusedError. Every run takes the locks in the same order,
+    so that one of two runs gets them all. `here` is given if this machine is the only node."""
 
-    def __init__(self, visits: Sequence[Visit] = (), here: NodeAccess | None = None) -> None:
-        self.access = here or _access(visits, self._world)
+    def __init__(self, results: Sequence[Visit] = (), here: NodeAccess | None = None) -> None:
+        self.access = here or _access(results, self._world)
         self._failed: dict[str, str] = {}
         self._nodes: dict[str, NodeSession] = {}
         self._worlds: dict[str, Remote] = {}
@@ -134,18 +130,17 @@ class Sessions(Mapping[str, NodeSession]):
 
     @property
     def unreachable(self) -> dict[str, str]:
-        """Returns the reason for each node that was not reached, or was lost since."""
         lost = {name: session.connection.lost for name, session in self.items()}
         return self._failed | {name: str(error) for name, error in lost.items() if error}
 
     def reached(self, names: Iterable[str]) -> tuple[str, ...]:
         return tuple(name for name in names if name in self and name not in self.unreachable)
 
-    def ask(self, name: str, question: str, *arguments: Any, limit: float = LIMIT) -> Any:
+    def ask(self, name: str, call: str, *arguments: Any, limit: float = LIMIT) -> Any:
         """Returns the unvalidated result of a step of a rollout in `agent`. Raises RefusedError."""
         connection = self._connection(name)
         try:
-            answer = connection.ask(f"rollout {question}", *arguments, limit=limit + SLACK)
+            answer = connection.ask(f"rollout {call}", *arguments, limit=limit + SLACK)
             why, result = load(tuple[str, Any], answer, "the answer")
         except LostError as error:
             raise RefusedError(f"{name} cannot be reached: {error}") from error
@@ -155,8 +150,8 @@ class Sessions(Mapping[str, NodeSession]):
             raise RefusedError(f"{name}: {last_line(why)}")
         return result
 
-    def ask_all(self, names: Iterable[str], question: str, *arguments: Any) -> None:
-        in_parallel(lambda name: self.ask(name, question, *arguments), names)
+    def ask_all(self, names: Iterable[str], call: str, *arguments: Any) -> None:
+        in_parallel(lambda name: self.ask(name, call, *arguments), names)
 
     def execute(self, names: Iterable[str], command: Argv, limit: float = LIMIT) -> None:
         in_parallel(lambda name: self.ask(name, "execute", command, limit, limit=limit), names)
@@ -176,7 +171,7 @@ class Sessions(Mapping[str, NodeSession]):
 
 
 class _Uncached(Remote):
-    """Serves many polls, so it keeps no answers."""
+    """A connection that serves many polls, and so caches no answers."""
 
     def _remember(self, *requests: tuple[Any, ...]) -> None:
         pass
@@ -188,9 +183,9 @@ def this_machine(name: str, targets: Targets) -> NodeAccess:
 
 
 @contextmanager
-def reading(visits: Sequence[Visit]) -> Iterator[NodeAccess]:
+def reading(results: Sequence[Visit]) -> Iterator[NodeAccess]:
     """Gives access for one poll, through agents that cannot write. Each connects when it is needed."""
-    routes = {visit.name: visit.route for visit in visits}
+    routes = {result.name: result.route for result in results}
     worlds: dict[str, Remote] = {}
     with ExitStack() as stack:
 
@@ -204,12 +199,12 @@ def reading(visits: Sequence[Visit]) -> Iterator[NodeAccess]:
                 raise RefusedError(f"{name} cannot be reached") from error
             return worlds[name]
 
-        yield _access(visits, world)
+        yield _access(results, world)
 
 
-def _access(visits: Sequence[Visit], world: Callable[[str], Remote]) -> NodeAccess:
-    routes = {visit.name: visit.route for visit in visits}
-    return NodeAccess(world, routes, {visit.name: installed(visit.node) for visit in visits})
+def _access(results: Sequence[Visit], world: Callable[[str], Remote]) -> NodeAccess:
+    routes = {result.name: result.route for result in results}
+    return NodeAccess(world, routes, {result.name: installed(result.node) for result in results})
 
 
 class Stored(NamedTuple):
@@ -220,9 +215,9 @@ class Stored(NamedTuple):
     """Why something could not be read, by node."""
 
 
-def stored(visits: Sequence[Visit]) -> Stored:
+def stored(results: Sequence[Visit]) -> Stored:
     """Reads the journals and runs of all nodes. It takes no lock, so it also works during a repair."""
-    routes = {visit.name: visit.route for visit in visits}
+    routes = {result.name: result.route for result in results}
     journals: dict[str, Sequence[Listed | Unreadable]] = {}
     records: dict[str, dict[str, bytes]] = {}
 
@@ -247,11 +242,11 @@ def listing(connection: Connection) -> tuple[Listed | Unreadable, ...]:
     return tuple(_asked(connection, tuple[Listed | Unreadable, ...], "listing", limit=STEP))
 
 
-def _asked(connection: Connection, kind: Any, question: str, *arguments: Any, limit: float) -> Any:
-    """Without a valid answer, the state of the node is unknown. So the connection ends, and the node
-    rolls back what is waiting."""
+def _asked(connection: Connection, kind: Any, call: str, *arguments: Any, limit: float) -> Any:
+    """Makes a remote call and validates the answer. Without a valid one the node's state is unknown, so
+    this ends the connection, and the node rolls back any waiting repair."""
     try:
-        return load(kind, connection.ask(question, *arguments, limit=limit), "the answer")
+        return load(kind, connection.ask(call, *arguments, limit=limit), "the answer")
     except LoadError:
         error = invalid("an invalid answer")
     except AgentError as failure:

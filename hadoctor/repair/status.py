@@ -35,7 +35,6 @@ class NodeAccess(NamedTuple):
     """How to read from the nodes, each by its name."""
 
     world: Callable[[str], World]
-    """Raises RefusedError."""
     routes: Mapping[str, Route | None]
     """None for the machine that hadoctor runs on."""
     targets: Mapping[str, Targets]
@@ -57,7 +56,6 @@ class NodeStatus(NamedTuple):
     quorum: QuorumState | Unknown = _DOWN
     pacemaker: PacemakerStatus | Unknown = _DOWN
     disks: tuple[str, ...] = ()
-    """The disks that SBD watches."""
 
     @property
     def nodeid(self) -> int:
@@ -85,23 +83,23 @@ class ClusterStatus(NamedTuple):
     def in_transition(self) -> bool:
         """Returns whether Pacemaker is doing something that will end."""
         return any(
-            isinstance(seen := node.pacemaker, PacemakerStatus)
-            and (seen.cluster.starting or seen.controller not in ("", IDLE))
+            isinstance(polled := node.pacemaker, PacemakerStatus)
+            and (polled.cluster.starting or polled.controller not in ("", IDLE))
             for node in self.nodes.values()
         )
 
     def partition(self, name: str) -> frozenset[str]:
         """Returns the nodes that are in one membership with this one, including itself."""
-        own = self.nodes.get(name, NodeStatus())
-        if isinstance(own.quorum, Unknown) or COROSYNC not in own.running:
+        this_node = self.nodes.get(name, NodeStatus())
+        if isinstance(this_node.quorum, Unknown) or COROSYNC not in this_node.running:
             return frozenset()
         # Hosts that run a package's sample file all report node 1, and often the same ring.
         return frozenset(
             other
             for other, node in self.nodes.items()
             if not isinstance(node.quorum, Unknown)
-            and (node.quorum.ring, node.members) == (own.quorum.ring, own.members)
-            and (other == name or node.nodeid != own.nodeid)
+            and (node.quorum.ring, node.members) == (this_node.quorum.ring, this_node.members)
+            and (other == name or node.nodeid != this_node.nodeid)
         )
 
     def pacemaker(self, avoid: Iterable[str] = ()) -> tuple[str, PacemakerStatus] | None:
@@ -117,15 +115,15 @@ class ClusterStatus(NamedTuple):
             return not has_resources, not node.quorate, size, answer[0] in avoid, not cluster.dc
 
         answers = ((name, node.pacemaker) for name, node in self.nodes.items())
-        known = [(name, seen) for name, seen in answers if isinstance(seen, PacemakerStatus)]
+        known = [(name, polled) for name, polled in answers if isinstance(polled, PacemakerStatus)]
         return min(known, key=rank, default=None)
 
     def uname(self, name: str) -> str:
         """Returns Pacemaker's name for a node in its own partition."""
         for member in sorted(self.partition(name)):
-            seen = self.nodes[member].pacemaker
-            if isinstance(seen, PacemakerStatus) and seen.cluster.dc:
-                return seen.cluster.name_of(self.nodes[name].nodeid) or name
+            polled = self.nodes[member].pacemaker
+            if isinstance(polled, PacemakerStatus) and polled.cluster.dc:
+                return polled.cluster.name_of(self.nodes[name].nodeid) or name
         return name
 
 
@@ -187,8 +185,6 @@ def _node_status(access: NodeAccess, name: str) -> NodeStatus | str:
     return node._replace(running=running | {process.name for process in locks})
 
 
-# The one way to wait. Clusters announce nothing, so it polls, and it always has a limit.
-
 PAUSE, PAUSE_MAX = 0.2, 3.0
 """Seconds between two polls. They get rarer in a long wait, as each starts programs on all nodes."""
 SILENT = 5.0
@@ -201,33 +197,32 @@ Tell = Callable[[str], None]
 def wait(
     obstacle: Callable[[], str],
     limit: float,
-    tell: Tell = lambda _: None,
+    notify: Tell = lambda _: None,
     *,
     times: int = 1,
     progressing: Callable[[], bool] = lambda: False,
     longest_pause: float = PAUSE_MAX,
 ) -> str:
-    """Polls until there has been no obstacle that many times in a row. Returns nothing then, or the
-    last obstacle after `limit` seconds. The time starts again while the cluster is `progressing`."""
+    """Polls until `obstacle` has returned nothing `times` times in a row, as clusters announce nothing.
+    Gives up with the last obstacle after `limit` seconds, not counting while `progressing`."""
     start = since = time.monotonic()
-    clear, told = 0, set()
+    successes, announced = 0, set()
     while True:
         why = obstacle()
-        clear = 0 if why else clear + 1
-        if clear >= times:
+        successes = 0 if why else successes + 1
+        if successes >= times:
             return ""
-        now = time.monotonic()
-        since = now if why and progressing() else since
-        if why and (now >= since + limit or now >= start + LONGEST):
+        clock = time.monotonic()
+        since = clock if why and progressing() else since
+        if why and (clock >= since + limit or clock >= start + LONGEST):
             return why
-        if why and why not in told and now > start + SILENT:
-            told.add(why)
-            tell(f"waiting up to {since + limit - now:.0f} s: {why}")
-        time.sleep(min(PAUSE + (now - start) / 8, longest_pause))
+        if why and why not in announced and clock > start + SILENT:
+            announced.add(why)
+            notify(f"waiting up to {since + limit - clock:.0f} s: {why}")
+        time.sleep(min(PAUSE + (clock - start) / 8, longest_pause))
 
 
 def refuse(objections: Iterable[str]) -> None:
-    """Raises RefusedError with the first objection."""
     for why in objections:
         raise RefusedError(why)
 
@@ -245,8 +240,7 @@ def unsettled(repair: Repair, facts: Facts, world: World) -> bool:
 
 
 def _apart(facts: Facts) -> bool:
-    """Returns whether corosync does not yet reach all nodes on all links. Reconnecting takes some
-    seconds."""
+    """Returns whether corosync does not yet reach all nodes on all links, which takes some seconds."""
     running, knet = facts.get(RunningMap), facts.get(KnetLinks)
     if isinstance(running, Unknown):
         return False
@@ -256,7 +250,6 @@ def _apart(facts: Facts) -> bool:
 
 
 def _at_work(facts: Facts, world: World) -> bool:
-    """Returns whether Pacemaker is still starting or busy."""
     stack, cluster = facts.get(Stack), facts.get(ClusterState)
     if isinstance(stack, Unknown) or stack.pacemaker is None:
         return False

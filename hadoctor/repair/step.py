@@ -1,5 +1,4 @@
-"""Repairs as data: their steps, the records from which a step is undone, and the result that a node
-reports."""
+"""Repairs as data: steps, undo records and results. `executor.py` runs and undoes the steps."""
 
 from __future__ import annotations
 
@@ -11,11 +10,9 @@ from typing import NamedTuple
 from hadoctor.command import Command, sh
 from hadoctor.thing import Thing
 
-# Nothing here touches the machine; `executor.py` runs the steps and undoes them.
-
 Argv = tuple[str, ...]
 NOTHING: Argv = ("systemctl", "show", "--property=Version")
-"""Changes nothing: for steps that only matter for their undo. Plans for people leave them out."""
+"""A command that changes nothing, for steps that only matter for their undo. Printed plans omit it."""
 FILE = "{file}"
 """Placeholder for the path of the new version, in a command that checks a file."""
 
@@ -48,16 +45,14 @@ class Access(NamedTuple):
 
 
 class WriteFile(NamedTuple):
-    """The whole content of a file. None before: the file does not exist; None after: it is deleted.
-
-    The command `check` must accept the new version, whose path replaces FILE, before it is used.
-    """
+    """The whole content of a file. `before` is None if it does not exist; `after` is None to delete it. The
+    command `check` must first accept the new version, whose path replaces FILE_ARG."""
 
     path: str
     before: bytes | None
     after: bytes | None
     access: Access = Access(0o644)
-    """For a new file; an existing file keeps its own."""
+    """The permissions of a new file; an existing file keeps its own."""
     check: Argv = ()
 
 
@@ -75,14 +70,13 @@ class MakeFolder(NamedTuple):
 
 
 class Run(NamedTuple):
-    """A command, and the one that undoes it, if there is anything to undo.
+    """A command (`do`), and the command that undoes it, if there is anything to undo.
 
-    The undo may run after `do` has failed or never started: `done` is a command that succeeds only
-    while `do` is in effect. Without `done`, the undo command always runs, and its failure is
-    ignored. `touches`: files that the command writes; their exact contents are saved and restored.
-    `links`: folders in which it creates or removes symbolic links, like `systemctl enable`; these
-    are restored, too, and systemd is reloaded.
-    """
+    The undo may run after `do` has failed or never started: `done` is a command that succeeds only while
+    `do` is in effect. Without `done`, the undo command always runs, and its failure is ignored. `touches`
+    lists the files that `do` writes; their exact contents are saved and restored. `links` lists the folders
+    in which it creates or removes symbolic links, like `systemctl enable`; these are restored too, and
+    systemd is reloaded."""
 
     do: Argv
     undo: Argv = ()
@@ -90,7 +84,7 @@ class Run(NamedTuple):
     touches: tuple[str, ...] = ()
     links: tuple[str, ...] = ()
     limit: float = 15.0
-    """Seconds."""
+    """The timeout in seconds."""
     harmless: bool = False
     """Whether the undo command also succeeds if `do` is not in effect. Then it always runs and must
     succeed, and `done` is only used before `do`, to see whether it is already in effect."""
@@ -117,11 +111,10 @@ Step = WriteFile | SetAccess | MakeFolder | Run | NftRule
 
 
 class Symptom(NamedTuple):
-    """A finding that a repair fixes."""
+    """A finding that a repair fixes. `about` holds the nodes, files or other things that it concerns."""
 
     code: str
     message: str
-    """For people."""
     about: tuple[Thing, ...] = ()
 
     @property
@@ -141,30 +134,27 @@ class Repair(NamedTuple):
     preview: tuple[str, ...] = ()
     """The prediction of Pacemaker's scheduler, one line for each action."""
     cuts_off: bool = False
-    """Whether a mistake could cut the operator's connection. A timer then rolls it back unless it
-    is confirmed."""
+    """Whether a mistake could cut the operator's connection; a timer then rolls back unless confirmed."""
     settle: float = 8.0
     """Seconds within which the findings must be gone."""
 
 
 def for_file(check: Argv, path: str) -> Command:
-    """The check of a file as a command to print, with the path in place of FILE."""
+    """Returns the check of a file as a printable command, with `path` in place of FILE_ARG."""
     words = []
     for word in check:
-        before, found, after = word.partition(FILE)
-        words.append(sh("{}{}{}", before or [], path, after or []) if found else word)
+        before, placeholder, after = word.partition(FILE)
+        words.append(sh("{}{}{}", before or [], path, after or []) if placeholder else word)
     return sh("{}", words)
 
 
-# The state before each change of a repair: enough to undo it, and to see whether somebody has changed
-# it since. Records are stored as JSON, with the contents of files next to them (`journal.py`).
+# A record holds the state before a step, to undo it and to detect later changes. `journal.py` stores it.
 
 
 class Saved(NamedTuple):
-    """A file as it was."""
+    """The state of a file before a repair."""
 
     digest: str
-    """SHA-256 of its bytes."""
     mode: int
     owner: int
     """IDs, not names: a name may no longer exist at the undo."""
@@ -178,7 +168,7 @@ class Saved(NamedTuple):
 
 
 class FileRecord(NamedTuple):
-    """None: the file did not exist before, or does not exist afterwards."""
+    """A changed file. `before` or `after` is None if the file does not exist at that time."""
 
     path: str
     before: Saved | None
@@ -201,11 +191,10 @@ class FolderRecord(NamedTuple):
 
 
 class LinkRecord(NamedTuple):
-    """A symbolic link that a command has created, changed or removed. None: it does not exist."""
+    """A symbolic link that a command has changed, with its targets. None means that there is no link."""
 
     link: str
     before: str | None
-    """Its target."""
     after: str | None
 
 
@@ -234,26 +223,23 @@ class NftRecord(NamedTuple):
 Record = FileRecord | AccessRecord | FolderRecord | RunRecord | NftRecord
 
 
-# The parts of a repair that cannot be undone: a daemon that was started keeps running, a cleared
-# failure stays cleared, and a folder that is in use stays.
-
 _TRACELESS = (("crm_resource", "--wait"), ("systemctl", "reset-failed"))
-"""Prefixes of commands that leave nothing to undo: one only waits, the other clears an old error in
-systemd."""
+"""Commands that leave nothing to undo: one only waits, the other clears an old error in systemd."""
 _FORGETS = "--cleanup"
-"""The option that clears failures. Repairs of older releases have an undo for it that only removes
-its mark in the CIB."""
+"""The option that clears failures. In repairs of older releases, its undo only removes a CIB mark."""
 
 
 class WayBack(NamedTuple):
+    """How much of a repair can be undone. For example, a started daemon keeps running."""
+
     lasting: tuple[str, ...]
-    """What stays in any case, for people."""
+    """Descriptions of the effects that no undo removes."""
     open: bool
-    """Whether an undo reverses anything, or there is nothing to reverse."""
+    """Whether an undo is possible: it reverses something, or there is nothing to reverse."""
 
 
 def of_repair(repair: Repair) -> WayBack:
-    """As far as this is known in advance."""
+    """Returns how much of a planned repair can be undone, as far as that is known in advance."""
     steps = [step for step in repair.steps if not (isinstance(step, Run) and _traceless(step.do))]
     lasting = [
         sh("{}", step.do)
@@ -264,26 +250,25 @@ def of_repair(repair: Repair) -> WayBack:
 
 
 def of_records(records: Iterable[Record]) -> WayBack:
-    """As it is now."""
     records = [
         record
         for record in records
         if not (isinstance(record, RunRecord) and _traceless(record.do))
     ]
-    ours = {record.path for record in records if isinstance(record, FileRecord)}
-    ours |= {record.folder for record in records if isinstance(record, FolderRecord)}
-    lasting = list(filter(None, (_stays(record, ours) for record in records)))
+    repair_paths = {record.path for record in records if isinstance(record, FileRecord)}
+    repair_paths |= {record.folder for record in records if isinstance(record, FolderRecord)}
+    lasting = list(filter(None, (_stays(record, repair_paths) for record in records)))
     return WayBack(tuple(lasting), not lasting or len(lasting) < len(records))
 
 
-def _stays(record: Record, ours: set[str]) -> str:
+def _stays(record: Record, repair_paths: set[str]) -> str:
     if isinstance(record, RunRecord) and _lasts(record.do, record.undo) and not record.touched:
         # A command that has failed may have had an effect all the same.
-        stays = "stays" if record.ended else "may stay"
-        return f"{sh('{}', record.do)} {stays} in effect"
+        verb = "stays" if record.ended else "may stay"
+        return f"{sh('{}', record.do)} {verb} in effect"
     if isinstance(record, FolderRecord) and os.path.isdir(record.folder):
         inside = {os.path.join(record.folder, name) for name in os.listdir(record.folder)}
-        return "" if inside <= ours else f"{record.folder} is in use"
+        return "" if inside <= repair_paths else f"{record.folder} is in use"
     return ""
 
 
@@ -314,4 +299,4 @@ class Result(NamedTuple):
     entry: str = ""
     """The ID in the node's journal."""
     backup: str = ""
-    """The path of the first replaced file there."""
+    """The path of the journal's copy of the first replaced file."""

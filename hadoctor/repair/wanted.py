@@ -1,5 +1,4 @@
-"""Plans for the wanted state of the whole cluster: one membership of all nodes, each running with the
-right files. It starts from any mixture of files, and of stopped, outdated and sound daemons."""
+"""Plans how to get from any mix of files and daemons to one membership that uses the right files."""
 
 from __future__ import annotations
 
@@ -40,31 +39,27 @@ from hadoctor.repair.rollout.actions import (
 )
 
 _DOWN = ("RUN017", "RUN018", "RUN020", "RUN021")
-"""A daemon is not running."""
 _REJECTED = ("CLU025", "CLU029")
-"""The daemons of the nodes reject each other."""
 _OUTDATED = ("RUN016", "RUN061", "RUN062", "RUN294", *_REJECTED)
-"""A daemon runs with other settings than those in the files."""
 _SEPARATES = Condition.CUT_OFF | Condition.COROSYNC_DOWN
 
 
 class Remaining(NamedTuple):
-    """What must still happen before a node uses its new files."""
+    """What must still happen before a node uses its new files, with the command to run there."""
 
     node: str
     text: str
     command: str = ""
-    """To run on that node."""
 
 
 class _Wanted(NamedTuple):
     """The nodes, by how far they are from running with the right files."""
 
-    site: Site
+    cluster: Site
     members: dict[str, Needs | None]
-    """The main partition, with what makes each node use the files; None if its corosync does not say."""
+    """The main partition, with what each node needs to use the files; None if corosync does not say."""
     outside: dict[str, Needs | None]
-    """The same for the other nodes on which corosync runs."""
+    """The other nodes on which corosync runs, with what each needs."""
     down: tuple[str, ...]
     samples: frozenset[str]
     """The nodes whose corosync is a cluster of its own, on the loopback address."""
@@ -81,9 +76,10 @@ def procedures(
     findings: Sequence[Reported],
     selected: Collection[str],
 ) -> list[Procedure]:
-    """Returns rollouts in the order in which they run; these procedures have no lines. `transfers`: those
-    that were made or planned. `findings`: those of the whole cluster, without the ones that a harmless
-    repair removes first. `selected`: the codes that the user wants repaired."""
+    """Returns procedures that have only rollouts, in the order in which they run.
+
+    `transfers` were made or are planned. `findings` are those of the whole cluster, except those that a
+    harmless repair removes first. `selected` are the codes that the user wants repaired."""
     problems = [finding for finding in findings if finding.severity > Severity.INFO]
     causes = [cause for cause in problems if not cause.follows_from and cause.code in selected]
     planned = [*_netmasks(causes, hosts), *_two_keys(causes, hosts)]
@@ -95,17 +91,16 @@ def procedures(
 
 
 def remaining(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> Iterator[Remaining]:
-    """Yields for a human what `procedures` would do for the nodes that get files."""
     wanted = _wanted(transfers, hosts) if transfers else None
     for name in dict.fromkeys(transfer.node for transfer in transfers) if wanted else ():
         assert wanted is not None
         text, action = _step_by_hand(wanted, name)
-        writer = Writer(wanted.site._replace(own=name, complete=False))
+        writer = Writer(wanted.cluster._replace(local=name, complete=False))
         yield Remaining(name, text, joined(" && ", writer.all_of([action] if action else [])))
 
 
 def _step_by_hand(wanted: _Wanted, name: str) -> tuple[str, Action | None]:
-    needs, units = (wanted.members | wanted.outside).get(name), wanted.site.units
+    needs, units = (wanted.members | wanted.outside).get(name), wanted.cluster.units
     if name in wanted.down:
         return "corosync is not running. Start it there:", Start((name,), units)
     if needs is None:
@@ -123,14 +118,14 @@ def _step_by_hand(wanted: _Wanted, name: str) -> tuple[str, Action | None]:
 
 
 def _wanted(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> _Wanted | None:
-    """Returns nothing if it is not decided which files are right."""
+    """Returns how far each node is from using the right files; None if it is not clear which are right."""
     targets = {transfer.node for transfer in transfers if not transfer.is_key}
     origins = {transfer.order.origin.node for transfer in transfers}
-    right = [host for host in hosts if host.name not in targets]
-    versions = conf_versions(right)
+    correct = [host for host in hosts if host.name not in targets]
+    versions = conf_versions(correct)
     if not transfers and (len(versions) != 1 or versions[0].defect):
         return None
-    sources = [host for host in right if isinstance(host.conf, Corosync)]
+    sources = [host for host in correct if isinstance(host.conf, Corosync)]
     source = max(sources, key=lambda host: (host.name in origins, host.quorate), default=None)
     if source is None or not isinstance(conf := source.conf, Corosync):
         return None
@@ -141,20 +136,20 @@ def _wanted(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> _Wanted | N
     main = max(clustered, key=lambda host: (host.quorate, len(_running(host).joined)), default=None)
     joined_ids = _running(main).joined if main else frozenset()
     members = [
-        h
-        for h in running
-        if h is main or (len(joined_ids) > 1 and _running(h).joined == joined_ids)
+        host
+        for host in running
+        if host is main or (len(joined_ids) > 1 and _running(host).joined == joined_ids)
     ]
     # A node on its own, without quorum, has nothing to lose.
     members = members if main and (main.quorate or members[1:]) else []
-    site = Site.derived((main if main in members and main else source).facts)
-    site = site._replace(
-        own=source.name,
+    cluster = Site.derived((main if main in members and main else source).facts)
+    cluster = cluster._replace(
+        local=source.name,
         peers=tuple(node.label for node in conf.nodes if node.label != source.name),
-        pacemaker=site.pacemaker or any(Site.derived(host.facts).pacemaker for host in running),
+        pacemaker=cluster.pacemaker or any(Site.derived(host.facts).pacemaker for host in running),
     )
     return _Wanted(
-        site,
+        cluster,
         {host.name: _needs(host, conf) for host in members},
         {host.name: _needs(host, conf) for host in running if host not in members},
         tuple(sorted(host.name for host in hosts if _is_down(host))),
@@ -165,19 +160,15 @@ def _wanted(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> _Wanted | N
 def _activation(
     wanted: _Wanted, copied: set[str], problems: list[Reported], selected: Collection[str]
 ) -> Iterator[Procedure]:
-    """Yields what makes the daemons use the files. A member that only has outdated settings is left to
-    the plan of its node, which can tell a mistake in the file from a change."""
-    site = wanted.site
+    """Yields the procedures that make the daemons use the files. A member that only has outdated settings
+    is left to the plan of its node, which can tell a mistake in the file from a change."""
+    cluster = wanted.cluster
 
     def about(codes: tuple[str, ...], nodes: Collection[str]) -> list[Reported]:
-        return [
-            problem
-            for problem in problems
-            if problem.code in codes and {*problem.on}.intersection(nodes)
-        ]
+        return [item for item in problems if item.code in codes and {*item.on}.intersection(nodes)]
 
     def asked(codes: tuple[str, ...], name: str) -> bool:
-        return name in copied or any(f.code in selected for f in about(codes, [name]))
+        return name in copied or any(match.code in selected for match in about(codes, [name]))
 
     # A node that a firewall or its own file keeps out would not join, and may have been serving.
     blocked = {name for finding in problems if _separates(finding) for name in finding.on} - copied
@@ -187,13 +178,15 @@ def _activation(
         if name not in blocked and asked(_OUTDATED, name)
         if name in copied or (needs or 0) >= Needs.ROLLING_RESTART or about(_REJECTED, [name])
     )
-    apart = bool(wanted.outside or wanted.down)
+    incomplete = bool(wanted.outside or wanted.down)
     if wanted.full_stop and (
-        copied or (apart and any(asked(_OUTDATED, member) for member in wanted.members))
+        copied or (incomplete and any(asked(_OUTDATED, member) for member in wanted.members))
     ):
-        cures = about((*_OUTDATED, *_DOWN), site.nodes)
+        cures = about((*_OUTDATED, *_DOWN), cluster.nodes)
         if not blocked:
-            yield _procedure("restart the cluster on all nodes", cures, site, *all_stopped(site))
+            yield _procedure(
+                "restart the cluster on all nodes", cures, cluster, *all_stopped(cluster)
+            )
         return
     # Without a main partition the nodes start together: one alone has no quorum, or fences the others.
     together = not wanted.members and not blocked and (restart or not wanted.outside)
@@ -202,36 +195,38 @@ def _activation(
     )
     if restart:
         nodes = tuple(sorted((*restart, *start * bool(together))))
-        outside = [Require(Need.OUTSIDE, restart)] if restart != site.nodes else []
+        outside = [Require(Need.OUTSIDE, restart)] if restart != cluster.nodes else []
         title = f"restart the cluster on {listed(nodes)}"
         if wanted.samples.issuperset(nodes):
             title += ", where corosync still runs with the package's sample file"
         cures = about((*_OUTDATED, *_DOWN), nodes)
-        yield _procedure(title, cures, site, *outside, WhileStopped(nodes, site.units))
-    if start and not (restart and together) and site.peers:
-        place = "all nodes" if start == site.nodes else listed(start)
-        begin = Require(Need.DOWN, start), Start(start, site.units)
-        yield _procedure(f"start the cluster on {place}", about(_DOWN, start), site, *begin)
+        yield _procedure(title, cures, cluster, *outside, WhileStopped(nodes, cluster.units))
+    if start and not (restart and together) and cluster.peers:
+        place = "all nodes" if start == cluster.nodes else listed(start)
+        begin = Require(Need.DOWN, start), Start(start, cluster.units)
+        yield _procedure(f"start the cluster on {place}", about(_DOWN, start), cluster, *begin)
 
 
 def _for_members(wanted: _Wanted, copied: set[str]) -> Iterator[Procedure]:
-    """Yields what makes the members use a corosync.conf that one of them has received. All that still run
-    with the old one follow, or the links between them would stay down."""
-    site = wanted.site
+    """Yields the procedures that make the members use a corosync.conf that one of them has received. All
+    members with the old settings take part, or the links between them would stay down."""
+    cluster = wanted.cluster
     needs = {name: need for name, need in wanted.members.items() if need}
     if wanted.full_stop or copied.isdisjoint(needs):
         return
     restart = tuple(sorted(name for name, need in needs.items() if need > Needs.RELOAD))
-    complete = Require(Need.MEMBERS, site.nodes)
-    if restart and not site.can_spare_a_node:
-        yield _procedure("restart the cluster on all nodes", [], site, complete, *all_stopped(site))
+    check = Require(Need.MEMBERS, cluster.nodes)
+    if restart and not cluster.can_spare_a_node:
+        yield _procedure(
+            "restart the cluster on all nodes", [], cluster, check, *all_stopped(cluster)
+        )
         return
     if restart:
         title = f"restart the cluster on {listed(restart)}"
-        yield _procedure(title, [], site, complete, *in_turn(site, restart))
+        yield _procedure(title, [], cluster, check, *in_turn(cluster, restart))
     if Needs.RELOAD in needs.values():
         yield _procedure(
-            "reload corosync.conf on all nodes", [], site, complete, Reload(site.nodes[0])
+            "reload corosync.conf on all nodes", [], cluster, check, Reload(cluster.nodes[0])
         )
 
 
@@ -263,75 +258,80 @@ def _keys_differ(hosts: Sequence[Host]) -> bool:
 
 
 def _upgraded(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
-    """All nodes have the same Pacemaker, but some have not restarted it since the upgrade."""
+    """Plans a rolling restart if all nodes have the same Pacemaker, but some still run the old one."""
     cures = [cause for cause in causes if cause.code == "RUN034"]
     known = [host.facts.get(Identity) for host in hosts]
     installed = {node.pacemaker if isinstance(node, Identity) else "" for node in known}
     if cures and len(installed) == 1 and all(installed):
-        site = Site.derived(hosts[0].facts)
-        if len(hosts) == len(site.nodes) and site.can_spare_a_node:
-            restarts = (emptied(site, node) for node in site.nodes)
+        cluster = Site.derived(hosts[0].facts)
+        if len(hosts) == len(cluster.nodes) and cluster.can_spare_a_node:
+            restarts = (emptied(cluster, node) for node in cluster.nodes)
             title = "restart the cluster on one node after the other"
-            yield _procedure(title, cures, site, Require(Need.MEMBERS, site.nodes), *restarts)
+            yield _procedure(title, cures, cluster, Require(Need.MEMBERS, cluster.nodes), *restarts)
 
 
 def _watchdogs(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
     cures = [cause for cause in causes if cause.code == "CLU019"]
     if not cures:
         return
-    site, pacemaker = Site.derived(hosts[0].facts), hosts[0].facts.get(Pacemaker)
+    cluster, pacemaker = Site.derived(hosts[0].facts), hosts[0].facts.get(Pacemaker)
     settings = {host.name: host.facts.get(SbdFile) for host in hosts}
     files = {node: file.sbd for node, file in settings.items() if isinstance(file, SbdFile)}
-    if isinstance(pacemaker, Pacemaker) and files.keys() == {*site.nodes}:
+    if isinstance(pacemaker, Pacemaker) and files.keys() == {*cluster.nodes}:
         title = "give all nodes the longest SBD_WATCHDOG_TIMEOUT"
-        yield _procedure(title, cures, site, *levelled(site, pacemaker, files))
+        yield _procedure(title, cures, cluster, *levelled(cluster, pacemaker, files))
 
 
 def _two_keys(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
-    """Of two nodes neither has a majority, but the one without quorum has nothing to lose."""
+    """Plans to copy the key from the quorate node of two, as the other one has nothing to lose."""
     cures = [cause for cause in causes if cause.code == "CLU002"]
     quorate = [host for host in hosts if host.quorate]
     if not cures or len(hosts) != 2 or len(quorate) != 1 or len(conf_versions(hosts)) != 1:
         return
     usable = all(not version.defect for version in key_versions(hosts))
-    site, key = Site.derived(quorate[0].facts), quorate[0].key
-    if usable and key is not None and len(site.peers) == 1 and site.missing:
-        copy = Install(site.peers, key.path, Copied((site.own,)), access=SECRET)
-        actions = Require(Need.OUTSIDE, site.peers), WhileStopped(site.peers, site.units, (copy,))
-        yield _procedure(f"give {site.peers[0]} the key of {site.own}", cures, site, *actions)
+    cluster, key = Site.derived(quorate[0].facts), quorate[0].key
+    if usable and key is not None and len(cluster.peers) == 1 and cluster.missing:
+        copy = Install(cluster.peers, key.path, Copied((cluster.local,)), access=SECRET)
+        actions = (
+            Require(Need.OUTSIDE, cluster.peers),
+            WhileStopped(cluster.peers, cluster.units, (copy,)),
+        )
+        yield _procedure(
+            f"give {cluster.peers[0]} the key of {cluster.local}", cures, cluster, *actions
+        )
 
 
 def _netmasks(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
-    """An address has no network. That of the other end of the link contains it."""
+    """Plans the netmask for a /32 address that lies in the network of the other end of its link."""
     for host in hosts:
         for cause in causes:
             route = cause.finding.data
             if cause.code != "NET027" or not isinstance(route, Route) or route.forbidden:
                 continue
-            own = _local(host, route.own)
-            theirs = next(filter(None, (_local(other, route.peer) for other in hosts)), None)
-            if own and theirs and _lacks_the_netmask(own, theirs):
-                yield _with_netmask(cause, own, theirs.length, Site.derived(host.facts))
+            local = _local(host, route.own)
+            peer = next(filter(None, (_local(other, route.peer) for other in hosts)), None)
+            if local and peer and _lacks_the_netmask(local, peer):
+                yield _with_netmask(cause, local, peer.length, Site.derived(host.facts))
 
 
-def _lacks_the_netmask(own: Local, theirs: Local) -> bool:
-    if own.literal.family != 4 or not theirs.length < own.length == 32:
+def _lacks_the_netmask(local: Local, peer: Local) -> bool:
+    if local.literal.family != 4 or not peer.length < local.length == 32:
         return False
-    return not (own.literal.value ^ theirs.literal.value) >> (32 - theirs.length)
+    return not (local.literal.value ^ peer.literal.value) >> (32 - peer.length)
 
 
-def _with_netmask(finding: Reported, own: Local, length: int, site: Site) -> Procedure:
-    """The address is never missing: IPv4 allows it twice, with different lengths."""
+def _with_netmask(finding: Reported, local: Local, length: int, cluster: Site) -> Procedure:
+    """Plans a new netmask. The address is never missing, as IPv4 allows it twice with different lengths."""
 
     def command(verb: str, bits: int) -> tuple[str, ...]:
-        return "ip", "address", verb, f"{own.literal}/{bits}", "dev", own.interface
+        return "ip", "address", verb, f"{local.literal}/{bits}", "dev", local.interface
 
     return _procedure(
-        f"give {own.literal} on {site.own} the netmask /{length} until the next reboot",
+        f"give {local.literal} on {cluster.local} the netmask /{length} until the next reboot",
         [finding],
-        site,
-        Execute((site.own,), command("replace", length), command("del", length)),
-        Execute((site.own,), command("del", own.length), command("replace", own.length)),
+        cluster,
+        Execute((cluster.local,), command("replace", length), command("del", length)),
+        Execute((cluster.local,), command("del", local.length), command("replace", local.length)),
     )
 
 
@@ -340,6 +340,6 @@ def _local(host: Host, address: str) -> Local | None:
     return interfaces.own(parse(address)) if isinstance(interfaces, Interfaces) else None
 
 
-def _procedure(title: str, cures: list[Reported], site: Site, *actions: Action) -> Procedure:
-    made = rollout(site, *actions)
-    return Procedure(title, symptoms_of(tuple(cures)), "", (), rollouts=(made,) if made else ())
+def _procedure(title: str, cures: list[Reported], cluster: Site, *actions: Action) -> Procedure:
+    run = rollout(cluster, *actions)
+    return Procedure(title, symptoms_of(tuple(cures)), "", (), rollouts=(run,) if run else ())

@@ -200,5 +200,5 @@ def test_proxmox_has_its_own_file() -> None:
 
 
 def test_no_advice_to_edit_the_local_file_of_proxmox() -> None:
-    assert "/etc/corosync/" not in SITE._replace(proxmox=True).edited
-    assert "/etc/corosync/corosync.conf on all nodes" in SITE.edited
+    assert "/etc/corosync/" not in SITE._replace(proxmox=True).conf_hint
+    assert "/etc/corosync/corosync.conf on all nodes" in SITE.conf_hint

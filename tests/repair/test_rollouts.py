@@ -84,7 +84,7 @@ def kinds(rollout) -> str:
 def test_the_least_disruption(site, needs, wanted, disruption) -> None:
     rollout = written(site, needs).rollout
     assert (kinds(rollout), rollout.disruption) == (wanted, disruption)
-    assert written(site._replace(own="n3", peers=("n1", "n2")), needs).rollout == rollout
+    assert written(site._replace(local="n3", peers=("n1", "n2")), needs).rollout == rollout
 
 
 def test_none_on_proxmox_or_after_a_decision() -> None:

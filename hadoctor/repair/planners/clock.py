@@ -1,5 +1,4 @@
-"""Ensures that exactly one time service runs, and that it does not let the clock jump. Never sets
-the clock."""
+"""Ensures that exactly one time service runs, and that the clock does not jump. Never sets the clock."""
 
 import re
 from collections.abc import Iterable, Iterator
@@ -34,7 +33,7 @@ _ASKED = {"chronyc": "chrony", "ntpq": "ntp", "timedatectl": "timesyncd"}
 _STEPS = "if the clock is wrong, it may jump when the service starts"
 _SLOWLY = "if the clock is wrong, it is corrected slowly because the cluster is running"
 _NO_STEP = Run(("chronyc", "makestep", "1", "0"), ("chronyc", "--version"), harmless=True)
-"""Holds until chronyd restarts; runs before its sources have answered."""
+"""Forbids clock steps until chronyd restarts. It runs before the sources have answered."""
 _MAKESTEP = re.compile(r"^(\s*makestep\s+(\S+)\s+)-\d+", re.I)
 
 
@@ -46,10 +45,11 @@ def _rank(daemon: TimeDaemon) -> int:
 def one_time_service(
     context: Context, clock: Clock, identity: Identity | Unknown, stack: Stack | Unknown
 ) -> Repairs:
-    """The clock must not jump while the cluster runs. Only chronyd can be told so."""
-    runs = isinstance(stack, Unknown) or stack.corosync is not None
+    """Starts a time service. The clock must not jump in a running cluster; only chronyd can ensure that."""
+    cluster_runs = isinstance(stack, Unknown) or stack.corosync is not None
     usable = sorted(
-        (daemon for daemon in clock.daemons if daemon.unit), key=lambda d: (not d.enabled, _rank(d))
+        (daemon for daemon in clock.daemons if daemon.unit),
+        key=lambda daemon: (not daemon.enabled, _rank(daemon)),
     )
     if clock.running:
         first = clock.running[0]
@@ -73,12 +73,12 @@ def one_time_service(
         steps: list[Step] = [enable(unit)] if first.enabled is False else []
         steps += forget_failure(unit, known.get(first.unit, UnitState()))
         steps.append(start(unit))
-        slowly = runs and first.kind == "chrony"
+        slowly = cluster_runs and first.kind == "chrony"
         yield context.repair(
             f"start {unit} to synchronize the clock",
             *steps,
             *([_NO_STEP] if slowly else []),
-            disruption=Disruption.RESTART if runs and not slowly else Disruption.NONE,
+            disruption=Disruption.RESTART if cluster_runs and not slowly else Disruption.NONE,
             risk=_SLOWLY if slowly else _STEPS,
             settle=15.0,
         )
@@ -105,9 +105,9 @@ def one_time_service(
 
 
 def _masked(world: World) -> str:
-    """A unit can be masked without being installed; unmasking it would not help."""
-    every = states(world, *(unit for units in UNITS.values() for unit in units))
-    for unit, state in every.items():
+    """Returns a masked time service that is installed; unmasking any other would not help."""
+    unit_states = states(world, *(unit for units in UNITS.values() for unit in units))
+    for unit, state in unit_states.items():
         files = (world.stat(f"{folder}/{unit}.service") for folder in UNIT_FOLDERS)
         if state.masked and any(
             not isinstance(file, Unknown) and file.kind == "file" and file.size for file in files
@@ -119,16 +119,18 @@ def _masked(world: World) -> str:
 @repairs("TIM002")
 def only_one_time_service(context: Context, clock: Clock) -> Repairs:
     several = clock.running if len(clock.running) > 1 else _enabled(clock)
-    right = ""
+    synced = ""
     if clock.state is not None and clock.state.synchronized:
-        right = _ASKED.get(clock.state.command.split()[0], "")
-    keep, *others = sorted(several, key=lambda d: (d.kind != right, not d.running, _rank(d)))
+        synced = _ASKED.get(clock.state.command.split()[0], "")
+    keep, *others = sorted(
+        several, key=lambda daemon: (daemon.kind != synced, not daemon.running, _rank(daemon))
+    )
     known = states(context.world, *(daemon.unit for daemon in others if daemon.unit))
-    foreign = [d for d in others if d.running and not _is_active(d, known)]
+    foreign = [daemon for daemon in others if daemon.running and not _is_active(daemon, known)]
     if foreign:
         yield _end_by_hand(context, keep, foreign)
         return
-    others = [one._replace(unit=_own_name(one, known)) for one in others]
+    others = [other._replace(unit=_own_name(other, known)) for other in others]
     steps = list(_ended(others))
     if steps:
         names = ", ".join(daemon.unit for daemon in others)
@@ -147,7 +149,7 @@ def _is_active(daemon: TimeDaemon, known: dict[str, UnitState]) -> bool:
 
 def _end_by_hand(context: Context, keep: TimeDaemon, foreign: Iterable[TimeDaemon]) -> Procedure:
     processes = {"chrony": "chronyd", "ntp": "ntpd", "timesyncd": "systemd-timesyncd"}
-    names = [processes.get(one.kind, one.kind) for one in foreign]
+    names = [processes.get(daemon.kind, daemon.kind) for daemon in foreign]
     patterns = [sh("-e {}", name) for name in names]
     return context.procedure(
         f"let only {keep.unit or keep.kind} set the clock",
@@ -171,8 +173,8 @@ def _ended(daemons: Iterable[TimeDaemon]) -> Iterator[Run]:
 
 
 @repairs("TIM003")
-def right_time(context: Context, clock: Clock, stack: Stack | Unknown, site: Site) -> Repairs:
-    """The clock may be stepped only while the cluster is stopped on the node."""
+def right_time(context: Context, clock: Clock, stack: Stack | Unknown, cluster: Site) -> Repairs:
+    """Plans to correct the clock. It may be stepped only while the cluster is stopped on the node."""
     if not clock.running:
         return
     kind = clock.running[0].kind
@@ -185,15 +187,15 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, site: Sit
         lines += ["  chronyc add server ADDRESS iburst"]
         lines += [sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, _conf(context.world, kind))]
         lines += ["$ chronyc -n waitsync 60 0.5    # corrects the clock slowly"]
-    if all(isinstance(one.finding.data, Synchronization) for one in context.found):
+    if all(isinstance(reported.finding.data, Synchronization) for reported in context.findings):
         # The source answers, but the clock differs from it.
         lines = [
             "Compare the time of all nodes. If the others are right, correct this clock slowly:"
         ]
-        others = sh("; {}", on_each(site.peers, remote(sh("date -u")))) if site.peers else []
+        others = sh("; {}", on_each(cluster.peers, remote(sh("date -u")))) if cluster.peers else []
         lines += [sh("$ date -u{}", others)]
         lines += ["$ chronyc -n waitsync 60 0.5"] if kind == "chrony" else []
-        lines += _stepped(kind, unit, stack, site)
+        lines += _stepped(kind, unit, stack, cluster)
     yield context.procedure(
         "correct the clock",
         "hadoctor cannot know which time source is right, and a clock that jumps disturbs a running"
@@ -202,11 +204,11 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, site: Sit
     )
 
 
-def _stepped(kind: str, unit: str, stack: Stack | Unknown, site: Site) -> Iterator[str]:
+def _stepped(kind: str, unit: str, stack: Stack | Unknown, cluster: Site) -> Iterator[str]:
     step = ("chronyc", "makestep") if kind == "chrony" else ("systemctl", "restart", unit)
     if isinstance(stack, Unknown) or stack.corosync is not None:
         yield "If that takes too long, set the clock while the cluster is stopped on this node:"
-        yield from while_stopped(site, step).lines
+        yield from while_stopped(cluster, step).lines
     else:
         yield sh("$ {}", step)
 
@@ -214,17 +216,17 @@ def _stepped(kind: str, unit: str, stack: Stack | Unknown, site: Site) -> Iterat
 def _conf(world: World, kind: str) -> str:
     paths = {"chrony": CHRONY_FILES, "ntp": NTP, "timesyncd": ("/etc/systemd/timesyncd.conf",)}
     known = paths.get(kind, ())
-    there = [p for p in known if not isinstance(world.stat(p), Unknown)]
-    return next(iter((*there, *known)), "its configuration")
+    existing = [path for path in known if not isinstance(world.stat(path), Unknown)]
+    return next(iter((*existing, *known)), "its configuration")
 
 
 @repairs("TIM004")
 def no_jumps(context: Context, clock: Clock) -> Repairs:
-    """Changes `makestep` in the file and in the running daemon, without a restart. On a virtual machine,
-    which may have been suspended, steps can be necessary: there the decision is left to a human."""
+    """Limits `makestep` in the file and in the running daemon, without a restart. On a virtual machine,
+    which may have been suspended, steps can be necessary: there a human must decide."""
     for path in dict.fromkeys(step.path for step in clock.steps):
         steps = [step for step in clock.steps if step.path == path]
-        cures = tuple(r for r in context.found if r.finding.at.source.name == path)
+        cures = tuple(cure for cure in context.findings if cure.finding.at.source.name == path)
         if not cures:
             continue
         if all(step.kind == "makestep" for step in steps) and not clock.virtual:
@@ -248,19 +250,19 @@ def _makestep(
     if isinstance(data, Unknown):
         return
     lines = data.decode("latin-1").split("\n")
-    now = [_MAKESTEP.match(lines[step.line - 1]) for step in steps if step.line <= len(lines)]
-    if len(now) != len(steps) or not all(now):
+    matches = [_MAKESTEP.match(lines[step.line - 1]) for step in steps if step.line <= len(lines)]
+    if len(matches) != len(steps) or not all(matches):
         return
     for step in steps:
         lines[step.line - 1] = _MAKESTEP.sub(r"\g<1>3", lines[step.line - 1])
-    done: list[Step] = [WriteFile(path, data, "\n".join(lines).encode("latin-1"))]
-    threshold = now[-1][2] if now[-1] else "1"
+    changes: list[Step] = [WriteFile(path, data, "\n".join(lines).encode("latin-1"))]
+    threshold = matches[-1][2] if matches[-1] else "1"
     if any(daemon.kind == "chrony" and daemon.running for daemon in clock.daemons):
         never, always = (("chronyc", "makestep", threshold, limit) for limit in ("0", "-1"))
-        done.append(Run(never, always))
+        changes.append(Run(never, always))
     yield context.repair(
         f"let chronyd step the clock only right after it starts ({path})",
-        *done,
+        *changes,
         cures=cures,
         disruption=Disruption.RELOAD,
         risk=f"{INTENTIONAL}; from then on a wrong clock is corrected slowly",

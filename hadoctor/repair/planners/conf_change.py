@@ -61,72 +61,74 @@ class Change(NamedTuple):
     needs: Needs
     corosync: Target
     first: tuple[Action, ...] = ()
-    """What the nodes need before they can use the new file."""
+    """The actions that the nodes need before they can use the new file."""
 
-    def on(self, site: Site) -> Install:
+    def on(self, cluster: Site) -> Install:
         content = Edited(self.before, self.after)
-        return Install(site.nodes, CONF, content, tested(FILE, self.corosync))
+        return Install(cluster.nodes, CONF, content, tested(FILE, self.corosync))
 
 
 def accepted(path: str, corosync: Target) -> Command:
-    """`tested`, as a command to print."""
     return for_file(tested(FILE, corosync), path)
 
 
 def tested(path: str, corosync: Target) -> Argv:
-    """The command that succeeds if corosync accepts a file. Corosync 2 has no option for the path."""
+    """Returns the command that tests a corosync.conf. Corosync 2 has no option for the path."""
     if corosync.since("3.0"):
         return "corosync", "-t", "-c", path
     return "env", f"COROSYNC_MAIN_CONFIG_FILE={path}", "corosync", "-t"
 
 
-def changed(site: Site, change: Change) -> Iterator[Part]:
-    """For a cluster whose nodes are all members."""
-    if site.proxmox:
-        yield from script(site, *change.first).lines if change.first else ()
+def changed(cluster: Site, change: Change) -> Iterator[Part]:
+    """Yields the parts of a procedure that changes the file while all nodes are members."""
+    if cluster.proxmox:
+        yield from script(cluster, *change.first).lines if change.first else ()
         yield from shown(SHARED, Edited(change.before, change.after))
-        yield from _on_proxmox(site, change) if change.before != change.after else ()
+        yield from _on_proxmox(cluster, change) if change.before != change.after else ()
         if change.needs >= Needs.ROLLING_RESTART:
             yield "For the change to take effect, restart corosync on all nodes."
         return
-    applied = in_effect(site, change.needs, change.on(site))
-    yield script(site, Require(Need.MEMBERS, site.nodes), *change.first, *applied)
+    applied = in_effect(cluster, change.needs, change.on(cluster))
+    yield script(cluster, Require(Need.MEMBERS, cluster.nodes), *change.first, *applied)
 
 
-def everywhere(site: Site, change: Change) -> Script:
-    """For a cluster in which this file prevents corosync from running on any node."""
-    down, start = Require(Need.DOWN, site.nodes), Start(site.nodes, site.units)
-    return script(site, down, *change.first, change.on(site), start)
+def everywhere(cluster: Site, change: Change) -> Script:
+    """Returns the script that changes the file and starts the cluster, if corosync runs on no node."""
+    down, start = Require(Need.DOWN, cluster.nodes), Start(cluster.nodes, cluster.units)
+    return script(cluster, down, *change.first, change.on(cluster), start)
 
 
-def copied(site: Site, corosync: Target) -> Install:
-    return Install((site.own,), CONF, Copied(site.peers), tested(FILE, corosync))
+def copied(cluster: Site, corosync: Target) -> Install:
+    return Install((cluster.local,), CONF, Copied(cluster.peers), tested(FILE, corosync))
 
 
-def spread(site: Site, corosync: Target) -> str:
-    """Copies the file of this node to all nodes and starts them, for a cluster that is down. It is
-    shown after a condition, and so without `$`."""
-    copy = [on_each(site.peers, sh("scp $f {}:$f", scp_host(site.peers)))] if site.peers else []
+def spread(cluster: Site, corosync: Target) -> str:
+    """Returns a conditional line (no `$`) that copies this file to all stopped nodes and starts them."""
+    copy = (
+        [on_each(cluster.peers, sh("scp $f {}:$f", scp_host(cluster.peers)))]
+        if cluster.peers
+        else []
+    )
     return "  " + all_or_nothing(
         THE_FILE,
-        Writer(site).required(Require(Need.DOWN, site.nodes)),
+        Writer(cluster).required(Require(Need.DOWN, cluster.nodes)),
         accepted(sh("$f"), corosync),
         *copy,
-        on_all(site.own, site.every, site.start),
+        on_all(cluster.local, cluster.all_nodes, cluster.start),
     )
 
 
-def _on_proxmox(site: Site, change: Change) -> Iterator[str]:
-    new, writer = f"{SHARED}.new", Writer(site)
-    members = writer.required(Require(Need.MEMBERS, site.nodes))
-    if site.quorum and not site.quorum.quorate:
+def _on_proxmox(cluster: Site, change: Change) -> Iterator[str]:
+    new, writer = f"{SHARED}.new", Writer(cluster)
+    members = writer.required(Require(Need.MEMBERS, cluster.nodes))
+    if cluster.quorum and not cluster.quorum.quorate:
         yield "Without quorum, /etc/pve is read-only. Expect only the votes that all nodes have:"
-        yield sh("$ {} && corosync-quorumtool -e {} && sleep 2", members, site.quorum.total)
+        yield sh("$ {} && corosync-quorumtool -e {} && sleep 2", members, cluster.quorum.total)
     yield f"Edit {SHARED}. Proxmox VE copies it to all nodes:"
     yield "$ " + all_or_nothing(
         THE_FILE,
         members,
-        *writer.unchanged(change.on(site)),
+        *writer.unchanged(change.on(cluster)),
         sh("cmp {} $f", SHARED),
         sh("{} > {}", sed(change.before, change.after, SHARED), new),
         accepted(new, change.corosync),
@@ -134,10 +136,7 @@ def _on_proxmox(site: Site, change: Change) -> Iterator[str]:
     )
 
 
-# Finds the right text of corosync.conf, as far as this node can know it.
-#
-# If corosync runs and all nodes are members, they all use the same configuration. A file that differs
-# by mistake is corrected to match it.
+# If all nodes are members, they run with one configuration. A file that differs by mistake is corrected.
 
 FAMILIES = ("COR", "TOT", "NET", "QUO", "SEC")
 DRIFT = "RUN003"
@@ -145,10 +144,12 @@ TRIED = frozenset(Applicability)
 """Any fix may be tried: the running configuration shows whether it is right."""
 _PLAIN = re.compile(r"[\w.:/-]+", re.ASCII)
 Different = Callable[[bytes], frozenset[str] | None]
-"""The differences between a text and the running configuration, one line each; None if unknown."""
+"""Returns the differences between a text and the running configuration; None if they are unknown."""
 
 
 class Corrected(NamedTuple):
+    """The old and the new text of corosync.conf, with the report on each."""
+
     old: bytes
     data: bytes
     before: Report
@@ -156,28 +157,28 @@ class Corrected(NamedTuple):
     runs: bool = False
     """Whether the new text matches the running configuration."""
 
-    def cures(self, found: tuple[Reported, ...]) -> tuple[Reported, ...]:
-        """The findings that are fixed, including drift if the file now matches."""
-        was = {reported.identity for reported in self.before.findings}
-        gone = was - {reported.identity for reported in self.after.findings}
-        return tuple(one for one in found if one.identity in gone or (self.runs and is_drift(one)))
+    def cures(self, items: tuple[Reported, ...]) -> tuple[Reported, ...]:
+        """Returns the findings that are fixed, including drift if the file now matches."""
+        old = {reported.identity for reported in self.before.findings}
+        gone = old - {reported.identity for reported in self.after.findings}
+        return tuple(hit for hit in items if hit.identity in gone or (self.runs and is_drift(hit)))
 
 
 def as_it_runs(context: Context, data: bytes, running: RunningMap) -> Corrected | None:
-    """The text changed to match the running configuration, if it differs by mistake."""
-    different = _different(context.targets, running)
-    if different(data) == frozenset() and not any(one.finding.blocks for one in context.every):
+    """Returns the text corrected to match the running configuration, if it differs by mistake."""
+    compare = _different(context.targets, running)
+    if compare(data) == frozenset() and not any(item.finding.blocks for item in context.related):
         return None
     check = checker(CONF, chosen((), ()), context.targets)
     before = check(data)
     wrong = frozenset(
-        _line(one.finding.at) for one in context.every if one.severity is Severity.ERROR
+        _line(item.finding.at) for item in context.related if item.severity is Severity.ERROR
     )
-    tries = (partial(_running_values, wrong, context.targets, running), lambda _: iter(()))
-    for each in tries:
-        near = _nearer(data, before, check, different, each)
-        if near != data and different(near) == frozenset():
-            return Corrected(data, near, before, check(near), runs=True)
+    strategies = (partial(_running_values, wrong, context.targets, running), lambda _: iter(()))
+    for strategy in strategies:
+        closest = _nearer(data, before, check, compare, strategy)
+        if closest != data and compare(closest) == frozenset():
+            return Corrected(data, closest, before, check(closest), runs=True)
     return None
 
 
@@ -187,64 +188,64 @@ def reads_it(stack: Stack | Unknown) -> bool:
     return process is None or process.configuration in ("", CONF)
 
 
-def is_drift(one: Reported) -> bool:
-    return isinstance(one.finding.data, Drift)
+def is_drift(reported: Reported) -> bool:
+    return isinstance(reported.finding.data, Drift)
 
 
 def model_of(text: bytes, targets: Targets) -> Corosync | None:
-    found = conf_subject(Source(CONF, text), targets.corosync).facts.get(Corosync)
-    return found if isinstance(found, Corosync) else None
+    model = conf_subject(Source(CONF, text), targets.corosync).facts.get(Corosync)
+    return model if isinstance(model, Corosync) else None
 
 
-def _different(targets: Targets, runs: RunningMap) -> Different:
+def _different(targets: Targets, running: RunningMap) -> Different:
     def different(text: bytes) -> frozenset[str] | None:
-        model = model_of(text, targets) if runs.keys else None
-        return None if model is None else frozenset(map(str, differences(model, runs)))
+        model = model_of(text, targets) if running.keys else None
+        return None if model is None else frozenset(map(str, differences(model, running)))
 
     return different
 
 
 def _line(at: Span) -> bytes:
-    """The text of the line: unlike its number, it survives changes in other lines."""
+    """Returns the text of the line: unlike its number, it survives changes in other lines."""
     return at.source.line_bytes(at.line).strip()
 
 
 def _running_values(
-    wrong: frozenset[bytes], targets: Targets, runs: RunningMap, data: bytes
+    wrong: frozenset[bytes], targets: Targets, running: RunningMap, data: bytes
 ) -> Iterator[bytes]:
-    """The file with the running value of a key, for each differing key on a `wrong` line."""
+    """Yields the file with the running value of a key, for each differing key on a `wrong` line."""
     model = model_of(data, targets)
-    for one in differences(model, runs) if model else ():
-        pair = one.entry.pair if one.entry else None
-        if pair is None or not one.running or not _PLAIN.fullmatch(one.running):
+    for change in differences(model, running) if model else ():
+        pair = change.entry.pair if change.entry else None
+        if pair is None or not change.running or not _PLAIN.fullmatch(change.running):
             continue
         if _line(pair.span) in wrong:
-            yield apply(data, [set_value(pair, one.running)])
+            yield apply(data, [set_value(pair, change.running)])
 
 
 def _nearer(
     data: bytes,
     report: Report,
     check: Callable[[bytes], Report],
-    different: Different,
-    as_it_runs: Callable[[bytes], Iterator[bytes]],
+    compare: Different,
+    candidates: Callable[[bytes], Iterator[bytes]],
 ) -> bytes:
     """Applies fixes that only reduce the differences from the running configuration, the best one
     first. Ends because each fix leaves fewer differences."""
     while True:
-        was = different(data)
+        old = compare(data)
         steps = []
-        for one in usable(report, TRIED):
-            if one.severity < Severity.WARNING:
+        for cure in usable(report, TRIED):
+            if cure.severity < Severity.WARNING:
                 continue  # this may be intentional
-            after = apply(data, list(one.finding.fix.edits if one.finding.fix else ()))
-            left = different(after)
-            if left is not None and _better(was, left, one) and after != data:
-                steps.append((len(left), after))
-        for after in as_it_runs(data) if was else ():
-            left = different(after)
-            if was and left is not None and left < was:
-                steps.append((len(left), after))
+            after = apply(data, list(cure.finding.fix.edits if cure.finding.fix else ()))
+            new = compare(after)
+            if new is not None and _better(old, new, cure) and after != data:
+                steps.append((len(new), after))
+        for after in candidates(data) if old else ():
+            new = compare(after)
+            if old and new is not None and new < old:
+                steps.append((len(new), after))
         for _, after in sorted(steps):
             result = check(after)
             if not new_errors(report, result):
@@ -254,12 +255,12 @@ def _nearer(
             return data
 
 
-def _better(was: frozenset[str] | None, left: frozenset[str], one: Reported) -> bool:
-    guided = one.finding.fix is not None and one.finding.fix.applicability is Applicability.GUIDED
-    if was is not None and left < was and not guided:
+def _better(old: frozenset[str] | None, new: frozenset[str], cure: Reported) -> bool:
+    guided = cure.finding.fix is not None and cure.finding.fix.applicability is Applicability.GUIDED
+    if old is not None and new < old and not guided:
         return True
     # A line that corosync cannot read has no value that could differ.
-    return not left and (was is None or one.finding.blocks is not None)
+    return not new and (old is None or cure.finding.blocks is not None)
 
 
 _OFF = "to_logfile: no\nto_syslog: no\n"
@@ -268,7 +269,6 @@ QUIET = f"\nlogging {{\n{_OFF}logger_subsys {{\nsubsys: MAIN\n{_OFF}}}\n}}\n"
 a key, the later one counts."""
 _APPEND = 'text=$1; shift; { cat "$0"; printf %s "$text"; } | "$@"'
 _NOT_STARTED = (126, 127)
-"""Exit codes of the shell."""
 
 
 def quiet_check_command(corosync: Target, path: str = CONF) -> tuple[str, ...]:
@@ -276,8 +276,8 @@ def quiet_check_command(corosync: Target, path: str = CONF) -> tuple[str, ...]:
 
 
 def check_conf_quietly(world: World, corosync: Target) -> Ran | Unknown:
-    ran = world.run(*quiet_check_command(corosync), limit=15.0)
-    if isinstance(ran, Ran) and ran.code in _NOT_STARTED:
+    result = world.run(*quiet_check_command(corosync), limit=15.0)
+    if isinstance(result, Ran) and result.code in _NOT_STARTED:
         why = world.run("corosync", "-v")
-        return why if isinstance(why, Unknown) else ran
-    return ran
+        return why if isinstance(why, Unknown) else result
+    return result

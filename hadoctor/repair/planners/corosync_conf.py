@@ -59,8 +59,6 @@ from hadoctor.repair.step import Access, Disruption, Run
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Section
 
-# Reloads corosync.conf if that is harmless even when only this node has the new file.
-
 HARMLESS = frozenset(option.path for option in (*timers.OPTIONS, *logging.OPTIONS))
 """Options that may differ between the nodes for a while. With different keys, nodes, links or
 votes, a reload can split the cluster."""
@@ -73,23 +71,24 @@ def reload(
     running: RunningMap,
     quorum: QuorumState,
     stack: Stack | Unknown,
-    site: Site,
+    cluster: Site,
     sockets: Sockets | Unknown,
 ) -> Repairs:
-    found = differences(corosync, running, sockets)
-    refused = [r for r in context.found if isinstance(r.finding.data, RefusedReload)]
-    cures = (*filter(is_drift, context.found), *refused)
-    if not cures or corosync.source.name != CONF or not reads_it(stack) or not site.complete:
+    """Reloads corosync.conf if that is harmless even when only this node has the new file."""
+    drift = differences(corosync, running, sockets)
+    refused = [item for item in context.findings if isinstance(item.finding.data, RefusedReload)]
+    cures = (*filter(is_drift, context.findings), *refused)
+    if not cures or corosync.source.name != CONF or not reads_it(stack) or not cluster.complete:
         return
     text = corosync.source.data
     if context.world.read(CONF) != text or _wrong(context, corosync):
         return
     if as_it_runs(context, text, running):
-        return  # The difference is a mistake in the file: `procedures/conf.py`.
-    needs = needs_of(found)
-    doubt = _doubt(context, corosync, found)
-    shared = [one for one in found if not _harmless(one.option)]
-    if needs is Needs.RELOAD and not doubt and not shared and _accepted(context, quorum):
+        return  # The difference is a mistake in the file, which `correct_errors` fixes.
+    needs = needs_of(drift)
+    warning = _doubt(context, corosync, drift)
+    shared = [change for change in drift if not _harmless(change.option)]
+    if needs is Needs.RELOAD and not warning and not shared and _accepted(context, quorum):
         yield context.repair(
             "reload corosync.conf on all nodes at once",
             Run(("corosync-cfgtool", "-R"), limit=20.0),
@@ -99,14 +98,14 @@ def reload(
             f" {digest(corosync.source.data)[:16]}…); a reload cannot be undone",
             settle=15.0,
         )
-    elif doubt or shared or needs is not Needs.RELOAD:
+    elif warning or shared or needs is not Needs.RELOAD:
         yield context.procedure(
             f"decide which is right: {CONF} or the running configuration",
             "hadoctor cannot know whether this change is wanted",
-            *(f"  {one}" for one in found[:5]),
-            *([f"First see {doubt.code}."] if doubt else []),
+            *(f"  {change}" for change in drift[:5]),
+            *([f"First see {warning.code}."] if warning else []),
             *_either(
-                site, Change(text, text, needs, context.targets.corosync), doubted=bool(doubt)
+                cluster, Change(text, text, needs, context.targets.corosync), doubted=bool(warning)
             ),
             cures=cures,
         )._replace(deed=f"make {CONF} and the running configuration agree")
@@ -119,52 +118,49 @@ def _harmless(option: Option | None) -> bool:
 
 def _wrong(context: Context, corosync: Corosync) -> bool:
     return any(
-        one.severity is Severity.ERROR and one.finding.at.source is corosync.source
-        for one in context.every
+        reported.severity is Severity.ERROR and reported.finding.at.source is corosync.source
+        for reported in context.related
     )
 
 
-def _doubt(context: Context, corosync: Corosync, found: tuple[Difference, ...]) -> Reported | None:
-    """A warning about a section that the reload would change."""
-    sections = {one.key.partition(".")[0] for one in found}
-    for one in context.every:
-        at = one.finding.at
-        counts = one.severity >= Severity.WARNING and one.code.startswith(("COR", "TOT", "QUO"))
-        if counts and at.source is corosync.source and sections & {*_section(corosync, at)}:
-            return one
+def _doubt(context: Context, corosync: Corosync, diff: tuple[Difference, ...]) -> Reported | None:
+    """Returns a warning about a section that the reload would change."""
+    sections = {change.key.partition(".")[0] for change in diff}
+    for item in context.related:
+        at = item.finding.at
+        relevant = item.severity >= Severity.WARNING and item.code.startswith(("COR", "TOT", "QUO"))
+        if relevant and at.source is corosync.source and sections & {*_section(corosync, at)}:
+            return item
     return None
 
 
 def _section(corosync: Corosync, at: Span) -> Iterator[str]:
-    """The top-level section that contains a place."""
     for place in outline(corosync.document):
         node = place.node
         if isinstance(node, Section) and not place.path and node.start <= at.start < node.close_end:
             yield node.name
 
 
-def _either(site: Site, change: Change, *, doubted: bool) -> Iterator[Part]:
-    """hadoctor takes a file with a warning for a mistake. Any other one is wanted if all nodes have
-    it, which the rollout requires."""
-    if site.proxmox:
-        yield sh("If it differs from {0}, only run: cp {0} {1}", site.conf, CONF)
+def _either(cluster: Site, change: Change, *, doubted: bool) -> Iterator[Part]:
+    """Yields the steps for both cases: the file is wrong, or right. A file with a warning (`doubted`)
+    counts as wrong. Any other is right if all nodes have it, which the rollout requires."""
+    if cluster.proxmox:
+        yield sh("If it differs from {0}, only run: cp {0} {1}", cluster.conf, CONF)
         yield "If they are the same, reload it: corosync-cfgtool -R"
-    elif site.peers:
-        back = script(site, copied(site, change.corosync))
+    elif cluster.peers:
+        restore = script(cluster, copied(cluster, change.corosync))
         yield "If the file is wrong, only copy it from another node."
-        yield back.after_a_check() if doubted else back.after_a_decision()
+        yield restore.after_a_check() if doubted else restore.after_a_decision()
         yield "If the file is right, copy it to all nodes and continue below:"
-        yield "  " + on_each(site.peers, sh("scp {0} {1}:{0}", CONF, scp_host(site.peers)))
-    for part in changed(site, change):
+        yield "  " + on_each(cluster.peers, sh("scp {0} {1}:{0}", CONF, scp_host(cluster.peers)))
+    for part in changed(cluster, change):
         yield part._replace(rollout=None) if doubted and isinstance(part, Script) else part
 
 
 def _accepted(context: Context, quorum: QuorumState) -> bool:
-    tested = check_conf_quietly(context.world, context.targets.corosync)
-    return quorum.quorate and not isinstance(tested, Unknown) and tested.ok
+    result = check_conf_quietly(context.world, context.targets.corosync)
+    return quorum.quorate and not isinstance(result, Unknown) and result.ok
 
-
-# Corrects errors in corosync.conf: on all nodes, or with the file of another node.
 
 _FROM_NODE = fetch((), CONF, NEW, "NODE")
 _POSSIBLE = frozenset({Applicability.SAFE, Applicability.UNSAFE})
@@ -176,7 +172,7 @@ def errors(
     conf: CorosyncFile,
     running: RunningMap | Unknown,
     stack: Stack,
-    site: Site,
+    cluster: Site,
     interfaces: Interfaces | Unknown,
     identity: Identity | Unknown,
     names: Names | Unknown,
@@ -185,96 +181,103 @@ def errors(
     if conf.source.name != CONF or context.world.read(CONF) != data or not reads_it(stack):
         return
     if stack.corosync is None:
-        found = tuple(one for one in of_file(context, conf, Severity.ERROR) if one.finding.blocks)
-        if found:
-            after = _proposed(context, data, found, site)
+        fatal = tuple(
+            error for error in of_file(context, conf, Severity.ERROR) if error.finding.blocks
+        )
+        if fatal:
+            after = _proposed(context, data, fatal, cluster)
             model = model_of(after.data, context.targets)
-            if model and not site.peers:
+            if model and not cluster.peers:
                 # The nodes can only be read from the corrected file.
-                own = own_name(model, interfaces, identity, names)
-                others = tuple(node.label for node in model.nodes if node.label != own)
-                site = site._replace(own=own, peers=others if own else ())
+                local = own_name(model, interfaces, identity, names)
+                others = tuple(node.label for node in model.nodes if node.label != local)
+                cluster = cluster._replace(local=local, peers=others if local else ())
             yield context.procedure(
                 f"restore a valid {CONF}",
                 SAME_FILE,
-                *_to_start(context, after, found, site),
-                cures=found,
+                *_to_start(context, after, fatal, cluster),
+                cures=fatal,
             )
-    elif isinstance(running, RunningMap) and site.complete:
-        yield from _while_it_runs(context, conf, running, stack, site)
+    elif isinstance(running, RunningMap) and cluster.complete:
+        yield from _while_it_runs(context, conf, running, stack, cluster)
 
 
 def _while_it_runs(
-    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, site: Site
+    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: Site
 ) -> Repairs:
     data = conf.source.data
-    found = of_file(context, conf, Severity.ERROR)
+    findings = of_file(context, conf, Severity.ERROR)
     after = as_it_runs(context, data, running) or (
-        fixed(context, data, found, site) if found else None
+        fixed(context, data, findings, cluster) if findings else None
     )
-    cures = after.cures(context.found) if after else ()
+    cures = after.cures(context.findings) if after else ()
     if after and cures:
         # If corosync runs with other values, the other nodes may have the right file.
-        other = _from_another(context, site) if after.runs else ()
-        yield on_all_nodes(context, after, cures, running, stack, site, *other)
-    elif found:
+        other = _from_another(context, cluster) if after.runs else ()
+        yield on_all_nodes(context, after, cures, running, stack, cluster, *other)
+    elif findings:
         yield context.procedure(
             f"correct {CONF}",
             "hadoctor cannot know the right values",
-            *_from_another(context, site),
-            f"If all nodes have this error, correct {site.edited} by hand.",
-            cures=found,
+            *_from_another(context, cluster),
+            f"If all nodes have this error, correct {cluster.conf_hint} by hand.",
+            cures=findings,
         )
 
 
-def _from_another(context: Context, site: Site) -> Iterator[Part]:
-    if site.proxmox:
+def _from_another(context: Context, cluster: Site) -> Iterator[Part]:
+    if cluster.proxmox:
         yield f"If {SHARED} does not have this error, only run:"
         yield f"  cp {SHARED} {CONF}"
-    elif site.peers:
+    elif cluster.peers:
         yield f"If another node has a {CONF} without this error, copy it from there:"
-        yield script(site, copied(site, context.targets.corosync))
+        yield script(cluster, copied(cluster, context.targets.corosync))
     else:
         yield "If this node belongs to a larger cluster, copy the file of another node and restart:"
         yield sh(
-            "  {} && {} && systemctl stop corosync && {}", _FROM_NODE, _taken(context), site.start
+            "  {} && {} && systemctl stop corosync && {}",
+            _FROM_NODE,
+            _taken(context),
+            cluster.start,
         )
 
 
 def of_file(context: Context, conf: CorosyncFile, least: Severity) -> tuple[Reported, ...]:
-    """The findings that depend only on the text. A new file may not fix the others."""
+    """Returns the findings that depend only on the text. A new file may not fix the others."""
     source = conf.source
-    here = [one for one in context.found if one.finding.at.source.name == source.name]
-    here = [one for one in here if one.severity >= least]
+    in_file = [item for item in context.findings if item.finding.at.source.name == source.name]
+    in_file = [item for item in in_file if item.severity >= least]
     check = checker(CONF, chosen((), ()), context.targets)
-    told = {reported.code for reported in check(source.data).findings} if here else set()
-    return tuple(one for one in here if one.code in told)
+    codes = {reported.code for reported in check(source.data).findings} if in_file else set()
+    return tuple(item for item in in_file if item.code in codes)
 
 
-def _proposed(context: Context, data: bytes, found: tuple[Reported, ...], site: Site) -> Corrected:
-    """With guesses only if nothing else helps."""
-    after = fixed(context, data, found, site)
-    return after if after.cures(found) else fixed(context, data, found, site, TRIED)
+def _proposed(
+    context: Context, data: bytes, cures: tuple[Reported, ...], cluster: Site
+) -> Corrected:
+    """Returns the corrected text. Uses the uncertain fixes only if nothing else helps."""
+    after = fixed(context, data, cures, cluster)
+    return after if after.cures(cures) else fixed(context, data, cures, cluster, TRIED)
 
 
 def fixed(
     context: Context,
     data: bytes,
-    found: tuple[Reported, ...],
-    site: Site,
+    findings: tuple[Reported, ...],
+    cluster: Site,
     kinds: frozenset[Applicability] = _POSSIBLE,
 ) -> Corrected:
-    """The text with the fixes of these findings, and with config_version increased if it is set."""
+    """Returns the text with the fixes of these findings, and with a higher config_version if it is set."""
     # With its path, as some fixes differ on Proxmox VE.
-    check = checker(site.conf, chosen((), ()), context.targets)
-    wanted = {(one.code, one.severity) for one in found}
+    check = checker(cluster.conf, chosen((), ()), context.targets)
+    wanted = {(reported.code, reported.severity) for reported in findings}
     before = check(data)
-    done = fix(data, check, kinds, lambda one, _, after: (one.code, one.severity) in wanted)
-    return Corrected(data, with_next_version(context, data, done.data), before, done.report)
+    result = fix(data, check, kinds, lambda item, _, after: (item.code, item.severity) in wanted)
+    return Corrected(data, with_next_version(context, data, result.data), before, result.report)
 
 
 def with_next_version(context: Context, data: bytes, after: bytes) -> bytes:
-    """The changed text `after`, with a higher config_version than `data` if that has one."""
+    """Returns the changed text `after`, with a higher config_version than `data` if that has one."""
     model = model_of(data, context.targets)
     version = model.entry("totem.config_version") if model else None
     new = model_of(after, context.targets)
@@ -290,41 +293,41 @@ def on_all_nodes(
     cures: tuple[Reported, ...],
     running: RunningMap,
     stack: Stack,
-    site: Site,
+    cluster: Site,
     *first: Part,
 ) -> Procedure:
     new = model_of(after.data, context.targets)
-    change = _change(context, after, needs_of(differences(new, running) if new else ()), site)
+    change = _change(context, after, needs_of(differences(new, running) if new else ()), cluster)
     procedure = context.procedure(
-        f"{'correct' if after.runs else 'change'} {site.conf}{'' if site.proxmox else ' on all nodes'}",
+        f"{'correct' if after.runs else 'change'} {cluster.conf}{'' if cluster.proxmox else ' on all nodes'}",
         SAME_FILE,
         *first,
         *(["If all nodes have this error, correct it on all nodes:"] if first else []),
-        *(certificates := [*_certificates(context, after, stack, site)]),
-        *changed(site, change),
+        *(certificates := [*_certificates(context, after, stack, cluster)]),
+        *changed(cluster, change),
         cures=cures,
     )
-    # Another host must sign them.
+    # Another host must sign the certificates.
     return procedure._replace(rollouts=()) if certificates else procedure
 
 
-def needs_of(found: tuple[Difference, ...]) -> Needs:
-    """`found`: differences between the new file and the running configuration."""
-    return max([Needs.RELOAD, *(one.needs for one in found)])
+def needs_of(drift: tuple[Difference, ...]) -> Needs:
+    """Returns what corosync needs to apply these differences from the running configuration."""
+    return max([Needs.RELOAD, *(change.needs for change in drift)])
 
 
-def _change(context: Context, after: Corrected, needs: Needs, site: Site) -> Change:
+def _change(context: Context, after: Corrected, needs: Needs, cluster: Site) -> Change:
     before, new = (model_of(text, context.targets) for text in (after.old, after.data))
-    key = (new_key(new, site),) if before and new and _needs_key(before, new) else ()
+    key = (new_key(new, cluster),) if before and new and _needs_key(before, new) else ()
     return Change(after.old, after.data, needs, context.targets.corosync, key)
 
 
-def _certificates(context: Context, after: Corrected, stack: Stack, site: Site) -> Iterator[str]:
-    """For a quorum device that only needs them with the new file."""
+def _certificates(context: Context, after: Corrected, stack: Stack, cluster: Site) -> Iterator[str]:
+    """Yields the lines that create certificates, if the quorum device needs them only with the new file."""
     before, new = (model_of(text, context.targets) for text in (after.old, after.data))
     tls = "quorum.device.net.tls"
-    if site.device and not stack.device_certified and before and new:
-        yield from certified(new, site) if new.text(tls) != before.text(tls) else ()
+    if cluster.device and not stack.device_certified and before and new:
+        yield from certified(new, cluster) if new.text(tls) != before.text(tls) else ()
 
 
 def _needs_key(before: Corosync, new: Corosync) -> bool:
@@ -334,54 +337,54 @@ def _needs_key(before: Corosync, new: Corosync) -> bool:
 
 
 def _to_start(
-    context: Context, after: Corrected, found: tuple[Reported, ...], site: Site
+    context: Context, after: Corrected, cures: tuple[Reported, ...], cluster: Site
 ) -> Iterator[Part]:
-    """Corosync rejects this file. If it runs on another node, it accepts the file there."""
-    if site.proxmox:
+    """Yields the steps for a file that corosync rejects. A node on which it runs has a valid file."""
+    if cluster.proxmox:
         yield f"$ diff {SHARED} {CONF}"
         yield "If they differ, use the one from Proxmox VE:"
-        yield f"  cp {SHARED} {CONF} && {site.start}"
-        yield f"If not, correct {site.edited} on a node that has quorum. Then copy it here as above."
+        yield f"  cp {SHARED} {CONF} && {cluster.start}"
+        yield f"If not, correct {cluster.conf_hint} on a node that has quorum. Then copy it here as above."
         return
-    if not site.every:
+    if not cluster.all_nodes:
         yield "This file names no node. Copy the file from one where corosync runs, or from a backup:"
-        yield f"  {_FROM_NODE} && {_taken(context)} && {site.start}"
+        yield f"  {_FROM_NODE} && {_taken(context)} && {cluster.start}"
         yield "If there is none, write a new one: hadoctor generate"
         return
-    if site.peers:
-        yield from started_with_a_copy(context, site)
-    if after.cures(found):
-        change = everywhere(site, _change(context, after, Needs.FULL_STOP, site))
-        if all(one.finding.fix and one.finding.fix.applicability in _POSSIBLE for one in found):
+    if cluster.peers:
+        yield from started_with_a_copy(context, cluster)
+    if after.cures(cures):
+        change = everywhere(cluster, _change(context, after, Needs.FULL_STOP, cluster))
+        if all(hit.finding.fix and hit.finding.fix.applicability in _POSSIBLE for hit in cures):
             yield "If it runs on no node, change the file on all nodes:"
             yield change
-            yield from _beside_running_nodes(context, after, site)
+            yield from _beside_running_nodes(context, after, cluster)
         else:
             yield "If it runs on no node, this change is probably right. Check it, then change all nodes:"
             yield change.after_a_decision()
         return
     yield f"If it runs on no node, correct {CONF} here:"
     yield from dict.fromkeys(
-        f"  line {one.finding.at.line}: {one.finding.fix.title}" for one in found if one.finding.fix
+        f"  line {hit.finding.at.line}: {hit.finding.fix.title}" for hit in cures if hit.finding.fix
     )
     yield "Then copy it to all nodes and start them:"
-    yield spread(site, context.targets.corosync)
+    yield spread(cluster, context.targets.corosync)
 
 
-def _beside_running_nodes(context: Context, after: Corrected, site: Site) -> Iterator[Part]:
-    """Nodes that started before the mistake was made keep running, if the gate finds that the
-    corrected file fits their settings."""
-    change = _change(context, after, Needs.NOTHING, site)
-    if site.peers and not change.first:
-        own = (site.own,)
-        actions = Require(Need.DOWN, own), change.on(site), Start(own, site.units)
-        yield Script((), script(site, *actions).rollout)
+def _beside_running_nodes(context: Context, after: Corrected, cluster: Site) -> Iterator[Part]:
+    """Yields a rollout that starts only this node. Nodes that started before the mistake keep running, if
+    the gate finds that the corrected file fits their settings."""
+    change = _change(context, after, Needs.NOTHING, cluster)
+    if cluster.peers and not change.first:
+        local = (cluster.local,)
+        actions = Require(Need.DOWN, local), change.on(cluster), Start(local, cluster.units)
+        yield Script((), script(cluster, *actions).rollout)
 
 
-def started_with_a_copy(context: Context, site: Site) -> tuple[str, Script]:
+def started_with_a_copy(context: Context, cluster: Site) -> tuple[str, Script]:
     return (
         "If corosync runs on another node, copy the file from there:",
-        script(site, *started_with(site, copied(site, context.targets.corosync))),
+        script(cluster, *started_with(cluster, copied(cluster, context.targets.corosync))),
     )
 
 
@@ -389,103 +392,98 @@ def _taken(context: Context) -> Command:
     return sh("{} && mv {} {}", accepted(NEW, context.targets.corosync), NEW, CONF)
 
 
-# Corosync's key must be the same on all nodes: a node with a different key is not in the cluster.
-
 SECRET = Access(0o400)
 
 
 @repairs("SEC005", "SEC006")
-def broken_key(context: Context, corosync: Corosync, stack: Stack, site: Site) -> Repairs:
-    """The key is missing or truncated on this node. Nodes on which corosync runs have it."""
-    if site.peers and not _path(corosync).endswith("/"):
+def broken_key(context: Context, corosync: Corosync, stack: Stack, cluster: Site) -> Repairs:
+    """Replaces a missing or truncated key with that of a node on which corosync runs."""
+    if cluster.peers and not _path(corosync).endswith("/"):
         yield context.procedure(
             "copy the key from another node",
             "the key must come from another node",
-            *_replaced(corosync, stack, site),
+            *_replaced(corosync, stack, cluster),
         )
 
 
-def _replaced(corosync: Corosync, stack: Stack, site: Site) -> Iterator[Part]:
-    copy = Install((site.own,), _path(corosync), Copied(site.peers), access=SECRET)
+def _replaced(corosync: Corosync, stack: Stack, cluster: Site) -> Iterator[Part]:
+    copy = Install((cluster.local,), _path(corosync), Copied(cluster.peers), access=SECRET)
     if stack.corosync is not None:
-        yield script(site, copy)
+        yield script(cluster, copy)
         return
-    yield script(site, *started_with(site, copy))
+    yield script(cluster, *started_with(cluster, copy))
     yield "If no other node has a usable key, create one for all:"
-    down, start = Require(Need.DOWN, site.nodes), Start(site.nodes, site.units)
-    yield script(site, down, new_key(corosync, site), start)
+    down, start = Require(Need.DOWN, cluster.nodes), Start(cluster.nodes, cluster.units)
+    yield script(cluster, down, new_key(corosync, cluster), start)
 
 
 @repairs("SEC007")
-def weak_key(context: Context, corosync: Corosync, site: Site) -> Repairs:
-    """This can wait until all nodes are online."""
-    if not site.complete:
+def weak_key(context: Context, corosync: Corosync, cluster: Site) -> Repairs:
+    """Creates a new key for all nodes. This can wait until all are online."""
+    if not cluster.complete:
         return
     # Tested: corosync 3.1.7 reads the key again at a reload, without losing a member.
     reload = corosync.transport == "knet" and corosync.target.since("3.1")
-    applied = in_effect(site, Needs.RELOAD if reload else Needs.FULL_STOP, new_key(corosync, site))
+    applied = in_effect(
+        cluster, Needs.RELOAD if reload else Needs.FULL_STOP, new_key(corosync, cluster)
+    )
     yield context.procedure(
         "create a new key for all nodes",
         "all nodes need it at the same time",
-        script(site, Require(Need.MEMBERS, site.nodes), *applied),
+        script(cluster, Require(Need.MEMBERS, cluster.nodes), *applied),
     )
 
 
-def new_key(corosync: Corosync, site: Site) -> Install:
-    return Install(site.nodes, _path(corosync), NewKey(site.nodes[0]), access=SECRET)
+def new_key(corosync: Corosync, cluster: Site) -> Install:
+    return Install(cluster.nodes, _path(corosync), NewKey(cluster.nodes[0]), access=SECRET)
 
 
 def _path(corosync: Corosync) -> str:
     return corosync.text("totem.keyfile") or AUTHKEY
 
 
-# Improvements of corosync.conf. They can wait, so they come last, and only if nothing is broken.
+# Improvements of corosync.conf can wait, so they come last, and only if nothing is broken.
 
 _NOW = ("RUN", "FW")
-"""Codes of rules about the present state, not about the configuration."""
 
 
 @repairs(*FAMILIES, *_NOW)
 def improvements(
-    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, site: Site
+    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: Site
 ) -> Repairs:
-    found = of_file(context, conf, Severity.INFO)
-    if found and _may_change(context, conf, stack, site):
-        after = fixed(context, conf.source.data, found, site)
-        if cures := after.cures(found):
-            yield on_all_nodes(context, after, cures, running, stack, site)
+    findings = of_file(context, conf, Severity.INFO)
+    if findings and _may_change(context, conf, stack, cluster):
+        after = fixed(context, conf.source.data, findings, cluster)
+        if cures := after.cures(findings):
+            yield on_all_nodes(context, after, cures, running, stack, cluster)
 
 
 @repairs(*FAMILIES, *_NOW, upgrade=True)
 def before_upgrade(
-    context: Context,
-    conf: CorosyncFile,
-    running: RunningMap,
-    stack: Stack,
-    site: Site,
+    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: Site
 ) -> Repairs:
-    """All edits in one change, as each change may need a restart."""
+    """Makes all edits for an upgrade in one change, as each change may need a restart."""
     data = conf.source.data
-    cures = tuple(apart([one for one in context.found if one.finding.at.source.data == data]))
-    if not cures or not _may_change(context, conf, stack, site):
+    cures = tuple(apart([item for item in context.findings if item.finding.at.source.data == data]))
+    if not cures or not _may_change(context, conf, stack, cluster):
         return
     edits = [edit for cure in cures if cure.finding.fix for edit in cure.finding.fix.edits]
     new = with_next_version(context, data, apply(data, edits))
     # Today's release accepts each fix, but they were not tried together.
-    check = checker(site.conf, chosen((), ()), context.targets)
+    check = checker(cluster.conf, chosen((), ()), context.targets)
     after = Corrected(data, new, check(data), check(new))
     if not new_errors(after.before, after.after):
-        yield on_all_nodes(context, after, cures, running, stack, site)
+        yield on_all_nodes(context, after, cures, running, stack, cluster)
 
 
-def _may_change(context: Context, conf: CorosyncFile, stack: Stack, site: Site) -> bool:
-    """Only if the cluster needs nothing else."""
+def _may_change(context: Context, conf: CorosyncFile, stack: Stack, cluster: Site) -> bool:
+    """Returns whether the cluster is healthy enough for an optional change of corosync.conf."""
     broken = any(
-        one.severity is Severity.ERROR
-        if one.finding.at.source is conf.source
-        else one.severity >= Severity.WARNING and one.code.startswith(_NOW)
-        for one in context.every
+        reported.severity is Severity.ERROR
+        if reported.finding.at.source is conf.source
+        else reported.severity >= Severity.WARNING and reported.code.startswith(_NOW)
+        for reported in context.related
     )
-    if broken or not site.complete or not reads_it(stack):
+    if broken or not cluster.complete or not reads_it(stack):
         return False
     return conf.source.name == CONF and context.world.read(CONF) == conf.source.data

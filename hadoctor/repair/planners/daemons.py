@@ -1,4 +1,4 @@
-"""Starts, continues and restarts the daemons of the cluster."""
+"""Starts, resumes and restarts the daemons of the cluster."""
 
 from __future__ import annotations
 
@@ -45,17 +45,11 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.step import Disruption, Run, Step
 from hadoctor.thing import daemon
 
-# Starts stopped daemons of the cluster, unless there is a known reason against it.
-#
-# Never stops or restarts a running daemon. A node that starts alone and believes to have quorum
-# fences the others: if that is possible, a human gets a procedure instead.
-
 PROGRAMS = {
     "corosync": "/usr/sbin/corosync",
     "corosync-qdevice": "/usr/sbin/corosync-qdevice",
     "pacemaker": "/usr/sbin/pacemakerd",
 }
-"""The programs that the units start."""
 _RISK = (
     "the node joins the cluster, which may move resources to it or fence it; an undo does not stop the"
     " services"
@@ -63,15 +57,14 @@ _RISK = (
 _ERRORS = ("COR", "TOT", "NET", "QUO", "FW", "CLU", "SYS", "SEC005", "SEC006", "FEN006", "FEN023")
 """Errors of these rules may separate the node from the others, or prevent the start of the daemons."""
 _ALONE = ("QUO004", "PCM010")
-"""With these, a node that is alone believes that it may fence the others."""
+"""With these findings, a node that is alone believes that it may fence the others."""
 _PEERS = ("RUN002", "RUN004")
-"""Some nodes are not members, according to a running corosync."""
+"""Findings that some nodes are not members, according to a running corosync."""
 _NO_MATTER = ("QUO005",)
 """A design error that the start does not make worse."""
 _STARTED = ("RUN017", "RUN018", "RUN021")
-"""Daemons that can simply be started, unlike a quorum device without certificates (RUN022)."""
+"""Findings about daemons that can simply be started, unlike qdevice without certificates (RUN022)."""
 _DOWN = (*_STARTED, "RUN020", "RUN022")
-"""Daemons that are not running."""
 _UNKNOWN = "hadoctor cannot know how it is started here"
 _ARMS = "this also starts SBD, which arms the watchdog"
 _FOREIGN = "corosync was not started by systemd, which would start another one"
@@ -79,28 +72,30 @@ _FOREIGN = "corosync was not started by systemd, which would start another one"
 
 @repairs("RUN001", *_ERRORS, *_ALONE, *_PEERS)
 def start(
-    context: Context, stack: Stack, services: Services, site: Site, log: Log | Unknown
+    context: Context, stack: Stack, services: Services, cluster: Site, log: Log | Unknown
 ) -> Repairs:
+    """Starts stopped daemons; never stops or restarts one. A node that starts alone and believes that it
+    has quorum fences the others: if that is possible, a human gets a procedure instead."""
     down = context.coded(*_STARTED)
     names = [name for name in _wanted(stack) if _is_down(name, down)]
     if not names:
         return
     units = [unit for name in names if (unit := services.get(name)) is not None]
-    cures = tuple(r for r in down if any(daemon(name) in r.finding.about for name in names))
+    cures = tuple(hit for hit in down if any(daemon(name) in hit.finding.about for name in names))
     why = _against(context, stack, services, units) if services.systemd else _UNKNOWN
     if len(units) < len(names) or why:
-        actions = tuple(_starting(site, names, units)) if why not in ("", _UNKNOWN) else ()
-        commands = (*_before_start(names, units, why), *Writer(site).all_of(actions))
+        actions = tuple(_starting(cluster, names, units)) if why not in ("", _UNKNOWN) else ()
+        commands = (*_before_start(names, units, why), *Writer(cluster).all_of(actions))
         procedure = _by_hand(context, names, commands, cures, why or _UNKNOWN)
-        able = services.systemd and len(units) == len(names)
-        safe = able and _safe_with_company(context, stack, services, units)
-        yield _with_company(procedure, names, actions, site) if safe else procedure
+        startable = services.systemd and len(units) == len(names)
+        safe = startable and _safe_with_company(context, stack, services, units)
+        yield _with_company(procedure, names, actions, cluster) if safe else procedure
         return
-    if stack.corosync is None and site.peers and _outdated(log):
+    if stack.corosync is None and cluster.peers and _outdated(log):
         yield context.procedure(
             f"copy the newer {CONF} of the cluster",
             "corosync exits as long as its config_version is lower than that of another node",
-            *started_with_a_copy(context, site),
+            *started_with_a_copy(context, cluster),
             cures=cures,
         )
         return
@@ -109,13 +104,13 @@ def start(
         state = UnitState(unit.state, unit.active, unit.result)
         steps += forget_failure(unit.name, state)
     steps += [Run(("systemctl", "start", name), limit=60.0) for name in names]
-    alone = names == ["corosync-qdevice"]
+    only_qdevice = names == ["corosync-qdevice"]
     yield context.repair(
         f"start {' and '.join(names)}",
         *steps,
         cures=cures,
-        disruption=Disruption.RESTART if alone else Disruption.FAILOVER,
-        risk="the vote of the quorum device counts from then on" if alone else _RISK,
+        disruption=Disruption.RESTART if only_qdevice else Disruption.FAILOVER,
+        risk="the vote of the quorum device counts from then on" if only_qdevice else _RISK,
         # The first election alone may take twenty seconds.
         settle=90.0,
     )
@@ -124,27 +119,31 @@ def start(
 def _safe_with_company(
     context: Context, stack: Stack, services: Services, units: list[Service]
 ) -> bool:
-    """Returns whether nothing is against a start but a mask, or what happens if the node stays alone."""
-    rest = context._replace(every=tuple(one for one in context.every if one.code not in _ALONE))
-    free = [unit._replace(state="disabled") if unit.state == "masked" else unit for unit in units]
-    return _against(rest, stack, services, free) in ("", _ARMS) and not _findings(rest, stack)
+    """Returns whether a start is safe once the units are unmasked and the other nodes are running."""
+    relaxed = context._replace(
+        related=tuple(item for item in context.related if item.code not in _ALONE)
+    )
+    usable = [unit._replace(state="disabled") if unit.state == "masked" else unit for unit in units]
+    return _against(relaxed, stack, services, usable) in ("", _ARMS) and not _findings(
+        relaxed, stack
+    )
 
 
-def _starting(site: Site, names: list[str], units: list[Service]) -> Iterator[Action]:
+def _starting(cluster: Site, names: list[str], units: list[Service]) -> Iterator[Action]:
     if any(unit.drop_ins or unit.refused for unit in units):
-        yield Execute((site.own,), RELOAD, RELOAD)
-    yield from (unmask(site, unit.name) for unit in units if unit.state.startswith("masked"))
-    yield Start((site.own,), tuple(names))
+        yield Execute((cluster.local,), RELOAD, RELOAD)
+    yield from (unmask(cluster, unit.name) for unit in units if unit.state.startswith("masked"))
+    yield Start((cluster.local,), tuple(names))
 
 
 def _with_company(
-    procedure: Procedure, names: list[str], actions: tuple[Action, ...], site: Site
+    procedure: Procedure, names: list[str], actions: tuple[Action, ...], cluster: Site
 ) -> Procedure:
-    """A rollout can see what the procedure leaves to a human: whether the other nodes run."""
-    members = tuple(sorted(site.peers)) if "corosync" in names else site.nodes
-    start = rollout(site, Require(Need.MEMBERS, members), *actions)
-    deed = f"start {' and '.join(names)} on {site.own}"
-    return procedure._replace(rollouts=(start,) if start and site.peers else (), deed=deed)
+    """Adds a rollout, which checks what the procedure leaves to a human: whether the other nodes run."""
+    members = tuple(sorted(cluster.peers)) if "corosync" in names else cluster.nodes
+    start = rollout(cluster, Require(Need.MEMBERS, members), *actions)
+    title = f"start {' and '.join(names)} on {cluster.local}"
+    return procedure._replace(rollouts=(start,) if start and cluster.peers else (), deed=title)
 
 
 def _outdated(log: Log | Unknown) -> bool:
@@ -155,7 +154,7 @@ def _outdated(log: Log | Unknown) -> bool:
 
 
 def _wanted(stack: Stack) -> Iterator[str]:
-    """In the order in which they start."""
+    """Yields the daemons that are not running, in the order in which they start."""
     if stack.corosync is None:
         yield "corosync"
     if stack.process("corosync-qdevic") is None:
@@ -164,14 +163,13 @@ def _wanted(stack: Stack) -> Iterator[str]:
         yield "pacemaker"
 
 
-def _is_down(name: str, found: tuple[Reported, ...]) -> bool:
-    """If corosync is down, there are no findings about the daemons that need it."""
-    down = {thing for one in found for thing in one.finding.about}
+def _is_down(name: str, findings: tuple[Reported, ...]) -> bool:
+    """Returns whether a daemon is down. If corosync is, those that need it have no findings."""
+    down = {part for reported in findings for part in reported.finding.about}
     return daemon(name) in down or (name == "pacemaker" and daemon("corosync") in down)
 
 
 def _against(context: Context, stack: Stack, services: Services, units: list[Service]) -> str:
-    """Returns why hadoctor must not start the daemons."""
     for unit in units:
         if unit.state in ("masked", "masked-runtime"):
             return is_masked(unit.name)
@@ -179,13 +177,13 @@ def _against(context: Context, stack: Stack, services: Services, units: list[Ser
             return f"systemd cannot load {unit.name}.service"
         if unit.active not in ("inactive", "failed"):
             return f"systemd reports {unit.name} as {unit.active}"
-    left = [process.name for process in stack.processes if process.name in DAEMONS]
-    if stack.pacemaker is None and left:
-        return f"Pacemaker daemons run without pacemakerd: {', '.join(left)}"
+    orphans = [process.name for process in stack.processes if process.name in DAEMONS]
+    if stack.pacemaker is None and orphans:
+        return f"Pacemaker daemons run without pacemakerd: {', '.join(orphans)}"
     if stack.corosync is None and stack.pacemaker is not None:
         return "pacemakerd still runs: it would give up when corosync starts without it"
-    own, sbd = services.get("corosync"), services.get("sbd")
-    if stack.corosync is not None and own is not None and own.active != "active":
+    corosync, sbd = services.get("corosync"), services.get("sbd")
+    if stack.corosync is not None and corosync is not None and corosync.active != "active":
         return _FOREIGN
     if stack.sbd is not None or (sbd is not None and sbd.enabled):
         return _ARMS
@@ -193,7 +191,6 @@ def _against(context: Context, stack: Stack, services: Services, units: list[Ser
 
 
 def _failed_before(world: World, units: list[Service]) -> str:
-    """A start that would only fail again."""
     started = {f"{unit.name}.service" for unit in units}
     for unit in units:
         if failed := [name for name in unit.failed_requirements if name not in started]:
@@ -201,35 +198,35 @@ def _failed_before(world: World, units: list[Service]) -> str:
         if unit.gave_up:
             return "Pacemaker stays down on purpose after a fatal error"
         # Only with a drop-in: other causes, such as a busy port, can end without a change to any file.
-        own = [path for path in unit.drop_ins if path.startswith(("/etc/", "/run/"))]
-        if own and unit.active == "failed" and unchanged_since_failed_start(world, unit.name):
-            return f"{unit.name} failed to start with {', '.join(own)}, and no setting has changed since"
+        drop_ins = [path for path in unit.drop_ins if path.startswith(("/etc/", "/run/"))]
+        if drop_ins and unit.active == "failed" and unchanged_since_failed_start(world, unit.name):
+            return f"{unit.name} failed to start with {', '.join(drop_ins)}, and no setting has changed since"
     return ""
 
 
 def _findings(context: Context, stack: Stack) -> str:
-    for one in context.every:
-        counts = one.severity is Severity.ERROR and one.within(_ERRORS)
-        counts = counts or one.finding.blocks is not None or one.code in _ALONE
+    for reported in context.related:
+        blocks = reported.severity is Severity.ERROR and reported.within(_ERRORS)
+        blocks = blocks or reported.finding.blocks is not None or reported.code in _ALONE
         if stack.corosync is not None:
-            hangs = one.within(("RUN001",)) and one.severity is Severity.ERROR
-            counts = counts or hangs or one.within(_PEERS)
-        if counts and one.code not in (*_NO_MATTER, *_DOWN):
-            return str(one)
+            hangs = reported.within(("RUN001",)) and reported.severity is Severity.ERROR
+            blocks = blocks or hangs or reported.within(_PEERS)
+        if blocks and reported.code not in (*_NO_MATTER, *_DOWN):
+            return str(reported)
     if stack.corosync is None:
-        tested = check_conf_quietly(context.world, context.targets.corosync)
-        if isinstance(tested, Unknown) and tested.kind is Missing.NOT_EXECUTABLE:
-            return tested.why
-        if isinstance(tested, Unknown):
-            return f"cannot check {CONF}: {tested.why}"
-        if not tested.ok:
+        result = check_conf_quietly(context.world, context.targets.corosync)
+        if isinstance(result, Unknown) and result.kind is Missing.NOT_EXECUTABLE:
+            return result.why
+        if isinstance(result, Unknown):
+            return f"cannot check {CONF}: {result.why}"
+        if not result.ok:
             return f"corosync rejects {CONF}"
     return ""
 
 
 def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[str]:
-    """Only for a human. hadoctor has checked the file, leaves a foreign corosync alone, and resets
-    every unit that it starts."""
+    """Yields the commands that only a human needs before a start. hadoctor has checked the file, leaves a
+    corosync from outside systemd alone, and resets every unit that it starts."""
     if "corosync" in names:
         yield "corosync -t"
     if why == _FOREIGN:
@@ -241,7 +238,7 @@ def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[
 def _by_hand(
     context: Context,
     names: list[str],
-    commands: tuple[str, ...],
+    lines: tuple[str, ...],
     cures: tuple[Reported, ...],
     why: str,
 ) -> Procedure:
@@ -250,25 +247,23 @@ def _by_hand(
     return context.procedure(
         f"start {' and '.join(names)} on this node",
         why,
-        *(sh("$ {}", one) for name in names for one in executable(context.world, PROGRAMS[name])),
+        *(sh("$ {}", line) for name in names for line in executable(context.world, PROGRAMS[name])),
         "Start only if the reason above is resolved or acceptable,"
         f" and another node shows a healthy cluster ({status}):",
-        *(f"  {command}" for command in commands),
+        *(f"  {command}" for command in lines),
         *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _UNKNOWN else []),
         "$ corosync-quorumtool -s",
         cures=cures,
     )
 
 
-# Ends a state that only the kernel or a running daemon has. No file changes.
-
 _CONTINUE = ("systemctl", "kill", "--signal=CONT", "pacemaker")
-"""By name, as pacemakerd may replace the process at any time."""
+"""Names the unit and not a process, as pacemakerd may replace the process at any time."""
 
 
 @repairs("RUN023")
-def suspended(context: Context, stack: Stack, site: Site) -> Repairs:
-    """Only Pacemaker's daemons. Without the others, the node is lost within seconds."""
+def suspended(context: Context, stack: Stack, cluster: Site) -> Repairs:
+    """Resumes suspended Pacemaker daemons. If another daemon is suspended, the node is lost in seconds."""
     for process in stack.processes:
         cures = context.about(daemon(process.full_name))
         if cures and process.stopped and process.name in ("pacemakerd", *DAEMONS):
@@ -276,79 +271,78 @@ def suspended(context: Context, stack: Stack, site: Site) -> Repairs:
                 f"let {process.full_name} continue",
                 "somebody may have suspended it on purpose",
                 "If nobody is debugging it:",
-                here(site, _CONTINUE).after_a_check(),
+                here(cluster, _CONTINUE).after_a_check(),
                 cures=cures,
             )
 
 
 @repairs("RUN103")
-def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, site: Site) -> Repairs:
-    """All nodes are members. With the same file they have the same nodelist."""
-    if site.complete and conf.source.name == CONF:
+def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, cluster: Site) -> Repairs:
+    """Resets the expected votes if all nodes are members and have the same file, and so nodelist."""
+    if cluster.complete and conf.source.name == CONF:
         expect, text = ("corosync-quorumtool", "-e"), conf.source.data
         yield context.procedure(
             f"expect {quorum.total} votes",
             "all nodes must have the same nodelist",
             script(
-                site,
-                Require(Need.MEMBERS, site.nodes),
-                Install(site.nodes, CONF, Edited(text, text)),
+                cluster,
+                Require(Need.MEMBERS, cluster.nodes),
+                Install(cluster.nodes, CONF, Edited(text, text)),
                 Execute(
-                    site.nodes[:1], (*expect, str(quorum.total)), (*expect, str(quorum.expected))
+                    cluster.nodes[:1], (*expect, str(quorum.total)), (*expect, str(quorum.expected))
                 ),
             ),
         )
 
 
 @repairs("RUN001")
-def one_node(context: Context, stack: Stack, site: Site) -> Repairs:
-    """Corosync and pacemakerd run, but a part of them does not."""
+def one_node(context: Context, stack: Stack, cluster: Site) -> Repairs:
+    """Restarts the cluster on this node if corosync and pacemakerd run, but a part of them does not."""
     if stack.corosync is None or stack.pacemaker is None:
         return
     cures = context.coded("RUN019", "RUN020", "RUN024", "RUN025")
     if not cures:
         return
-    name = site.uname(site.own)
+    name = cluster.uname(cluster.local)
     title = f"restart the cluster services on {name or 'this node'}"
     why = "the services on this node move or stop; if that fails, the node is fenced"
-    helpers = [peer for peer in site.peers if peer not in site.missing]
-    if not name or not helpers or not site.can_spare_a_node:
+    helpers = [peer for peer in cluster.peers if peer not in cluster.missing]
+    if not name or not helpers or not cluster.can_spare_a_node:
         yield context.procedure(
             title,
             why,
             "Only do this if the other nodes have quorum without this one. Otherwise all services stop:",
             *("$ " + remote(sh("corosync-quorumtool -s"), peer) for peer in helpers),
             "If they do:",
-            script(site, WhileStopped((site.own,), site.units)).after_a_decision(),
+            script(cluster, WhileStopped((cluster.local,), cluster.units)).after_a_decision(),
             cures=cures,
         )
         return
     helper = helpers[0]
-    members = [Require(Need.MEMBERS, site.nodes)] if site.complete else []
+    members = [Require(Need.MEMBERS, cluster.nodes)] if cluster.complete else []
     yield context.procedure(
         title,
         why,
         f"{helper} must have a fence device for {name}:",
         "$ " + remote(sh("stonith_admin --list {}", name), helper),
-        script(site, *members, emptied(site, site.own), asking=helper),
+        script(cluster, *members, emptied(cluster, cluster.local), tool_node=helper),
         cures=cures,
     )
 
 
 @repairs("RUN016")
-def cut_off(context: Context, stack: Stack, site: Site) -> Repairs:
-    """If no other node reaches this one, a restart affects none of them. But it may still be a
-    member through another link."""
-    own, member = (site.own,), site.complete and bool(site.peers)
-    actions: tuple[Action, ...] = Require(Need.OUTSIDE, own), WhileStopped(own, site.units)
+def cut_off(context: Context, stack: Stack, cluster: Site) -> Repairs:
+    """Restarts corosync for new addresses. That affects no other node, unless another link works."""
+    local, member = (cluster.local,), cluster.complete and bool(cluster.peers)
+    actions: tuple[Action, ...] = Require(Need.OUTSIDE, local), WhileStopped(local, cluster.units)
     if member:
-        restart = in_turn(site, own) if site.can_spare_a_node else all_stopped(site)
-        actions = Require(Need.MEMBERS, site.nodes), *restart
+        restart = in_turn(cluster, local) if cluster.can_spare_a_node else all_stopped(cluster)
+        actions = Require(Need.MEMBERS, cluster.nodes), *restart
     stops = stack.pacemaker is not None and not member
     yield context.procedure(
         "restart corosync on this node",
         "it stops the services on this node" if stops else "it stops corosync",
         "First correct the addresses of this node in /etc/hosts or corosync.conf. Then:",
-        script(site, *actions).after_a_check(),
+        script(cluster, *actions).after_a_check(),
         "$ corosync-cfgtool -s",
     )

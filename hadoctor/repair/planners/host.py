@@ -1,5 +1,4 @@
-"""Repairs of what the cluster needs from its host: permissions, folders, disk space, and kernel
-settings."""
+"""Repairs of the host: permissions, folders, disk space, kernel settings and /etc/hosts."""
 
 from __future__ import annotations
 
@@ -53,7 +52,6 @@ from hadoctor.thing import Kind, file, option
 
 PACEMAKER = "/var/lib/pacemaker/"
 OF_PACEMAKER = Access(0o750, "hacluster", "haclient")
-"""As in the package."""
 CIB_OF_PACEMAKER = Access(0o600, "hacluster", "haclient")
 FOLDERS = {
     "/var/log/pacemaker": Access(0o770, "hacluster", "haclient"),
@@ -76,18 +74,18 @@ def folders(context: Context, files: ClusterFiles, identity: Identity | Unknown)
     if _ACCOUNT - set(files.users):
         yield from _account(context, identity)
         return
-    lost = tuple(cure for cure in context.about(*map(file, files.missing)) if cure.code == "SYS015")
-    made = [
+    absent = tuple(hit for hit in context.about(*map(file, files.missing)) if hit.code == "SYS015")
+    steps = [
         MakeFolder(
             path, OF_PACEMAKER if path.startswith(PACEMAKER) else FOLDERS.get(path, OF_COROSYNC)
         )
         for path in files.missing
     ]
-    if lost and made:
-        names = ", ".join(step.path for step in made)
-        yield context.repair(f"create {names} with the package's permissions", *made, cures=lost)
+    if absent and steps:
+        names = ", ".join(step.path for step in steps)
+        yield context.repair(f"create {names} with the package's permissions", *steps, cures=absent)
     for state in (*files.files, *([files.shared] if files.shared else ())):
-        cures = tuple(cure for cure in context.about(file(state.path)) if cure.code in _CLOSED)
+        cures = tuple(hit for hit in context.about(file(state.path)) if hit.code in _CLOSED)
         after = _as_packaged(state)
         if cures and after is not None:
             title = f"allow Pacemaker to write to {state.path}"
@@ -103,7 +101,7 @@ def _as_packaged(state: FileState) -> Access | None:
 
 
 def _account(context: Context, identity: Identity | Unknown) -> Repairs:
-    """The new IDs may differ from those that the files have."""
+    """Plans to create Pacemaker's user and group. The new IDs may differ from those of its files."""
     cures = context.coded("SYS016")
     if cures:
         yield context.procedure(
@@ -130,13 +128,13 @@ _LOGS = (
 
 @repairs("SYS008")
 def room(context: Context, storage: Storage) -> Repairs:
-    """A program must not decide what to delete."""
-    told: set[str] = set()
-    for one in storage.rooms:
-        mount = one.mount or one.path
-        cures = tuple(r for r in context.about(file(mount)) if r.code in ("SYS010", "SYS011"))
-        if cures and mount not in told:
-            told.add(mount)
+    """Asks for free, writable disk space. A program must not decide what to delete."""
+    planned: set[str] = set()
+    for space in storage.rooms:
+        mount = space.mount or space.path
+        cures = tuple(hit for hit in context.about(file(mount)) if hit.code in ("SYS010", "SYS011"))
+        if cures and mount not in planned:
+            planned.add(mount)
             yield context.procedure(
                 f"free disk space on {mount}",
                 "hadoctor cannot know which files can be deleted",
@@ -145,12 +143,12 @@ def room(context: Context, storage: Storage) -> Repairs:
                 *(_SHARED_MEMORY if mount == "/dev/shm" else _LOGS),
                 cures=cures,
             )
-        read_only = tuple(r for r in context.about(file(one.path)) if r.code == "SYS012")
+        read_only = tuple(hit for hit in context.about(file(space.path)) if hit.code == "SYS012")
         if read_only:
             yield context.procedure(
-                f"make {one.path} writable again",
+                f"make {space.path} writable again",
                 "its disk may have failed: the kernel then makes the file system read-only",
-                sh("$ findmnt --target {}", one.path),
+                sh("$ findmnt --target {}", space.path),
                 "$ journalctl --dmesg --priority=err",
                 "If the disk is healthy (if not, move the node's resources away and replace it):",
                 sh("  mount -o remount,rw -- {}", mount),
@@ -178,7 +176,7 @@ def journal_on_disk(context: Context, journal: LogStorage) -> Repairs:
 
 
 @repairs("SYS005")
-def upgrades_by_hand(context: Context, upgrades: Upgrades, site: Site) -> Repairs:
+def upgrades_by_hand(context: Context, upgrades: Upgrades, cluster: Site) -> Repairs:
     """Excludes only the packages of the cluster; all others are upgraded as before."""
     risk = "you must then install their security updates by hand, node by node"
     names = " ".join(f'"^{name}";' for name in upgrades.packages)
@@ -194,7 +192,7 @@ def upgrades_by_hand(context: Context, upgrades: Upgrades, site: Site) -> Repair
             "On every node:",
             *_excluded(upgrades, text.splitlines()[1]),
             "Then install their security updates by hand, node by node:",
-            while_stopped(site, ("UPGRADE",)),
+            while_stopped(cluster, ("UPGRADE",)),
         )
 
 
@@ -214,18 +212,18 @@ def _excluded(upgrades: Upgrades, for_apt: str) -> Iterator[str]:
 
 @repairs("SYS006")
 def lasting_name(
-    context: Context, identity: Identity, corosync: Corosync | Unknown, site: Site
+    context: Context, identity: Identity, corosync: Corosync | Unknown, cluster: Site
 ) -> Repairs:
     """Keeps the current name of the node, because a new name makes a new node."""
     names = [] if isinstance(corosync, Unknown) else [node.label for node in corosync.nodes]
-    own, stored = identity.hostname, identity.stored_hostname
+    current, stored = identity.hostname, identity.stored_hostname
     data = context.world.read(HOSTNAME)
-    if own in names and stored and not isinstance(data, Unknown):
+    if current in names and stored and not isinstance(data, Unknown):
         lines = data.decode("latin-1").splitlines(keepends=True)
-        after = "".join(_renamed(lines, stored, own)).encode("latin-1")
+        after = "".join(_renamed(lines, stored, current)).encode("latin-1")
         if after != data:
             yield context.repair(
-                f"keep the hostname {own} after a reboot",
+                f"keep the hostname {current} after a reboot",
                 WriteFile(HOSTNAME, data, after),
                 risk="cloud-init may overwrite it, unless /etc/cloud/cloud.cfg has preserve_hostname: true",
             )
@@ -233,24 +231,22 @@ def lasting_name(
     yield context.procedure(
         "correct the hostname",
         "Proxmox VE finds the guests of a node by its name"
-        if site.proxmox
+        if cluster.proxmox
         else "Pacemaker must be stopped first: it treats a new name as a new node",
         "Use this node's name in corosync.conf" + (f" ({either(names)}):" if names else ":"),
         "  hostnamectl set-hostname NAME && reboot    # this stops its guests"
-        if site.proxmox
-        else f"  systemctl stop pacemaker corosync && hostnamectl set-hostname NAME && {site.start}",
+        if cluster.proxmox
+        else f"  systemctl stop pacemaker corosync && hostnamectl set-hostname NAME && {cluster.start}",
     )
 
 
-def _renamed(lines: list[str], stored: str, own: str) -> Iterator[str]:
+def _renamed(lines: list[str], stored: str, current: str) -> Iterator[str]:
     for line in lines:
-        yield line.replace(stored, own, 1) if line.strip() == stored else line
+        yield line.replace(stored, current, 1) if line.strip() == stored else line
 
-
-# Permissions of the cluster's key, and of programs that are not executable.
 
 KEY = Access(0o400)
-"""What corosync-keygen(8) makes."""
+"""The permissions with which corosync-keygen(8) creates the key."""
 KEY_FOLDER = Access(0o755)
 
 
@@ -264,7 +260,7 @@ def key_access(context: Context, key: Authkey) -> Repairs:
 
 @repairs("RUN100")
 def agent_mode(context: Context) -> Repairs:
-    """Pacemaker runs agents as root, so only a file that nobody else can have written."""
+    """Makes agents executable, but only if nobody else can have written them: they run as root."""
     for agent, cures in context.by_data(BrokenAgent):
         state = context.world.stat(agent.path)
         if agent.interpreter or isinstance(state, Unknown) or state.kind != "file":
@@ -283,7 +279,6 @@ def agent_mode(context: Context) -> Repairs:
 
 
 def executable(world: World, path: str) -> Iterator[Command]:
-    """The command that makes a program executable, if it is not."""
     state = world.stat(path)
     if not isinstance(state, Unknown) and state.kind == "file" and not state.mode & 0o111:
         yield sh("chmod 755 -- {}", path)
@@ -295,8 +290,6 @@ def _access(state: FileState, wanted: Access) -> Iterator[SetAccess]:
         yield SetAccess(state.path, before, wanted)
 
 
-# Obsolete files, missing folders, and files that other users may change.
-
 SERVICES = "/etc/corosync/service.d/"
 DEFAULTS = settings_files("corosync")
 _START = re.compile(r"(?m)^[ \t]*START[ \t]*=.*(?:\n|\Z)")
@@ -306,27 +299,27 @@ CLUSTER = ("root", "hacluster", "haclient")
 
 @repairs("COR011")
 def dead_plugins(context: Context, corosync: Corosync) -> Repairs:
-    """A file in service.d has no other purpose. For plugins in corosync.conf there is a fix of that file."""
-    for one in context.found:
-        source = one.finding.at.source
+    """Removes plugin files from service.d. Plugins in corosync.conf have a fix for that file."""
+    for reported in context.findings:
+        source = reported.finding.at.source
         if source.name.startswith(SERVICES) and _is(context, source):
             yield context.repair(
                 f"remove {source.name}, which corosync ignores",
                 WriteFile(source.name, source.data, None),
-                cures=(one,),
+                cures=(reported,),
             )
 
 
 @repairs("SYS001")
 def start_line(context: Context) -> Repairs:
-    for one in context.found:
-        source = one.finding.at.source
+    for reported in context.findings:
+        source = reported.finding.at.source
         after = _START.sub("", source.text).encode("latin-1")
         if source.name in DEFAULTS and _is(context, source) and after != source.data:
             yield context.repair(
                 f"remove the unused START line from {source.name}",
                 WriteFile(source.name, source.data, after),
-                cures=(one,),
+                cures=(reported,),
             )
 
 
@@ -341,7 +334,9 @@ def _is(context: Context, source: Source) -> bool:
 def writable(context: Context, files: ClusterFiles) -> Repairs:
     for state in files.files:
         cures = tuple(
-            r for r in context.found if r.finding.at.source.name == sh("ls -ld -- {}", state.path)
+            hit
+            for hit in context.findings
+            if hit.finding.at.source.name == sh("ls -ld -- {}", state.path)
         )
         if cures:
             shared = state.path.startswith("/var/")
@@ -352,7 +347,7 @@ def writable(context: Context, files: ClusterFiles) -> Repairs:
 
 
 def _narrowed(state: FileState) -> Access:
-    """In /var, daemons and system groups may write, too."""
+    """Returns the access without foreign writers. In /var, daemons and system groups may write, too."""
     if state.path.startswith("/var/"):
         return Access(state.mode & ~0o002, state.owner, state.group)
     group = state.group if state.group in CLUSTER else "root"
@@ -361,34 +356,34 @@ def _narrowed(state: FileState) -> Access:
 
 @repairs("COR029")
 def log_folder(context: Context, corosync: Corosync) -> Repairs:
-    """The folder of corosync's log and its parents, if only root can write there."""
-    for one in context.found:
-        for folder in (thing.name for thing in one.finding.about if thing.kind is Kind.FILE):
-            made = list(_to_make(context.world, os.path.normpath(folder)))
-            if made:
+    """Creates the folder of corosync's log and its parents, if only root can write there."""
+    for reported in context.findings:
+        for folder in (part.name for part in reported.finding.about if part.kind is Kind.FILE):
+            missing = list(_to_make(context.world, os.path.normpath(folder)))
+            if missing:
                 yield context.repair(
                     f"create corosync's log folder {folder}",
-                    *(MakeFolder(path) for path in made),
-                    cures=(one,),
+                    *(MakeFolder(path) for path in missing),
+                    cures=(reported,),
                 )
 
 
 def _to_make(world: World, folder: str) -> list[str]:
-    """The missing folders, outermost first; empty if they cannot be created safely."""
-    made: list[str] = []
+    """Returns the missing folders, outermost first; empty if they cannot be created safely."""
+    missing: list[str] = []
     while folder not in ("/", ""):
         state = world.stat(folder)
         if not isinstance(state, Unknown):
             safe = state.kind == "folder" and state.owner == "root"
-            return made if safe and not state.mode & 0o002 else []
-        made.insert(0, folder)
+            return missing if safe and not state.mode & 0o002 else []
+        missing.insert(0, folder)
         folder = os.path.dirname(folder)
-    return made
+    return missing
 
 
 @repairs("SEC017")
-def remote_key(context: Context, files: ClusterFiles, site: Site) -> Repairs:
-    """Its content must be the same on all nodes, but its permissions can be corrected here."""
+def remote_key(context: Context, files: ClusterFiles, cluster: Site) -> Repairs:
+    """Corrects the permissions of the Pacemaker Remote key, or plans to copy it to all nodes."""
     path = files.remote_key
     state = files.get(path)
     if state is not None:
@@ -396,31 +391,33 @@ def remote_key(context: Context, files: ClusterFiles, site: Site) -> Repairs:
         yield context.repair(title, *_access(state, OF_REMOTE_KEY))
         return
     folder = sh("mkdir -p --mode=0750 /etc/pacemaker; chgrp haclient /etc/pacemaker")
-    copy, take = send(site.peers, path, "640"), fetch(site.peers, path, path, mode="640")
+    copy, download = send(cluster.peers, path, "640"), fetch(cluster.peers, path, path, mode="640")
     # scp keeps the mode but not the group.
     group = sh("chgrp -- haclient {}", path)
     yield context.procedure(
         "copy the Pacemaker Remote key to all nodes",
         "it must be the same on all cluster nodes and remote nodes",
-        sh("$ {}; {}", folder, on_each(site.peers, sh("{} && {} && break", take, group)))
-        if site.peers
+        sh("$ {}; {}", folder, on_each(cluster.peers, sh("{} && {} && break", download, group)))
+        if cluster.peers
         else sh("$ {}", folder),
         "If no other node has it, create one for all nodes. This stops if a node has the key:",
         "$ "
         + all_or_nothing(
             sh("test ! -e {}", path),
-            *([on_each(site.peers, remote(sh("test ! -e {}", path)))] if site.peers else []),
+            *([on_each(cluster.peers, remote(sh("test ! -e {}", path)))] if cluster.peers else []),
             sh("umask 077"),
             sh("dd if=/dev/urandom of={} bs=4096 count=1", path),
             group,
             sh("chmod -- 0640 {}", path),
-            *([on_each(site.peers, remote(folder), copy, remote(group))] if site.peers else []),
+            *(
+                [on_each(cluster.peers, remote(folder), copy, remote(group))]
+                if cluster.peers
+                else []
+            ),
         ),
         "Also copy it to the remote nodes, and restart pacemaker_remote there.",
     )
 
-
-# Kernel settings: now, and after every reboot.
 
 SIZE_MAX = 65536
 
@@ -449,7 +446,7 @@ def keep_the_other_addresses(context: Context, sysctls: Sysctls) -> Repairs:
 def _switch_on(
     context: Context, name: str, label: str, title: str, risk: str, disruption: Disruption
 ) -> Repairs:
-    """Sets a kernel parameter to 1. `label` is part of the name of its file in sysctl.d."""
+    """Sets a kernel parameter to 1, now and at boot. `label` is part of its file's name in sysctl.d."""
     path, cures = f"/etc/sysctl.d/60-hadoctor-{label}.conf", context.about(option(name))
     if not cures:
         return
@@ -475,7 +472,6 @@ def _switch_on(
 
 
 def _set(world: World, name: str) -> Iterator[str]:
-    """The files that already set it at boot."""
     wanted = {name, name.replace(".", "/")}
     # systemd reads sysctl.conf only through a link in sysctl.d, which Debian 13 no longer has.
     old = () if runs_systemd(world) else ("/etc/sysctl.conf",)
@@ -488,9 +484,6 @@ def _set(world: World, name: str) -> Iterator[str]:
                 yield path
                 break
 
-
-# Corrects the addresses of the nodes in the hosts file, as the nodelist, corosync and the
-# interfaces have them.
 
 PATH = "/etc/hosts"
 _RISK = "the other nodes need the same lines"
@@ -505,34 +498,35 @@ def right_addresses(
     identity: Identity,
     names: Names,
     running: RunningMap | Unknown,
-    site: Site,
+    cluster: Site,
 ) -> Repairs:
+    """Corrects the nodes' addresses in /etc/hosts, from the nodelist, corosync and the interfaces."""
     data = context.world.read(PATH)
     if isinstance(data, Unknown) or data != hosts.source.data:
         return
-    here = Here(interfaces, identity, names).node(corosync)
-    local = here if isinstance(here, Node) else None
+    entry = Here(interfaces, identity, names).node(corosync)
+    local = entry if isinstance(entry, Node) else None
     cmap = None if isinstance(running, Unknown) else running
-    found = tuple(one for one in context.found if isinstance(one.finding.data, WrongHosts))
-    if not found:
+    findings = tuple(item for item in context.findings if isinstance(item.finding.data, WrongHosts))
+    if not findings:
         return
-    edit = _Edit(found, corosync, Addresses(corosync, hosts, interfaces, cmap, local))
+    edit = _Edit(findings, corosync, Addresses(corosync, hosts, interfaces, cmap, local))
     state = context.world.stat(PATH)
     link = not isinstance(state, Unknown) and state.kind == "link"
     after = hosts.source.text if link else edit.text(hosts.source.text)
     cured = tuple(edit.cured(Hosts(Source(PATH, after.encode("latin-1")))))
     if after != hosts.source.text and cured:
-        again = "cloud-init" in hosts.source.text or "manage_etc_hosts" in hosts.source.text
+        managed = "cloud-init" in hosts.source.text or "manage_etc_hosts" in hosts.source.text
         yield context.repair(
             f"correct the addresses of the nodes in {PATH}",
             WriteFile(PATH, data, after.encode("latin-1")),
             cures=cured,
             cuts_off=True,
-            risk=_RISK + ("; cloud-init may overwrite the file at boot" if again else ""),
+            risk=_RISK + ("; cloud-init may overwrite the file at boot" if managed else ""),
         )
-    left = tuple(one for one in found if one not in cured and edit.told((one,)))
-    unsure = tuple(one for one in left if _is_unsure(one))
-    for name in edit.told(unsure):
+    unfixed = tuple(item for item in findings if item not in cured and edit.node_names((item,)))
+    unsure = tuple(item for item in unfixed if _is_unsure(item))
+    for name in edit.node_names(unsure):
         yield context.procedure(
             f"find out which address {name} has",
             f"{PATH} and {CONF} have different ones, and either may be wrong",
@@ -541,37 +535,35 @@ def right_addresses(
                 sh("$ ping -c 2 -- {}    # in {}", str(address), path)
                 for address, path in edit.claims(name, hosts)
             ),
-            f"Correct the wrong one: {PATH} on all nodes, or {site.edited}, then restart corosync.",
-            cures=tuple(one for one in unsure if name in edit.told((one,))),
+            f"Correct the wrong one: {PATH} on all nodes, or {cluster.conf_hint}, then restart corosync.",
+            cures=tuple(item for item in unsure if name in edit.node_names((item,))),
         )
-    missing = tuple(one for one in left if one not in unsure)
+    missing = tuple(item for item in unfixed if item not in unsure)
     if missing:
-        told = edit.told(missing)
+        needed = edit.node_names(missing)
         yield context.procedure(
             f"add the addresses of the nodes to {PATH}",
             f"{PATH} is a symbolic link" if link else "hadoctor cannot know the right addresses",
             f"{PATH} needs these lines on every node, with the node's address on that link:",
-            *edit.lines(told),
-            *(sh("$ getent ahosts -- {}", name) for name in told),
+            *edit.lines(needed),
+            *(sh("$ getent ahosts -- {}", name) for name in needed),
             cures=missing,
         )
 
 
-def _is_unsure(one: Reported) -> bool:
+def _is_unsure(reported: Reported) -> bool:
     """Returns whether two addresses differ, and hadoctor cannot know which is right."""
-    return (one.code, one.severity) == ("NET010", Severity.WARNING)
+    return (reported.code, reported.severity) == ("NET010", Severity.WARNING)
 
 
-def _wrong(one: Reported) -> WrongHosts:
-    assert isinstance(one.finding.data, WrongHosts)
-    return one.finding.data
+def _wrong(reported: Reported) -> WrongHosts:
+    assert isinstance(reported.finding.data, WrongHosts)
+    return reported.finding.data
 
 
 class _Edit:
-    """The necessary changes in a hosts file."""
-
-    def __init__(self, found: tuple[Reported, ...], corosync: Corosync, known: Addresses) -> None:
-        self._found = tuple(one for one in found if not _is_unsure(one))
+    def __init__(self, cures: tuple[Reported, ...], corosync: Corosync, known: Addresses) -> None:
+        self._findings = tuple(item for item in cures if not _is_unsure(item))
         self._corosync = corosync
         self._known = known
         self._names = {
@@ -579,11 +571,10 @@ class _Edit:
             for node in corosync.nodes
             for name, address in known.of(node).items()
         }
-        self._tag = f"hadoctor:{found[0].code}"
+        self._tag = f"hadoctor:{cures[0].code}"
 
-    def told(self, found: tuple[Reported, ...]) -> list[str]:
-        """The names of nodes that findings are about."""
-        names = dict.fromkeys(name for one in found for name in _wrong(one).names)
+    def node_names(self, findings: tuple[Reported, ...]) -> list[str]:
+        names = dict.fromkeys(name for item in findings for name in _wrong(item).names)
         return [name for name in names if name in self._names]
 
     def lines(self, names: Iterable[str]) -> Iterator[str]:
@@ -591,69 +582,66 @@ class _Edit:
             yield f"  {self._names[name][1] or 'ADDRESS'} {name}"
 
     def claims(self, name: str, hosts: Hosts) -> Iterator[tuple[str, str]]:
-        """The addresses of a name, each with the file that has it."""
         node, _ = self._names[name]
-        yield from ((str(one.literal), PATH) for one in hosts.mappings(name))
-        yield from ((e.text, CONF) for e in node.addresses.values() if not is_name(e))
+        yield from ((str(line.literal), PATH) for line in hosts.mappings(name))
+        yield from ((entry.text, CONF) for entry in node.addresses.values() if not is_name(entry))
 
     def text(self, text: str) -> str:
         gone: list[Entry] = []
         added: list[Entry] = []
-        told = self.told(self._found)
+        reported = self.node_names(self._findings)
         for name, (node, right) in self._names.items():
             if right is None:
                 continue
-            entries = [(m.address.text, m.literal) for m in self._known.mappings(name)]
-            wrong = [entry for entry in entries if self._wrong(name, node, entry[1], right)]
-            forms = {form: None for e in wrong for form in same(text, (e[0], name))}
+            entries = [(line.address.text, line.literal) for line in self._known.mappings(name)]
+            wrong = [entry for entry in entries if self._is_wrong(name, node, entry[1], right)]
+            forms = {form: None for bad in wrong for form in same(text, (bad[0], name))}
             # The short name moves with the full one: the host takes its domain from that line.
             shorter = [form for form in forms if name.lower().startswith(f"{form.lower()}.")]
-            gone += [(e[0], form) for e in wrong for form in (name, *shorter)]
-            here = name in told or wrong or name in self._of_links()
+            gone += [(bad[0], form) for bad in wrong for form in (name, *shorter)]
+            needed = name in reported or wrong or name in self._link_names()
             # The host's own short name must still resolve, too.
-            there = any(entry not in wrong and entry[1] == right for entry in entries)
-            if here and not (there and all(self._has(form, right) for form in shorter)):
+            present = any(entry not in wrong and entry[1] == right for entry in entries)
+            if needed and not (present and all(self._maps_to(form, right) for form in shorter)):
                 others = [form for form in forms if form.lower() != name.lower()]
                 longer = [form for form in others if form not in shorter]
                 added.append((str(right), " ".join((*longer, name, *shorter))))
         return with_lines(hosts_edit_without(text, gone, self._tag), added, self._tag)
 
-    def _has(self, name: str, address: Literal) -> bool:
-        return any(one.literal == address for one in self._known.mappings(name))
+    def _maps_to(self, name: str, address: Literal) -> bool:
+        return any(line.literal == address for line in self._known.mappings(name))
 
-    def _of_links(self) -> set[str]:
-        """The names that corosync itself needs."""
+    def _link_names(self) -> set[str]:
         nodes = self._corosync.nodes
-        return {e.text for node in nodes for e in node.addresses.values() if is_name(e)}
+        return {entry.text for node in nodes for entry in node.addresses.values() if is_name(entry)}
 
-    def _wrong(self, name: str, node: Node, literal: Literal, right: Literal) -> bool:
+    def _is_wrong(self, name: str, node: Node, literal: Literal, right: Literal) -> bool:
         if literal.loopback or self._known.denied(node, literal):
             return True
         owners = self._known.owners().get(literal)
         if owners and node.position not in owners:
             return True
-        given = (_wrong(one) for one in self._found)
-        twice = any(one.twice and name in one.names for one in given)
+        faults = (_wrong(reported) for reported in self._findings)
+        twice = any(fault.twice and name in fault.names for fault in faults)
         return twice and literal.family == right.family and literal != right
 
     def cured(self, hosts: Hosts) -> Iterator[Reported]:
-        """The findings that a new version of the file fixes."""
         families = self._corosync.families
-        taken = {name: hosts.resolve(name, families) for name in self._names}
-        for one in self._found:
-            told = self.told((one,))
-            if one.code == "NET004":
-                fine = bool(told) and not any(
-                    line and line.literal.loopback for line in taken.values()
+        resolved = {name: hosts.resolve(name, families) for name in self._names}
+        for reported in self._findings:
+            names = self.node_names((reported,))
+            if reported.code == "NET004":
+                fixed = bool(names) and not any(
+                    line and line.literal.loopback for line in resolved.values()
                 )
-            elif one.code == "NET011":
-                fine = all(taken[name] for name in self._of_links())
+            elif reported.code == "NET011":
+                fixed = all(resolved[name] for name in self._link_names())
             else:
-                fine = bool(told) and self._fine(hosts, told[0])
-            if fine:
-                yield one
+                fixed = bool(names) and self._is_correct(hosts, names[0])
+            if fixed:
+                yield reported
 
-    def _fine(self, hosts: Hosts, name: str) -> bool:
+    def _is_correct(self, hosts: Hosts, name: str) -> bool:
         node, right = self._names[name]
-        given = [m.literal for m in hosts.mappings(name)]
-        return right in given and not any(self._wrong(name, node, a, right) for a in given)
+        ips = [line.literal for line in hosts.mappings(name)]
+        return right in ips and not any(self._is_wrong(name, node, ip, right) for ip in ips)

@@ -21,9 +21,9 @@ _LOOK = "$ corosync-cfgtool -s    # all links must be connected"
 
 
 @repairs("NET012")
-def address_of_a_link(context: Context, site: Site) -> Repairs:
-    for one in context.found:
-        interface = one.finding.data
+def address_of_a_link(context: Context, cluster: Site) -> Repairs:
+    for reported in context.findings:
+        interface = reported.finding.data
         if isinstance(interface, Interface):
             device = interface.name
             link = ("ip", "link", "set", "dev", device)
@@ -33,10 +33,10 @@ def address_of_a_link(context: Context, site: Site) -> Repairs:
                 sh("$ ip -s link show {}", device),
                 "It is up but has no carrier: check the cable and the switch port."
                 if interface.up
-                else here(site, (*link, "up"), (*link, "down")),
+                else here(cluster, (*link, "up"), (*link, "down")),
                 "Then make sure that it also comes up at boot.",
                 _LOOK,
-                cures=(one,),
+                cures=(reported,),
             )
         elif not isinstance(interface, WrongHosts):
             yield context.procedure(
@@ -46,9 +46,9 @@ def address_of_a_link(context: Context, site: Site) -> Repairs:
                 "$ ip -brief address",
                 f"$ grep -e ring._addr -e name: {CONF}",
                 "$ getent hosts $(uname -n)",
-                f"If the host is right, correct {site.edited}, then restart corosync.",
+                f"If the host is right, correct {cluster.conf_hint}, then restart corosync.",
                 "If the file is right, set the address in the network configuration of this host.",
-                cures=(one,),
+                cures=(reported,),
             )
 
 
@@ -64,8 +64,7 @@ def leased_addresses(context: Context) -> Repairs:
             sh("$ ip link show {}    # shows the MAC address", device),
             "or set it by hand, with gateway and name servers. For example with NetworkManager:",
             sh(
-                "  nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {}",
-                address,
+                "  nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {}", address
             ),
             sh("  nmcli device reapply -- {}", device),
             "Then exclude it from the range of the DHCP server.",
@@ -74,14 +73,14 @@ def leased_addresses(context: Context) -> Repairs:
 
 
 @repairs("NET019")
-def routes_to_peers(context: Context, interfaces: Interfaces | Unknown, site: Site) -> Repairs:
+def routes_to_peers(context: Context, interfaces: Interfaces | Unknown, cluster: Site) -> Repairs:
     for route, cures in context.by_data(Route):
         local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
         yield context.procedure(
             f"route packets to {route.peer} over link {route.link}",
             _AFAR,
             *_route(route, local),
-            *_for_one_host(route, site),
+            *_for_one_host(route, cluster),
             sh(
                 "$ ip route get {} from {}    # must show the right interface",
                 route.peer,
@@ -94,8 +93,8 @@ def routes_to_peers(context: Context, interfaces: Interfaces | Unknown, site: Si
 
 
 def _route(route: Route, local: Local | None) -> Iterator[str]:
-    six = ":" in route.peer
-    ip = sh("ip -6") if six else sh("ip")
+    ipv6 = ":" in route.peer
+    ip = sh("ip -6") if ipv6 else sh("ip")
     yield sh("$ {} -brief address", ip)
     yield sh("$ {} route show table all", ip)
     if route.forbidden:
@@ -112,7 +111,7 @@ def _route(route: Route, local: Local | None) -> Iterator[str]:
             remove = sh("ip address del {}/{} dev {}", route.own, local.length, device)
             add = sh("ip address add {}/LENGTH dev {}", route.own, device)
             # With IPv4 the address never has to be missing; IPv6 refuses to have it twice.
-            yield "  " + joined(" && ", (remove, add) if six else (add, remove))
+            yield "  " + joined(" && ", (remove, add) if ipv6 else (add, remove))
         yield sh("If there is a router in between: {} route add {} via GATEWAY", ip, route.peer)
     else:
         yield (
@@ -122,72 +121,69 @@ def _route(route: Route, local: Local | None) -> Iterator[str]:
         yield sh("  {} route del NETWORK dev {}", ip, route.interface)
 
 
-def _for_one_host(route: Route, site: Site) -> Iterator[Part]:
-    """A route that only the other node's address has. To delete it affects no other traffic."""
+def _for_one_host(route: Route, cluster: Site) -> Iterator[Part]:
+    """Yields the deletion of a route for the peer's address alone, which affects no other traffic."""
     if not route.forbidden and (route.why or route.gateway):
         return
-    own = (site.own,)
+    local = (cluster.local,)
     words = ("blackhole", route.peer) if route.forbidden else (route.peer, "dev", route.interface)
     family = "-6" if ":" in route.peer else "-4"
-    exists = Expect(own, ("ip", family, "route", "show", route.peer), " ".join(words))
-    delete = Execute(own, ("ip", "route", "del", *words), ("ip", "route", "replace", *words))
+    exists = Expect(local, ("ip", family, "route", "show", route.peer), " ".join(words))
+    delete = Execute(local, ("ip", "route", "del", *words), ("ip", "route", "replace", *words))
     yield "If it is a route for this address alone:"
-    yield script(site, exists, delete).after_a_check()
+    yield script(cluster, exists, delete).after_a_check()
 
 
 @repairs("NET024")
-def fixed_neighbours(context: Context, site: Site) -> Repairs:
+def fixed_neighbours(context: Context, cluster: Site) -> Repairs:
     for route, cures in context.by_data(Route):
         hop = route.gateway or route.peer
         entry = (hop, "dev", route.interface)
-        again = ("ip", "neigh", "replace", *entry, "lladdr", route.mac, "nud", "permanent")
+        restore = ("ip", "neigh", "replace", *entry, "lladdr", route.mac, "nud", "permanent")
         yield context.procedure(
             f"let the kernel find the hardware address of {hop}",
             "somebody has set it by hand",
-            here(site, ("ip", "neigh", "del", *entry), again),
+            here(cluster, ("ip", "neigh", "del", *entry), restore),
             _LOOK,
             cures=cures,
         )
 
 
 @repairs("NET100")
-def arp(context: Context, site: Site) -> Repairs:
-    for interface, cures in context.each(Interface):
+def arp(context: Context, cluster: Site) -> Repairs:
+    for interface, cures in context.with_data(Interface):
         if "NOARP" in interface.flags:
             switch = ("ip", "link", "set", "dev", interface.name, "arp")
             yield context.procedure(
                 f"switch ARP on for {interface.name}",
                 "it may be off on purpose",
-                here(site, (*switch, "on"), (*switch, "off")),
+                here(cluster, (*switch, "on"), (*switch, "off")),
                 _LOOK,
                 cures=cures,
             )
 
 
 @repairs("NET020")
-def port_of_another(context: Context, site: Site) -> Repairs:
+def port_of_another(context: Context, cluster: Site) -> Repairs:
     for socket, cures in context.by_data(UdpSocket):
         yield context.procedure(
             f"free udp port {socket.port} for corosync",
             f"hadoctor cannot know whether '{socket.process}' is needed",
             sh("$ systemctl status -- {}    # shows its service", socket.pid),
             "Configure another port for it, or stop it if nobody needs it.",
-            sh(
-                "$ ss -a -u -n -p {}    # must show nothing or corosync",
-                f"sport = :{socket.port}",
-            ),
+            sh("$ ss -a -u -n -p {}    # must show nothing or corosync", f"sport = :{socket.port}"),
             "Then, if corosync does not run:",
-            f"  {site.start}",
+            f"  {cluster.start}",
             cures=cures,
         )
 
 
 @repairs("NET021")
 def address_of_another_node(
-    context: Context, corosync: Corosync, interfaces: Interfaces, site: Site
+    context: Context, corosync: Corosync, interfaces: Interfaces, cluster: Site
 ) -> Repairs:
-    for one in context.found:
-        text = one.finding.at.text.strip()
+    for reported in context.findings:
+        text = reported.finding.at.text.strip()
         literal = parse(text)
         local = interfaces.own(literal)
         if local is not None:
@@ -198,53 +194,53 @@ def address_of_another_node(
                 sh("$ ip address show {}", device),
                 sh("$ arping -D -c 3 -I {} -- {}    # does another host answer?", device, text),
                 "If it belongs to the other node, remove it here and from the network configuration:",
-                _given_up(local, corosync, site),
-                cures=(one,),
-            )._replace(deed=f"remove {text} from {site.own}, as another node has it")
+                _given_up(local, corosync, cluster),
+                cures=(reported,),
+            )._replace(deed=f"remove {text} from {cluster.local}, as another node has it")
 
 
-def _given_up(local: Local, corosync: Corosync, site: Site) -> Script:
-    """hadoctor removes it only if the node that has it in the nodelist has it on an interface too."""
+def _given_up(local: Local, corosync: Corosync, cluster: Site) -> Script:
+    """Returns the script that removes an address. hadoctor runs it only if its owner has it, too."""
     text = str(local.literal)
     owners = tuple(
         node.label
         for node in corosync.nodes
-        if node.label != site.own
-        and any(parse(one.text) == local.literal for one in node.addresses.values())
+        if node.label != cluster.local
+        and any(parse(entry.text) == local.literal for entry in node.addresses.values())
     )
     address = (f"{text}/{local.length}", "dev", local.interface)
     remove = Execute(
-        (site.own,), ("ip", "address", "del", *address), ("ip", "address", "replace", *address)
+        (cluster.local,), ("ip", "address", "del", *address), ("ip", "address", "replace", *address)
     )
     if not owners:
-        return script(site, remove).after_a_decision()
-    theirs = Expect(owners, ("ip", "-oneline", "address", "show", "to", text), f"{text}/")
-    return script(site, theirs, remove).after_a_check()
+        return script(cluster, remove).after_a_decision()
+    check = Expect(owners, ("ip", "-oneline", "address", "show", "to", text), f"{text}/")
+    return script(cluster, check, remove).after_a_check()
 
 
 @repairs("NET005")
 def not_in_the_nodelist(
-    context: Context, corosync: Corosync, interfaces: Interfaces | Unknown, site: Site
+    context: Context, corosync: Corosync, interfaces: Interfaces | Unknown, cluster: Site
 ) -> Repairs:
     addresses = () if isinstance(interfaces, Unknown) else interfaces.addresses
-    own = [local.literal for local in addresses if not local.literal.loopback]
-    if all(isinstance(one.finding.data, Strange) for one in context.found):
+    host_ips = [local.literal for local in addresses if not local.literal.loopback]
+    if all(isinstance(reported.finding.data, Strange) for reported in context.findings):
         yield context.procedure(
             "make this host match an entry in the nodelist",
             "hadoctor cannot know which node this host should be",
             "$ hostname",
             "$ ip -brief address",
             f"$ grep -e name: -e ring._addr {CONF}",
-            f"Addresses of this host: {', '.join(map(str, own[:8])) or 'none'}",
+            f"Addresses of this host: {', '.join(map(str, host_ips[:8])) or 'none'}",
             f"If the host has the wrong name or address, correct the host, not {CONF}.",
             *(
                 ["If this is a new node, add it with: pvecm add ADDRESS"]
-                if site.proxmox
+                if cluster.proxmox
                 else [
                     f"If {CONF} is outdated or from another cluster, copy it from a cluster member.",
                     "If this is a new node, add it there on all nodes. Then, on one: corosync-cfgtool -R",
                 ]
             ),
             "When they match:",
-            f"  {site.start}",
+            f"  {cluster.start}",
         )

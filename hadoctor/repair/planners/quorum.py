@@ -26,7 +26,7 @@ _LOCAL = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
 _INSTALL = "hadoctor can choose and copy the right files: hadoctor diagnose --fix-cluster"
 _TIMEOUT = 5
-"""Seconds. If its packets are lost too, ssh would wait two minutes."""
+"""The ssh timeout in seconds. If its packets are lost too, ssh would wait two minutes."""
 
 
 @repairs("RUN002", "RUN004", "RUN010", *_LOCAL)
@@ -34,43 +34,44 @@ def missing_nodes(
     context: Context,
     corosync: Corosync,
     running: RunningMap,
-    site: Site,
+    cluster: Site,
     quorum: QuorumState | Unknown,
     links: KnetLinks | Unknown,
     routes: Routes | Unknown,
 ) -> Repairs:
     cures = context.coded(*_MISSING)
-    known = any(
-        one.severity is Severity.ERROR and one.code.startswith(_LOCAL) for one in context.every
+    local_cause = any(
+        item.severity is Severity.ERROR and item.code.startswith(_LOCAL) for item in context.related
     )
-    if not cures or known or not site.missing:
+    if not cures or local_cause or not cluster.missing:
         return
-    speaking = {thing for cure in cures if cure.code == "RUN010" for thing in cure.finding.about}
-    if {node(name) for name in site.missing} <= speaking:
+    rejected = {part for cure in cures if cure.code == "RUN010" for part in cure.finding.about}
+    if {node(name) for name in cluster.missing} <= rejected:
         yield context.procedure(
-            f"use the same key and crypto settings as {' and '.join(site.missing)}",
+            f"use the same key and crypto settings as {' and '.join(cluster.missing)}",
             "hadoctor cannot know which node has the right ones",
-            *(line for name in site.missing for line in _compared(name, corosync)),
-            *([] if site.proxmox else [_INSTALL]),
+            *(line for name in cluster.missing for line in _compared(name, corosync)),
+            *([] if cluster.proxmox else [_INSTALL]),
             cures=cures,
         )
         return
-    ways = [] if isinstance(routes, Unknown) else [*_ways(running, site, routes)]
-    doubted = {
+    paths = [] if isinstance(routes, Unknown) else [*_ways(running, cluster, routes)]
+    unsure = {
         name
-        for one in context.every
-        if isinstance(one.finding.data, WrongHosts)
-        for name in one.finding.data.names
+        for reported in context.related
+        if isinstance(reported.finding.data, WrongHosts)
+        for name in reported.finding.data.names
     }
-    silent = [name for name in _silent(running, site, links, ways) if name not in doubted]
+    silent = [name for name in _silent(running, cluster, links, paths) if name not in unsure]
     yield context.procedure(
-        f"find out why {' and '.join(site.missing)} {'is' if len(site.missing) == 1 else 'are'} missing",
+        f"find out why {' and '.join(cluster.missing)}"
+        f" {'is' if len(cluster.missing) == 1 else 'are'} missing",
         "the cause is not on this node, or cannot be seen from here",
         # One node and one link, so that it fits on a screen.
-        *_look(site.missing[0], corosync),
-        *(_network(ways[0], corosync) if ways else ()),
-        *([f"Do the same for {', '.join(site.missing[1:])}."] if site.missing[1:] else []),
-        *(_without(silent, site, quorum) if silent and not isinstance(quorum, Unknown) else ()),
+        *_look(cluster.missing[0], corosync),
+        *(_network(paths[0], corosync) if paths else ()),
+        *([f"Do the same for {', '.join(cluster.missing[1:])}."] if cluster.missing[1:] else []),
+        *(_without(silent, cluster, quorum) if silent and not isinstance(quorum, Unknown) else ()),
         cures=cures,
     )
 
@@ -94,58 +95,55 @@ def _look(name: str, corosync: Corosync) -> Iterator[str]:
     yield "$ hadoctor diagnose --all"
 
 
-def _ways(running: RunningMap, site: Site, routes: Routes) -> Iterator[Route]:
-    """The routes to each missing node, one for each link."""
+def _ways(running: RunningMap, cluster: Site, routes: Routes) -> Iterator[Route]:
     for route in routes.routes:
         owner = running.owner(route.listed)
-        if owner is not None and owner.name in site.missing and route.interface:
+        if owner is not None and owner.name in cluster.missing and route.interface:
             yield route
 
 
-def _network(way: Route, corosync: Corosync) -> Iterator[str]:
-    device = way.interface
+def _network(route: Route, corosync: Corosync) -> Iterator[str]:
+    device = route.interface
     port = corosync.text("totem.interface.0.mcastport") or "5405"
-    yield f"Test link {way.link} for latency, large packets, duplicate addresses and corosync's packets:"
-    yield sh("$ ping -c 5 -- {}", way.peer)
-    yield sh("$ ping -c 3 -M do -s 1400 -- {}", way.peer)
-    if not way.gateway and ":" not in way.own:
-        yield sh("$ arping -D -c 3 -I {} -- {}", device, way.own)
+    yield f"Test link {route.link} for latency, large packets, duplicate addresses and corosync's packets:"
+    yield sh("$ ping -c 5 -- {}", route.peer)
+    yield sh("$ ping -c 3 -M do -s 1400 -- {}", route.peer)
+    if not route.gateway and ":" not in route.own:
+        yield sh("$ arping -D -c 3 -I {} -- {}", device, route.own)
     yield sh(
-        "$ timeout 5 tcpdump -c 10 -n -i {} -- host {} and udp port {}", device, way.peer, port
+        "$ timeout 5 tcpdump -c 10 -n -i {} -- host {} and udp port {}", device, route.peer, port
     )
 
 
 def _silent(
-    running: RunningMap, site: Site, links: KnetLinks | Unknown, ways: list[Route]
+    running: RunningMap, cluster: Site, links: KnetLinks | Unknown, routes: list[Route]
 ) -> list[str]:
-    """The missing nodes without any sign of life: only these may be switched off."""
+    """Returns the missing nodes without any sign of life: only these may be switched off."""
     connected = () if isinstance(links, Unknown) else links.links
-    alive = {running.name(one.nodeid) for one in connected if one.connected}
-    for way in ways:
-        owner = running.owner(way.listed)
-        if owner is not None and not way.gateway and way.neighbour == "REACHABLE":
+    alive = {running.name(link.nodeid) for link in connected if link.connected}
+    for route in routes:
+        owner = running.owner(route.listed)
+        if owner is not None and not route.gateway and route.neighbour == "REACHABLE":
             alive.add(owner.name)
-    return [name for name in site.missing if name not in alive]
+    return [name for name in cluster.missing if name not in alive]
 
 
-def _without(silent: list[str], site: Site, quorum: QuorumState) -> Iterator[str]:
-    """None of these commands can be pasted as it is: a human must first check that the nodes are
-    off. Otherwise both sides run the same services on the same data."""
+def _without(silent: list[str], cluster: Site, quorum: QuorumState) -> Iterator[str]:
+    """Yields how to continue without these nodes. No command is safe to paste: a human must first check
+    that they are off, or both sides run the same services on the same data."""
     if quorum.quorate:
         return
     names = " and ".join(silent)
     yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
     if quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags:
         yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
-    elif site.proxmox:
+    elif cluster.proxmox:
         yield "  pvecm expected 1"
     else:
         yield f"  remove it from {CONF} on all remaining nodes; then, on one: corosync-cfgtool -R"
-    if site.pacemaker:
-        yield from (sh("  stonith_admin --confirm {}", name) for name in map(site.uname, silent))
+    if cluster.pacemaker:
+        yield from (sh("  stonith_admin --confirm {}", name) for name in map(cluster.uname, silent))
 
-
-# Procedures for the quorum device: its server is another host, which also creates the certificates.
 
 NET = "/etc/corosync/qdevice/net"
 CONNECTED = "$ corosync-qdevice-tool -s    # must show: State: Connected"
@@ -153,10 +151,10 @@ CONNECTED = "$ corosync-qdevice-tool -s    # must show: State: Connected"
 
 @repairs("RUN004", "FW007")
 def server(context: Context, device: QdeviceState) -> Repairs:
-    """Not if the firewall of this node blocks the connection."""
+    """Plans to restore the connection to qnetd, unless the firewall of this node blocks it."""
     cures = context.about(daemon("corosync-qnetd"))
-    shut = (r.finding.data for r in context.found if r.code == "FW007")
-    if not cures or any(isinstance(one, Obstacle) and one.service == "qnetd" for one in shut):
+    blocks = (reported.finding.data for reported in context.findings if reported.code == "FW007")
+    if not cures or any(isinstance(item, Obstacle) and item.service == "qnetd" for item in blocks):
         return
     host, _, port = device.host.rpartition(":")
     yield context.procedure(
@@ -174,59 +172,60 @@ def server(context: Context, device: QdeviceState) -> Repairs:
 
 
 @repairs("RUN001")
-def certificates(context: Context, corosync: Corosync, site: Site) -> Repairs:
+def certificates(context: Context, corosync: Corosync, cluster: Site) -> Repairs:
     cures = context.coded("RUN022")
     if cures:
         yield context.procedure(
             "get the certificates for the quorum device",
             "its server, which is another host, must sign them",
-            *certified(corosync, site),
-            "$ " + on_all(site.own, site.every, sh("systemctl reset-failed corosync-qdevice")),
-            "$ " + on_all(site.own, site.every, sh("systemctl start corosync-qdevice")),
+            *certified(corosync, cluster),
+            "$ "
+            + on_all(
+                cluster.local, cluster.all_nodes, sh("systemctl reset-failed corosync-qdevice")
+            ),
+            "$ " + on_all(cluster.local, cluster.all_nodes, sh("systemctl start corosync-qdevice")),
             CONNECTED,
             cures=cures,
         )
 
 
-def certified(corosync: Corosync, site: Site) -> Iterator[str]:
-    """The certificates are the same on all nodes. The second command stops if a node already has some."""
-    host, cluster = corosync.text("quorum.device.net.host"), corosync.text("totem.cluster_name")
-    if site.proxmox:
+def certified(corosync: Corosync, cluster: Site) -> Iterator[str]:
+    """Yields how to get the certificates, which all nodes share. Creating them stops if a node has some."""
+    host, label = (corosync.text("quorum.device.net.host"), corosync.text("totem.cluster_name"))
+    if cluster.proxmox:
         yield "Proxmox VE creates them when it sets up the quorum device. All nodes must be online:"
         yield sh("  pvecm qdevice remove && pvecm qdevice setup -- {}", host or "ADDRESS")
         return
     # The script hands these names to ssh and other shells without quotes.
-    given = (cluster or "", host or "", *site.every)
-    names = [name if is_plain(name) or not name else "NAME" for name in given]
-    if site.peers:
-        copy = sh("scp -rp {0}:{1}/nssdb {1}/ && break", scp_host(site.peers), NET)
+    raw_names = (label or "", host or "", *cluster.all_nodes)
+    names = [name if is_plain(name) or not name else "NAME" for name in raw_names]
+    if cluster.peers:
+        copy = sh("scp -rp {0}:{1}/nssdb {1}/ && break", scp_host(cluster.peers), NET)
         yield "If another node has the certificates, copy them from there:"
-        yield sh("$ mkdir -p {}; {}", NET, on_each(site.peers, copy))
+        yield sh("$ mkdir -p {}; {}", NET, on_each(cluster.peers, copy))
     yield "If no node has them, create them for all. This needs SSH access to the server:"
     yield sh("$ corosync-qdevice-net-certutil -Q -n {}", names)
 
 
 @repairs("PCM006")
-def ghost(context: Context, cluster: ClusterState | Unknown, site: Site) -> Repairs:
-    online = (
-        [] if isinstance(cluster, Unknown) else [node.name for node in cluster.nodes if node.online]
-    )
-    for lost, cures in context.each(ForgottenNode):
-        if (name := lost.name) not in online:
-            forget = site.shell.forget_node(name)
+def ghost(context: Context, state: ClusterState | Unknown, cluster: Site) -> Repairs:
+    alive = [] if isinstance(state, Unknown) else [node.name for node in state.nodes if node.online]
+    for lost, cures in context.with_data(ForgottenNode):
+        if (name := lost.name) not in alive:
+            forget = cluster.shell.forget_node(name)
             yield context.procedure(
                 f"remove the node {name} from Pacemaker, if it is gone for good",
                 "the removal cannot be undone",
                 "It must not answer, and no corosync.conf may contain it:",
                 sh("$ ping -c 2 -- {}", name),
-                "$ " + on_all(site.own, site.every, sh("grep -w -e {} {}", name, CONF)),
+                "$ " + on_all(cluster.local, cluster.all_nodes, sh("grep -w -e {} {}", name, CONF)),
                 sh(
                     "$ {} | grep -w -e {}    # its constraints and fence devices",
-                    site.shell.show,
+                    cluster.shell.show,
                     name,
                 ),
                 "If both are true, on one node:",
                 sh("  {} && stonith_admin --cleanup --history {}", forget, name),
-                f"If it belongs to the cluster, add it to {site.edited} instead.",
+                f"If it belongs to the cluster, add it to {cluster.conf_hint} instead.",
                 cures=cures,
             )

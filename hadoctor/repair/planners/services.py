@@ -1,5 +1,4 @@
-"""Which units systemd starts at boot, in which order and with which settings. Never starts or stops
-a daemon of the cluster."""
+"""Repairs of systemd units: start at boot, order and settings. Never starts or stops a cluster daemon."""
 
 from __future__ import annotations
 
@@ -43,10 +42,10 @@ _TAG = "# hadoctor:SYS007 "
 
 
 @repairs("SYS003")
-def cluster_at_boot(context: Context, services: Services, site: Site) -> Repairs:
-    forbidden = context.about(unit_of("corosync"))
-    if forbidden:
-        yield _unmasked(context, "corosync", forbidden, site, start=False)
+def cluster_at_boot(context: Context, services: Services, cluster: Site) -> Repairs:
+    masked = context.about(unit_of("corosync"))
+    if masked:
+        yield _unmasked(context, "corosync", masked, cluster, start=False)
     for name in ("pacemaker", "corosync-qdevice"):
         cures = context.about(unit_of(name))
         unit = services.get(name)
@@ -60,19 +59,19 @@ def cluster_at_boot(context: Context, services: Services, site: Site) -> Repairs
                 risk=f"the node then rejoins the cluster after every reboot; {EVERY_NODE}",
             )
         elif unit.state.startswith("masked"):
-            yield _unmasked(context, name, cures, site)
+            yield _unmasked(context, name, cures, cluster)
 
 
 def _unmasked(
-    context: Context, name: str, cures: tuple[Reported, ...], site: Site, *, start: bool = True
+    context: Context, name: str, cures: tuple[Reported, ...], cluster: Site, *, start: bool = True
 ) -> Procedure:
-    """`start`: whether it must also be enabled; Pacemaker's unit starts corosync."""
-    enabled = Execute((site.own,), ("systemctl", "enable", name))
+    """Plans to unmask a unit, and with `start` to enable it. Pacemaker's unit starts corosync anyway."""
+    enabled = Execute((cluster.local,), ("systemctl", "enable", name))
     return context.procedure(
         f"start {name} at boot",
         is_masked(name),
         IF_WANTED,
-        script(site, unmask(site, name), *([enabled] if start else [])).after_a_check(),
+        script(cluster, unmask(cluster, name), *([enabled] if start else [])).after_a_check(),
         cures=cures,
     )
 
@@ -81,33 +80,33 @@ def _unmasked(
 def wait_for_the_network(context: Context, services: Services) -> Repairs:
     if not services.systemd:
         return
-    for one in context.found:
-        (about,) = one.finding.about
+    for reported in context.findings:
+        (about,) = reported.finding.about
         if about == unit_of("corosync.service"):
-            yield from _ordered(context, one)
+            yield from _ordered(context, reported)
         elif about.kind is Kind.UNIT:
-            yield from _waits(context, about.name, one)
+            yield from _waits(context, about.name, reported)
         else:
-            yield _interface(context, one)
+            yield _interface(context, reported)
 
 
-def _ordered(context: Context, one: Reported) -> Repairs:
+def _ordered(context: Context, reported: Reported) -> Repairs:
     path = f"{_DROP_IN}/50-hadoctor-network.conf"
     if not context.exists(path):
         yield context.repair(
             "start corosync only after the network is up",
             *framed(RELOAD, *context.new_file(path, _WAIT)),
-            cures=(one,),
+            cures=(reported,),
         )
 
 
-def _waits(context: Context, unit: str, one: Reported) -> Repairs:
+def _waits(context: Context, unit: str, reported: Reported) -> Repairs:
     known = states(context.world, unit)
     if unit in known and known[unit].file == "disabled":
         yield context.repair(
             f"wait for the network at boot ({unit})",
             enable(known[unit].name or unit),
-            cures=(one,),
+            cures=(reported,),
             risk="if an interface stays down, the boot is delayed until this service times out",
         )
     elif unit in known and known[unit].masked:
@@ -117,19 +116,19 @@ def _waits(context: Context, unit: str, one: Reported) -> Repairs:
             IF_WANTED,
             sh("  systemctl unmask -- {}", unit),
             sh("  systemctl enable -- {}", unit),
-            cures=(one,),
+            cures=(reported,),
         )
 
 
-def _interface(context: Context, one: Reported) -> Procedure:
-    place = one.finding.at
-    change = one.finding.fix.title if one.finding.fix else ""
+def _interface(context: Context, reported: Reported) -> Procedure:
+    place = reported.finding.at
+    change = reported.finding.fix.title if reported.finding.fix else ""
     return context.procedure(
         "wait for the cluster's network interface at boot",
         "a mistake in the network configuration makes the node unreachable after a reboot",
         sh("$ {} -- {}    # {}: {}", EDITOR, place.source.name, place.text.strip(), change),
         "This takes effect at the next reboot. Test it while the node is on standby.",
-        cures=(one,),
+        cures=(reported,),
     )
 
 
@@ -145,24 +144,24 @@ def firewall_at_boot(context: Context, firewall: FirewallUnits) -> Repairs:
 def started_by_the_cluster(
     context: Context, pacemaker: Pacemaker, unit_files: UnitFiles
 ) -> Repairs:
-    """Only disables the start at boot: the service keeps running now, managed by the cluster."""
-    found: dict[tuple[str, ...], list[str]] = {}
+    """Disables the start at boot of a managed service. It keeps running, managed by the cluster."""
+    by_starters: dict[tuple[str, ...], list[str]] = {}
     for resource in pacemaker.services:
-        starters = tuple(s for unit in units(resource) for s in unit_files.at_boot(unit))
+        starters = tuple(name for unit in units(resource) for name in unit_files.at_boot(unit))
         if starters and not passive(resource):
-            found.setdefault(starters, []).append(resource.id)
-    for starters, names in found.items():
+            by_starters.setdefault(starters, []).append(resource.id)
+    for starters, names in by_starters.items():
         cures = context.about(*resources(*names))
         if cures:
-            more = ", ".join(dict.fromkeys(disabled_too(context.world, *starters)))
+            others = ", ".join(dict.fromkeys(disabled_too(context.world, *starters)))
             yield context.repair(
                 f"let only the cluster start {', '.join(starters)}",
                 *(
-                    disable(starter, runtime=unit_files.states[starter] == "enabled-runtime")
-                    for starter in starters
+                    disable(name, runtime=unit_files.states[name] == "enabled-runtime")
+                    for name in starters
                 ),
                 cures=cures,
-                risk=(f"systemd also disables {more}; " if more else "") + EVERY_NODE,
+                risk=(f"systemd also disables {others}; " if others else "") + EVERY_NODE,
             )
 
 
@@ -170,13 +169,13 @@ def started_by_the_cluster(
 def restarted_by_the_cluster_alone(
     context: Context, pacemaker: Pacemaker, restarts: Restarts
 ) -> Repairs:
-    """The service keeps running. A unit below /run is skipped, as a drop-in would outlive it."""
+    """Turns off systemd's restart, without a stop. Skips a unit below /run: a drop-in would outlive it."""
     for unit in dict.fromkeys(unit for _, unit in beside(pacemaker.services)):
-        found = restarts.get(unit)
+        restart = restarts.get(unit)
         folder = f"/etc/systemd/system/{unit}.d"
         path = f"{folder}/zz-hadoctor-cluster.conf"
         cures = context.about(unit_of(unit))
-        if found is None or not cures or found.path.startswith("/run/"):
+        if restart is None or not cures or restart.path.startswith("/run/"):
             continue
         if not context.exists(path):
             yield context.repair(
@@ -190,23 +189,23 @@ def restarted_by_the_cluster_alone(
 
 @repairs("SYS007")
 def read_the_units_again(context: Context, services: Services) -> Repairs:
-    cures = tuple(r for r in context.found if isinstance(r.finding.data, StaleUnit))
+    cures = tuple(cure for cure in context.findings if isinstance(cure.finding.data, StaleUnit))
     if services.systemd and cures:
         yield context.repair("reload systemd's unit files", Run(RELOAD, limit=60.0), cures=cures)
 
 
 @repairs("SYS007")
 def settings_of_the_package(context: Context, services: Services) -> Repairs:
-    """Comments the lines out in drop-ins. Does not change whole units in /etc."""
+    """Disables the lines in drop-ins that override the package. Does not change whole units in /etc."""
     for service in services.services:
-        found = [
-            (r, data.name)
-            for r in context.found
-            if isinstance(data := r.finding.data, UnitSetting) and data.unit == service.name
+        settings = [
+            (cure, data.name)
+            for cure in context.findings
+            if isinstance(data := cure.finding.data, UnitSetting) and data.unit == service.name
         ]
-        if not found:
+        if not settings:
             continue
-        cures, words = tuple(r for r, _ in found), [name for _, name in found]
+        cures, words = tuple(cure for cure, _ in settings), [name for _, name in settings]
         steps = list(_commented(context, service.drop_ins, words))
         title = f"restore the package's {' and '.join(words)} for {service.name}.service"
         if steps and not service.stale and not service.path.startswith("/etc/"):
@@ -253,11 +252,11 @@ _RISK = f"{INTENTIONAL}; if not, {EVERY_NODE}"
 
 @repairs("RES025")
 def mounted_by_the_cluster(context: Context, pacemaker: Pacemaker, boot: BootMounts) -> Repairs:
-    found: dict[BootMount, list[Twice]] = {}
-    for one in twice(pacemaker, boot.mounts):
-        found.setdefault(one.mount, []).append(one)
+    by_mount: dict[BootMount, list[Twice]] = {}
+    for conflict in twice(pacemaker, boot.mounts):
+        by_mount.setdefault(conflict.mount, []).append(conflict)
     # One repair for all lines, as each repair is planned from the current text.
-    lines = {mount: theirs for mount, theirs in found.items() if mount.line}
+    lines = {mount: conflicts for mount, conflicts in by_mount.items() if mount.line}
     if lines and (step := _without(context, list(lines))):
         names = " and ".join(mount.directory for mount in lines)
         yield context.repair(
@@ -267,24 +266,24 @@ def mounted_by_the_cluster(context: Context, pacemaker: Pacemaker, boot: BootMou
             disruption=Disruption.RELOAD,
             risk=_RISK,
         )
-    for mount, theirs in found.items():
+    for mount, conflicts in by_mount.items():
         if mount.unit and states(context.world, mount.unit).get(mount.unit):
             yield context.repair(
                 f"let only the cluster mount {mount.directory} (disable {mount.unit})",
                 disable(mount.unit),
-                cures=_cured(context, {mount: theirs}),
+                cures=_cured(context, {mount: conflicts}),
                 disruption=Disruption.RELOAD,
                 risk=_RISK,
             )
 
 
-def _cured(context: Context, found: dict[BootMount, list[Twice]]) -> tuple[Reported, ...]:
-    mounts = [one for theirs in found.values() for one in theirs]
-    return tuple(r for r in context.found if r.finding.data in mounts)
+def _cured(context: Context, by_mount: dict[BootMount, list[Twice]]) -> tuple[Reported, ...]:
+    mounts = [conflict for conflicts in by_mount.values() for conflict in conflicts]
+    return tuple(cure for cure in context.findings if cure.finding.data in mounts)
 
 
 def _without(context: Context, mounts: list[BootMount]) -> WriteFile | None:
-    """None if the lines have changed since they were read."""
+    """Returns the step that sets noauto in fstab; None if the lines have changed since they were read."""
     data = context.world.read(host_files.FSTAB)
     if isinstance(data, Unknown):
         return None
@@ -298,6 +297,6 @@ def _without(context: Context, mounts: list[BootMount]) -> WriteFile | None:
 
 
 def _read_by_systemd(context: Context, step: WriteFile) -> tuple[Step, ...]:
-    """systemd generates its mount units from fstab."""
+    """Adds a reload of systemd, which generates its mount units from fstab."""
     runs = context.exists("/run/systemd/system")
     return framed(RELOAD, step) if runs else (step,)

@@ -1,4 +1,4 @@
-"""The facts that procedures need: the nodes, their services and the installed programs."""
+"""The cluster context that procedures need: the nodes, their services and the installed programs."""
 
 from __future__ import annotations
 
@@ -27,10 +27,9 @@ TIED = ("controld", "gfs2", "lvmlockd")
 
 
 class Site(NamedTuple):
-    own: str = ""
+    local: str = ""
     """The name of this node in the nodelist; empty if unknown."""
     peers: tuple[str, ...] = ()
-    """The other nodes."""
     missing: tuple[str, ...] = ()
     """The other nodes that are not members, according to corosync on this node."""
     complete: bool = False
@@ -45,38 +44,36 @@ class Site(NamedTuple):
     maintenance: bool = False
     """Whether the cluster is in maintenance mode. A procedure then leaves it on."""
     unames: tuple[tuple[str, str], ...] = ()
-    """Nodes, each with its name in Pacemaker."""
     quorum: QuorumState | None = None
     primaries: int = 0
     """How many clones have a promoted instance."""
 
     def uname(self, node: str) -> str:
-        """The name for Pacemaker's tools: a nodelist may have only addresses."""
+        """Returns a node's name for Pacemaker's tools: a nodelist may have only addresses."""
         return dict(self.unames).get(node, node)
 
     @property
-    def every(self) -> tuple[str, ...]:
-        return (self.own, *self.peers) if self.own else self.peers
+    def all_nodes(self) -> tuple[str, ...]:
+        return (self.local, *self.peers) if self.local else self.peers
 
     @property
     def conf(self) -> str:
-        """The corosync.conf to edit."""
         return SHARED if self.proxmox else CONF
 
     @property
-    def edited(self) -> str:
-        """The same for people, with the scope."""
+    def conf_hint(self) -> str:
+        """Returns the path to edit for a message, with what else the edit needs."""
         also = " (and increase its config_version)" if self.proxmox else " on all nodes"
         return f"{self.conf}{also}"
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """In an order that is the same on each of them."""
-        return tuple(sorted(self.every))
+        """Returns all nodes in an order that is the same on each of them."""
+        return tuple(sorted(self.all_nodes))
 
     @property
     def units(self) -> tuple[str, ...]:
-        """Stopping corosync also stops corosync-qdevice, which nothing else starts again."""
+        """Returns the units to start. corosync-qdevice stops with corosync, and nothing else starts it."""
         return ("corosync", *["corosync-qdevice"] * self.device, *["pacemaker"] * self.pacemaker)
 
     @property
@@ -96,29 +93,29 @@ class Site(NamedTuple):
     def derived(facts: Facts) -> Site:
         conf, running, stack = facts.get(Corosync), facts.get(RunningMap), facts.get(Stack)
         cluster, quorum = facts.get(ClusterState), facts.get(QuorumState)
-        own_in_file = ""
+        name_in_file = ""
         if not isinstance(conf, Unknown):
-            own_in_file = own_name(
+            name_in_file = own_name(
                 conf, facts.get(Interfaces), facts.get(Identity), facts.get(Names)
             )
-            if own_in_file and conf.nodes[1:] and _runs_another_file(running, own_in_file):
+            if name_in_file and conf.nodes[1:] and _runs_another_file(running, name_in_file):
                 running = cluster = quorum = Unknown("it belongs to another cluster")
         listed = () if isinstance(running, Unknown) else running.nodes
         names = [node.name for node in listed]
-        own = "" if isinstance(running, Unknown) or not running.own else running.own.name
+        local = "" if isinstance(running, Unknown) or not running.own else running.own.name
         device = not isinstance(running, Unknown) and "quorum.device.model" in running.keys
         if not isinstance(conf, Unknown):
             names = names or [node.label for node in conf.nodes]
-            own = own or own_in_file
+            local = local or name_in_file
             device = device or bool(conf.votes.device)
         joined = frozenset() if isinstance(running, Unknown) else running.joined
         missing = tuple(n.name for n in listed if n.nodeid not in joined)
         sbd = not isinstance(stack, Unknown) and stack.sbd is not None
         state = ClusterState("") if isinstance(cluster, Unknown) else cluster
         return Site(
-            own=own,
-            peers=tuple(name for name in names if name != own),
-            missing=tuple(name for name in missing if name != own) if joined else (),
+            local=local,
+            peers=tuple(name for name in names if name != local),
+            missing=tuple(name for name in missing if name != local) if joined else (),
             complete=bool(listed) and bool(joined) and not missing,
             pacemaker=isinstance(stack, Stack)
             and stack.pacemaker_installed
@@ -135,15 +132,13 @@ class Site(NamedTuple):
 
 
 def runs_sample(running: RunningMap) -> bool:
-    """Returns whether the daemon is its only node, on the loopback address, as with the file of Debian's
-    package."""
+    """Returns whether corosync is alone on the loopback address, as with Debian's sample file."""
     addresses = [parse(text) for node in running.nodes for text in running.addresses(node).values()]
     return len(addresses) == 1 and isinstance(addresses[0], Literal) and addresses[0].loopback
 
 
 def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:
-    """Returns whether the daemon takes this host for another node. Its names may then be those of other
-    hosts."""
+    """Returns whether corosync treats this host as another node; its names may be other hosts' then."""
     if isinstance(running, Unknown) or running.own is None:
         return False
     return running.own.name != name or runs_sample(running)
@@ -155,19 +150,18 @@ def own_name(
     identity: Identity | Unknown,
     names: Names | Unknown,
 ) -> str:
-    """The name of this host in the nodelist; empty if unknown."""
     if isinstance(interfaces, Unknown) or isinstance(identity, Unknown):
         return ""
     known = Names(()) if isinstance(names, Unknown) else names
-    here = Here(interfaces, identity, known).node(conf)
-    return here.label if isinstance(here, Node) else ""
+    node = Here(interfaces, identity, known).node(conf)
+    return node.label if isinstance(node, Node) else ""
 
 
 def for_host(identity: Identity | Unknown, command: Callable[[Distribution], Command]) -> list[str]:
-    """The line of a procedure; on an unknown distribution, a choice of lines."""
+    """Returns the command for this distribution as a line, or a choice of lines if it is unknown."""
     if not isinstance(identity, Unknown) and identity.distribution:
         return [sh("$ {}", command(identity.distribution))]
     names: dict[str, list[str]] = {}
-    for row in DISTRIBUTIONS:
-        names.setdefault(command(row), []).append(row.name)
-    return [f"On {' and '.join(these)}: {line}" for line, these in names.items()]
+    for distribution in DISTRIBUTIONS:
+        names.setdefault(command(distribution), []).append(distribution.name)
+    return [f"On {' and '.join(group)}: {line}" for line, group in names.items()]

@@ -15,14 +15,14 @@ LINKS = (
     *(f"/etc/rc{level}.d" for level in "0123456S"),
     *(f"/etc/rc.d/rc{level}.d" for level in "0123456"),
 )
-"""Debian's systemctl also updates the links of old init scripts."""
+"""The folders with links of units. Debian's systemctl also updates those of old init scripts."""
 RELOAD = ("systemctl", "daemon-reload")
 _ALSO = re.compile(r"(?m)^\s*Also\s*=(.*)$")
 
 
 def framed(command: Argv, *steps: Step) -> tuple[Step, ...]:
-    """Steps, followed by a command that applies them. The command must also run after their undo,
-    so it is the undo of a first step that changes nothing."""
+    """Returns the steps, followed by a command that activates them. The command must also run after their
+    undo, so it is the undo of a first step that changes nothing."""
     return (
         Run(NOTHING, command, limit=60.0, harmless=True),
         *steps,
@@ -31,7 +31,7 @@ def framed(command: Argv, *steps: Step) -> tuple[Step, ...]:
 
 
 class UnitState(NamedTuple):
-    """`file`: UnitFileState (enabled, disabled, static, masked …); `active`: ActiveState."""
+    """The state of a unit. `file` is its UnitFileState, and `active` its ActiveState."""
 
     file: str = ""
     active: str = ""
@@ -49,7 +49,7 @@ def enable(unit: str) -> Run:
 
 
 def disable(unit: str, *, runtime: bool = False) -> Run:
-    """`runtime`: it is enabled only until the next reboot, by links below /run."""
+    """Returns the step that disables a unit. `runtime` is for one that is enabled by links below /run."""
     words = ("--runtime", unit) if runtime else (unit,)
     links = ("/run/systemd/system",) if runtime else LINKS
     undo = ("systemctl", "enable", *words)
@@ -57,10 +57,10 @@ def disable(unit: str, *, runtime: bool = False) -> Run:
 
 
 def disabled_too(world: World, *units: str) -> Iterator[str]:
-    """The units that systemctl disables together with these, from Also= in their files."""
+    """Yields the units that systemctl disables together with these, from Also= in their files."""
     shown = show(world, units, ("FragmentPath",))
-    for said in () if isinstance(shown, Unknown) else shown.values():
-        data = world.read(said.get("FragmentPath", ""))
+    for fields in () if isinstance(shown, Unknown) else shown.values():
+        data = world.read(fields.get("FragmentPath", ""))
         for line in () if isinstance(data, Unknown) else _ALSO.findall(data.decode("latin-1")):
             yield from (unit for unit in line.split() if unit not in units)
 
@@ -77,25 +77,25 @@ def stop(unit: str) -> Run:
 
 
 def forget_failure(unit: str, state: UnitState) -> tuple[Step, ...]:
-    """Needed before the start of a unit that systemd has given up on."""
+    """Returns the step that must precede the start of a unit that systemd has given up on."""
     if state.result == "start-limit-hit" or state.active == "failed":
         return (Run(("systemctl", "reset-failed", unit)),)
     return ()
 
 
 def states(world: World, *units: str) -> dict[str, UnitState]:
-    """The states of existing units, by the given names; empty without systemd."""
-    asked = {f"{unit}.service" if "." not in unit else unit: unit for unit in units}
-    shown = show(world, asked, ("UnitFileState", "ActiveState", "Result", "Id"))
+    """Returns the states of the units that exist, by the given names; empty without systemd."""
+    names = {f"{unit}.service" if "." not in unit else unit: unit for unit in units}
+    shown = show(world, names, ("UnitFileState", "ActiveState", "Result", "Id"))
     if isinstance(shown, Unknown):
         return {}
     return {
-        asked[name]: UnitState(
-            said.get("UnitFileState", ""),
-            said.get("ActiveState", ""),
-            said.get("Result", ""),
-            said.get("LoadState") == "masked",
-            said.get("Id", "").removesuffix(".service"),
+        names[name]: UnitState(
+            fields.get("UnitFileState", ""),
+            fields.get("ActiveState", ""),
+            fields.get("Result", ""),
+            fields.get("LoadState") == "masked",
+            fields.get("Id", "").removesuffix(".service"),
         )
-        for name, said in shown.items()
+        for name, fields in shown.items()
     }

@@ -1,8 +1,7 @@
-"""A change on several nodes, as data. A procedure prints it, and `walk` carries it out.
+"""A change on several nodes (a rollout), as data. A procedure prints it, and `run.py` carries it out.
 
-Nodes have their names from the nodelist. An action that contains others restores, after them, the
-state that it found.
-"""
+Nodes have their names from the nodelist. An action that contains others restores, after them, the state
+that it found."""
 
 from __future__ import annotations
 
@@ -23,7 +22,7 @@ from hadoctor.util.secrets import Masks
 
 CONF = "/etc/corosync/corosync.conf"
 DROP_IN = "/etc/systemd/system/sbd.service.d/zz-hadoctor.conf"
-"""It sorts after crmsh's sbd_delay_start.conf."""
+"""The drop-in for sbd's start timeout. Its name sorts after crmsh's sbd_delay_start.conf."""
 
 
 class Need(Enum):
@@ -33,7 +32,7 @@ class Need(Enum):
 
 
 class Require(NamedTuple):
-    """Changes nothing. If it does not hold, the rollout does not apply."""
+    """A requirement on the membership of nodes. If it does not hold, the rollout does not apply."""
 
     need: Need
     nodes: tuple[str, ...]
@@ -48,16 +47,14 @@ class Expect(NamedTuple):
 
 
 class Edited(NamedTuple):
-    """A file that must have the text `before`; None: it must not exist. If both are equal, that is
-    only a requirement."""
+    """New text for a file that must have the text `before` (None: be missing). Equal texts only compare."""
 
     before: bytes | None
     after: bytes
 
 
 class Copied(NamedTuple):
-    """The same file on the first of these nodes on which corosync runs and the file differs. That
-    there is one is a requirement."""
+    """The file from the first of these nodes that runs corosync and has another version. One must exist."""
 
     sources: tuple[str, ...]
 
@@ -75,9 +72,8 @@ class Install(NamedTuple):
     path: str
     content: Edited | Copied | NewKey
     check: Argv = ()
-    """With `step.FILE` in place of the path."""
+    """The command that checks the new version, with `step.FILE_ARG` in place of the path."""
     access: Access = Access(0o644)
-    """For a new file."""
 
     @property
     def keeps_text(self) -> bool:
@@ -85,7 +81,6 @@ class Install(NamedTuple):
 
     @property
     def only_compares(self) -> bool:
-        """Returns whether it only requires that the nodes have this text."""
         return self.keeps_text and not self.check
 
 
@@ -101,7 +96,7 @@ class Start(NamedTuple):
 
 
 class SetProperty(NamedTuple):
-    """Of the cluster. An empty value deletes it."""
+    """Sets a cluster property. An empty value deletes it."""
 
     name: str
     value: str
@@ -120,7 +115,7 @@ class InMaintenance(NamedTuple):
 
 
 class OnStandby(NamedTuple):
-    """The resources leave the node first."""
+    """Runs actions after the resources have left the node."""
 
     node: str
     actions: tuple[Action, ...]
@@ -156,21 +151,18 @@ class Rollout(NamedTuple):
 
 
 def flattened(actions: Iterable[Action]) -> Iterator[Action]:
-    """Each action, followed by those that it contains."""
     for action in actions:
         yield action
         if isinstance(action, (InMaintenance, OnStandby, WhileStopped)):
             yield from flattened(action.actions)
 
 
-# The actions of a rollout with the numbers that its record uses, and the tasks that undo them.
-
-
 class Task(NamedTuple):
+    """An action with its number in the record of a run. `inner` has the actions that it contains."""
+
     number: int
     action: Action
     inner: tuple[Task, ...] = ()
-    """Instead of the actions that it contains."""
 
 
 def tasks_of(rollout: Rollout) -> tuple[Task, ...]:
@@ -185,7 +177,6 @@ def tasks_of(rollout: Rollout) -> tuple[Task, ...]:
 
 
 def every(tasks: Iterable[Task]) -> Iterator[Task]:
-    """Each before those that it contains."""
     for task in tasks:
         yield task
         yield from every(task.inner)
@@ -193,15 +184,16 @@ def every(tasks: Iterable[Task]) -> Iterator[Task]:
 
 def without(tasks: Iterable[Task], numbers: Collection[int]) -> tuple[Task, ...]:
     kept = (task for task in tasks if task.number not in numbers)
-    return tuple(one._replace(inner=without(one.inner, numbers)) for one in kept)
+    return tuple(task._replace(inner=without(task.inner, numbers)) for task in kept)
 
 
 def undoing(
     tasks: Iterable[Task], begun: Collection[int], *, changed: bool = False
 ) -> tuple[Task, ...]:
-    """What undoes the tasks that were begun, if each change is made backwards. A reload or restart
-    must again come after the files that it activates, and is left out without them. `changed`: whether
-    there are such files before these tasks. What was started keeps running."""
+    """Returns the tasks that undo those that were begun, if each change is made backwards.
+
+    A reload or restart must again follow the files that it activates, and is left out without them.
+    `changed` says whether such files precede these tasks. What was started keeps running."""
     groups: list[_Group] = []
     files: _Group | None = None
     for task in (task for task in tasks if task.number in begun):
@@ -240,15 +232,14 @@ class _Group(NamedTuple):
     activations: list[Task]
 
     def backwards(self) -> list[Task]:
-        """The node that was restarted last comes first: it may be the one that is down."""
-        later = sorted(self.activations, key=lambda one: (not _reloads(one.action), -one.number))
-        return self.changes[::-1] + later
+        """Returns the undo order. The node restarted last comes first: it may be the one that is down."""
+        last = sorted(self.activations, key=lambda task: (not _reloads(task.action), -task.number))
+        return self.changes[::-1] + last
 
 
-# All that a rollout may touch. Its record comes from the nodes, and must not be a way to do more.
+# The allowlist for rollouts. The record of a run comes from the nodes, and must not allow more.
 
 COROSYNC, DEVICE, PACEMAKER = UNITS = ("corosync", "corosync-qdevice", "pacemaker")
-"""In the order in which they start."""
 TEXTS = (CONF, *settings_files("sbd"), DROP_IN)
 _KEY = re.compile(r"/etc/corosync/[\w.-]*key[\w.-]*", re.ASCII)
 _CHECKS = (
@@ -291,7 +282,6 @@ def forbidden(rollout: Rollout) -> Iterator[str]:
 
 
 def is_value(text: str) -> bool:
-    """Of a property."""
     return _VALUE.fullmatch(text) is not None
 
 
@@ -326,12 +316,16 @@ def _action(action: Action) -> Iterator[str]:
 
 
 def _install(action: Install) -> Iterator[str]:
-    content, text = action.content, action.path in TEXTS
-    if isinstance(content, NewKey if text else Edited) or not (text or _KEY.fullmatch(action.path)):
+    content, is_text = action.content, action.path in TEXTS
+    if isinstance(content, NewKey if is_text else Edited) or not (
+        is_text or _KEY.fullmatch(action.path)
+    ):
         yield f"hadoctor does not write {action.path!a:.200}"
     if action.check not in _CHECKS:
         yield f"hadoctor does not run {sh('{}', action.check)!a:.200}"
-    if isinstance(content, Edited) and any(Masks(()).text(one) != one for one in content if one):
+    if isinstance(content, Edited) and any(
+        Masks(()).text(data) != data for data in content if data
+    ):
         yield f"{action.path!a:.200} contains a secret, which must stay on its node"
 
 
@@ -339,12 +333,6 @@ def _is_among(patterns: tuple[str, ...], command: Argv) -> bool:
     line = " ".join(command)
     plain = tuple(line.split(" ")) == command
     return plain and any(re.fullmatch(pattern, line, re.ASCII) for pattern in patterns)
-
-
-# A run: a rollout and how far it has got. Each of its nodes stores a copy, without any secret.
-#
-# Nodes are not trusted. So a run only counts if each of its nodes has the same order: a single node can
-# misreport the progress, but cannot make the others do anything that they have not stored themselves.
 
 
 class State(Enum):
@@ -355,24 +343,26 @@ class State(Enum):
     STUCK = "stuck"
     """It can be neither finished nor undone, but nothing is left stopped, on standby or in maintenance."""
     REFUSED = "refused"
-    """Only in an `Outcome`: nothing was changed."""
+    """Only in a `RunOutcome`: nothing was changed."""
 
 
 class Progress(NamedTuple):
-    """The numbers of tasks. One is stored as begun before it changes anything."""
+    """The numbers of the begun and finished tasks. A task is stored as begun before any change."""
 
     begun: tuple[int, ...] = ()
     done: tuple[int, ...] = ()
 
 
 class Run(NamedTuple):
+    """A rollout and its progress. Each of its nodes stores a copy, without any secret."""
+
     identity: str
     title: str
     rollout: Rollout
     properties: dict[str, str]
-    """The earlier values of those that it sets; empty if one was not set."""
+    """The earlier values of the properties that it sets; empty if one was not set."""
     maintenance: str = ""
-    """The same for maintenance-mode, as it was when the run last turned it on."""
+    """The value of maintenance-mode before the run last turned it on."""
     quorate: bool = True
     """Whether the cluster had quorum before."""
     state: State = State.RUNNING
@@ -383,7 +373,6 @@ class Run(NamedTuple):
     serial: int = 0
     """Counts the versions of the record: a node that was off has an older one."""
     why: str = ""
-    """Why it was not finished."""
     doubt: str = ""
     """Why it must not be resumed or undone."""
 
@@ -397,14 +386,14 @@ class Run(NamedTuple):
 
     @property
     def remaining(self) -> tuple[Task, ...]:
-        """What is still to do, in the direction in which it was going."""
+        """Returns the tasks that are still to do, in the run's present direction."""
         if self.state is State.UNDOING:
             return without(self.undo_tasks, self.backward.done)
         return without(tasks_of(self.rollout), self.forward.done)
 
     @property
     def order(self) -> bytes:
-        """The part that never changes."""
+        """Returns the part of the record that never changes."""
         return encode([self.title, self.rollout, self.properties])
 
 
@@ -419,7 +408,6 @@ def encode_record(run: Run) -> bytes:
 
 
 def read_record(identity: str, data: bytes) -> Run:
-    """Raises ValueError."""
     fields = decode(data)
     if not isinstance(fields, dict):
         raise ValueError("it is damaged")
@@ -437,12 +425,12 @@ def read_record(identity: str, data: bytes) -> Run:
 
 
 def agreed(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Run]:
-    """The runs, oldest first. `stored`: the records by node and identity."""
+    """Yields the runs in `stored` (records by node and ID), oldest first.
+
+    Nodes are not trusted, so a run only counts if all its nodes have the same `order`. A single node can
+    misreport the progress, but cannot make the others do anything that they have not stored."""
     names = {
-        record
-        for records in stored.values()
-        for record in records
-        if re.fullmatch(IDENTITY, record)
+        name for records in stored.values() for name in records if re.fullmatch(IDENTITY, name)
     }
     for identity in sorted(names):
         copies: dict[str, Run] = {}
@@ -456,8 +444,8 @@ def agreed(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Run]:
         if not copies:
             yield Run(identity, "", _NOTHING, {}, state=State.STUCK, why=why, doubt=why)
             continue
-        run = max(copies.values(), key=lambda one: (_RANKS.get(one.state, 0), one.serial))
-        run = run._replace(serial=max(one.serial for one in copies.values()))
+        run = max(copies.values(), key=lambda copy: (_RANKS.get(copy.state, 0), copy.serial))
+        run = run._replace(serial=max(copy.serial for copy in copies.values()))
         others = [
             node
             for node in run.rollout.nodes
@@ -472,5 +460,5 @@ def agreed(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Run]:
 
 
 _RANKS = {State.UNDOING: 1, State.STUCK: 1, State.DONE: 2, State.UNDONE: 3}
-"""No single node can open a finished run again: an undo only begins when all have stored it."""
+"""No single node can reopen a finished run: an undo only begins when all nodes have stored it."""
 _NOTHING = Rollout((), (), Disruption.NONE)

@@ -1,8 +1,7 @@
 """Carries out a rollout, resumes it, or undoes it.
 
-At the first surprise, a run goes back. If a node is lost, it cannot: then it starts again what it has
-stopped, as far as that fences nobody, and stays open.
-"""
+At the first error, a run rolls back. If a node is lost, it cannot: then it restarts what it has stopped, as
+far as that fences nobody, and stays open."""
 
 from __future__ import annotations
 
@@ -57,7 +56,7 @@ _SURPRISES = (RefusedError, StoppedError)
 
 
 def runs(sessions: Sessions) -> list[Run]:
-    """Oldest first. A node whose records cannot be read counts as one that was not reached."""
+    """Returns all runs, oldest first. A node whose records cannot be read counts as not reached."""
     stored = {}
     for name in sessions:
         with suppress(RefusedError, LoadError):
@@ -75,31 +74,33 @@ def carry_out(
     rollout: Rollout,
     sessions: Sessions,
     accepted: Accepted,
-    tell: Tell,
+    notify: Tell,
     verify: Callable[[], str],
 ) -> Outcome:
-    """The rollout has just passed the gate. `verify` returns why the change must not stay, or nothing."""
+    """Runs a rollout that has just passed the gate. `verify` returns any reason to roll it back."""
     identity = f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-all-{os.urandom(2).hex()}"
     rollout = narrowed(rollout, sessions.reached(sessions))
-    watch = Watch(sessions, rollout.nodes, accepted, tell)
+    monitor = Watch(sessions, rollout.nodes, accepted, notify)
     try:
         refuse(_unfinished(sessions))
-        quorate = any(node.quorate for node in watch.poll().nodes.values())
+        quorate = any(node.quorate for node in monitor.poll().nodes.values())
         actions = flattened(rollout.actions)
         names = (action.name for action in actions if isinstance(action, SetProperty))
-        properties = {name: value_of(watch, name) for name in names}
+        properties = {name: value_of(monitor, name) for name in names}
     except RefusedError as error:
         return Outcome("", State.REFUSED, str(error))
     run = Run(identity, title, rollout, properties, quorate=quorate)
-    return _forward(Walk(run, sessions, accepted, tell), verify)
+    return _forward(Walk(run, sessions, accepted, notify), verify)
 
 
-def resume(run: Run, sessions: Sessions, accepted: Accepted, tell: Tell) -> Outcome:
+def resume(run: Run, sessions: Sessions, accepted: Accepted, notify: Tell) -> Outcome:
     """Continues in the direction in which the run was going."""
     if why := _hindrance(run, sessions) or f"it is {run.state.value}" * (not run.open):
         return Outcome(run.identity, State.REFUSED, why)
-    walk = Walk(run, sessions, accepted, tell)
-    return _backward(walk, run.why) if run.state is State.UNDOING else _forward(walk, lambda: "")
+    runner = Walk(run, sessions, accepted, notify)
+    return (
+        _backward(runner, run.why) if run.state is State.UNDOING else _forward(runner, lambda: "")
+    )
 
 
 def predict_undo(run: Run, sessions: Sessions) -> Prediction:
@@ -117,17 +118,17 @@ def predict_undo(run: Run, sessions: Sessions) -> Prediction:
     for number, action, _ in every(tasks):
         if isinstance(action, Install) and number not in run.backward.done:
             sessions.ask_all(action.nodes, "untouched", run.identity, number, action.path)
-    return gate.whole(tasks, run.identity)
+    return gate.whole_run(tasks, run.identity)
 
 
-def take_back(run: Run, sessions: Sessions, accepted: Accepted, tell: Tell) -> Outcome:
+def take_back(run: Run, sessions: Sessions, accepted: Accepted, notify: Tell) -> Outcome:
     """Undoes a run whose undo has just passed the gate."""
-    walk = Walk(run, sessions, accepted, tell)
+    runner = Walk(run, sessions, accepted, notify)
     try:
-        walk.save(needed=not run.open, state=State.UNDOING)
+        runner.save(needed=not run.open, state=State.UNDOING)
     except RefusedError as error:
         return Outcome(run.identity, State.REFUSED, str(error))
-    return _backward(walk, "")
+    return _backward(runner, "")
 
 
 def _unfinished(sessions: Sessions) -> Iterator[str]:
@@ -135,58 +136,63 @@ def _unfinished(sessions: Sessions) -> Iterator[str]:
 
 
 def _hindrance(run: Run, sessions: Sessions) -> str:
-    """A node that is missing may have the latest record."""
+    """Returns why a run cannot be resumed or undone. A missing node may have the latest record."""
     missing = [node for node in run.rollout.nodes if not sessions.reached([node])]
     if run.doubt or not missing:
         return run.doubt
     return "; ".join((f"{listed(missing)} cannot be reached", *_left(run)))
 
 
-def _forward(walk: Walk, verify: Callable[[], str]) -> Outcome:
+def _forward(runner: Walk, verify: Callable[[], str]) -> Outcome:
     with DeferSignals():
         try:
-            walk.save()
-            walk.through(tasks_of(walk.run.rollout))
+            runner.save()
+            runner.run_tasks(tasks_of(runner.run.rollout))
             refuse(filter(None, [verify()]))
         except _SURPRISES as error:
             why = str(error)
         else:
-            return _ended(walk, State.DONE, "")
-    if _lacks_node(walk) and walk.run.forward.begun:
-        return _given_up(walk, why)
-    walk.tell(f"going back: {why}")
-    return _backward(walk, why)
+            return _ended(runner, State.DONE, "")
+    if _lacks_node(runner) and runner.run.forward.begun:
+        return _given_up(runner, why)
+    runner.notify(f"going back: {why}")
+    return _backward(runner, why)
 
 
 def _backward(failed: Walk, cause: str) -> Outcome:
-    # A new walk, so that the failures that ended the old one do not end this one.
+    # A new runner, so that the failures that ended the old one do not end this one.
     run = failed.run._replace(why=cause)
-    walk, tasks = Walk(run, failed.sessions, failed.watch.accepted, failed.tell), run.undo_tasks
+    runner, tasks = (
+        Walk(run, failed.sessions, failed.monitor.accepted, failed.notify),
+        run.undo_tasks,
+    )
     with DeferSignals():
         try:
-            walk.save(state=State.UNDOING)
+            runner.save(state=State.UNDOING)
             if tasks:
-                walk.watch.poll()
-            walk.through(tasks)
-            walk.release()
+                runner.monitor.poll()
+            runner.run_tasks(tasks)
+            runner.release()
         except _SURPRISES as error:
             why = "; ".join(filter(None, (run.why, f"cannot go back: {error}")))
             interrupted = isinstance(error, StoppedError)
         else:
-            return _ended(walk, State.UNDONE, "; ".join(filter(None, (run.why, *_lasting(run)))))
-    return _given_up(walk, why, final=not interrupted)
+            return _ended(runner, State.UNDONE, "; ".join(filter(None, (run.why, *_lasting(run)))))
+    return _given_up(runner, why, final=not interrupted)
 
 
-def _given_up(walk: Walk, why: str, *, final: bool = False) -> Outcome:
-    """The run stays open if there is more to do, or if a node is missing."""
+def _given_up(runner: Walk, why: str, *, final: bool = False) -> Outcome:
+    """Restarts what is stopped and ends the run. It stays open if work remains or a node is missing."""
     try:
         with DeferSignals():
-            walk.release()
+            runner.release()
     except _SURPRISES as error:
         final = False
         why = f"{why}; {error}" if str(error) not in why else why
-        why = "; ".join((why, *_left(walk.run)))
-    return _ended(walk, State.STUCK if final and not _lacks_node(walk) else walk.run.state, why)
+        why = "; ".join((why, *_left(runner.run)))
+    return _ended(
+        runner, State.STUCK if final and not _lacks_node(runner) else runner.run.state, why
+    )
 
 
 def _lasting(run: Run) -> Iterator[str]:
@@ -208,156 +214,154 @@ def _left(run: Run) -> Iterator[str]:
             )
 
 
-def _lacks_node(walk: Walk) -> bool:
-    return walk.sessions.reached(walk.run.rollout.nodes) != walk.run.rollout.nodes
+def _lacks_node(runner: Walk) -> bool:
+    return runner.sessions.reached(runner.run.rollout.nodes) != runner.run.rollout.nodes
 
 
-def _ended(walk: Walk, state: State, why: str) -> Outcome:
-    walk.watch.lenient = True
-    walk.save(state=state, why=why)
-    return Outcome(walk.run.identity, state, why)
-
-
-# Executes tasks in one direction, and keeps the record on all nodes up to date.
-#
-# A task that was begun but not finished is simply executed again: each judges by the real state.
+def _ended(runner: Walk, state: State, why: str) -> Outcome:
+    runner.monitor.lenient = True
+    runner.save(state=state, why=why)
+    return Outcome(runner.run.identity, state, why)
 
 
 class Walk:
-    """All methods raise RefusedError at the first surprise."""
+    """Executes tasks in one direction, and keeps the record on all nodes up to date. An unfinished task is
+    simply repeated, as each checks the real state. Methods raise RefusedError at the first error."""
 
-    def __init__(self, run: Run, sessions: Sessions, accepted: Accepted, tell: Tell) -> None:
+    def __init__(self, run: Run, sessions: Sessions, accepted: Accepted, notify: Tell) -> None:
         self.run = run
         self.sessions = sessions
-        self.tell = tell
-        self.watch = Watch(sessions, run.rollout.nodes, accepted, tell)
+        self.notify = notify
+        self.monitor = Watch(sessions, run.rollout.nodes, accepted, notify)
         self._alone: frozenset[str] = frozenset()
 
     @property
-    def back(self) -> bool:
+    def is_undoing(self) -> bool:
         return self.run.state is not State.RUNNING
 
     def save(self, *, needed: bool = False, **changes: Any) -> None:
-        """Unless it is `needed`, a full disk or a lost node must not prevent the way back."""
+        """Stores the record. Unless it is `needed`, a full disk or lost node must not stop a rollback."""
         run = self.run = self.run._replace(serial=self.run.serial + 1, **changes)
         try:
             self.sessions.ask_all(run.rollout.nodes, "save", run.identity, encode_record(run))
         except RefusedError:
-            if needed or not (self.back or self.watch.lenient):
+            if needed or not (self.is_undoing or self.monitor.lenient):
                 raise
 
-    def through(self, tasks: Iterable[Task]) -> None:
+    def run_tasks(self, tasks: Iterable[Task]) -> None:
         for task in tasks:
-            if not self.back:
+            if not self.is_undoing:
                 self._prepare(task)
-            self._do(task)
+            self._run_task(task)
 
     def release(self) -> None:
         """Starts what is still stopped, and ends standby and maintenance mode, in this order: a node may
         have resources that only maintenance mode keeps from starting a second time."""
-        self.watch.lenient = True
+        self.monitor.lenient = True
         try:
             for task in reversed(list(every(tasks_of(self.run.rollout)))):
                 if task.number in self.run.held:
                     self._leave(task)
         finally:
-            self.watch.lenient = False
+            self.monitor.lenient = False
 
     @property
     def _progress(self) -> Progress:
-        return self.run.backward if self.back else self.run.forward
+        return self.run.backward if self.is_undoing else self.run.forward
 
     def _mark(self, task: Task, field: str, **changes: Any) -> None:
         numbers = tuple(sorted({*getattr(self._progress, field), task.number}))
         progress = self._progress._replace(**{field: numbers})
-        changes["backward" if self.back else "forward"] = progress
+        changes["backward" if self.is_undoing else "forward"] = progress
         self.save(**changes)
 
-    def _begin(self, task: Task, what: str) -> None:
+    def _begin(self, task: Task, message: str) -> None:
         self._mark(task, "begun")
-        self.tell(what)
+        self.notify(message)
 
-    def _hold(self, task: Task, what: str, **changes: Any) -> None:
+    def _hold(self, task: Task, message: str, **changes: Any) -> None:
         self._mark(task, "begun", held=tuple({*self.run.held, task.number}), **changes)
-        self.tell(what)
+        self.notify(message)
 
     def _prepare(self, task: Task) -> None:
-        """Before anything stops. Only the first file can be checked: a later one may need it."""
-        for position, one in enumerate(t for t in every([task]) if isinstance(t.action, Install)):
-            assert isinstance(one.action, Install)
-            if one.number not in self._progress.begun:
-                steps.stage(self.watch, self.run.identity, one.number, one.action)
-                if not position and one is not task:
-                    steps.check(self.watch, self.run.identity, one.number, one.action)
+        """Stages the files before anything stops. Checks only the first, as later ones may need it."""
+        for position, file in enumerate(
+            sub for sub in every([task]) if isinstance(sub.action, Install)
+        ):
+            assert isinstance(file.action, Install)
+            if file.number not in self._progress.begun:
+                steps.stage(self.monitor, self.run.identity, file.number, file.action)
+                if not position and file is not task:
+                    steps.check(self.monitor, self.run.identity, file.number, file.action)
 
-    def _do(self, task: Task) -> None:
+    def _run_task(self, task: Task) -> None:
         if task.number in self._progress.done:
             return
         action = task.action
         if isinstance(action, (InMaintenance, OnStandby, WhileStopped)):
-            pending = [one for one in task.inner if one.number not in self._progress.done]
+            pending = [inner for inner in task.inner if inner.number not in self._progress.done]
             if pending or not task.inner:
                 self._enter(task)
-            for one in pending:
-                self._do(one)
+            for inner in pending:
+                self._run_task(inner)
             if task.number in self.run.held:
                 self._leave(task)
         elif isinstance(action, Install):
             self._install(task, action)
         else:
-            self._simple(task)
+            self._run_simple(task)
         self._mark(task, "done")
 
     def _install(self, task: Task, action: Install) -> None:
-        given = (self.watch, self.run.identity, task.number, action)
-        if self.back:
+        arguments = (self.monitor, self.run.identity, task.number, action)
+        if self.is_undoing:
             self._begin(task, f"restoring {action.path} on {listed(action.nodes)}")
-            steps.put_back(*given)
+            steps.put_back(*arguments)
         else:
-            steps.check(*given)
+            steps.check(*arguments)
             verb = "comparing" if action.keeps_text else "installing"
             self._begin(task, f"{verb} {action.path} on {listed(action.nodes)}")
-            steps.put(*given)
+            steps.put(*arguments)
 
-    def _admit(self, task: Task, *, patient: bool = False) -> Prediction:
-        undoing = self.run.identity * self.back
-        return self.watch.admit(lambda gate: gate.tasks([task], undoing), patient=patient)
+    def _pass_gate(self, task: Task, *, patient: bool = False) -> Prediction:
+        undoing = self.run.identity * self.is_undoing
+        return self.monitor.pass_gate(lambda gate: gate.tasks([task], undoing), patient=patient)
 
-    def _simple(self, task: Task) -> None:
-        action, watch = task.action, self.watch
-        status = watch.poll()
+    def _run_simple(self, task: Task) -> None:
+        action, monitor = task.action, self.monitor
+        status = monitor.poll()
         if isinstance(action, (Require, Expect)):
-            refuse(gate.unmet_conditions([action], (), watch.access, status))
+            refuse(gate.unmet_conditions([action], (), monitor.access, status))
         elif isinstance(action, Reload):
             actions = flattened(self.run.rollout.actions)
             changed = frozenset(
                 node for action in actions if isinstance(action, Install) for node in action.nodes
             )
-            nodes = steps.to_reload(watch, action.node, changed)
-            self._admit(task)
+            nodes = steps.to_reload(monitor, action.node, changed)
+            self._pass_gate(task)
             self._begin(task, "reloading corosync")
-            steps.reload(watch, nodes)
+            steps.reload(monitor, nodes)
         elif isinstance(action, Start):
             refuse(gate.start_objections(status, action))
-            self._admit(task)
+            self._pass_gate(task)
             self._begin(task, f"starting {listed(action.units)} on {listed(action.nodes)}")
-            steps.start(watch, action)
+            steps.start(monitor, action)
         elif isinstance(action, SetProperty):
             before = self.run.properties.get(action.name, "")
-            value = before if self.back else action.value
-            if steps.value_of(watch, action.name) not in (before, action.value):
+            value = before if self.is_undoing else action.value
+            if steps.value_of(monitor, action.name) not in (before, action.value):
                 raise RefusedError(f"somebody else has changed {action.name}")
             self._begin(task, f"setting {action.name} to {value or 'its default'}")
-            steps.set_property(watch, action.name, value)
+            steps.set_property(monitor, action.name, value)
         elif isinstance(action, Execute):
-            command = action.undo if self.back else action.do
-            self._admit(task)
+            command = action.undo if self.is_undoing else action.do
+            self._pass_gate(task)
             self._begin(task, f"running {sh('{}', command)} on {listed(action.nodes)}")
             for node in action.nodes:
-                self._execute(node, command, () if self.back else action.undo)
+                self._execute(node, command, () if self.is_undoing else action.undo)
 
     def _execute(self, node: str, command: Argv, undo: Argv) -> None:
-        """A change of the network may cut our connection; the node then undoes it."""
+        """Runs a command. If a change of the network cuts the connection, the node undoes it."""
         cuts_off = undo[:1] == ("ip",)
         if cuts_off:
             self.sessions.ask(node, "arm", UNDO, undo)
@@ -368,44 +372,43 @@ class Walk:
                 self.sessions.ask(node, "disarm", UNDO)
 
     def _enter(self, task: Task) -> None:
-        action, watch = task.action, self.watch
+        action, monitor = task.action, self.monitor
         if isinstance(action, WhileStopped):
-            watch.idle(action.nodes)
-            self._alone = self._admit(task, patient=True).alone
-            refuse(gate.stop_objections(watch.latest, action))
-            refuse(gate.start_objections(watch.latest, action))
-            refuse(gate.watchdog_objections(watch.access, watch.latest, action))
+            monitor.wait_idle(action.nodes)
+            self._alone = self._pass_gate(task, patient=True).alone
+            refuse(gate.stop_objections(monitor.latest, action))
+            refuse(gate.start_objections(monitor.latest, action))
+            refuse(gate.watchdog_objections(monitor.access, monitor.latest, action))
             self._hold(task, f"stopping {listed(action.units[::-1])} on {listed(action.nodes)}")
-            steps.stop(watch, action)
+            steps.stop(monitor, action)
         elif isinstance(action, OnStandby):
-            watch.idle([action.node])
-            self._admit(task, patient=True)
+            monitor.wait_idle([action.node])
+            self._pass_gate(task, patient=True)
             self._hold(task, f"putting {action.node} on standby")
-            steps.begin_standby(watch, action.node)
-        elif self._frozen(task) and watch.poll().pacemaker() is None:
+            steps.begin_standby(monitor, action.node)
+        elif self._left_in_maintenance(task) and monitor.poll().pacemaker() is None:
             self._mark(task, "begun")
         else:
-            watch.idle(watch.nodes)
+            monitor.wait_idle(monitor.nodes)
             held = task.number in self.run.held
-            before = self.run.maintenance if held else steps.value_of(watch, MAINTENANCE)
+            before = self.run.maintenance if held else steps.value_of(monitor, MAINTENANCE)
             self._hold(task, "turning maintenance mode on", maintenance=before)
-            steps.begin_maintenance(watch)
+            steps.begin_maintenance(monitor)
 
-    def _frozen(self, task: Task) -> bool:
-        """Returns whether an earlier attempt got beyond the start of maintenance mode, and not to its
-        end."""
+    def _left_in_maintenance(self, task: Task) -> bool:
+        """Returns whether an earlier attempt began a task in maintenance mode, and left the mode on."""
         begun = {*self.run.forward.begun, *self.run.backward.begun}
-        return task.number in self.run.held and any(one.number in begun for one in task.inner)
+        return task.number in self.run.held and any(inner.number in begun for inner in task.inner)
 
     def _leave(self, task: Task) -> None:
         action = task.action
         if isinstance(action, WhileStopped):
-            self.tell(f"starting {listed(action.units)} on {listed(action.nodes)}")
-            steps.start(self.watch, action, alone=bool(self._alone))
+            self.notify(f"starting {listed(action.units)} on {listed(action.nodes)}")
+            steps.start(self.monitor, action, alone=bool(self._alone))
         elif isinstance(action, OnStandby):
-            self.tell(f"bringing {action.node} back online")
-            steps.end_standby(self.watch, action.node)
+            self.notify(f"bringing {action.node} back online")
+            steps.end_standby(self.monitor, action.node)
         elif isinstance(action, InMaintenance):
-            self.tell("restoring the earlier maintenance mode")
-            steps.end_maintenance(self.watch, self.run.maintenance)
-        self.save(held=tuple(one for one in self.run.held if one != task.number))
+            self.notify("restoring the earlier maintenance mode")
+            steps.end_maintenance(self.monitor, self.run.maintenance)
+        self.save(held=tuple(held for held in self.run.held if held != task.number))

@@ -1,4 +1,4 @@
-"""The single steps of a rollout, and the watch over the cluster between them."""
+"""The single steps of a rollout, and the monitoring of the cluster between them."""
 
 from __future__ import annotations
 
@@ -44,18 +44,20 @@ from hadoctor.repair.step import FILE
 from hadoctor.scheduler.status import MAINTENANCE, PROPERTIES
 
 PATIENCE = 90.0
-"""Seconds for a condition while the cluster does nothing."""
+"""Seconds to wait for a condition while the cluster does nothing."""
 ATTRIBUTES = 45.0
 """Seconds for agents to set their attributes again; longer than the usual delay of ping's."""
 Obstacles = Callable[[ClusterStatus], Iterable[str]]
 
 
 class Watch:
+    """Polls the nodes of a rollout, waits for states, and raises RefusedError at a loss or failure."""
+
     def __init__(
-        self, sessions: Sessions, nodes: tuple[str, ...], accepted: Accepted, tell: Tell
+        self, sessions: Sessions, nodes: tuple[str, ...], accepted: Accepted, notify: Tell
     ) -> None:
         self.sessions, self.access = sessions, sessions.access
-        self.nodes, self.accepted, self.tell = nodes, accepted, tell
+        self.nodes, self.accepted, self.notify = nodes, accepted, notify
         self.lenient = False
         """Whether to carry on without lost nodes and despite failures, as a clean-up must."""
         self.latest = ClusterStatus({}, {})
@@ -65,25 +67,27 @@ class Watch:
         self.latest = poll(self.access, self.nodes)
         if not self.lenient:
             refuse(self.latest.lost.values())
-            self._no_new_failure(self.latest)
+            self._refuse_new_failures(self.latest)
         return self.latest
 
-    def until(self, obstacles: Obstacles, times: int = 1) -> ClusterStatus:
-        def first() -> str:
+    def wait_until(self, obstacles: Obstacles, times: int = 1) -> ClusterStatus:
+        def obstacle() -> str:
             return next(iter(obstacles(self.poll())), "")
 
-        if why := wait(first, PATIENCE, self.tell, times=times, progressing=self._at_work):
+        if why := wait(obstacle, PATIENCE, self.notify, times=times, progressing=self._is_busy):
             refuse([f"gave up waiting: {why}"])
         return self.latest
 
-    def idle(
+    def wait_idle(
         self, excused: Collection[str] = (), obstacles: Obstacles = lambda _: ()
     ) -> ClusterStatus:
-        return self.until(lambda now: (*obstacles(now), *gate.unsettled(now, excused)), times=2)
+        return self.wait_until(
+            lambda status: (*obstacles(status), *gate.unsettled(status, excused)), times=2
+        )
 
-    def admit(self, predict: Callable[[Gate], Prediction], *, patient: bool) -> Prediction:
-        """Passes the next step through the gate, by the latest status. If it would do more harm than
-        the user has accepted, a `patient` step waits: agents set attributes, and replicas catch up."""
+    def pass_gate(self, predict: Callable[[Gate], Prediction], *, patient: bool) -> Prediction:
+        """Passes the next step through the gate. If it would do more harm than the user has accepted, a
+        `patient` step waits for agents to set attributes and for replicas to catch up."""
         prediction = predict(Gate(self.access, self.nodes, self.latest))
 
         def harm() -> str:
@@ -93,23 +97,23 @@ class Watch:
             unplanned = [f"the next step would cause: {'; '.join(texts)}"] * bool(texts)
             return next(iter((*prediction.objections, *unplanned)), "")
 
-        def again() -> str:
+        def predict_again() -> str:
             nonlocal prediction
             prediction = predict(Gate(self.access, self.nodes, self.poll()))
             return harm()
 
         if harm() and patient:
             replica = any(loss.kind is LossKind.PRIMARY for loss in prediction.losses)
-            wait(again, CATCH_UP if replica else ATTRIBUTES, self.tell)
+            wait(predict_again, CATCH_UP if replica else ATTRIBUTES, self.notify)
         refuse(filter(None, [harm()]))
         return prediction
 
-    def _at_work(self) -> bool:
+    def _is_busy(self) -> bool:
         answers = (node.pacemaker for node in self.latest.nodes.values())
-        states = {seen.controller for seen in answers if isinstance(seen, PacemakerStatus)}
+        states = {polled.controller for polled in answers if isinstance(polled, PacemakerStatus)}
         return "S_TRANSITION_ENGINE" in states
 
-    def _no_new_failure(self, status: ClusterStatus) -> None:
+    def _refuse_new_failures(self, status: ClusterStatus) -> None:
         answer = status.pacemaker()
         if answer is None or not answer[1].cluster.dc:
             return
@@ -123,18 +127,16 @@ class Watch:
 
 
 START_LIMIT = 600.0
-"""Seconds; SBD may delay a start by some minutes."""
-
-# Files are staged and checked on all nodes, and only then replaced on each.
+"""Seconds for a unit to start; SBD may delay a start by some minutes."""
 
 
-def stage(watch: Watch, identity: str, number: int, action: Install) -> None:
-    """Puts the new version into the folder of the run, and changes nothing else."""
-    sessions, content = watch.sessions, action.content
+def stage(monitor: Watch, identity: str, number: int, action: Install) -> None:
+    """Puts the new version into the run's folder. No file is replaced until all nodes have checked it."""
+    sessions, content = monitor.sessions, action.content
     if isinstance(content, Edited):
         sessions.ask_all(action.nodes, "stage", identity, number, content.after)
     elif isinstance(content, Copied):
-        origin = source(action, content.sources, watch.access, watch.poll())
+        origin = source(action, content.sources, monitor.access, monitor.poll())
         if origin is None:
             raise RefusedError(f"no node on which corosync runs has a different {action.path}")
         if action.path in TEXTS:
@@ -143,35 +145,35 @@ def stage(watch: Watch, identity: str, number: int, action: Install) -> None:
                 raise RefusedError(f"{origin} sent an invalid answer")
             sessions.ask_all(action.nodes, "stage", identity, number, text)
         else:
-            _fetch(watch, action.nodes, (identity, number), origin, action.path)
+            _fetch(monitor, action.nodes, (identity, number), origin, action.path)
     else:
         sessions.ask(content.maker, "make_key", identity, number)
         others = tuple(node for node in action.nodes if node != content.maker)
-        _fetch(watch, others, (identity, number), content.maker, staged(identity, number))
+        _fetch(monitor, others, (identity, number), content.maker, staged(identity, number))
 
 
-def check(watch: Watch, identity: str, number: int, action: Install) -> None:
+def check(monitor: Watch, identity: str, number: int, action: Install) -> None:
     if isinstance(action.content, Edited):
-        watch.sessions.ask_all(action.nodes, "holds", action.path, action.content[:])
+        monitor.sessions.ask_all(action.nodes, "holds", action.path, action.content[:])
     if action.check:
-        watch.sessions.ask_all(action.nodes, "check", identity, number, action.check, FILE)
+        monitor.sessions.ask_all(action.nodes, "check", identity, number, action.check, FILE)
 
 
-def put(watch: Watch, identity: str, number: int, action: Install) -> None:
+def put(monitor: Watch, identity: str, number: int, action: Install) -> None:
     mode = 0o644 if action.path in TEXTS else 0o400
-    watch.sessions.ask_all(action.nodes, "put", identity, number, action.path, mode)
+    monitor.sessions.ask_all(action.nodes, "put", identity, number, action.path, mode)
 
 
-def put_back(watch: Watch, identity: str, number: int, action: Install) -> None:
-    for question in ("untouched", "put_back"):
-        watch.sessions.ask_all(action.nodes, question, identity, number, action.path)
+def put_back(monitor: Watch, identity: str, number: int, action: Install) -> None:
+    for call in ("untouched", "put_back"):
+        monitor.sessions.ask_all(action.nodes, call, identity, number, action.path)
 
 
 def _fetch(
-    watch: Watch, nodes: tuple[str, ...], task: tuple[str, int], origin: str, path: str
+    monitor: Watch, nodes: tuple[str, ...], task: tuple[str, int], origin: str, path: str
 ) -> None:
     """Lets each node get the key with its own ssh."""
-    world = watch.access.world(origin)
+    world = monitor.access.world(origin)
     key, settings = world.on_node(key_summary, path), running(world)
     if isinstance(key, Unknown) or not key.digest:
         raise RefusedError(f"{origin} has no usable key in {path}")
@@ -179,70 +181,70 @@ def _fetch(
     if not isinstance(settings, Unknown) and settings.own:
         addresses += settings.addresses(settings.own).values()
     place = (origin, path, addresses[:ADDRESSES_MAX])
-    watch.sessions.ask_all(nodes, "fetch_key", *task, place, key.digest)
+    monitor.sessions.ask_all(nodes, "fetch_key", *task, place, key.digest)
 
 
-# Daemons
-
-
-def stop(watch: Watch, action: WhileStopped) -> None:
+def stop(monitor: Watch, action: WhileStopped) -> None:
     """Stops each unit on all of the nodes before the next one."""
     # Unless Pacemaker keeps running elsewhere, it must find all nodes.
-    whole = set(watch.latest.running(PACEMAKER)) <= set(action.nodes)
-    members = len(watch.nodes) if whole else 2
-    watch.sessions.ask_all(action.nodes, "arm_start", action.units, members)
+    full_stop = set(monitor.latest.running(PACEMAKER)) <= set(action.nodes)
+    members = len(monitor.nodes) if full_stop else 2
+    monitor.sessions.ask_all(action.nodes, "arm_start", action.units, members)
     for unit in reversed(action.units):
         if unit == COROSYNC:
-            refuse(gate.stop_objections(watch.latest, action))
-            refuse(_running(action, (PACEMAKER, DLM), watch.latest))
+            refuse(gate.stop_objections(monitor.latest, action))
+            refuse(_running(action, (PACEMAKER, DLM), monitor.latest))
             # Pacemaker may have taken long to stop, and a vote may be gone by now.
-            refuse(Gate(watch.access, watch.nodes, watch.latest).stop_of_corosync(action.nodes))
-        watch.sessions.execute(action.nodes, ("systemctl", "stop", unit), LONGEST)
-        watch.until(partial(_running, action, (unit,)))
+            refuse(
+                Gate(monitor.access, monitor.nodes, monitor.latest).stop_of_corosync(action.nodes)
+            )
+        monitor.sessions.execute(action.nodes, ("systemctl", "stop", unit), LONGEST)
+        monitor.wait_until(partial(_running, action, (unit,)))
 
 
-def start(watch: Watch, action: Start | WhileStopped, *, alone: bool = False) -> None:
+def start(monitor: Watch, action: Start | WhileStopped, *, alone: bool = False) -> None:
     """Starts the units. Pacemaker only starts on nodes that have joined the cluster. If they will stay
-    `alone`, it is left to the service that waits for that."""
-    sessions, nodes = watch.sessions, watch.sessions.reached(action.nodes)
+    `alone`, the fallback service on each node starts it once they have joined."""
+    sessions, nodes = monitor.sessions, monitor.sessions.reached(action.nodes)
     for unit in action.units:
         if unit == PACEMAKER and alone:
             return
         if unit == PACEMAKER:
-            refuse(gate.start_objections(watch.until(partial(_apart, action)), action))
+            refuse(gate.start_objections(monitor.wait_until(partial(_apart, action)), action))
         # Fails for a unit that is not loaded.
         with suppress(RefusedError):
             sessions.execute(nodes, ("systemctl", "reset-failed", unit))
         sessions.execute(nodes, ("systemctl", "start", unit), START_LIMIT)
     if PACEMAKER in action.units:
-        watch.idle(obstacles=lambda now: _apart(action, now) or gate.offline(now, nodes))
+        monitor.wait_idle(
+            obstacles=lambda status: _apart(action, status) or gate.offline(status, nodes)
+        )
     elif not alone:
-        watch.until(partial(_apart, action))
+        monitor.wait_until(partial(_apart, action))
     sessions.ask_all(nodes, "disarm", START)
 
 
-def to_reload(watch: Watch, first: str, changed: frozenset[str]) -> list[str]:
-    """Returns one node of each partition to reload. `changed`: the nodes with new files; one that has
-    restarted meanwhile may be on its own."""
-    status = watch.latest
+def to_reload(monitor: Watch, first: str, changed: frozenset[str]) -> list[str]:
+    """Returns one node per partition. A `changed` node that has restarted may be on its own."""
+    status = monitor.latest
     chosen: list[str] = []
     for name in (first, *sorted(changed)):
         if name in status.running(COROSYNC) and status.partition(name).isdisjoint(chosen):
-            refuse(gate.reload_objections(watch.access, status, name))
+            refuse(gate.reload_objections(monitor.access, status, name))
             chosen.append(name)
     return chosen
 
 
-def reload(watch: Watch, nodes: list[str]) -> None:
-    before = node_health(watch.access, watch.poll())
+def reload(monitor: Watch, nodes: list[str]) -> None:
+    before = node_health(monitor.access, monitor.poll())
 
-    def weaker(status: ClusterStatus) -> Iterator[str]:
-        losses = node_losses(before, node_health(watch.access, status))
+    def member_losses(status: ClusterStatus) -> Iterator[str]:
+        losses = node_losses(before, node_health(monitor.access, status))
         return (loss.text for loss in losses if loss.kind is LossKind.MEMBER)
 
     for name in nodes:
-        watch.sessions.execute([name], ("corosync-cfgtool", "-R"))
-    watch.until(weaker, times=3)
+        monitor.sessions.execute([name], ("corosync-cfgtool", "-R"))
+    monitor.wait_until(member_losses, times=3)
 
 
 def _running(action: WhileStopped, units: tuple[str, ...], status: ClusterStatus) -> Iterator[str]:
@@ -257,12 +259,8 @@ def _apart(action: Start | WhileStopped, status: ClusterStatus) -> list[str]:
     return list(gate.apart(status, action.nodes))
 
 
-# Settings in Pacemaker; each function goes by the latest status of the watch.
-
-
-def value_of(watch: Watch, name: str) -> str:
-    """Returns the value of a property; empty if it is not set."""
-    cib = live_cib(watch.access.world(_pacemaker_node(watch)))
+def value_of(monitor: Watch, name: str) -> str:
+    cib = live_cib(monitor.access.world(_pacemaker_node(monitor)))
     if isinstance(cib, Unknown):
         raise RefusedError(cib.why)
     try:
@@ -275,48 +273,48 @@ def value_of(watch: Watch, name: str) -> str:
     return "".join(values)
 
 
-def set_property(watch: Watch, name: str, value: str) -> None:
+def set_property(monitor: Watch, name: str, value: str) -> None:
     change = (f"--update={value}",) if value else ("--delete",)
     command = ("crm_attribute", "--type", "crm_config", "--name", name, *change)
-    watch.sessions.execute([_pacemaker_node(watch)], command)
+    monitor.sessions.execute([_pacemaker_node(monitor)], command)
 
 
-def begin_maintenance(watch: Watch) -> None:
-    if any(_managing(watch.latest)):
-        set_property(watch, MAINTENANCE, "true")
-        watch.idle(watch.nodes, _managing)
+def begin_maintenance(monitor: Watch) -> None:
+    if any(_managing(monitor.latest)):
+        set_property(monitor, MAINTENANCE, "true")
+        monitor.wait_idle(monitor.nodes, _managing)
 
 
-def end_maintenance(watch: Watch, before: str) -> None:
+def end_maintenance(monitor: Watch, before: str) -> None:
     """Restores the earlier value, unless the cluster would then fence a node or do unplanned harm."""
-    watch.poll()
-    if value_of(watch, MAINTENANCE) != before:
-        watch.admit(Gate.end_of_maintenance, patient=True)
-        set_property(watch, MAINTENANCE, before)
-    if not watch.lenient:
-        watch.idle()
+    monitor.poll()
+    if value_of(monitor, MAINTENANCE) != before:
+        monitor.pass_gate(Gate.end_of_maintenance, patient=True)
+        set_property(monitor, MAINTENANCE, before)
+    if not monitor.lenient:
+        monitor.wait_idle()
 
 
-def begin_standby(watch: Watch, node: str) -> None:
+def begin_standby(monitor: Watch, node: str) -> None:
     """Begins a standby that lasts until Pacemaker restarts on the node, or the node loses hadoctor."""
-    if node in watch.latest.running(PACEMAKER):
-        name = watch.latest.uname(node)
-        watch.sessions.ask(node, "arm", ONLINE, cib_patch.online_command(name))
-        watch.sessions.execute([_pacemaker_node(watch, node)], cib_patch.standby_command(name))
-        watch.idle([node], partial(_occupied, node))
+    if node in monitor.latest.running(PACEMAKER):
+        name = monitor.latest.uname(node)
+        monitor.sessions.ask(node, "arm", ONLINE, cib_patch.online_command(name))
+        monitor.sessions.execute([_pacemaker_node(monitor, node)], cib_patch.standby_command(name))
+        monitor.wait_idle([node], partial(_occupied, node))
 
 
-def end_standby(watch: Watch, node: str) -> None:
-    if watch.poll().running(PACEMAKER):
-        online = cib_patch.online_command(watch.latest.uname(node))
-        watch.sessions.execute([_pacemaker_node(watch, node)], online)
-    watch.sessions.ask(node, "disarm", ONLINE)
-    if not watch.lenient:
-        watch.idle(obstacles=lambda now: gate.offline(now, [node]))
+def end_standby(monitor: Watch, node: str) -> None:
+    if monitor.poll().running(PACEMAKER):
+        online = cib_patch.online_command(monitor.latest.uname(node))
+        monitor.sessions.execute([_pacemaker_node(monitor, node)], online)
+    monitor.sessions.ask(node, "disarm", ONLINE)
+    if not monitor.lenient:
+        monitor.wait_idle(obstacles=lambda status: gate.offline(status, [node]))
 
 
-def _pacemaker_node(watch: Watch, *avoid: str) -> str:
-    answer = watch.latest.pacemaker(avoid)
+def _pacemaker_node(monitor: Watch, *avoid: str) -> str:
+    answer = monitor.latest.pacemaker(avoid)
     if answer is None:
         raise RefusedError("Pacemaker does not answer on any node")
     return answer[0]
