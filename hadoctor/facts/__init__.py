@@ -1,11 +1,13 @@
-"""Facts: what is known about a node or an input. Each kind is a type; its value is either known or `Unknown`,
-with the reason.
+"""Facts: what is known about a node or an input. Each kind of fact is a type. Its value is either known, or
+`Unknown` with the reason. A kind with a static method `derived` is computed from other facts, once for all
+rules that need it.
 
-* `node` has the kinds that only a node can supply.
-* `subject` is one input with its facts; `groups` decides which inputs are checked together, `fleet` and
-  `peers` are facts about several of them.
-* A kind with a function `derived` is computed from other facts, once for all rules that need it.
-"""
+* `node` has the kinds that only a node can supply; `kinds` and `interfaces` have those that files supply.
+* `subject` is one input with its facts, and `groups` decides which inputs are checked together.
+* `peers` combines the nodes of one cluster, and `compared` declares how their facts are compared.
+* `reasons` says why resources are stopped.
+* `logs` reads logs.
+* `serialize` and `wire` convert facts and messages to JSON and back."""
 
 from __future__ import annotations
 
@@ -16,12 +18,12 @@ from typing import Any, NamedTuple, TypeVar, cast
 T = TypeVar("T")
 
 OF_NODES = "hadoctor.facts.node."
-"""Where the kinds of facts are defined that only a node can supply."""
+"""The prefix of the modules that define the facts that only a node can supply."""
 NEEDS_NODE = "needs the node: run 'hadoctor diagnose' there, or check its saved facts"
 
 
 class Missing(Enum):
-    """Why a fact is unknown. Code uses these kinds; the texts in `why` are for people."""
+    """The reason why a fact is unknown, for code to test. `Unknown.why` has the text for people."""
 
     NO_FILE = "no file"
     NOT_A_FILE = "not a file"
@@ -48,13 +50,13 @@ class Unknown(NamedTuple):
 
 
 class Facts:
-    """An immutable set of facts by kind. A kind with a function `derived` is computed from the
-    others, once, when it is first requested."""
+    """An immutable set of facts, looked up by their type (their kind). A kind with a static method
+    `derived` is computed from the others, once, when it is first requested."""
 
     def __init__(self, known: dict[type, Any], foreign: frozenset[type] = frozenset()) -> None:
         self._known = known
         self.foreign = foreign
-        """The kinds that this kind of input cannot have."""
+        """The kinds of facts that do not apply to this type of input."""
         self._derived: dict[type, Any] = {}
 
     def get(self, kind: type[T]) -> T | Unknown:
@@ -65,31 +67,36 @@ class Facts:
         if derived is not None:
             if kind not in self._derived:
                 self._derived[kind] = derived(self)
-            made: T | Unknown = self._derived[kind]
-            return made
+            computed: T | Unknown = self._derived[kind]
+            return computed
         return _absent(cast(type, kind))
 
     def applies_to(self, kind: type) -> bool:
-        """Returns whether this kind of input can have such a fact at all. If not, rules that need it do not
-        apply and are not counted as skipped."""
+        """Returns whether this type of input can have such a fact at all. If not, rules that need the fact
+        do not apply and are not counted as skipped."""
         return kind not in self.foreign
 
     def with_(self, known: dict[type, Any]) -> Facts:
+        """Returns a copy in which the facts in `known` are added or replaced."""
         return Facts({**self._known, **known}, self.foreign)
 
     def without(self, *kinds: type) -> Facts:
-        """The same facts, for an input that cannot have those kinds."""
+        """Returns a copy in which these kinds of facts do not apply to the input."""
         return Facts(self._known, self.foreign | set(kinds))
 
     def merged(self, other: Facts) -> Facts:
-        """Both sets of facts combined; a fact is known if either set knows it."""
+        """Returns both sets of facts combined. A fact is known if either set knows it."""
         known = {**other._known, **self._known}
-        known.update({k: v for k, v in other._known.items() if isinstance(known[k], Unknown)})
+        known.update(
+            {kind: fact for kind, fact in other._known.items() if isinstance(known[kind], Unknown)}
+        )
         return Facts(known, self.foreign & other.foreign)
 
 
 @cache
 def _absent(kind: type) -> Unknown:
-    of_node = kind.__module__.startswith(OF_NODES)
-    why = getattr(kind, "ABSENT", NEEDS_NODE if of_node else "not among the inputs")
+    """Returns the `Unknown` for a fact that no input supplied. A kind can give the reason in its attribute
+    `ABSENT`."""
+    needs_node = kind.__module__.startswith(OF_NODES)
+    why = getattr(kind, "ABSENT", NEEDS_NODE if needs_node else "not among the inputs")
     return Unknown(why, Missing.NOT_GIVEN)

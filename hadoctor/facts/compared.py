@@ -1,9 +1,9 @@
-"""How the record of a fact is compared with that of another node, or of another day.
+"""Declares how a fact is compared with the same fact from another node or another day.
 
-Every field of every fact is compared unless its record says otherwise with `@compared`. None and
-Unknown are not compared, and neither are floats, which are measurements. A record without
-`@compared` is named after its class, and its integers are left out, as most of them are counters.
-"""
+Facts and their parts are records (named tuples). Every field is compared unless the record says otherwise
+with `@compared`. None and Unknown are not compared, and neither are floats, which are measurements. A
+record without `@compared` is named after its class, and its integers are left out, as most of them are
+counters."""
 
 from __future__ import annotations
 
@@ -15,42 +15,48 @@ Record = TypeVar("Record", bound=type)
 
 
 class Topic(Flag):
-    """The symptoms that a difference may have a part in."""
+    """The areas in which a difference may cause symptoms."""
 
     NONE = 0
     NETWORK = 1
     DAEMONS = 2
     RESOURCES = 4
-    """Including fence devices."""
+    """Resources, including fence devices."""
 
 
 class Nature(IntEnum):
+    """Whether a field is expected to differ between nodes or over time."""
+
     SETTING = 0
     """Equal on all nodes, and from day to day."""
     OWN = 1
-    """Each node has its own, and keeps it."""
+    """Different on each node but constant over time, such as the host name."""
     STATE = 2
-    """How the node is doing. It differs because of a fault, and so is not its cause."""
+    """The health of the node. A difference is the result of a fault, not its cause."""
     VARYING = 3
-    """Counters, times, logs, and all that depends on where resources run."""
+    """Counters, times, logs, and everything that depends on where resources run."""
 
 
 class Field(NamedTuple):
+    """How one field of a record is compared and described."""
+
     words: str = ""
-    """What people call it. For a collection, `{}` is replaced by each key or element."""
+    """The label in reports. For a collection, `{}` is replaced by each key or element."""
     nature: Nature = Nature.SETTING
     topic: Topic | None = None
-    """By default that of the record."""
+    """None to use the topic of the record."""
     read: Callable[[Any], object] | None = None
-    """Turns the value into what is compared. Under a name that is not a field's, it gets the
-    whole record."""
+    """Converts the field's value into the value to compare. If it is declared under a name that is not a
+    field of the record, it receives the whole record."""
     partial: bool = False
-    """Whether an entry that the collection lacks may still exist."""
+    """Whether the collection may be incomplete, so that a missing entry proves nothing."""
     moves: bool = False
     """Whether resources add entries on the node where they run."""
 
 
 class Compared(NamedTuple):
+    """The arguments of `@compared` for one record type."""
+
     title: str
     topic: Topic | None
     nature: Nature
@@ -66,11 +72,16 @@ DECLARED: dict[type, Compared] = {}
 def compared(
     title: str = "", topic: Topic | None = None, whole: Field | None = None, **fields: Field | str
 ) -> Callable[[Record], Record]:
-    """`title` names a record by the fields that identify it: "unit {name}". `whole` gives its
-    nature to the fields that are not listed. A text instead of a Field is its `words`."""
+    """Returns a class decorator that declares how a record is compared.
+
+    `title` names a record by the fields that identify it, as in "unit {name}". `whole` supplies the nature
+    of all fields that are not listed. In `fields`, a string is short for `Field(words=string)`."""
 
     def declare(record: Record) -> Record:
-        named = {name: Field(one) if isinstance(one, str) else one for name, one in fields.items()}
+        named = {
+            name: Field(field) if isinstance(field, str) else field
+            for name, field in fields.items()
+        }
         DECLARED[record] = Compared(title, topic, whole.nature if whole else Nature.SETTING, named)
         return record
 
@@ -78,4 +89,4 @@ def compared(
 
 
 varying = compared(whole=VARYING)
-"""For a record with nothing to compare."""
+"""The decorator for a record with nothing to compare."""

@@ -1,4 +1,4 @@
-"""Which inputs of a run are checked together."""
+"""Decides which inputs of a run are checked together, and pairs each CIB with its corosync.conf."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Group(NamedTuple):
     """
 
     scope: str
-    """Selects the rules: those with the same scope."""
+    """The group is checked by the rules with this scope."""
     name: str
     """The path of the input, or the number of files or nodes."""
     members: tuple[Subject, ...]
@@ -45,23 +45,23 @@ class Group(NamedTuple):
 
     @property
     def prefix(self) -> str:
-        """The prefix of the saved node that all members belong to."""
-        first, *others = {member.prefix for member in self.members}
-        return "" if others else first
+        """Returns the `Subject.prefix` that all members share; empty if they differ."""
+        prefix, *others = {member.prefix for member in self.members}
+        return "" if others else prefix
 
 
 def groups(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Group | Input]:
-    """The groups in the order in which they are checked; an Input for a file that duplicates
-    another. `platform`: the name of a cloud platform, `auto` or `none`."""
-    related: dict[str, list[Subject]] = {}
+    """Yields the groups in the order in which they are checked, and an Input with an error for each file
+    that duplicates another. `platform` is the name of a cloud platform, `auto` or `none`."""
+    by_example: dict[str, list[Subject]] = {}
     for subject in subjects:
         if subject.whole:
-            related.setdefault(subject.example, []).append(subject)
-    paired = tuple(pair for some in related.values() for pair in pairs(some))
-    together = {id(c): c.facts.merged(conf.facts) for conf, c in paired if conf and c}
-    with_sbd = {id(conf): found for conf, c in paired if conf and c and (found := _sbd(c))}
+            by_example.setdefault(subject.example, []).append(subject)
+    paired = tuple(pair for related in by_example.values() for pair in pairs(related))
+    pair_facts = {id(cib): cib.facts.merged(conf.facts) for conf, cib in paired if conf and cib}
+    with_sbd = {id(conf): sbd for conf, cib in paired if conf and cib and (sbd := _sbd(cib))}
     for subject in subjects:
-        facts = together.get(id(subject), subject.facts)
+        facts = pair_facts.get(id(subject), subject.facts)
         if id(subject) in with_sbd:
             facts = facts.with_({SbdInUse: with_sbd[id(subject)]})
         agents = _agents(subject)
@@ -70,56 +70,64 @@ def groups(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Grou
         yield Group(subject.language, subject.input.path, (subject,), facts)
         if any(agent.startswith("SAP") for agent in agents):
             yield Group(SAP, subject.input.path, (subject,), facts)
-    yield from _fleet([s for s in related.get("", ()) if s.language == COROSYNC and verbatim(s)])
+    yield from _fleet(
+        [
+            subject
+            for subject in by_example.get("", ())
+            if subject.language == COROSYNC and verbatim(subject)
+        ]
+    )
     yield from _peers(
         [subject for subject in subjects if subject.saved and subject.language == NODE]
     )
     for corosync, cib in paired:
         members = tuple(subject for subject in (cib, corosync) if subject is not None)
         missing = "corosync.conf" if corosync is None else "CIB"
-        known = together.get(id(cib), Unknown(f"no {missing} of this cluster"))
+        known = pair_facts.get(id(cib), Unknown(f"no {missing} of this cluster"))
         yield Group(PAIR, members[0].input.path, members, known)
         if cloud := _platform(platform, _agents(members[0])):
-            facts = together.get(id(cib)) or _alone(members[0], f"no {missing} of this cluster")
+            facts = pair_facts.get(id(cib)) or _alone(members[0], f"no {missing} of this cluster")
             yield Group(CLOUD, members[0].input.path, members, facts.with_(cloud))
 
 
 def _agents(subject: Subject) -> set[str]:
-    """The types of the agents in a Pacemaker configuration."""
+    """Returns the types of the agents in a Pacemaker configuration."""
     if subject.language != PACEMAKER:
         return set()
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-    found = subject.facts.get(Pacemaker)
-    primitives = () if isinstance(found, Unknown) else found.primitives
+    pacemaker = subject.facts.get(Pacemaker)
+    primitives = () if isinstance(pacemaker, Unknown) else pacemaker.primitives
     return {primitive.agent.type for primitive in primitives if primitive.agent}
 
 
 def _sbd(cib: Subject) -> SbdInUse | None:
+    """Returns the fact that the cluster runs SBD, or None if its CIB does not show that."""
     from hadoctor.model.pacemaker import fencing
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-    found = cib.facts.get(Pacemaker)
-    if isinstance(found, Unknown):
+    pacemaker = cib.facts.get(Pacemaker)
+    if isinstance(pacemaker, Unknown):
         return None
-    timeout = fencing.watchdog_timeout(found)
+    timeout = fencing.watchdog_timeout(pacemaker)
     if timeout is None:
-        return SbdInUse("") if fencing.runs(found) else None
+        return SbdInUse("") if fencing.runs(pacemaker) else None
     return SbdInUse("" if (timeout.value or "").startswith("-") else timeout.name)
 
 
 def _platform(name: str, agents: set[str]) -> dict[type, object]:
-    """The platform as a fact, if there is one."""
+    """Returns the cloud platform as a fact; empty if there is none. With `auto`, it is detected from the
+    agents."""
     if name == "auto" and not agents:
         return {}
     from hadoctor.model.distributions import PLATFORMS, Platform, detect
 
-    found = detect(agents) if name == "auto" else PLATFORMS.get(name)
-    return {Platform: found} if found else {}
+    platform = detect(agents) if name == "auto" else PLATFORMS.get(name)
+    return {Platform: platform} if platform else {}
 
 
 def _alone(subject: Subject, why: str) -> Facts:
-    """The facts of one half of a pair, with the reason why the other half is unknown."""
+    """Returns the facts of one half of a pair. `why` is the reason why the other half is unknown."""
     from hadoctor.model.corosync import Corosync
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
@@ -129,15 +137,16 @@ def _alone(subject: Subject, why: str) -> Facts:
 
 
 def _fleet(subjects: Sequence[Subject]) -> Iterator[Group]:
+    """Yields one group of all readable corosync.conf files, if there are at least two."""
     if len(subjects) < 2:
         return
     from hadoctor.facts.kinds import Fleet
     from hadoctor.model.corosync import Corosync
 
-    found = [(subject, subject.facts.get(Corosync)) for subject in subjects]
-    files = [corosync for _, corosync in found if isinstance(corosync, Corosync)]
+    loaded = [(subject, subject.facts.get(Corosync)) for subject in subjects]
+    files = [corosync for _, corosync in loaded if isinstance(corosync, Corosync)]
     if len(files) > 1:
-        members = tuple(s for s, corosync in found if isinstance(corosync, Corosync))
+        members = tuple(subject for subject, corosync in loaded if isinstance(corosync, Corosync))
         fleet = Fleet(
             files, _host_names(members) if all(member.saved for member in members) else ()
         )
@@ -147,11 +156,13 @@ def _fleet(subjects: Sequence[Subject]) -> Iterator[Group]:
 def _host_names(nodes: Sequence[Subject]) -> list[str]:
     from hadoctor.facts.node.identity import Identity
 
-    found = (node.facts.get(Identity) for node in nodes)
-    return [one.hostname if isinstance(one, Identity) else "" for one in found]
+    identities = (node.facts.get(Identity) for node in nodes)
+    return [identity.hostname if isinstance(identity, Identity) else "" for identity in identities]
 
 
 def _peers(nodes: Sequence[Subject]) -> Iterator[Group | Input]:
+    """Yields a group for the saved nodes of each cluster and for each node that cannot be compared, and an
+    Input with an error for each duplicate."""
     if len(nodes) < 2:
         return
     from hadoctor.facts.peers import Peers, gather
@@ -166,13 +177,13 @@ def _peers(nodes: Sequence[Subject]) -> Iterator[Group | Input]:
         yield Group(PEERS, f"{len(members)} nodes", members, Facts({Peers: peers}))
 
 
-# Finds the corosync.conf and the CIB that belong to the same cluster.
+# Pairing: finds the corosync.conf and the CIB that belong to the same cluster.
 
 Pair = tuple[Subject | None, Subject | None]
 
 
 class _Half(NamedTuple):
-    """A configuration, and the signs of which cluster it belongs to."""
+    """A corosync.conf or a CIB, with the clues about which cluster it belongs to."""
 
     subject: Subject
     folder: tuple[str, ...]
@@ -181,7 +192,7 @@ class _Half(NamedTuple):
     """The names of its nodes, in lower case and without a domain."""
     corosync: Corosync | None = None
     common: bool = False
-    """Whether many clusters have its name, so that it proves nothing."""
+    """Whether many clusters use this cluster name, so that an equal name proves nothing."""
 
     def other_name(self, other: _Half) -> bool:
         return bool(self.name and other.name and self.name != other.name)
@@ -193,25 +204,26 @@ class _Half(NamedTuple):
         return bool(self.hosts and other.hosts) and self.hosts.isdisjoint(other.hosts)
 
     def nearness(self, other: _Half) -> tuple[int, bool]:
-        """How many folders their paths share, and whether that is all of them."""
+        """Returns how many leading folders both paths share, and whether both files are in the same
+        folder."""
         shared = sum(takewhile(bool, map(eq, self.folder, other.folder)))
         return shared, self.folder == other.folder
 
 
 def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
-    """Each Pacemaker configuration with its corosync.conf, then each corosync.conf without one.
+    """Yields each Pacemaker configuration with its corosync.conf, then each corosync.conf without a
+    partner. A missing half is None.
 
-    The parts of one file belong together, and so do the files of one node. For other files,
-    the folder, the cluster name and the node
-    names decide. A configuration that could belong to several clusters gets no partner.
-    """
+    The parts of one file belong together, and so do the files of one node. For other files, the folder, the
+    cluster name and the node names decide. A configuration that could belong to several clusters gets no
+    partner."""
     subjects = list(subjects)
     confs = [_conf(subject) for subject in subjects if subject.language == COROSYNC]
-    alone = [subject for subject in subjects if subject.language == PACEMAKER]
+    cib_subjects = [subject for subject in subjects if subject.language == PACEMAKER]
     if not confs:
-        yield from ((None, subject) for subject in alone)
+        yield from ((None, subject) for subject in cib_subjects)
         return
-    cibs = [_cib(subject) for subject in alone]
+    cibs = [_cib(subject) for subject in cib_subjects]
     paired: set[int] = set()
     for cib in cibs:
         partner = _partner(cib, confs, cibs)
@@ -224,7 +236,8 @@ def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
 
 
 def verbatim(subject: Subject) -> bool:
-    """Returns whether it is a file as a node could have it, and not made from a template or commands."""
+    """Returns whether the subject is a file as a node could have it, and not generated from a template or
+    from commands."""
     return subject.source is None or subject.source.file is subject.source
 
 
@@ -257,12 +270,14 @@ def _folder(subject: Subject) -> tuple[str, ...]:
 
 
 def _hosts(names: Iterable[str]) -> frozenset[str]:
-    """Without IP addresses: Pacemaker knows such a node by a name that the file does not show."""
+    """Returns the short host names in lower case. IP addresses are left out: Pacemaker knows such a node by
+    a name that the file does not show."""
     short = (name.partition(".")[0].lower() for name in names if ":" not in name)
     return frozenset(name for name in short if name and not name.isdigit())
 
 
 def _partner(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
+    """Returns the corosync.conf that belongs to a CIB; None if there is none or the choice is ambiguous."""
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
     if isinstance(cib.subject.facts.get(Pacemaker), Unknown):
@@ -270,21 +285,27 @@ def _partner(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
     confs = [conf for conf in confs if conf.subject.saved == cib.subject.saved]
     if cib.subject.saved:
         return next(iter(confs), None)
-    if own := [conf for conf in confs if conf.subject.input.path == cib.subject.input.path]:
+    if same_file := [conf for conf in confs if conf.subject.input.path == cib.subject.input.path]:
         # A guide may set up one cluster in several ways, or several clusters.
-        return own[-1] if len({conf.hosts for conf in own}) == 1 else None
+        return same_file[-1] if len({conf.hosts for conf in same_file}) == 1 else None
     files = [conf for conf in confs if verbatim(conf.subject)]
     # An example in a guide must not cause findings in a configuration file.
-    plain = verbatim(cib.subject) and cib.subject.input.kind != "pcs"
-    return _nearest(cib, files, cibs) or (None if plain else _nearest(cib, confs, cibs))
+    is_config_file = verbatim(cib.subject) and cib.subject.input.kind != "pcs"
+    return _nearest(cib, files, cibs) or (None if is_config_file else _nearest(cib, confs, cibs))
 
 
 def _nearest(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
+    """Returns the corosync.conf that matches a CIB best; None if the best matches belong to different
+    clusters, or if another CIB is closer to the match."""
     from hadoctor.model.clusters import clusters
 
     def rank(conf: _Half) -> tuple[object, ...]:
-        signs = not cib.other_name(conf), not cib.other_hosts(conf), bool(cib.hosts & conf.hosts)
-        return conf.folder == cib.folder, cib.same_name(conf), cib.nearness(conf), signs
+        agreement = (
+            not cib.other_name(conf),
+            not cib.other_hosts(conf),
+            bool(cib.hosts & conf.hosts),
+        )
+        return conf.folder == cib.folder, cib.same_name(conf), cib.nearness(conf), agreement
 
     possible = [conf for conf in confs if _possible(cib, conf)]
     highest = max(map(rank, possible), default=None)
@@ -292,13 +313,15 @@ def _nearest(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
     files = [conf.corosync for conf in best if conf.corosync]
     if not files or (len(files) > 1 and len(clusters(files)) > 1):
         return None
-    found = next(conf for conf in best if conf.corosync)
-    return None if _taken(found, cib, cibs) else found
+    partner = next(conf for conf in best if conf.corosync)
+    return None if _taken(partner, cib, cibs) else partner
 
 
 def _possible(cib: _Half, conf: _Half) -> bool:
-    """In one folder, or with text from a pipe, a single contradiction is a mistake for the rules to
-    report. Elsewhere it means another cluster."""
+    """Returns whether both may belong to the same cluster.
+
+    In one folder, or with text from a pipe, a single contradiction (cluster name or hosts) is a mistake for
+    the rules to report. Elsewhere it indicates another cluster."""
     if conf.folder == cib.folder or cib.subject.beside is None:
         return not (cib.other_name(conf) and cib.other_hosts(conf))
     if cib.subject.apart:

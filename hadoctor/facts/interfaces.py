@@ -20,7 +20,10 @@ _MAC = r"[0-9a-f]{2}(?::[0-9a-f]{2}){5}"
 
 
 class Local(NamedTuple):
-    """An address of the host. `dynamic`: assigned by DHCP or the like, not configured manually."""
+    """An IP address of this host.
+
+    `literal` is the parsed address and `length` its prefix length. `dynamic` says that it was assigned by
+    DHCP or the like, not configured manually."""
 
     literal: Literal
     length: int
@@ -41,6 +44,8 @@ class Local(NamedTuple):
 
 
 class Interface(NamedTuple):
+    """A network interface. `number` is its index (ifindex)."""
+
     name: str
     number: int
     flags: frozenset[str]
@@ -48,7 +53,7 @@ class Interface(NamedTuple):
     mtu: int = 0
     """The MTU in bytes; 0 if unknown."""
     others: tuple[str, ...] = ()
-    """Its other names."""
+    """The alternative names of the interface (altnames)."""
     mac: str = ""
     """The MAC address of an Ethernet interface."""
     master: str = ""
@@ -64,7 +69,7 @@ class Interface(NamedTuple):
 
 
 class Interfaces:
-    """The interfaces in output order, which is also the order in which the daemon sees them."""
+    """The interfaces in the order of `ip addr`, which is also the order in which corosync sees them."""
 
     ABSENT = "needs the node's output of 'ip -j addr', as 'ip-addr.json' next to corosync.conf"
 
@@ -82,53 +87,55 @@ class Interfaces:
 
     @cached_property
     def _by_network(self) -> dict[Network, list[Local]]:
-        found: dict[Network, list[Local]] = {}
+        by_network: dict[Network, list[Local]] = {}
         for local in self.addresses:
-            found.setdefault(local.network, []).append(local)
-        return found
+            by_network.setdefault(local.network, []).append(local)
+        return by_network
 
     @cached_property
     def _lengths(self) -> dict[int, list[int]]:
+        """Returns the prefix lengths of the host's networks in ascending order, by address family."""
         return {
-            bit: sorted({n.length for n in self._by_network if n.family == bit}) for bit in BITS
+            family: sorted({net.length for net in self._by_network if net.family == family})
+            for family in BITS
         }
 
     def own(self, literal: object) -> Local | None:
-        """The host's own address, if it is one. Loopback addresses do not count, as every host has
-        them."""
+        """Returns the host's address that equals `literal`, if any. Loopback addresses do not count, as
+        every host has them."""
         if not isinstance(literal, Literal) or literal.loopback:
             return None
         return self._by_value.get(literal)
 
     def near(self, literal: Literal) -> list[Local]:
-        """The host's addresses whose network contains an address, in the daemon's order: both are
-        equal after applying the netmask."""
-        found: list[Local] = []
+        """Returns the host's addresses that are in the same network as `literal`, in the order in which
+        corosync sees them."""
+        matches: list[Local] = []
         for length in self._lengths[literal.family]:
-            found += self._by_network.get(network(literal, length), ())
-        if len(found) < 2:
-            return found
-        near = set(found)
-        return [address for address in self.addresses if address in near]
+            matches += self._by_network.get(network(literal, length), ())
+        if len(matches) < 2:
+            return matches
+        unique = set(matches)
+        return [address for address in self.addresses if address in unique]
 
     def connected(self, literal: Literal) -> Network | None:
-        """The smallest network of the host that contains an address."""
+        """Returns the smallest network of the host that contains an address."""
         for length in reversed(self._lengths[literal.family]):
-            found = network(literal, length)
-            if found in self._by_network:
-                return found
+            candidate = network(literal, length)
+            if candidate in self._by_network:
+                return candidate
         return None
 
     def broadcast_of(self, literal: Literal) -> Local | None:
-        """The host's address whose network has this broadcast address."""
+        """Returns the host's address whose network has `literal` as its broadcast address."""
         for length in self._lengths[literal.family] if literal not in self._by_value else ():
-            locals_ = self._by_network.get(network(literal, length))
-            if locals_ and locals_[0].network.broadcast == literal:
-                return locals_[0]
+            addresses = self._by_network.get(network(literal, length))
+            if addresses and addresses[0].network.broadcast == literal:
+                return addresses[0]
         return None
 
     def nodes_here(self, corosync: Corosync) -> list[Node]:
-        """The nodes with an address of this host."""
+        """Returns the nodes in the nodelist that have an address of this host."""
         return [
             node
             for node in corosync.nodes
@@ -136,29 +143,34 @@ class Interfaces:
         ]
 
     def denies(self, node: Node, literal: Literal, local: Node | Unknown | None) -> bool:
-        """Returns whether the nodelist contradicts the addresses of this host, if it is node `local`: one
-        of its addresses is missing here, or the host has an address of another node."""
+        """Returns whether this host's addresses contradict the claim that `literal` belongs to `node`.
+
+        `local` is the node that this host is. The claim is wrong if the host lacks an address of that node,
+        or has an address of another node."""
         return isinstance(local, Node) and (self.own(literal) is None) == (node is local)
 
     def bound(self, corosync: Corosync) -> dict[int, Entry] | None:
-        """The bindnetaddr keys that corosync uses here, by link; None if unknown.
+        """Returns the bindnetaddr entries that corosync uses on this host, by link; None if unknown.
 
-        Corosync 2 only: since 3.0, a node that is not in the nodelist does not start. 2.x uses them
-        if no ring0_addr is an address of the host.
-        """
+        Only corosync 2 uses them, if no ring0_addr is an address of the host. Since 3.0, a node that is not
+        in the nodelist does not start."""
         if corosync.target.since("3.0"):
             return {}
-        found = {n: k["bindnetaddr"] for n, k in corosync.interfaces.items() if "bindnetaddr" in k}
-        if not corosync.nodelist_read and 0 in found:
-            return found
+        binds = {
+            link: keys["bindnetaddr"]
+            for link, keys in corosync.interfaces.items()
+            if "bindnetaddr" in keys
+        }
+        if not corosync.nodelist_read and 0 in binds:
+            return binds
         for node in corosync.nodes:
             entry = node.addresses.get(0)
             usable = corosync.usable(entry.text) if entry else False
             if usable is None:
                 return None
             if entry and usable and self._by_value.get(_literal(entry)):
-                return {n: e for n, e in found.items() if n not in node.addresses}
-        return found
+                return {link: bind for link, bind in binds.items() if link not in node.addresses}
+        return binds
 
 
 def _literal(entry: Entry) -> Literal:
@@ -168,15 +180,18 @@ def _literal(entry: Entry) -> Literal:
 
 
 def read(source: Source) -> Interfaces | Unknown:
-    """The fact, or why the text does not contain it. Unexpected parts are ignored."""
+    """Parses the output of `ip -j addr`, or returns why that is not possible. Unexpected parts are
+    ignored."""
     import json
 
     try:
-        found = json.loads(source.data)
+        parsed = json.loads(source.data)
     except (ValueError, RecursionError):
         return Unknown(f"{source.name} is not the output of 'ip -j addr': invalid JSON")
-    items = found if isinstance(found, list) else []
-    interfaces = tuple(_interface(i) for i in items if isinstance(i, dict) and "ifname" in i)
+    items = parsed if isinstance(parsed, list) else []
+    interfaces = tuple(
+        _interface(item) for item in items if isinstance(item, dict) and "ifname" in item
+    )
     if not interfaces:
         return Unknown(f"{source.name} is not the output of 'ip -j addr': no interfaces")
     return Interfaces(source, interfaces)
@@ -186,24 +201,28 @@ def _interface(item: dict[str, Any]) -> Interface:
     name = item["ifname"]
     if not (isinstance(name, str) and name.isprintable() and len(name) < 64):
         name = "?"
-    flags, infos, others = item.get("flags"), item.get("addr_info"), item.get("altnames")
+    flags, infos, altnames = item.get("flags"), item.get("addr_info"), item.get("altnames")
     return Interface(
         name,
         _number(item.get("ifindex"), 1 << 31) or 0,
         frozenset(flag for flag in flags if isinstance(flag, str))
         if isinstance(flags, list)
         else frozenset(),
-        tuple(a for info in infos if (a := _local(info, name))) if isinstance(infos, list) else (),
+        tuple(address for info in infos if (address := _local(info, name)))
+        if isinstance(infos, list)
+        else (),
         _number(item.get("mtu"), 1 << 31) or 0,
-        tuple(a for a in others if isinstance(a, str)) if isinstance(others, list) else (),
+        tuple(altname for altname in altnames if isinstance(altname, str))
+        if isinstance(altnames, list)
+        else (),
         _mac(item),
         master if isinstance(master := item.get("master"), str) else "",
     )
 
 
 def _mac(item: dict[str, Any]) -> str:
-    found = item.get("address") if item.get("link_type") == "ether" else None
-    return found if isinstance(found, str) and re.fullmatch(_MAC, found) else ""
+    address = item.get("address") if item.get("link_type") == "ether" else None
+    return address if isinstance(address, str) and re.fullmatch(_MAC, address) else ""
 
 
 def _local(info: object, interface: str) -> Local | None:
@@ -227,8 +246,9 @@ def _local(info: object, interface: str) -> Local | None:
     )
 
 
-def _number(value: object, most: int) -> int | None:
-    if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= most:
+def _number(value: object, maximum: int) -> int | None:
+    """Returns the value if it is an integer from 0 to `maximum`; otherwise None."""
+    if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= maximum:
         return None
     return value
 
@@ -241,7 +261,7 @@ _WORD = rb"[^ \t\v\f\r]+"
 
 
 class Mapping(NamedTuple):
-    """A name and the address that a line assigns to it."""
+    """A host name and the address that a line of the hosts file assigns to it."""
 
     literal: Literal
     address: Span
@@ -258,10 +278,10 @@ class Hosts:
 
     @cached_property
     def _places(self) -> dict[bytes, list[tuple[int, int, int, int]]]:
-        """Offsets of address and name, by lower-case name."""
+        """Returns the start and end offsets of each address and name, by lower-case name."""
         data = self.source.data
         line, word = re.compile(_LINE), re.compile(_WORD)
-        found: dict[bytes, list[tuple[int, int, int, int]]] = {}
+        places: dict[bytes, list[tuple[int, int, int, int]]] = {}
         for start in self.source.line_starts:
             match = line.match(data, start)
             words = word.finditer(data, start, match.end() if match else start)
@@ -269,41 +289,46 @@ class Hosts:
             if address is None:
                 continue
             for name in words:
-                found.setdefault(name[0].lower(), []).append((*address.span(), *name.span()))
-        return found
+                places.setdefault(name[0].lower(), []).append((*address.span(), *name.span()))
+        return places
 
     def mappings(self, name: str) -> tuple[Mapping, ...]:
-        """The addresses of a name, in file order. The name has one character per byte, like values
-        of a corosync.conf."""
-        found = []
-        for start, end, first, last in self._places.get(
+        """Returns the addresses of a name, in file order. `name` has one character per byte, like the
+        values of a corosync.conf."""
+        mappings = []
+        for start, end, name_start, name_end in self._places.get(
             name.encode("latin-1", "replace").lower(), ()
         ):
             literal = _strict(self.source.text[start:end])
             if literal is not None:
-                spans = self.source.span(start, end), self.source.span(first, last)
-                found.append(Mapping(literal, *spans))
-        return tuple(found)
+                spans = self.source.span(start, end), self.source.span(name_start, name_end)
+                mappings.append(Mapping(literal, *spans))
+        return tuple(mappings)
 
     def resolve(self, name: str, families: tuple[int, ...]) -> Mapping | None:
-        """The address that getaddrinfo(3) returns from this file, and that the daemon therefore
-        uses: the first address family that the name has. All lines with the name count; loopback
-        addresses sort before all others, then file order applies as far as the file alone decides
-        it.
-        """
-        found = self.mappings(name)
+        """Returns the address that getaddrinfo(3) would return from this file, and that corosync therefore
+        uses.
+
+        It belongs to the first of `families` for which the name has an address. All lines with the name
+        count. Loopback addresses come first, then file order applies as far as the file alone decides
+        it."""
+        mappings = self.mappings(name)
         for family in families:
-            fits = [m for m in found if m.literal.family == family]
+            matches = [mapping for mapping in mappings if mapping.literal.family == family]
             if families == (4,):
                 # When asked for IPv4 only, the library turns ::1 into 127.0.0.1.
-                fits = [m for m in found if m.literal.family == 4 or m.literal.loopback]
-            if fits:
-                return next((fit for fit in fits if fit.literal.loopback), fits[0])
+                matches = [
+                    mapping
+                    for mapping in mappings
+                    if mapping.literal.family == 4 or mapping.literal.loopback
+                ]
+            if matches:
+                return next((match for match in matches if match.literal.loopback), matches[0])
         return None
 
 
 def _strict(text: str) -> Literal | None:
-    """Only the notations that inet_pton(3) accepts."""
+    """Parses an IP address, but only in the notations that inet_pton(3) accepts."""
     if len(text) > 45:
         return None
     literal = parse(text) if "." in text or ":" in text else None

@@ -1,4 +1,5 @@
-"""The kinds of facts other than the typed configurations in `hadoctor.model`."""
+"""Facts about input files and about a run. The parsed configurations are facts too, but are defined in
+`hadoctor.model`."""
 
 from __future__ import annotations
 
@@ -26,10 +27,11 @@ if TYPE_CHECKING:
 
 
 class AlteredConf(NamedTuple):
-    """Why corosync cannot read a file as it is. The other facts are about the restored text."""
+    """Why corosync cannot read a file as it is. hadoctor has then restored the intended text, and the other
+    facts describe that text."""
 
     cause: str
-    """`bytes`, `lines` (around the text) or `template`."""
+    """`bytes` (damaged characters), `lines` (other lines around the configuration) or `template`."""
     finding: Finding
 
 
@@ -57,7 +59,7 @@ class AuthkeyFile(NamedTuple):
     source: Source
     """An empty source with the file's name."""
     size: int
-    """In bytes."""
+    """The size of the file in bytes."""
     sealed: bool = False
     """Whether it starts like an encrypted file (age, sops, ansible-vault, git-crypt, PGP)."""
     in_git: bool | None = False
@@ -93,20 +95,21 @@ class SbdFile:
 
 
 class SbdInUse(NamedTuple):
-    """The CIB that belongs to a corosync.conf shows that the cluster runs SBD. Rules about a corosync.conf
-    ask for this, as loading the model of Pacemaker would slow every check."""
+    """Present if the CIB that belongs to a corosync.conf shows that the cluster runs SBD. Rules about a
+    corosync.conf ask for this fact, as loading the model of Pacemaker would slow every check."""
 
     timeout_name: str
     """The name of the property for the cluster's watchdog timeout; empty if it sets no fixed time."""
 
 
 class AsCorosync3(NamedTuple):
-    """The facts of a file for corosync 2, as the assumed release would read it."""
+    """The facts of a file that was written for corosync 2, as the assumed release of corosync 3 would read
+    it."""
 
     facts: Facts
 
 
-# The text of a Pacemaker configuration as a fact, next to its typed model.
+# The text of a Pacemaker configuration as a fact, in addition to its parsed model.
 
 
 class PacemakerFile(NamedTuple):
@@ -115,7 +118,7 @@ class PacemakerFile(NamedTuple):
 
     source: Source
     notation: str
-    """Its row in `NOTATIONS`, such as `crm`, `cib` or `pcs`."""
+    """The key of its notation in `NOTATIONS`, such as `crm`, `cib` or `pcs`."""
     refusals: tuple[Refusal, ...]
     targets: Targets
     accepted: bool
@@ -133,22 +136,22 @@ class PacemakerFile(NamedTuple):
     elsewhere: tuple[Span, ...] = ()
     """Names that a fragment uses but does not define: they may exist in the cluster."""
     altered: Finding | None = None
-    """Why the file as it is cannot be loaded, if it is a template or `source` was restored from it."""
+    """Why the file cannot be loaded as it is: it is a template, or `source` had to be restored from it."""
     not_understood: tuple[Unchecked, ...] = ()
     """Commands or lines that a tolerant reader has skipped."""
     confs: tuple[tuple[Source, bool], ...] = ()
     """Each corosync.conf that the commands write, and whether it is for corosync 2."""
     old_forms: tuple[OldForm, ...] = ()
-    """What the chosen pcs no longer accepts; if none was chosen, what the assumed one would not."""
+    """Syntax that the chosen release of pcs no longer accepts; by default, the assumed release."""
     undone: tuple[Undone, ...] = ()
     """Commands whose change a later `cib-push` overwrites."""
     excerpt: Source | None = None
-    """What commands set in a corosync.conf that they do not write."""
+    """The settings that commands change in an existing corosync.conf, as a partial file."""
     unchecked: tuple[Unchecked, ...] = ()
     """Commands that change something that the text does not show."""
 
     def findings(self, topic: Topic) -> Iterator[Finding]:
-        """The rejections about a topic, as findings."""
+        """Yields the rejections about a topic as findings."""
         for refusal in self.refusals:
             if refusal.topic is topic:
                 yield Finding(
@@ -171,11 +174,11 @@ class PacemakerFile(NamedTuple):
             ends.append(max(end, start + 1, *ends[-1:]))
 
         # Ends increase with starts, so the last range that starts before a place reaches furthest.
-        def within(at: Span) -> bool:
+        def overlaps(at: Span) -> bool:
             number = bisect_left(starts, max(at.end, at.start + 1))
             return number > 0 and ends[number - 1] > at.start
 
-        return within
+        return overlaps
 
 
 # All corosync.conf files of a run, as one fact for the rules that compare clusters.
@@ -195,20 +198,20 @@ class Fleet:
         return clusters(self.files, self._hosts)
 
 
-# A node of the cluster that could not be asked.
+# Nodes that could not be queried.
 
 
 class Failure(Enum):
-    """Where the attempt ended, from the earliest stage to the latest."""
+    """The stage at which the connection to a node failed, from the earliest to the latest."""
 
     OTHER = "other"
     NO_NAME = "no name"
-    """Its name does not resolve."""
+    """The name of the node does not resolve."""
     OFF = "off"
     """Nothing answers at its address: it is off, cut off, or behind a firewall."""
     REFUSED = "refused"
     WRONG_HOST = "wrong host"
-    """Its name leads to another node."""
+    """The name leads to another node."""
     HANGS = "hangs"
     UNKNOWN_HOST_KEY = "unknown host key"
     CHANGED_HOST_KEY = "changed host key"
@@ -217,12 +220,14 @@ class Failure(Enum):
     SUDO = "sudo"
     SUDO_PASSWORD = "sudo password"
     LOST = "lost"
-    """It answered at first."""
+    """The node answered at first, then the connection was lost."""
     INVALID = "invalid"
-    """Its answers break the protocol or its limits."""
+    """The node's answers violate the protocol or its limits."""
 
 
 class Unreachable(NamedTuple):
+    """A node of the cluster that hadoctor could not connect to, with the reason."""
+
     name: str
     kind: Failure
     why: str

@@ -35,11 +35,11 @@ class Paths(NamedTuple):
     """The data of a finding about the network between nodes."""
 
     pairs: frozenset[frozenset[str]]
-    """The pairs that fail; each node by its `Peer.file`."""
+    """The pairs of nodes that cannot communicate. Each node is named by its `Peer.file`."""
     exact: bool = True
     """False if they are inferred from the membership, where one bad path separates more pairs."""
     separated: frozenset[frozenset[str]] = frozenset()
-    """The pairs that are in different rings because of it."""
+    """The pairs that are in different rings as a result."""
 
 
 class Peer:
@@ -62,13 +62,14 @@ class Peer:
 
     @property
     def names(self) -> frozenset[str]:
-        """The names that the CIB can have for it, in lower case."""
+        """Returns the names that the CIB can have for this node, in lower case."""
         labels = (self.hostname, self.node.label if self.node is not None else "")
         return frozenset(label.lower() for label in labels if label)
 
     @cached_property
     def here(self) -> Here | None:
-        """How corosync finds its own entry on this node; None if too little is known."""
+        """Returns the search with which corosync finds its own entry on this node; None if too little is
+        known."""
         interfaces, identity, names = self.get(Interfaces), self.get(Identity), self.get(Names)
         if isinstance(identity, Unknown):
             return None
@@ -78,20 +79,20 @@ class Peer:
 
     @cached_property
     def taken_for(self) -> Node | None:
-        """The nodelist entry that corosync uses on this node."""
-        found = self.here.node(self.corosync) if self.here is not None else None
-        return found if isinstance(found, Node) else None
+        """Returns the nodelist entry that corosync uses on this node."""
+        node = self.here.node(self.corosync) if self.here is not None else None
+        return node if isinstance(node, Node) else None
 
     @cached_property
     def node(self) -> Node | None:
-        """Its entry in the nodelist: found by its addresses, which are unique among working hosts,
-        otherwise the one that corosync uses."""
+        """Returns this node's entry in the nodelist: the only one with an address of the host, otherwise
+        the one that corosync uses. Addresses are unique among working hosts."""
         interfaces = self.get(Interfaces)
-        found = [] if isinstance(interfaces, Unknown) else interfaces.nodes_here(self.corosync)
-        return found[0] if len(found) == 1 else self.taken_for
+        matches = [] if isinstance(interfaces, Unknown) else interfaces.nodes_here(self.corosync)
+        return matches[0] if len(matches) == 1 else self.taken_for
 
     def interfaces(self) -> Iterator[tuple[int, Interface]]:
-        """Its interface for each link, if its addresses identify it."""
+        """Yields each link with this node's interface for it, if the addresses identify one."""
         known = self.get(Interfaces)
         if self.node is None or self.here is None or isinstance(known, Unknown):
             return
@@ -102,11 +103,12 @@ class Peer:
                 yield link, by_name[local.interface]
 
     def place(self, at: Span) -> Span:
-        """A place in its CIB, with the name of this node's file. Nodes with equal CIBs share one."""
+        """Returns a place in the CIB, prefixed with the name of this node's file. The prefix is needed
+        because nodes with equal CIBs share one source."""
         return at._replace(source=at.source.renamed(f"{self.file}:{at.source.name}"))
 
     def evidence(self, name: str, text: str = "") -> Span:
-        """A place for a finding: the output of a command on this node."""
+        """Returns a place for a finding in the output of a command on this node."""
         return evidence(f"{self.file}:{name}", text)
 
 
@@ -119,17 +121,18 @@ class Peers:
     def __init__(self, members: Iterable[Peer], unconfigured: Iterable[Peer] = ()) -> None:
         self.members = tuple(members)
         self.unconfigured = tuple(unconfigured)
-        """Hosts with an address in the nodelist but no corosync.conf; then one member is enough."""
+        """Hosts that have an address in the nodelist but no corosync.conf. If there are any, one member is
+        enough."""
 
     @cached_property
     def configuration(self) -> tuple[Peer, Pacemaker] | None:
-        """The newest CIB, and a node that has it. Nodes that were stopped have older ones."""
+        """Returns the newest CIB with a node that has it. Nodes that were stopped have older ones."""
         from hadoctor.facts.kinds import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
         files = dict(self.each(PacemakerFile))
         return max(
-            self.each(Pacemaker), key=lambda found: cib_version(files.get(found[0])), default=None
+            self.each(Pacemaker), key=lambda pair: cib_version(files.get(pair[0])), default=None
         )
 
     @cached_property
@@ -142,13 +145,11 @@ class Peers:
     @cached_property
     def links(self) -> tuple[int, ...]:
         return tuple(
-            sorted(
-                {address for peer in self.members if peer.node for address in peer.node.addresses}
-            )
+            sorted({link for peer in self.members if peer.node for link in peer.node.addresses})
         )
 
     def owners(self, link: int) -> dict[str, Peer]:
-        """The nodes by their address on a link."""
+        """Returns the nodes by their address on a link."""
         return {
             str(peer.here.address(peer.node.addresses[link], peer.corosync.families)): peer
             for peer in self.members
@@ -156,16 +157,16 @@ class Peers:
         }
 
     def each(self, kind: type[T]) -> list[tuple[Peer, T]]:
-        """The nodes that know a fact, each with its value."""
-        found = []
+        """Returns the nodes for which a fact is known, each with its value."""
+        known = []
         for peer in self.members:
             fact = peer.get(kind)
             if not isinstance(fact, Unknown):
-                found.append((peer, fact))
-        return found
+                known.append((peer, fact))
+        return known
 
     def silent(self, kind: type) -> Iterator[Unchecked]:
-        """The nodes that do not know a fact, each with the reason."""
+        """Yields a note for each node for which a fact is unknown, with the reason."""
         for peer in self.members:
             fact = peer.get(kind)
             if isinstance(fact, Unknown):
@@ -173,13 +174,15 @@ class Peers:
 
 
 def cib_version(file: PacemakerFile | None) -> tuple[int, ...]:
-    """Higher for a newer configuration."""
+    """Returns admin_epoch and epoch, which compare higher for a newer configuration."""
     cib = file.cib if file is not None else None
     texts = [(cib.get(name) if cib is not None else "") or "" for name in ("admin_epoch", "epoch")]
     return tuple(number(text) for text in texts)
 
 
 class Gathered(NamedTuple):
+    """The saved nodes of a run, grouped by cluster."""
+
     clusters: tuple[Peers, ...]
     left: tuple[tuple[str, str], ...] = ()
     """Files that are not compared, each with the reason."""
@@ -188,12 +191,12 @@ class Gathered(NamedTuple):
 
 
 def gather(subjects: Iterable[Subject]) -> Gathered:
-    """The saved nodes of a run, cluster by cluster."""
+    """Returns the saved nodes of a run, grouped by cluster."""
     subjects = tuple(subjects)
     hosts = Counter(map(_hostname, subjects))
     peers: list[Peer] = []
-    left: list[tuple[str, str]] = []
-    twice: list[tuple[str, str]] = []
+    skipped: list[tuple[str, str]] = []
+    duplicates: list[tuple[str, str]] = []
     seen: dict[Hashable, str] = {}
     for subject in subjects:
         corosync, host = subject.facts.get(Corosync), _hostname(subject)
@@ -203,29 +206,34 @@ def gather(subjects: Iterable[Subject]) -> Gathered:
             peer = Peer(name, subject.saved, subject.facts, corosync)
         identity = _identity(subject, peer)
         if identity in seen:
-            twice.append((subject.saved, f"the same node as in '{seen[identity]}'"))
+            duplicates.append((subject.saved, f"the same node as in '{seen[identity]}'"))
             continue
         seen[identity] = subject.saved
         if peer is None:
-            left.append((subject.saved, "unknown cluster: the node has no readable corosync.conf"))
+            skipped.append(
+                (subject.saved, "unknown cluster: the node has no readable corosync.conf")
+            )
         elif peer.node is None:
-            left.append((subject.saved, f"host '{name}' is not in its own nodelist"))
+            skipped.append((subject.saved, f"host '{name}' is not in its own nodelist"))
         else:
             peers.append(peer)
-    of_file = {id(peer.corosync): peer for peer in peers}
+    by_conf = {id(peer.corosync): peer for peer in peers}
     groups = clusters((peer.corosync for peer in peers), [peer.hostname for peer in peers])
-    found = [
-        Peers((of_file[id(file)] for file in group.files), _unconfigured(subjects, group.files[0]))
+    grouped = [
+        Peers((by_conf[id(file)] for file in group.files), _unconfigured(subjects, group.files[0]))
         for group in groups
     ]
-    several = tuple(one for one in found if len(one.members) > 1 or one.unconfigured)
-    return Gathered(several, tuple(left), tuple(twice))
+    comparable = tuple(
+        cluster for cluster in grouped if len(cluster.members) > 1 or cluster.unconfigured
+    )
+    return Gathered(comparable, tuple(skipped), tuple(duplicates))
 
 
 def _unconfigured(subjects: Iterable[Subject], corosync: Corosync) -> Iterator[Peer]:
+    """Yields the hosts that have an address in this nodelist but no corosync.conf."""
     for subject in subjects:
-        own, interfaces = subject.facts.get(Corosync), subject.facts.get(Interfaces)
-        missing = isinstance(own, Unknown) and own.kind is Missing.NO_FILE
+        conf, interfaces = subject.facts.get(Corosync), subject.facts.get(Interfaces)
+        missing = isinstance(conf, Unknown) and conf.kind is Missing.NO_FILE
         if missing and isinstance(interfaces, Interfaces):
             for node in interfaces.nodes_here(corosync)[:1]:
                 yield Peer(node.label, subject.saved, subject.facts, corosync)
@@ -237,11 +245,13 @@ def _hostname(subject: Subject) -> str:
 
 
 def _identity(subject: Subject, peer: Peer | None) -> Hashable:
-    """Equal for two files of one node; a cloned host has other hardware addresses. Only interfaces of
-    links count, if there are any: others come and go with virtual machines and containers."""
+    """Returns a key that is equal for two files of the same node.
+
+    A cloned host differs in its hardware addresses. Only the interfaces of corosync's links count, if there
+    are any, as others come and go with virtual machines and containers."""
     identity, known = subject.facts.get(Identity), subject.facts.get(Interfaces)
     if isinstance(identity, Unknown) or isinstance(known, Unknown):
         return subject.saved
-    links = [one for _, one in peer.interfaces()] if peer is not None else []
-    hardware = frozenset(one.mac for one in links or known.interfaces if one.mac)
+    links = [interface for _, interface in peer.interfaces()] if peer is not None else []
+    hardware = frozenset(interface.mac for interface in links or known.interfaces if interface.mac)
     return (identity.hostname, identity.machine, hardware) if hardware else subject.saved

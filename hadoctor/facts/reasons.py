@@ -1,7 +1,6 @@
 """Why resources are stopped or not promoted, according to Pacemaker's scheduler (`scheduler.reasons`).
 
-Where it was not asked, only the few reasons are given that need no scores and no rules.
-"""
+Without an answer from the scheduler, only the few reasons are given that need no scores and no rules."""
 
 from __future__ import annotations
 
@@ -18,42 +17,48 @@ from hadoctor.model.pacemaker.resources import UNPROMOTED, Resource
 
 NONE_FOUND = "no reason found"
 _WHOLE = (None, "Started")
-"""The roles with which a location applies to every instance."""
+"""The roles with which a location constraint applies to every instance."""
 LATE = 5000
-"""Milliseconds."""
+"""The transition-delay, in milliseconds, from which it explains why a resource has not started."""
 
 
 class Question(NamedTuple):
+    """The question why a resource is not running."""
+
     resource: str
     promoted: bool = False
-    """It runs, so why is no instance promoted?"""
+    """If true, the resource runs, and the question is why no instance is promoted."""
 
 
 class Reason(NamedTuple):
-    """Facts that together keep a resource down."""
+    """A set of circumstances that together keep a resource down."""
 
     summary: str
     words: str
-    """All of them, beginning at the resource."""
+    """A description of all the circumstances, beginning at the resource."""
     ids: frozenset[str]
-    """The constraints, tickets and settings among them."""
+    """The IDs of the constraints, tickets and settings involved."""
 
 
 class Answer(NamedTuple):
+    """The scheduler's answer for one resource."""
+
     reasons: tuple[Reason, ...] = ()
-    """Each is enough by itself."""
+    """The reasons, each of which is sufficient by itself."""
     starts: bool = False
-    """Whether nothing prevents it from starting."""
+    """Whether nothing prevents the resource from starting."""
     limit: str = ""
     """Why the search ended early."""
 
 
 class Reasons(NamedTuple):
+    """The scheduler's answers for the resources of a cluster."""
+
     answers: Mapping[Question, Answer] = {}
     unasked: str = ""
     """Why other questions have no answer."""
     source: tuple[str, ...] = ()
-    """The arguments with which `hadoctor why` looks at the same cluster."""
+    """The arguments with which `hadoctor why` examines the same cluster."""
 
     @staticmethod
     def derived(_: Facts) -> Reasons:
@@ -67,7 +72,7 @@ NOT_SEARCHED = Reasons()
 
 
 class Explanation:
-    """The reason for each resource that is down, in one line."""
+    """Explains in one line why a resource is down."""
 
     def __init__(self, pacemaker: Pacemaker, cluster: ClusterState, reasons: Reasons) -> None:
         self._pacemaker, self._cluster, self._reasons = pacemaker, cluster, reasons
@@ -84,17 +89,18 @@ class Explanation:
         if answer.starts:
             return f"{NONE_FOUND}: nothing in the CIB prevents it"
         otherwise = f"{NONE_FOUND} ({answer.limit})" if answer.limit else NONE_FOUND
-        return next(self._certain(question), otherwise)
+        return next(self._certain_reasons(question), otherwise)
 
-    def _certain(self, question: Question) -> Iterator[str]:
+    def _certain_reasons(self, question: Question) -> Iterator[str]:
+        """Yields the reasons that are certain without the scheduler."""
         resource = self._pacemaker.resources[question.resource]
-        yield from self._switched_off(resource, question.promoted)
+        yield from self._disabling_settings(resource, question.promoted)
         if wait := self.waiting.of(resource.id, promoted=question.promoted):
             yield str(wait)
         if not question.promoted:
-            yield from self._no_node(resource)
+            yield from self._no_usable_node(resource)
 
-    def _switched_off(self, resource: Resource, promoted: bool) -> Iterator[str]:
+    def _disabling_settings(self, resource: Resource, promoted: bool) -> Iterator[str]:
         for name, bad in (
             ("target-role", ("stopped", *UNPROMOTED * promoted)),
             ("is-managed", (False,)),
@@ -108,18 +114,23 @@ class Explanation:
             if values.boolean(self._property(name)):
                 yield f"{name} is on"
 
-    def _no_node(self, resource: Resource) -> Iterator[str]:
+    def _no_usable_node(self, resource: Resource) -> Iterator[str]:
+        """Yields a reason if every online node is in standby, in maintenance or banned."""
         known = self._pacemaker.once(_bans)
-        bans = {node: by for one in resource.lineage for node, by in known.get(one.id, {}).items()}
-        said = []
+        bans = {
+            node: location
+            for ancestor in resource.lineage
+            for node, location in known.get(ancestor.id, {}).items()
+        }
+        causes = []
         for node in (node for node in self._cluster.nodes if node.online):
             if node.standby or node.maintenance:
-                said.append(f"{node.name} is in {'standby' if node.standby else 'maintenance'}")
+                causes.append(f"{node.name} is in {'standby' if node.standby else 'maintenance'}")
             elif node.name in bans:
-                said.append(f"location '{bans[node.name]}' bans it from {node.name}")
+                causes.append(f"location '{bans[node.name]}' bans it from {node.name}")
             else:
                 return
-        yield "; ".join(said) or "no node is left"
+        yield "; ".join(causes) or "no node is left"
 
     def _property(self, name: str) -> str:
         setting = None if self._pacemaker.depends(name) else self._pacemaker.property(name)
@@ -127,8 +138,9 @@ class Explanation:
 
 
 def _bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
-    """By resource and node: a location without conditions that forbids it."""
-    found: dict[str, dict[str, str]] = {}
+    """Returns the ID of an unconditional location constraint that bans a resource from a node, by resource
+    and node."""
+    bans: dict[str, dict[str, str]] = {}
     for location in pacemaker.locations:
         if (
             location.node
@@ -138,32 +150,37 @@ def _bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
         ):
             for member in (member for member in location.members() if member.role in _WHOLE):
                 for resource in pacemaker.named(member.name):
-                    found.setdefault(resource.id, {})[location.node] = location.id
-    return found
+                    bans.setdefault(resource.id, {})[location.node] = location.id
+    return bans
 
 
 # Which resources wait for others that are down, by their groups and mandatory constraints.
 
 
 class Wait(NamedTuple):
+    """A dependency on another resource that is not met."""
+
     need: Need
     state: str
-    """Of the other resource: `down` or `not promoted`."""
+    """The state of the other resource: `down` or `not promoted`."""
 
     def __str__(self) -> str:
         relation, by, other, *_ = self.need
         if relation == "group":
             return f"'{other}', an earlier member of group '{by}', is {self.state}"
-        does = "starts it after" if relation == "after" else "requires it to run with"
-        return f"'{by}' {does} '{other}', which is {self.state}"
+        verb = "starts it after" if relation == "after" else "requires it to run with"
+        return f"'{by}' {verb} '{other}', which is {self.state}"
 
 
 class Waiting:
+    """Finds out which resources wait for others."""
+
     def __init__(self, pacemaker: Pacemaker, cluster: ClusterState) -> None:
         self._pacemaker = pacemaker
         online = {node.name for node in cluster.nodes if node.online}
         self._running: dict[str, bool] = {}
-        """By primitive, and by all that is around it: whether it is promoted."""
+        """Whether each running resource is promoted. It has the primitives, and the groups, clones and
+        bundles that contain them."""
         for resource in cluster.resources:
             for name in (
                 (plain(resource.id), *resource.parents)
@@ -173,38 +190,42 @@ class Waiting:
                 self._running[name] = self._running.get(name, False) or is_promoted(resource.role)
 
     def of(self, id_: str, *, promoted: bool = False) -> Wait | None:
-        """The first resource that it needs, but that is down or not promoted."""
-        for need, other in self._needed(id_, promoted):
+        """Returns the first dependency of a resource that is down or not promoted."""
+        for need, other in self._dependencies(id_, promoted):
             if other.id != id_ and not self._runs(other.id, need.other_promoted):
                 return Wait(need, "not promoted" if self._runs(other.id) else "down")
         return None
 
     def firsts(self, stopped: Collection[str]) -> dict[str, str]:
-        """For each of these primitives: the one of them at the beginning of the chain that it waits for,
-        or itself."""
-        found: dict[str, str] = {}
-        among = set(stopped)
+        """Maps each stopped primitive to the stopped primitive at the start of its chain of dependencies,
+        or to itself if it waits for none."""
+        roots: dict[str, str] = {}
+        candidates = set(stopped)
         for name in stopped:
             seen, last = {name}, name
-            while last not in found:
-                needed = (one.id for _, one in self._needed(last, False))
-                further = next((one for one in needed if one in among and one not in seen), None)
+            while last not in roots:
+                needed = (other.id for _, other in self._dependencies(last, False))
+                further = next(
+                    (other for other in needed if other in candidates and other not in seen), None
+                )
                 if further is None:
                     break
                 seen.add(last := further)
-            found[name] = found.get(last, last)
-        return found
+            roots[name] = roots.get(last, last)
+        return roots
 
-    def _needed(self, id_: str, promoted: bool) -> Iterator[tuple[Need, Resource]]:
+    def _dependencies(self, id_: str, promoted: bool) -> Iterator[tuple[Need, Resource]]:
+        """Yields the dependencies of a resource and of its parents, each with a resource that it needs."""
         resource, known = self._pacemaker.resources.get(id_), self._pacemaker.once(needs)
         lineage = resource.lineage if resource else ()
-        for need in (need for one in lineage for need in known.get(one.id, ())):
+        for need in (need for ancestor in lineage for need in known.get(ancestor.id, ())):
             met = any(self._runs(name, need.other_promoted) for name in need.any_of)
             if need.to_promote == promoted and need.relation != "apart" and not met:
                 for other in self._pacemaker.named(need.other):
-                    yield from ((need, one) for one in [*other.primitives()] or [other])
+                    yield from ((need, primitive) for primitive in [*other.primitives()] or [other])
 
     def _runs(self, name: str, promoted: bool = False) -> bool:
-        """Also for a tag."""
-        found = (self._running.get(one.id) for one in self._pacemaker.named(name))
-        return any(one is not None and (one or not promoted) for one in found)
+        """Returns whether a resource, or any resource with this tag, is running, and promoted if `promoted`
+        is set."""
+        states = (self._running.get(resource.id) for resource in self._pacemaker.named(name))
+        return any(state is not None and (state or not promoted) for state in states)

@@ -1,9 +1,8 @@
 """Converts facts to JSON and back: a NamedTuple becomes an object with its fields, a tuple a list.
 
-The JSON may come from strangers, so values are built strictly by the types of the fields. Anything
-else is rejected with its path in the JSON. Missing fields get their defaults, and unknown ones
-are ignored: they come from a newer release. Also runs on remote nodes, under Python 3.6.
-"""
+The JSON may be untrusted, so values are built strictly by the types of the fields. Anything else is
+rejected with its path in the JSON. Missing fields get their defaults, and unknown ones are ignored, as they
+come from a newer release. This module also runs on remote nodes, under Python 3.6."""
 
 from __future__ import annotations
 
@@ -18,7 +17,8 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.wire import dump_unknown, load_unknown
 
 LARGEST = 1 << 63
-"""Larger than any count, size or time. NaN (not a number) fails this comparison, too."""
+"""The bound for numbers, larger than any count, size or time. NaN (not a number) fails the comparison with
+it, too."""
 
 Reader = Callable[[Any], Any]
 
@@ -32,7 +32,7 @@ class LoadError(ValueError):
         self.at = at
 
     def within(self, part: str) -> LoadError:
-        """The same error, with the path as seen from the enclosing value."""
+        """Returns the same error, with the path as seen from the enclosing value."""
         return type(self)(self.why, part + self.at)
 
 
@@ -41,7 +41,7 @@ class UnknownValueError(LoadError):
 
 
 def dump(value: Any) -> Any:
-    """A fact, or a part of one, as JSON data."""
+    """Returns a fact, or a part of one, as JSON data."""
     if isinstance(value, Unknown):
         return dump_unknown(value)
     if isinstance(value, Enum):
@@ -49,18 +49,18 @@ def dump(value: Any) -> Any:
     if isinstance(value, tuple):
         names = getattr(value, "_fields", None)
         if names is None:
-            return [dump(one) for one in value]
+            return [dump(item) for item in value]
         return {name: dump(getattr(value, name)) for name in names}
     if isinstance(value, dict):
-        return {str(key): dump(one) for key, one in value.items()}
+        return {str(key): dump(item) for key, item in value.items()}
     if value is None or isinstance(value, (str, int, float, bool)):
         return value
     raise TypeError(f"a fact cannot hold {type(value).__name__}")
 
 
 def load(kind: Any, data: Any, at: str = "") -> Any:
-    """Rebuilds a value of type `kind` from the output of `dump`. `at`: the path of the data, for
-    errors. Raises LoadError."""
+    """Rebuilds a value of type `kind` from the output of `dump`, or raises LoadError. `at` is the path of
+    the data, for error messages."""
     # A whole fact can always be unknown; a part only if its type allows it.
     unknown = None if at else load_unknown(data)
     if unknown is not None:
@@ -73,7 +73,7 @@ def load(kind: Any, data: Any, at: str = "") -> Any:
 
 @cache
 def _reader(kind: Any) -> Reader:
-    """The function that reads a type. Cached, because inspecting a type takes longer than reading a
+    """Returns the function that reads a type. Cached, because inspecting a type takes longer than reading a
     value."""
     origin = typing.get_origin(kind)
     if origin in (typing.Union, types.UnionType):
@@ -143,13 +143,13 @@ def _dict(reader: Reader) -> Reader:
     def read(data: Any) -> Any:
         if not isinstance(data, dict):
             raise LoadError("is not an object")
-        found = {}
+        values = {}
         try:
-            for key, one in data.items():
-                found[str(key)] = reader(one)
+            for key, item in data.items():
+                values[str(key)] = reader(item)
         except LoadError as error:
             raise error.within(f".{key}") from None
-        return found
+        return values
 
     return read
 
@@ -163,13 +163,13 @@ def _tuple(*kinds: Any) -> Reader:
             raise LoadError("is not a list")
         if not repeated and len(readers) != len(data):
             raise LoadError(f"has {len(data)} parts, not {len(readers)}")
-        found: list[Any] = []
+        values: list[Any] = []
         try:
-            for one in data:
-                found.append(readers[0 if repeated else len(found)](one))
+            for item in data:
+                values.append(readers[0 if repeated else len(values)](item))
         except LoadError as error:
-            raise error.within(f"[{len(found)}]") from None
-        return tuple(found)
+            raise error.within(f"[{len(values)}]") from None
+        return tuple(values)
 
     return read
 
@@ -188,17 +188,17 @@ def _named(kind: Any) -> Reader:
         if not readers:  # only now: a type can contain itself
             hints = typing.get_type_hints(kind)
             readers.update((name, _reader(hints[name])) for name in kind._fields)
-        given = {}
+        fields = {}
         try:
-            for name, one in data.items():
+            for name, item in data.items():
                 if name in readers:
-                    given[name] = readers[name](one)
+                    fields[name] = readers[name](item)
         except LoadError as error:
             raise error.within(f".{name}") from None
-        if len(given) < len(readers):
+        if len(fields) < len(readers):
             for name in kind._fields:
-                if name not in given and name not in kind._field_defaults:
+                if name not in fields and name not in kind._field_defaults:
                     raise LoadError(f"lacks the field {name!r}")
-        return kind(**given)
+        return kind(**fields)
 
     return read

@@ -1,4 +1,5 @@
-"""One input of a run, and its facts."""
+"""A subject is one input of a run together with its facts. This module also has filters for streams of
+subjects, and the fact about templates."""
 
 from __future__ import annotations
 
@@ -44,24 +45,29 @@ class Input(NamedTuple):
 
 
 class Guess(NamedTuple):
-    """Something that a search has assumed about a file, such as that it is complete."""
+    """An assumption about a file that was found by searching a folder, such as that the file is
+    complete."""
 
     words: str
-    """The condition to add to a message; if the guess is refuted, the reason."""
+    """The condition to add to a message; if the assumption is refuted, the reason."""
     affects: Callable[[str, Finding], bool]
-    """Which findings rest on it, by code and finding."""
+    """Returns whether a finding depends on the assumption, given its rule code and the finding."""
     refuted: bool = False
     shown_by: Callable[[Sequence[Reported]], bool] | None = None
-    """If it applies only sometimes: whether it does, given all findings of a configuration."""
+    """For an assumption that applies only sometimes: returns whether it does, given all findings of a
+    configuration."""
     of_release: bool = False
-    """Whether it is only about findings that depend on a release which the user has not chosen."""
+    """Whether the assumption only concerns findings that depend on a release which the user has not
+    chosen."""
 
 
 def holds_in_excerpt(_code: str, finding: Finding) -> bool:
+    """Returns whether a finding is valid even if only a part of the file is known."""
     return finding.reach < Reach.FILE
 
 
 def never(_edit: Edit) -> bool:
+    """Allows no edit. It is a value for `Subject.allows`."""
     return False
 
 
@@ -79,31 +85,33 @@ class Subject(NamedTuple):
     read: bytes | None = None
     """The bytes of the file, if the source was restored from them."""
     remarks: tuple[Remark, ...] = ()
-    """Its comments for hadoctor."""
+    """The comments in the input that are addressed to hadoctor."""
     targets: Targets | None = None
     """The releases to check it against, if they may differ from those of the run."""
     saved: str = ""
     """The file with the node's saved facts, if it comes from one."""
     allows: Callable[[Edit], bool] | None = None
-    """Which edits cannot damage the file, if it is more than a plain configuration."""
+    """Returns whether an edit is safe for the file, if the file is more than a plain configuration."""
     apart: bool = False
     """Whether the corosync.conf of its cluster may have been left out of the run."""
     parts: tuple[Subject, ...] = ()
     """The other configurations in the same file."""
     keeps: Callable[[str, Finding], bool] | None = None
-    """Which findings are true, by code and finding, if it is an excerpt or has alternatives."""
+    """Returns whether a finding is valid, given its rule code and the finding, if the input is an excerpt
+    or has alternatives."""
     example: str = ""
-    """In a document or a folder of templates: its example, which has nothing to do with other inputs."""
+    """Identifies the example that it belongs to in a document or a folder of templates. It is never paired
+    with inputs from outside that example."""
     uncounted: frozenset[str] = frozenset()
-    """The notations in this file whose findings are reported, but do not count."""
+    """The notations in this file whose findings are reported, but do not count for the result."""
     excerpt: bool = False
     """Whether it has only some settings of a configuration."""
     guesses: tuple[Guess, ...] = ()
-    """Empty for a file that the user has named."""
+    """The assumptions about the file; empty for a file that the user has named."""
 
     @property
     def prefix(self) -> str:
-        """The prefix of all places of such a node."""
+        """Returns the prefix for the places of findings: the file with the node's saved facts, if any."""
         return f"{self.saved}:" if self.saved else ""
 
     @property
@@ -113,13 +121,14 @@ class Subject(NamedTuple):
 
 
 def with_parts(subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]:
-    """Each configuration on its own."""
+    """Yields each subject, followed by the other configurations in its file."""
     for subject in subjects:
         yield subject
         yield from subject.parts if isinstance(subject, Subject) else ()
 
 
 def not_counting(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
+    """Returns the subject, marked so that findings in these notations do not count."""
     return subject._replace(uncounted=kinds) if isinstance(subject, Subject) else subject
 
 
@@ -129,7 +138,7 @@ def with_guesses(subject: Subject, guesses: tuple[Guess, ...]) -> Subject:
 
 
 def counted(subjects: Iterable[Subject | Input], aside: list[Subject]) -> Iterator[Subject | Input]:
-    """Passes on what counts, and adds the other configurations to `aside`."""
+    """Yields the configurations whose findings count, and appends the others to `aside`."""
     for subject in subjects:
         if isinstance(subject, Input) or not subject.uncounted:
             yield subject
@@ -138,45 +147,47 @@ def counted(subjects: Iterable[Subject | Input], aside: list[Subject]) -> Iterat
         remarks = tuple(remark for part in parts for remark in part.remarks)
         kept = [part for part in parts if part.input.kind not in subject.uncounted]
         others = [part for part in parts if part.input.kind in subject.uncounted]
-        if any(one.language == COROSYNC for one in kept):
+        if any(part.language == COROSYNC for part in kept):
             # Without their own corosync.conf, they must not get that of another file.
-            others = [one._replace(example=subject.input.path) for one in others]
+            others = [part._replace(example=subject.input.path) for part in others]
         aside += _as_one(others, remarks)
         yield from _as_one(kept, remarks)
 
 
 def _as_one(parts: list[Subject], remarks: tuple[Remark, ...]) -> list[Subject]:
-    """Some parts of a file as one subject, if there are any."""
+    """Returns a list with the parts of a file joined into one subject; empty if there are no parts."""
     others = tuple(part._replace(remarks=()) for part in parts[1:])
     return [first._replace(parts=others, remarks=remarks) for first in parts[:1]]
 
 
 def once_each(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterator[Subject | Input]:
-    """Each file once, although it may be given by name and with its folder."""
+    """Yields each file only once, even if it was given both by name and through its folder."""
     for subject in subjects:
-        given = subject.input if isinstance(subject, Subject) else subject
-        real = os.path.realpath(given.path)
+        file = subject.input if isinstance(subject, Subject) else subject
+        real = os.path.realpath(file.path)
         if real not in seen:
             seen.add(real)
             yield subject
 
 
 def noted(subjects: Iterator[Subject | Input], seen: list[Subject]) -> Iterator[Subject | Input]:
-    """Passes everything on, and keeps the subjects."""
+    """Yields everything unchanged, and appends the subjects and their parts to `seen`."""
     for subject in subjects:
         if isinstance(subject, Subject):
             seen += subject, *subject.parts
         yield subject
 
 
-# A text with placeholders as a fact. Its configuration is unknown; the rules check its readings.
+# Templates: texts with placeholders. The real configuration is unknown, so the rules check sample
+# renderings, which are called readings.
 
 Ranges = list[tuple[int, int]]
 """Offsets in the text with the placeholders."""
 
 
 class Reading(NamedTuple):
-    """The text with stand-ins, and with one branch of each condition."""
+    """A sample rendering of a template: with made-up values for the placeholders, and with one branch of
+    each condition. `included` has the ranges of the chosen branches."""
 
     subject: Subject
     text: Derived
@@ -185,22 +196,26 @@ class Reading(NamedTuple):
     """The placeholder behind each made-up name."""
 
     def place(self, at: Span) -> Span | None:
-        """The same place in the text with the placeholders; None if it is in another file."""
+        """Returns the same place in the template; None if the place is in another file."""
         return self.text.place_in_base(at)
 
 
 class Template(NamedTuple):
+    """A text with placeholders, and its sample renderings."""
+
     answer: Finding | Unchecked | None
-    """What to say about the placeholders; None if the fact about altered texts says it."""
+    """What to report about the placeholders; None if `AlteredConf` or `PacemakerFile.altered` already
+    reports it."""
     readings: tuple[Reading, ...]
     literal: Subject | None
-    """For a finished configuration: the text as its program would read it."""
+    """If the text may be a finished configuration: the text as its program would read it, with the
+    placeholders taken literally."""
     branches: list[tuple[int, dict[str, bool]]]
-    """Where each piece of text begins, and the conditions that it is under."""
+    """The offset of each piece of text, with the conditions that it depends on."""
     unknown: Ranges
     """The words and values with placeholders, and the names that those may define."""
     near: Ranges
-    """The options and statements whose meaning depends on them."""
+    """The options and statements whose meaning depends on the placeholders."""
     incomplete: bool
     """Whether it may have more statements or references than the readings show."""
     rendered: bool

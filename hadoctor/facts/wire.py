@@ -28,8 +28,8 @@ def dump_unknown(unknown: Unknown) -> dict[str, str]:
 
 
 def load_unknown(data: Any) -> Unknown | None:
-    """None for data that `dump_unknown` did not write. A kind from a newer release is read as
-    OTHER."""
+    """Rebuilds an Unknown; returns None for data that `dump_unknown` did not write. A kind from a newer
+    release is read as OTHER."""
     if not isinstance(data, dict) or not isinstance(data.get("unknown"), str):
         return None
     why = str(data["unknown"])
@@ -40,8 +40,7 @@ def load_unknown(data: Any) -> Unknown | None:
 
 
 def _old_kind(why: str) -> Missing:
-    """The first files of format 1 have no kinds. Their texts are fixed, so the kind can be derived
-    from them."""
+    """Infers the kind from the text. Early files of format 1 store no kind, but their texts are fixed."""
     for ending, kind in _ENDINGS.items():
         if why.endswith(ending):
             return kind
@@ -58,9 +57,10 @@ def _old_kind(why: str) -> Missing:
 HEARTBEAT = 1.0
 """Seconds between two heartbeats, in both directions."""
 LINE_MAX = 48 * 1024 * 1024
-"""Enough for both outputs of a command at their largest, in base64."""
+"""The maximum length of a line: enough for the largest stdout and stderr of a command, in base64."""
 VALUES_MAX = 300_000
-"""A line of tiny values would take thirty times its size in memory."""
+"""The maximum number of values in a line. A line of tiny values would take thirty times its size in
+memory."""
 _BYTES = "$base64"
 
 
@@ -73,7 +73,7 @@ def fits(line: bytes) -> bool:
 
 
 def decode(line: bytes) -> Any:
-    """Raises ValueError."""
+    """Parses one line. Raises ValueError if it is too large or malformed."""
     if not fits(line):
         raise ValueError("too large")
     try:
@@ -83,7 +83,7 @@ def decode(line: bytes) -> Any:
 
 
 def _plain(value: Any) -> Any:
-    """The form that `facts.serialize.load` reads."""
+    """Converts a value to JSON data, in the form that `facts.serialize.load` reads."""
     if isinstance(value, (str, int)):
         return value
     if isinstance(value, Unknown):
@@ -95,8 +95,8 @@ def _plain(value: Any) -> Any:
     if hasattr(value, "_asdict"):
         value = value._asdict()
     if isinstance(value, dict):
-        return {key: _plain(one) for key, one in value.items()}
-    return [_plain(one) for one in value] if isinstance(value, (list, tuple)) else value
+        return {key: _plain(item) for key, item in value.items()}
+    return [_plain(item) for item in value] if isinstance(value, (list, tuple)) else value
 
 
 def _object(fields: dict[str, Any]) -> Any:

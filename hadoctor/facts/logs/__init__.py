@@ -1,9 +1,8 @@
-"""The one reader of logs, for this node, other nodes and bundles.
+"""Reads logs, whether they come from this node, from other nodes or from support bundles.
 
-* `records` turns the lines of any format into records. It runs where the log is, as does `times`.
-* `scan` finds the lines for `history` in logs of any size, also on the node.
-* `catalogue` has all known messages, from `messages.txt`, `causes/` and `history/`.
-* `events` turns records into events, which the fact `Log` keeps.
-* `explanation` says what a message means, and what to do.
-* `complaints` finds what went wrong in pasted lines.
-"""
+* `records` parses log lines of any format and their timestamps. It runs on the node that has the log.
+* `scan` finds the lines for `hadoctor history` in logs of any size, also on the node.
+* `catalogue` loads the known messages from `messages.txt`, `changes.txt`, `causes/` and `history/`, and
+  explains what a message means and what to do.
+* `events` turns records into events, which the fact `Log` keeps, and finds the lines that say what went
+  wrong."""

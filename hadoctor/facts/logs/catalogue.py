@@ -1,7 +1,9 @@
-"""The known log messages. `messages.txt` describes the format, and has those that nodes are searched
-for. `causes/` has the many that explain a failure; it is only read when there is one.
-`history/` has those that only the account of an incident needs, and `changes.txt` those about
-changes to a node."""
+"""The catalogue of known log messages, and their explanations.
+
+* `messages.txt` describes the file format, and has the messages that every node is searched for.
+* `causes/` has the many messages that explain a failure. It is only read when there is a failure.
+* `history/` has the messages that only `hadoctor history` needs.
+* `changes.txt` has the messages about changes to a node."""
 
 from __future__ import annotations
 
@@ -23,32 +25,43 @@ if TYPE_CHECKING:
 
 _HERE = os.path.dirname(__file__)
 _NO_GROUP = r"\\.|\[\^?\]?(?:\\.|[^]\\])*\]"
-"""An escaped character, or a class of characters."""
+"""Matches an escaped character or a character class. Parentheses in these do not form a group."""
 
 
 class Wording(NamedTuple):
+    """One way in which a message is worded: a `match:` line of the catalogue."""
+
     pattern: str
     clue: str
-    """Text that every matching line contains, in lower case."""
+    """Text that every matching line contains, in lower case. Searching for it is faster than matching
+    `pattern`."""
     samples: list[tuple[str, str]]
-    """Lines, each with the values that it gives."""
+    """Sample lines, each with the values that `pattern` should extract."""
 
     @property
     def needs(self) -> list[list[str]]:
-        """More that every matching line has: one text of each list, in lower case and without digits."""
-        words = r"(?<!\\)\((?:\?:|\?P<\w+>)([A-Za-z |-]+)\)(?![?*{])"
-        found = [[one] for one in _plain(self.pattern)]
-        for group in re.finditer(words, self.pattern):
+        """Returns lists of alternative texts. Every matching line contains one text from each list. The
+        texts are in lower case and without digits."""
+        alternatives = r"(?<!\\)\((?:\?:|\?P<\w+>)([A-Za-z |-]+)\)(?![?*{])"
+        required = [[text] for text in _plain(self.pattern)]
+        for group in re.finditer(alternatives, self.pattern):
             before = re.sub(_NO_GROUP, "", self.pattern[: group.start()])
-            found += [group[1].lower().split("|")] if before.count("(") == before.count(")") else []
-        found = [[re.sub("[0-9]", "", text) for text in some] for some in found]
-        return [some for some in found if all(map(str.strip, some))]
+            required += (
+                [group[1].lower().split("|")] if before.count("(") == before.count(")") else []
+            )
+        required = [[re.sub("[0-9]", "", text) for text in texts] for texts in required]
+        return [texts for texts in required if all(map(str.strip, texts))]
 
 
 class Kind(NamedTuple):
+    """An entry of the catalogue: one kind of log message.
+
+    `event` is the entry's `kind:`. The other fields are named after its keys, which the header of
+    `messages.txt` explains."""
+
     event: str
     name: str
-    """As a symptom."""
+    """The name of the symptom; by default the same as `event`."""
     wordings: list[Wording]
     quotes: bool = False
     context: int = 0
@@ -76,52 +89,57 @@ class Kind(NamedTuple):
         return "|".join(re.sub(r"\?P<\w+>", "?:", wording.pattern) for wording in self.wordings)
 
     def values(self, line: str) -> dict[str, str] | None:
-        """None if the line is not of this kind."""
+        """Returns the named groups that a line matches; None if the line is not of this kind."""
         lowered = line.lower()
         for wording in self.wordings:
-            if wording.clue in lowered and (found := re.search(wording.pattern, line, re.I)):
-                return {key: value.strip() for key, value in found.groupdict().items() if value}
+            if wording.clue in lowered and (match := re.search(wording.pattern, line, re.I)):
+                return {key: value.strip() for key, value in match.groupdict().items() if value}
         return None
 
 
 @cache
 def kinds(*, history: bool = False) -> dict[str, Kind]:
-    """By the kind of their events. An entry in `history/` with a known name adds wordings."""
+    """Returns the entries of `messages.txt` by event name.
+
+    With `history`, the entries of `history/` are included. An entry there with a known name adds wordings
+    to the known entry."""
     if not history:
-        return {one.event: one for one in _read(os.path.join(_HERE, "messages.txt"))}
-    found = dict(kinds())
-    for one in _folder("history"):
-        first = found.get(one.event)
-        found[one.event] = first._replace(wordings=one.wordings + first.wordings) if first else one
-    return found
+        return {kind.event: kind for kind in _read(os.path.join(_HERE, "messages.txt"))}
+    by_event = dict(kinds())
+    for kind in _folder("history"):
+        base = by_event.get(kind.event)
+        by_event[kind.event] = (
+            base._replace(wordings=kind.wordings + base.wordings) if base else kind
+        )
+    return by_event
 
 
 @cache
 def causes() -> dict[str, Kind]:
-    """By their kind. Of those that match a line, the first one counts."""
-    return {one.event: one for one in _folder("causes")}
+    """Returns the entries of `causes/` by event name. If several match a line, the first one counts."""
+    return {kind.event: kind for kind in _folder("causes")}
 
 
 @cache
 def changes() -> list[Kind]:
-    """Of those that match a line, the first one counts."""
+    """Returns the entries of `changes.txt`. If several match a line, the first one counts."""
     return _read(os.path.join(_HERE, "changes.txt"))
 
 
 @cache
 def known(name: str) -> Kind | None:
-    """The kind that is counted as this symptom."""
-    return next((one for one in kinds().values() if one.meaning and one.name == name), None)
+    """Returns the kind of message that is counted as the symptom with this name."""
+    return next((kind for kind in kinds().values() if kind.meaning and kind.name == name), None)
 
 
 def clues() -> dict[str, int]:
-    """For `records.having`."""
+    """Returns the clue of every wording with its number of context lines, for `records.find_clue_lines`."""
     return {wording.clue: kind.context for kind in kinds().values() for wording in kind.wordings}
 
 
 @cache
 def signs(*, history: bool) -> list[Sign]:
-    """For `records.showing`."""
+    """Returns the search keys of every wording, for `records.matching_keys`."""
     return [
         (
             re.sub("[0-9]", "", wording.clue),
@@ -136,10 +154,13 @@ def signs(*, history: bool) -> list[Sign]:
 
 @cache
 def vocabulary() -> set[str]:
-    """The words that messages are recognised by."""
+    """Returns the words by which messages are recognised."""
     patterns = re.sub(r"\\.", " ", " ".join(kind.pattern for kind in kinds().values()))
     lines = " ".join(
-        line for k in kinds().values() for wording in k.wordings for line, _ in wording.samples
+        line
+        for kind in kinds().values()
+        for wording in kind.wordings
+        for line, _ in wording.samples
     )
     words = set(re.findall(r"\w{4,}", patterns.lower()))
     return words | {word for word in re.findall(r"\w+", lines) if word.lower() in words}
@@ -147,7 +168,7 @@ def vocabulary() -> set[str]:
 
 def _folder(name: str) -> list[Kind]:
     folder = os.path.join(_HERE, name)
-    return [one for file in list_folder(folder) for one in _read(os.path.join(folder, file))]
+    return [kind for file in list_folder(folder) for kind in _read(os.path.join(folder, file))]
 
 
 def _read(path: str) -> list[Kind]:
@@ -170,43 +191,47 @@ def _kind(block: str) -> Kind:
 
 
 def _plain(pattern: str) -> list[str]:
-    """The plain texts outside of groups, in lower case."""
+    """Returns the literal texts of a regular expression that are outside of groups, in lower case."""
     plain, groups = re.sub(_NO_GROUP, ".", pattern), 1
     while groups:
         plain, groups = re.subn(r"\([^()]*\)", ".", plain)
     return re.split(r".[?*]|.\{[\d,]*\}\??|[.+^$]", plain.lower())
 
 
-# What a message of a daemon or an agent means, and what to do about it.
+# Explanations: what a message of a daemon or an agent means, and what to do about it.
 
 _FIELD = re.compile(r"\{(\w+)(?::(\w+))?\}")
 _OPTIONAL = re.compile(r"<<(.*?)>>")
 HERE = "here"
-"""The value that names the node, or the nodes, of a message. It is never part of a command."""
+"""The placeholder for the node, or the nodes, of a message. It is never part of a command."""
 TOKEN, PER_NODE = 3000, 650
 """The defaults of corosync 3.1 for token and token_coefficient, in ms."""
 
 
 class Explanation(NamedTuple):
+    """What a log message means, and what to do about it."""
+
     name: str
-    """That of its kind, as a symptom."""
+    """The name of the symptom."""
     says: str
     """What is wrong, as a sentence for a finding."""
     do: str
     """The next step."""
     causes: Condition
-    """Empty if the message only reports a symptom."""
+    """The conditions for which the message gives the reason; empty if it only reports a symptom, which is
+    then in `shows`."""
     shows: Condition
     owned: bool = False
     """Whether a rule of RUN009 reports this kind."""
 
 
 def explained(message: str, resource: str = "", node: str = "") -> Explanation | None:
-    """For a log line, or what the agent of a resource says on a node. None unless it names a cause."""
+    """Explains a log line, or a message from the agent of `resource` on `node`. Returns None unless the
+    message names a cause."""
     message = message[:LINE_MAX]
     # An agent that cannot decrypt something says nothing about corosync's key.
-    of_daemons = () if resource else kinds().values()
-    logged = ((kind, kind.values(message)) for kind in of_daemons if kind.causes)
+    daemon_kinds = () if resource else kinds().values()
+    logged = ((kind, kind.values(message)) for kind in daemon_kinds if kind.causes)
     for kind, values in (*matching(message), *logged):
         if values is not None and kind.causes and not kind.then:
             return explanation(kind.event, {"resource": resource, HERE: node, **values})
@@ -216,8 +241,10 @@ def explained(message: str, resource: str = "", node: str = "") -> Explanation |
 def explanation(
     name: str, values: Mapping[str, str], nodes: Mapping[str, str] | None = None
 ) -> Explanation | None:
-    """None for a kind that says nothing, or that only another release of hadoctor knows.
-    `nodes`: their names, by ID."""
+    """Returns the explanation of the kind of message called `name`, with `values` filled in.
+
+    The result is None if the kind has no `says` text, or if only another release of hadoctor knows it.
+    `nodes` has the node names by ID."""
     kind = kinds().get(name) or causes().get(name)
     if kind is None or not kind.says:
         return None
@@ -228,7 +255,7 @@ def explanation(
 
 
 def matching(line: str) -> Iterator[tuple[Kind, dict[str, str]]]:
-    """The first entry in `causes/` that matches, if any, with its values."""
+    """Yields the first entry in `causes/` that matches the line, if any, with its values."""
     lowered = line.lower()
     for clue, kind in _clues():
         if clue in lowered and (values := kind.values(line)) is not None:
@@ -246,38 +273,41 @@ def _condition(names: str) -> Condition:
 
 
 def _filled(text: str, values: Mapping[str, str], nodes: Mapping[str, str], *, quote: bool) -> str:
+    """Fills the placeholders of a `says` or `do` text. With `quote`, values are quoted for the shell."""
+
     def optional(part: re.Match[str]) -> str:
         return part[1] if all(values.get(name) for name, _ in _FIELD.findall(part[1])) else ""
 
-    def field(found: re.Match[str]) -> str:
-        value = values.get(found[1])
-        if found[1] == HERE:
+    def field(match: re.Match[str]) -> str:
+        value = values.get(match[1])
+        if match[1] == HERE:
             return value or "this node"
         if not value:
-            return found[1].upper()
-        if found[2] == "nodes":
+            return match[1].upper()
+        if match[2] == "nodes":
             return _nodes(value, nodes)
-        if found[2]:
-            return _FORMS[found[2]](value)
+        if match[2]:
+            return _FORMS[match[2]](value)
         return sh("{}", value) if quote else value
 
     return _FIELD.sub(field, _OPTIONAL.sub(optional, text))
 
 
 def _token(ms: str) -> str:
-    more, rest = divmod(int(ms) - TOKEN, PER_NODE)
-    usual = not rest and 0 <= more <= 30
-    return f"{ms} ms" + (f", the default for {more + 2} nodes" if usual else "")
+    """Formats a token timeout, and says if it is the default for some number of nodes."""
+    extra_nodes, remainder = divmod(int(ms) - TOKEN, PER_NODE)
+    is_default = not remainder and 0 <= extra_nodes <= 30
+    return f"{ms} ms" + (f", the default for {extra_nodes + 2} nodes" if is_default else "")
 
 
-def _numbered(one: str, several: str, numbers: str) -> str:
+def _numbered(singular: str, plural: str, numbers: str) -> str:
     *others, last = numbers.split()
-    return f"{several} {', '.join(others)} and {last}" if others else f"{one} {last}"
+    return f"{plural} {', '.join(others)} and {last}" if others else f"{singular} {last}"
 
 
 def _nodes(numbers: str, names: Mapping[str, str]) -> str:
-    if all(one in names for one in numbers.split()):
-        return listed(names[one] for one in numbers.split())
+    if all(nodeid in names for nodeid in numbers.split()):
+        return listed(names[nodeid] for nodeid in numbers.split())
     return _numbered("the node with ID", "the nodes with IDs", numbers)
 
 

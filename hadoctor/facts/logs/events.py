@@ -37,50 +37,56 @@ __all__ = [
     "known",
 ]
 
-# Turns records into events.
+# Events: the records that match a known message.
 
 PERIOD = 72 * 3600
-"""Seconds that hadoctor looks back."""
+"""How far back the logs are read, in seconds."""
 ECHO = 3.0
 """Seconds within which several daemons, logs or nodes report the same event."""
 SHOWN = 300
-"""Maximum length of a line that is kept."""
+"""The maximum length of a line that is kept."""
 LAST_WORDS = 2
-"""The last line is often only a consequence: "Can't initialize TOTEM layer"."""
+"""How many of corosync's lines are kept from before an event. The last one alone is often only a
+consequence, such as "Can't initialize TOTEM layer"."""
 STARTS_AND_EXITS = ("corosync", "stopped", "exited")
 _DIGITS = b"0123456789"
 _OF_COROSYNC = re.compile(r"\[[A-Z]+ *\] (.*)")
 
 
 class Event(NamedTuple):
+    """A log line that matches a known message."""
+
     kind: str
-    """From `messages.txt`."""
+    """The name of its entry in the catalogue."""
     time: float
     """Seconds since the epoch; 0 if the log has no times."""
     line: str
     origin: str
-    """The command or file that it comes from. Another log may have the same event."""
+    """The command or file that the line comes from. Another log may have the same event."""
     values: Mapping[str, str] = {}
     """The named parts of the message."""
     before: tuple[str, ...] = ()
     """What corosync logged last, if the kind has a `context`."""
     number: int = 0
-    """Of the line in its file; 0 if it is not known."""
+    """The line number in the file; 0 if it is not known."""
     program: str = ""
-    """As the log names it: pacemaker-controld or crmd, corosync, kernel, pgsql(db)."""
+    """The program as the log names it: pacemaker-controld or crmd, corosync, kernel, pgsql(db)."""
     pid: str = ""
 
 
 def events(
     origin: str, records: Iterable[Record], zone: int, *, history: bool = False
 ) -> Iterator[Event]:
-    """`zone`: that of the node, in seconds east of UTC. For `history`, an event has the time of
-    its line, and keeps the value `at`."""
-    said: deque[str] = deque(maxlen=LAST_WORDS)
+    """Yields an event for each known message in the records.
+
+    `zone` is the node's time zone in seconds east of UTC. If a message states an earlier time (the value
+    `at`), its event gets that time. With `history`, an event has the time of its line and keeps the value
+    `at`."""
+    last_lines: deque[str] = deque(maxlen=LAST_WORDS)
     for when, line, program, pid, number, _ in records:
-        before = tuple(said)
-        if own := _OF_COROSYNC.search(line):
-            said.append(own[1].strip())
+        before = tuple(last_lines)
+        if corosync_line := _OF_COROSYNC.search(line):
+            last_lines.append(corosync_line[1].strip())
         for kind, safe, matched in _matches(line, history):
             values = dict(matched)
             # The scheduler repeats old failures whenever it runs.
@@ -97,51 +103,54 @@ def events(
                 pid,
             )
             if kind.event in STARTS_AND_EXITS:
-                said.clear()
+                last_lines.clear()
 
 
 @lru_cache(maxsize=2048)
 def _matches(line: str, history: bool) -> list[tuple[Kind, str, Mapping[str, str]]]:
-    """The kinds of a line, each with the masked line and its values. In the journal and in syslog,
-    a repeated message is the same `line` each time."""
-    found: list[tuple[Kind, str, Mapping[str, str]]] = []
+    """Returns the kinds that match a line, each with the masked line and its values.
+
+    The cache helps because, in the journal and in syslog, a repeated message is the same `line` each
+    time."""
+    matches: list[tuple[Kind, str, Mapping[str, str]]] = []
     safe = ""
     for kind in _possible(line.encode("utf-8", "replace").translate(None, _DIGITS), history):
         # Masking takes longer than matching twice, and most lines with a clue do not match.
         if (values := kind.values(line)) is not None and (safe := safe or _masked(line)) != line:
             values = kind.values(safe)
         if values is not None:
-            found.append((kind, safe, values))
+            matches.append((kind, safe, values))
             if kind.quotes:
                 break
-    return found
+    return matches
 
 
 @lru_cache(maxsize=2048)
 def _possible(line: bytes, history: bool) -> list[Kind]:
-    """The kinds with a clue in a line without its digits. Logs repeat themselves."""
-    found = showing(signs(history=history), line.decode().lower())
-    return [kinds(history=history)[name] for name in dict.fromkeys(one[2] for one in found)]
+    """Returns the kinds whose clues occur in a line without its digits. Cached, as logs are repetitive."""
+    keys = showing(signs(history=history), line.decode().lower())
+    return [kinds(history=history)[name] for name in dict.fromkeys(key[2] for key in keys)]
 
 
-def quotable(line: str, most: int = SHOWN) -> str:
-    """Text of an unknown program, short and without passwords."""
-    return _masked(line)[:most]
+def quotable(line: str, limit: int = SHOWN) -> str:
+    """Returns text from an unknown program, shortened and with passwords masked."""
+    return _masked(line)[:limit]
 
 
 def _masked(line: str) -> str:
     return masked(line.encode("utf-8", "replace")).decode("utf-8", "replace")
 
 
-# What went wrong, according to lines that somebody chose. Nothing else says what is true now, so
-# every known message counts, unless a later one takes it back.
+# Complaints: what went wrong according to log lines that the user pasted. Nothing else shows the current
+# state, so every known message counts, unless a later one cancels it.
 
 SOON = 60.0
 """Seconds within which two messages belong together."""
 LEAD, AGENT_LEAD = "unknown-error", "unknown-agent-error"
-"""The kinds of errors that the catalogue cannot explain."""
+"""The kinds for errors that the catalogue cannot explain, and that are only offered as hints."""
 _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
-"""Agents use the same words when a missing device is expected, as in a probe."""
+"""Matches an agent's message below the level ERROR. Agents use the same words when a missing device is
+expected, as in a probe."""
 _RESOURCE = (
     r"\b\w{1,40}\(([\w.-]{1,200})(?::\d+)?\)(?:\[\d+\])?:\s"
     r"|(?<![\w.-])([\w.-]{1,200})_(?:start|stop|monitor|promote|demote)_\d+(?::\d+:stderr|\[)"
@@ -151,7 +160,7 @@ _RESOURCE = (
 
 
 class Complaint(NamedTuple):
-    """A kind of message, for one resource if it names any."""
+    """All occurrences of one kind of message, for one resource if the message names any."""
 
     kind: str
     line: str
@@ -164,57 +173,65 @@ class Complaint(NamedTuple):
 
 
 def complaints(records: Iterable[Record], events: Sequence[Event]) -> tuple[Complaint, ...]:
-    """`events`: those of `messages.txt` in the same records."""
-    every = {**kinds(), **causes()}
-    understood = {event.line for event in events if every[event.kind].says}
-    found = [one for one in _causes(records) if one.kind != LEAD or one.line not in understood]
-    found = sorted((*events, *found), key=lambda one: one.time)
-    latest = {one.kind: number for number, one in enumerate(found)}
+    """Returns the problems that pasted lines report. `events` are the events that `messages.txt` matches in
+    the same records."""
+    catalogue = {**kinds(), **causes()}
+    understood = {event.line for event in events if catalogue[event.kind].says}
+    timeline = [
+        event for event in _causes(records) if event.kind != LEAD or event.line not in understood
+    ]
+    timeline = sorted((*events, *timeline), key=lambda event: event.time)
+    latest = {event.kind: number for number, event in enumerate(timeline)}
     times: dict[str, list[float]] = {}
-    for one in found:
-        times.setdefault(one.kind, []).append(one.time)
-    undone = set(_undone(found, every))
+    for event in timeline:
+        times.setdefault(event.kind, []).append(event.time)
+    undone = set(_undone(timeline, catalogue))
     groups: dict[tuple[str, str], list[Event]] = {}
-    for number, one in enumerate(found):
-        kind = every[one.kind]
-        over = any(latest.get(name, -1) > number for name in kind.until.split())
-        expected = any(_logged(times, name, one.time - SOON, one) for name in kind.unless.split())
-        alone = kind.then and not _logged(times, kind.then, one.time, one)
-        if kind.says and not (over or expected or alone or number in undone):
-            subject = one.values.get("resource") or one.values.get("target", "")
-            groups.setdefault((one.kind, subject), []).append(one)
+    for number, event in enumerate(timeline):
+        kind = catalogue[event.kind]
+        resolved = any(latest.get(name, -1) > number for name in kind.until.split())
+        expected = any(
+            _logged(times, name, event.time - SOON, event) for name in kind.unless.split()
+        )
+        unconfirmed = kind.then and not _logged(times, kind.then, event.time, event)
+        if kind.says and not (resolved or expected or unconfirmed or number in undone):
+            subject = event.values.get("resource") or event.values.get("target", "")
+            groups.setdefault((event.kind, subject), []).append(event)
     # Of the lines that repeat what an agent said, only some name its resource.
     named = {name for name, subject in groups if subject}
-    groups = {key: some for key, some in groups.items() if key[1] or key[0] not in named}
-    made = (_complaint(every[name], some) for (name, _), some in groups.items())
-    return tuple(one for one in made if one.times >= every[one.kind].enough)
+    groups = {key: group for key, group in groups.items() if key[1] or key[0] not in named}
+    summaries = (_complaint(catalogue[name], group) for (name, _), group in groups.items())
+    return tuple(
+        summary for summary in summaries if summary.times >= catalogue[summary.kind].enough
+    )
 
 
-def _undone(found: Sequence[Event], every: Mapping[str, Kind]) -> Iterator[int]:
-    """The numbers of the events that were over before what should follow from them."""
-    for kind in (one for one in every.values() if one.undone):
-        lasting: dict[frozenset[tuple[str, str]], list[int]] = {}
-        for number, one in enumerate(found):
-            if one.kind == kind.event:
-                lasting.setdefault(frozenset(one.values.items()), []).append(number)
-            elif one.kind == kind.undone:
-                yield from lasting.pop(frozenset(one.values.items()), ())
-            elif one.kind == kind.then:
-                lasting.clear()
+def _undone(timeline: Sequence[Event], catalogue: Mapping[str, Kind]) -> Iterator[int]:
+    """Yields the positions of the events that a later message (`kind.undone`) cancelled before their
+    consequence (`kind.then`) was logged."""
+    for kind in (entry for entry in catalogue.values() if entry.undone):
+        pending: dict[frozenset[tuple[str, str]], list[int]] = {}
+        for number, event in enumerate(timeline):
+            if event.kind == kind.event:
+                pending.setdefault(frozenset(event.values.items()), []).append(number)
+            elif event.kind == kind.undone:
+                yield from pending.pop(frozenset(event.values.items()), ())
+            elif event.kind == kind.then:
+                pending.clear()
 
 
 def _causes(records: Iterable[Record]) -> Iterator[Event]:
     # Logs repeat themselves.
     read = cache(_read)
     for record in records:
-        if found := read(record.line):
-            yield found._replace(time=record.time)
+        if event := read(record.line):
+            yield event._replace(time=record.time)
 
 
 def _read(line: str) -> Event | None:
     # Masking is slow, so only lines that match are masked, and then read again.
-    for first, _ in matching(line):
-        if re.search(_NO_ERROR, line) and not first.warns:
+    for unmasked, _ in matching(line):
+        if re.search(_NO_ERROR, line) and not unmasked.warns:
             break
         safe = quotable(line, len(line)).strip()
         for kind, values in matching(safe):
@@ -226,42 +243,41 @@ def _read(line: str) -> Event | None:
 
 
 def _logged(times: Mapping[str, Sequence[float]], kind: str, since: float, event: Event) -> bool:
-    """Returns whether that kind was logged between `since` and soon after the event."""
-    own = times.get(kind, ())
-    at = bisect_left(own, since)
-    return at < len(own) and own[at] - event.time <= SOON
+    """Returns whether a message of `kind` was logged between `since` and shortly after `event`."""
+    kind_times = times.get(kind, ())
+    at = bisect_left(kind_times, since)
+    return at < len(kind_times) and kind_times[at] - event.time <= SOON
 
 
-def _complaint(kind: Kind, some: Sequence[Event]) -> Complaint:
+def _complaint(kind: Kind, group: Sequence[Event]) -> Complaint:
     # After the first unknown error, the others tend to be its consequences.
-    shown = some[0] if kind.event == LEAD else some[-1]
+    shown = group[0] if kind.event == LEAD else group[-1]
     values = dict(shown.values)
     if kind.then:
-        together = [one for one in some if shown.time - one.time <= SOON]
+        together = [event for event in group if shown.time - event.time <= SOON]
         for key in values:
-            values[key] = " ".join(sorted({one.values[key] for one in together})[:8])
+            values[key] = " ".join(sorted({event.values[key] for event in together})[:8])
     # Several daemons and logs have the same event.
     moments = {
-        (int(one.time) or -number, *map(one.values.get, kind.apart.split()))
-        for number, one in enumerate(some)
+        (int(event.time) or -number, *map(event.values.get, kind.apart.split()))
+        for number, event in enumerate(group)
     }
     count = max(Counter(moment[1:] for moment in moments).values())
     if kind.event == LEAD or kind.then:
         return Complaint(kind.event, shown.line, values, 1, shown.time, shown.time)
-    return Complaint(kind.event, shown.line, values, count, some[0].time, shown.time)
+    return Complaint(kind.event, shown.line, values, count, group[0].time, shown.time)
 
 
-# Picks the lines that tell why an action failed, from what its agent or its unit logged.
-#
-# An exit reason is the agent's last word, and often only a symptom: "[findif] failed". The cause is in
-# the lines before it, whatever their wording.
+# Failed actions: picks the lines that say why an action failed from the log of its agent or unit. An exit
+# reason is only the agent's last message, and often just a symptom, such as "[findif] failed". The cause is
+# in the lines before it, whatever their wording.
 
 MOST = 3
 NEAR = 300.0
-"""Seconds between the failure of a unit and the time that Pacemaker records: a start takes a while,
-and a monitor notices it late."""
+"""The maximum seconds between the failure of a unit and the time that Pacemaker records. A start takes a
+while, and a monitor notices a failure late."""
 LAST_MOMENT = 5.0
-"""Seconds before its end in which a service has logged why it gives up."""
+"""A service logs why it gives up within this many seconds before it ends."""
 _ERROR = re.compile(r"(?:ERROR|CRIT): *(.*)")
 _UNIT_FAILS = re.compile(r"Failed with result|Failed to start|Dependency failed")
 _UNIT_STARTS = re.compile(r"Start(?:ing|ed) ")
@@ -269,14 +285,16 @@ _EXIT_REASON = "ocf-exit-reason:"
 
 
 class _Line(NamedTuple):
+    """A line from an agent. `is_error` is false for a warning."""
+
     pid: str
     text: str
-    grave: bool
+    is_error: bool
 
 
 def of_agent(records: Iterable[Record], resource: str, task: str, reason: str) -> tuple[str, ...]:
-    """Of the first run in `records` that went wrong: its errors before the exit reason, or else
-    its last warning."""
+    """Returns the errors that the agent logged before its exit reason, or else its last warning. Only the
+    first failed run in `records` is used."""
     runs: dict[str, list[_Line]] = {}
     for line in _agent_lines(records, resource, task):
         runs.setdefault(line.pid, []).append(line)
@@ -285,66 +303,89 @@ def of_agent(records: Iterable[Record], resource: str, task: str, reason: str) -
         # Pacemaker cuts a long reason off.
         return bool(reason) and line.text.startswith(reason.removesuffix("...").strip())
 
-    failed = (run for run in runs.values() if any(is_reason(x) if reason else x.grave for x in run))
-    said = [one for one in next(failed, []) if not is_reason(one)]
-    grave = list(dict.fromkeys(one.text for one in said if one.grave))
-    return tuple(map(quotable, grave[-MOST:] or [one.text for one in said[-1:]]))
+    failed = (
+        run
+        for run in runs.values()
+        if any(is_reason(line) if reason else line.is_error for line in run)
+    )
+    lines = [line for line in next(failed, []) if not is_reason(line)]
+    errors = list(dict.fromkeys(line.text for line in lines if line.is_error))
+    return tuple(map(quotable, errors[-MOST:] or [line.text for line in lines[-1:]]))
 
 
 def of_killed_agent(records: Sequence[Record], resource: str, task: str) -> tuple[str, ...]:
-    """Of the first run in `records` that timed out, and so has no exit reason: its first errors, or
-    else its first warnings. An agent that waits for its service repeats them."""
+    """Returns the first errors, or else the first warnings, of the first run in `records` that timed out.
+
+    Such a run has no exit reason. Duplicates are removed, as an agent that waits for its service repeats
+    its messages."""
     action = rf"(?<![\w.-]){re.escape(resource)}(?::\d+)?_{re.escape(task)}_\d+"
     killed = re.compile(action + r"(?:\[|:| process \(PID )(\d+)\W{1,4}timed out")
-    pid = next((found[1] for record in records if (found := killed.search(record.line))), None)
-    run = [one for one in _agent_lines(records, resource, task) if one.pid == pid]
-    said = [one.text for one in run if one.grave] or [one.text for one in run]
-    return tuple(map(quotable, list(dict.fromkeys(said))[:MOST]))
+    pid = next((match[1] for record in records if (match := killed.search(record.line))), None)
+    run = [line for line in _agent_lines(records, resource, task) if line.pid == pid]
+    texts = [line.text for line in run if line.is_error] or [line.text for line in run]
+    return tuple(map(quotable, list(dict.fromkeys(texts))[:MOST]))
 
 
 def _agent_lines(records: Iterable[Record], resource: str, task: str) -> Iterator[_Line]:
-    """An agent logs under its own name, and the executor logs its standard error."""
+    """Yields the errors and warnings of a resource's agent. An agent logs under its own name, and the
+    executor logs its standard error."""
     name = re.escape(resource) + r"(?::\d+)?"
-    own = re.compile(rf"\w\({name}\)\[(\d+)\]:\s+(?:2[\d/]{{9}}_[\d:]{{8}} )?(.*)")
-    printed = re.compile(
+    agent_log = re.compile(rf"\w\({name}\)\[(\d+)\]:\s+(?:2[\d/]{{9}}_[\d:]{{8}} )?(.*)")
+    stderr_log = re.compile(
         rf"(?<![\w.-]){name}_{re.escape(task)}_\d+(?:\[(\d+)\] error output|:(\d+):stderr) \[ (.*) \]"
     )
     for record in records:
-        if found := printed.search(record.line):
-            text = found[3].removeprefix(_EXIT_REASON).strip()
+        if match := stderr_log.search(record.line):
+            text = match[3].removeprefix(_EXIT_REASON).strip()
             if text and text != "-- empty --":
-                yield _Line(found[1] or found[2], text, grave=True)
-        elif found := own.search(record.line):
-            if error := _ERROR.match(found[2]):
-                yield _Line(found[1], error[1].strip(), grave=True)
-            elif found[2].startswith("WARNING: "):
-                yield _Line(found[1], found[2].partition(" ")[2].strip(), grave=False)
+                yield _Line(match[1] or match[2], text, is_error=True)
+        elif match := agent_log.search(record.line):
+            if error := _ERROR.match(match[2]):
+                yield _Line(match[1], error[1].strip(), is_error=True)
+            elif match[2].startswith("WARNING: "):
+                yield _Line(match[1], match[2].partition(" ")[2].strip(), is_error=False)
 
 
 def of_unit(records: Sequence[Record], when: float, *, starting: bool) -> tuple[str, ...]:
-    """The last lines of the unit's run that failed at about that time, or else what systemd says about
-    its end. `starting`: whether its start failed; a service that ran may have logged old errors."""
-    said = [
+    """Returns the last lines of the unit's run that failed at about `when`, or else what systemd logged
+    about its end.
+
+    `starting` says that the start failed. Otherwise only recent lines count, as a service that was running
+    may have logged old errors."""
+    messages = [
         (record.program == "systemd", record.line.partition(": ")[2].strip()) for record in records
     ]
-    failed = (n for n, (manager, text) in enumerate(said) if manager and _UNIT_FAILS.search(text))
+    failed = (
+        n
+        for n, (by_systemd, text) in enumerate(messages)
+        if by_systemd and _UNIT_FAILS.search(text)
+    )
     end = min(failed, key=lambda n: abs(records[n].time - when), default=None)
     if end is None or abs(records[end].time - when) > NEAR:
         return ()
-    starts = (n for n in range(end) if said[n][0] and _UNIT_STARTS.match(said[n][1]))
+    starts = (n for n in range(end) if messages[n][0] and _UNIT_STARTS.match(messages[n][1]))
     begin = max(starts, default=-1) + 1
-    run = list(zip(records, said, strict=True))[begin : end + 1]
+    run = list(zip(records, messages, strict=True))[begin : end + 1]
     recent = 0 if starting else records[end].time - LAST_MOMENT
-    own = [text for one, (manager, text) in run if text and not manager and one.time >= recent]
-    told = [text for _, (manager, text) in run if manager]
-    found = complaints_in(own)[:MOST] or own[-MOST + 1 :] or told[-MOST:][:-1] or told
-    return tuple(map(quotable, found))
+    service_lines = [
+        text
+        for record, (by_systemd, text) in run
+        if text and not by_systemd and record.time >= recent
+    ]
+    systemd_lines = [text for _, (by_systemd, text) in run if by_systemd]
+    chosen = (
+        complaints_in(service_lines)[:MOST]
+        or service_lines[-MOST + 1 :]
+        or systemd_lines[-MOST:][:-1]
+        or systemd_lines
+    )
+    return tuple(map(quotable, chosen))
 
 
 # Finds the reason among the last lines of a program that failed, whatever their wording.
 
 LONGEST = 160
-"""Characters of a quote in a headline."""
+"""The maximum number of characters that a headline quotes."""
 _COMPLAINT = re.compile(
     r"error|crit|emerg|fatal|fail|unable|cannot|can't|could not|couldn't|denied|invalid", re.I
 )
@@ -355,11 +396,13 @@ _OF_SYSTEM = re.compile(
     r"|cannot assign|cannot allocate|resource busy|is busy|input/output error|not found",
     re.I,
 )
-"""An exception or the text of an errno: nearer to the cause than what a program makes of it."""
+"""Matches an exception or the text of an errno, which is closer to the cause than a program's own
+message."""
 _HARMLESS = re.compile(
     r"Could not (?:set SCHED_RR|set priority|lock memory|increase RLIMIT_MEMLOCK)|Please use '-h'"
 )
-"""Corosync continues after these, and fence agents end every error with the last one."""
+"""Messages that explain nothing: corosync continues after the first ones, and fence agents end every error
+with "Please use '-h'"."""
 _PASSED_ON = re.compile(r"\] (?:stderr:|error output) \[ (.*?) ?\]?$")
 _PREFIX = re.compile(
     r"(?:^|\s)\[[A-Z]{2,6} *\] |^(?:corosync|pacemaker|sbd)[\w-]*(?:\[\d+\])?:\s"
@@ -368,16 +411,17 @@ _PREFIX = re.compile(
 
 
 def complaints_in(lines: Iterable[str]) -> list[str]:
-    """Those that report an error. Later ones tend to be consequences of the first."""
-    own = [line for line in dict.fromkeys(lines) if not _HARMLESS.search(line)]
-    found = [line for line in own if _COMPLAINT.search(line) or _OF_SYSTEM.search(line)]
-    return sorted(found, key=lambda line: not _GRAVE.search(line))
+    """Returns the lines that report an error: those with an error level first, otherwise in their order.
+    Later errors tend to be consequences of the first."""
+    relevant = [line for line in dict.fromkeys(lines) if not _HARMLESS.search(line)]
+    errors = [line for line in relevant if _COMPLAINT.search(line) or _OF_SYSTEM.search(line)]
+    return sorted(errors, key=lambda line: not _GRAVE.search(line))
 
 
 def gist(lines: Iterable[str]) -> str:
-    """The most telling line, in quotes; empty if there is none."""
-    own = [line for line in lines if not _HARMLESS.search(line)]
-    best = [*filter(_OF_SYSTEM.search, own), *complaints_in(own), *own[-1:]]
+    """Returns the most informative line, in quotation marks; empty if there is none."""
+    relevant = [line for line in lines if not _HARMLESS.search(line)]
+    best = [*filter(_OF_SYSTEM.search, relevant), *complaints_in(relevant), *relevant[-1:]]
     text = bare(best[0]) if best else ""
     if len(text) > LONGEST:
         text = text[:LONGEST].rsplit(" ", 1)[0] + " …"
@@ -385,32 +429,31 @@ def gist(lines: Iterable[str]) -> str:
 
 
 def bare(line: str) -> str:
-    """Without the time, program, subsystem and level before the message."""
-    if passed := _PASSED_ON.search(line):
-        line = passed[1]
+    """Returns the message of a line without the time, program, subsystem and level before it."""
+    if relayed := _PASSED_ON.search(line):
+        line = relayed[1]
     while prefix := _PREFIX.search(line):
         line = line[prefix.end() :]
     return line.strip()
 
 
-# The events in the logs of one node, and the time that these logs cover.
-
-
 class Covered(NamedTuple):
-    """A stretch of one log with lines of any kind. Between two stretches, the log is silent."""
+    """A period in which a log has lines of any kind. Between two such periods, the log is silent."""
 
     origin: str
-    """As in `Event`."""
+    """The command or file that the log comes from."""
     first: float
     last: float
 
 
 class NodeLog(NamedTuple):
+    """The events in the logs of one node."""
+
     node: str
     events: tuple[Event, ...]
-    """In order of time, by the node's own clock. Several logs may have the same event."""
+    """The events in order of time, by the node's own clock. Several logs may have the same event."""
     covered: tuple[Covered, ...] = ()
     zone: int | None = None
-    """In seconds east of UTC. If it is unknown, times without a zone were read as UTC."""
+    """The time zone in seconds east of UTC. If it is unknown, times without a zone were read as UTC."""
     names: Mapping[str, str] = {}
     """The names of the nodes by ID, if a corosync.conf is at hand."""

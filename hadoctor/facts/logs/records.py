@@ -1,4 +1,4 @@
-"""Turns the lines of a log into records. Also runs under Python 3.6."""
+"""Parses log lines and their timestamps into records. This module also runs under Python 3.6."""
 
 from __future__ import annotations
 
@@ -14,7 +14,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
     Sign = tuple[str, list[list[str]], str, int]
-    """Of a wording in the catalogue: its clue, its `needs`, its kind, and the kind's `context`."""
+    """The search key of a wording in the catalogue: its clue (a text that every matching line contains),
+    its `needs`, the name of its kind, and the kind's number of context lines."""
 
 LINE_MAX = 2000
 _FIELDS = ("SYSLOG_IDENTIFIER", "_PID", "_HOSTNAME")
@@ -29,6 +30,8 @@ _OWN = re.compile(
 
 
 class Record(NamedTuple):
+    """A parsed log line. `number` is its line number; 0 if the log has none."""
+
     time: float
     """Seconds since the epoch; 0 if the line has no time."""
     line: str
@@ -40,18 +43,19 @@ class Record(NamedTuple):
 
     @property
     def shared(self) -> bool:
-        """Returns whether it comes from a log that all programs write to."""
+        """Returns whether the line comes from a log that all programs write to: the journal or syslog."""
         return bool(self.program) and self.line.startswith(f"{self.program}: ")
 
 
 def known_host(host: str) -> str:
-    """Empty for localhost: syslog and shells keep that name if they started before the host got its
-    own."""
+    """Returns the host name, or an empty string for localhost. Syslog and shells keep that name if they
+    started before the host got its real name."""
     return "" if host.partition(".")[0] == "localhost" else host
 
 
 def in_text(text: str, clues: Mapping[str, int], now: float, zone: int | None) -> Iterator[Record]:
-    """Of syslog, the text of journalctl, pacemaker.log or corosync.log. See `line_time`."""
+    """Yields the lines with a clue from syslog, the text output of journalctl, pacemaker.log or
+    corosync.log. See `line_time` for `now` and `zone`."""
     lines = text.split("\n")
     for number in having(clues, lines):
         line = lines[number][:LINE_MAX].rstrip("\r")
@@ -59,14 +63,15 @@ def in_text(text: str, clues: Mapping[str, int], now: float, zone: int | None) -
 
 
 def record(line: str, when: float, number: int) -> Record:
-    timed, other = stamp(line), _ANY_STAMP.match(line)
-    start = timed.end if timed else other.end() if other else len(line)
+    """Parses one line. `when` is its time and `number` its line number."""
+    timestamp, unparsed = stamp(line), _ANY_STAMP.match(line)
+    start = timestamp.end if timestamp else unparsed.end() if unparsed else len(line)
     head = _RECORDS_SYSLOG.match(line, start)
     if head:
         # journalctl -o with-unit names the unit instead of the program.
         program = "systemd" if head[2] == "init.scope" else head[2].partition(".service")[0]
-        said = f"{program}: {line[head.end() :]}"
-        return Record(when, said, program, head[3] or "", number, head[1])
+        text = f"{program}: {line[head.end() :]}"
+        return Record(when, text, program, head[3] or "", number, head[1])
     head = _OWN.match(line, start)
     if head:
         program, pid, host = (head[n] or head[f"{n}2"] or "" for n in ("program", "pid", "host"))
@@ -75,41 +80,50 @@ def record(line: str, when: float, number: int) -> Record:
 
 
 def in_json(text: str) -> Iterator[Record]:
-    """Of `journalctl -o json`. A message that is not text is a list of bytes."""
+    """Yields the records in the output of `journalctl -o json`. There, a message that is not text is a list
+    of bytes."""
     for line in text.split("\n"):
         try:
             entry = json.loads(line)
-            when, said = int(entry["__REALTIME_TIMESTAMP"]) / 1e6, entry["MESSAGE"]
-            said = said if isinstance(said, str) else bytes(list(said)).decode("utf-8", "replace")
+            when, message = int(entry["__REALTIME_TIMESTAMP"]) / 1e6, entry["MESSAGE"]
+            message = (
+                message
+                if isinstance(message, str)
+                else bytes(list(message)).decode("utf-8", "replace")
+            )
         except (ValueError, LookupError, TypeError, RecursionError, OverflowError):
             continue
         program, pid, host = (str(entry.get(name) or "")[:255] for name in _FIELDS)
-        line = f"{program}: {said}" if program else said
+        line = f"{program}: {message}" if program else message
         yield Record(when, line[:LINE_MAX], program, pid, 0, host)
 
 
 def having(clues: Mapping[str, int], lines: Sequence[str]) -> list[int]:
-    """The numbers of the lines with one of these texts in lower case, and of as many lines before
-    them as `clues` says. Searching the whole log is much faster than searching each line."""
+    """Returns the indexes of the lines that contain a clue, and of their context lines.
+
+    `clues` maps each lower-case text to the number of lines to include before it. The whole log is searched
+    at once, which is much faster than searching each line."""
     lowered = [line.lower() + "\n" for line in lines]
     text, ends = "".join(lowered), list(accumulate(map(len, lowered)))
-    found: set[int] = set()
+    indexes: set[int] = set()
     for clue, before in clues.items():
         at = text.find(clue)
         while 0 <= at < len(text):
             number = bisect(ends, at)
-            found.update(range(max(0, number - before), number + 1))
+            indexes.update(range(max(0, number - before), number + 1))
             at = text.find(clue, ends[number])
-    return sorted(found)
+    return sorted(indexes)
 
 
-def showing(signs: Sequence[Sign], line: str) -> list[Sign]:
-    """Those that a line has, which is in lower case and without digits."""
-    some = [sign for sign in signs if sign[0] in line]
-    return [one for one in some if all(any(map(line.__contains__, texts)) for texts in one[1])]
+def showing(keys: Sequence[Sign], line: str) -> list[Sign]:
+    """Returns the search keys that a line matches. `line` must be in lower case and without digits."""
+    candidates = [key for key in keys if key[0] in line]
+    return [
+        key for key in candidates if all(any(map(line.__contains__, texts)) for texts in key[1])
+    ]
 
 
-# Dates in logs and bundles. Also runs under Python 3.6.
+# Timestamps in logs and support bundles.
 
 _MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()
 _TRANSLATED = {"Mär": 3, "Mai": 5, "Okt": 10, "Dez": 12, "Ene": 1, "Abr": 4, "Ago": 8, "Dic": 12}
@@ -127,7 +141,7 @@ _STAMP = re.compile(
 _UNIX = re.compile(r"([12]\d{9}\.\d{6}) ")
 _HOURS = {"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3}
 _HOURS.update(MSK=3, JST=9, KST=9, HKT=8, EST=-5, EDT=-4, MST=-7, MDT=-6, PDT=-7, AEST=10, AEDT=11)
-"""The abbreviations that belong to only one zone."""
+"""The hours east of UTC for the abbreviations that belong to only one time zone."""
 DAY = 86400
 QUARTER = 900
 
@@ -140,14 +154,14 @@ class Stamp(NamedTuple):
     month: int
     day: int
     second: float
-    """Of the day."""
+    """The seconds since midnight."""
     zone: int | None
     end: int
-    """Its position in the line."""
+    """The position in the line at which the timestamp ends."""
 
     def wall(self, latest: float) -> float:
-        """Read as if it were UTC, in the last year in which it is not after `latest`. 0 if there
-        is no such date."""
+        """Returns the time in seconds since the epoch, read as if it were UTC; 0 if there is no such date.
+        Without a year, it uses the last year in which the time is not after `latest`."""
         last = self.year or time.gmtime(min(max(latest, 0), 2**36)).tm_year
         # Only some years have a 29 February.
         for year in range(last, last - (1 if self.year else 5), -1):
@@ -159,50 +173,58 @@ class Stamp(NamedTuple):
 
 @lru_cache(maxsize=4096)
 def stamp(line: str) -> Stamp | None:
-    found = _STAMP.match(line)
-    if not found:
-        found = _UNIX.match(line)
-        # As seconds of one very long day.
-        return Stamp(1970, 1, 2, float(found[1]) - DAY, 0, found.end(1)) if found else None
-    name, date, _, year, month, day, hour, minute, second, fraction, offset, zone = found.groups()
+    """Parses the timestamp at the start of a line; returns None if there is none."""
+    match = _STAMP.match(line)
+    if not match:
+        match = _UNIX.match(line)
+        # A Unix time is stored as the seconds of one very long day.
+        return Stamp(1970, 1, 2, float(match[1]) - DAY, 0, match.end(1)) if match else None
+    name, date, _, year, month, day, hour, minute, second, fraction, offset, zone = match.groups()
     seconds = int(hour) * 3600 + int(minute) * 60 + int(second) + float(f"0.{fraction or 0}")
     number = int(month) if month else _month(name)
     if not number or seconds > DAY:
         return None
     east = _written_zone(offset or zone or "")
-    return Stamp(int(year or 0), number, int(day or date), seconds, east, found.end())
+    return Stamp(int(year or 0), number, int(day or date), seconds, east, match.end())
 
 
 def line_time(line: str, now: float, zone: int | None) -> float:
-    """The time at the start of a line; 0 if it has none. Syslog leaves out the zone and the year,
-    which is taken to be the latest possible one. `zone`: seconds east of UTC, or None for that of
-    this host."""
-    found = stamp(line)
-    wall = found.wall(now + DAY + (zone or 0)) if found and (found.year or 0 < now < 2**36) else 0
-    if not found or not wall:
+    """Returns the time at the start of a line in seconds since the epoch; 0 if it has none.
+
+    Syslog leaves out the year and the zone. The year is then the latest one that is possible at `now`.
+    `zone` is in seconds east of UTC, or None for the zone of this host."""
+    timestamp = stamp(line)
+    wall = (
+        timestamp.wall(now + DAY + (zone or 0))
+        if timestamp and (timestamp.year or 0 < now < 2**36)
+        else 0
+    )
+    if not timestamp or not wall:
         return 0
-    zone = zone if found.zone is None else found.zone
+    zone = zone if timestamp.zone is None else timestamp.zone
     return time.mktime((*time.gmtime(wall)[:8], -1)) + wall % 1 if zone is None else wall - zone
 
 
 def wall_time(text: str) -> float | None:
-    """The first date in a text, read as if it were UTC."""
-    found = re.search(rf"\b{_TIMES_SYSLOG} (?:\S{{1,6}} )?(2\d{{3}})\b", text)
-    if found:
-        return _seconds(int(found[6]), _MONTHS.index(found[1]) + 1, *map(int, found.groups()[1:5]))
-    found = re.search(rf"\b{_NUMERIC}", text)
-    return _seconds(*map(int, found.groups())) if found else None
+    """Returns the first date in a text in seconds since the epoch, read as if it were UTC."""
+    match = re.search(rf"\b{_TIMES_SYSLOG} (?:\S{{1,6}} )?(2\d{{3}})\b", text)
+    if match:
+        return _seconds(int(match[6]), _MONTHS.index(match[1]) + 1, *map(int, match.groups()[1:5]))
+    match = re.search(rf"\b{_NUMERIC}", text)
+    return _seconds(*map(int, match.groups())) if match else None
 
 
 def stated_zone(timedatectl: str, log: str) -> int | None:
-    """In seconds east of UTC."""
-    found = re.findall(r"Time zone: \S{1,60} \(\S{1,8} ([+-][01]\d)([0-5]\d)\)", timedatectl)
-    found = found or _ISO.findall(log[-20_000:])
-    return _offset(*found[-1][-2:]) if found else None
+    """Returns the time zone in seconds east of UTC, from the output of timedatectl or else from the last
+    ISO timestamp in the log."""
+    matches = re.findall(r"Time zone: \S{1,60} \(\S{1,8} ([+-][01]\d)([0-5]\d)\)", timedatectl)
+    matches = matches or _ISO.findall(log[-20_000:])
+    return _offset(*matches[-1][-2:]) if matches else None
 
 
 def zone_between(wall: float | None, *moments: float | None) -> int:
-    """The zone in which a clock showed `wall` at about one of these moments; UTC if none fits."""
+    """Returns the time zone, in seconds east of UTC, in which a clock showed `wall` at about one of these
+    moments; 0 if none fits."""
     for ahead in (wall - moment for moment in moments if moment and wall):
         zone = round(ahead / QUARTER) * QUARTER
         if abs(zone) <= 14 * 3600 and abs(ahead - zone) < 300:

@@ -1,9 +1,11 @@
-"""Finds the lines with a clue in logs of any size. Also runs under Python 3.6.
+"""Finds the lines that may be known messages in logs of any size. This module also runs under Python 3.6.
 
-Logs repeat themselves: without its numbers, nearly every line has been seen before. So only each
-new *shape* of a line is searched for the clues, and a block of known shapes takes a few calls of
-built-in functions, with no Python code for each line.
-"""
+A *clue* is a text that every line of a known message contains. The *shape* of a line is the line without
+its decimal and hexadecimal digits. Logs are repetitive, so nearly every shape has been seen before. Only
+new shapes are searched for clues, and a block of known shapes takes a few calls of built-in functions, with
+no Python code for each line.
+
+The scan also marks each *stretch*: a period in which a host logged without a pause."""
 
 from __future__ import annotations
 
@@ -22,48 +24,59 @@ JOURNAL = "journalctl"
 """The origin of a live node's journal, whose lines have no numbers."""
 BLOCK = 256 * 1024
 LINES_MAX = 40_000
-"""Lines that are kept of all logs together; fewer if they are longer than `_USUAL`."""
+"""The maximum number of lines that are kept of all logs together; fewer if they are longer than
+`_TYPICAL_LINE_LENGTH`."""
 _USUAL = 250
 SILENCE = 2.0
 """Seconds without a line that end a stretch."""
 FOUND, FIRST, LAST, SKIPPED = " ", "[", "]", "~"
-"""What a kept line is: one with a clue, an end of a stretch, or an end of a part that was dropped."""
+"""The marks of kept lines: a line with a clue, the first and the last line of a stretch, and either end of
+a part that was dropped."""
 _SILENCES_MAX = 100
 _NEAR = 60
-"""Silences are looked for within so many lines of a rare message, or of one of `_STARTS`."""
+"""Silences are only searched for within this many lines of a rare message, a boot or a start of
+corosync."""
 _STARTS = ("boot", "corosync")
 _FLOOD = 300
-"""Of a block with more lines than that, and all of one kind, only the ends are kept."""
+"""If a block has more lines with a clue than this, all of one kind, only the first and last few are
+kept."""
 _RARE = 5
-"""A shape is rare until that many blocks of a log have had it."""
+"""A shape is rare until it has occurred in more than this many blocks of a log."""
 _SHAPES_MAX = 24 * 1024 * 1024
 _WAITING_MAX = 96
-"""Blocks that are kept whole, as most of them are dropped if a log is full of clues."""
+"""The maximum number of blocks whose raw data is kept. Their processing is put off, as most of them are
+dropped if a log is full of clues."""
 _LOWER = bytes(range(256)).lower()
 _DIGITS = b"0123456789"
 _VARYING = _DIGITS + b"abcdefABCDEF"
 _PREFIX = re.compile(r"[\s>|\ufeff]{0,20}(?:[\w./-]{1,120}:(?:\d{1,9}:)?(?=\w{3}[ \d]))?")
 """Quoting, and what grep prints before a line."""
 _HEAD = 56
-"""Bytes that hold the time of a line, and enough of its host."""
+"""The number of bytes at the start of a line that hold its time and enough of its host name."""
 _FRACTION = re.compile(rb"(?<=:\d\d)\.\d+")
 _AGENT = re.compile(r"([\w.-]{1,40}\([\w.:-]{1,200}\)\[\d+\]:)\s+(2[\d/]{9}_[\d:]{8})")
 """Older agents write their name before the time."""
 
 
 class Scan(NamedTuple):
+    """The lines that were kept of one log."""
+
     origin: str
     written: float
     """When the log was last written to; 0 if that is not known."""
     text: bytes
-    """For each kept line its number, what it is, and the line. Empty if no line has a time."""
+    """One line for each kept line: its number, its mark and its text. Empty if no line has a time."""
 
 
 class _Block:
-    def __init__(
-        self, data: bytes, number: int, last: int, found: list[int], *, rare: bool
-    ) -> None:
-        self.data, self.found, self.rare = data, found, rare
+    """Consecutive lines of a log: first as raw `data`, later reduced to the kept lines in `text`.
+
+    `number` and `last` are the numbers of the first and the last line. `hits` are the indexes of the lines
+    with a clue, and `starts` those of boots and starts of corosync. `weight` is how many lines the block
+    counts as towards `MAX_KEPT_LINES`."""
+
+    def __init__(self, data: bytes, number: int, last: int, hits: list[int], *, rare: bool) -> None:
+        self.data, self.hits, self.rare = data, hits, rare
         self.number, self.last = number, last
         self.starts: list[int] = []
         self.weight = 0
@@ -71,6 +84,8 @@ class _Block:
 
 
 class _Log:
+    """The blocks of one log. `weights` sums up their weights, by whether they are rare."""
+
     def __init__(self, origin: str, written: float) -> None:
         self.origin, self.written = origin, written
         self.blocks: list[_Block] = []
@@ -80,11 +95,14 @@ class _Log:
 
 
 class Scanner:
-    """`period`: blocks outside of it are left out, in logs whose times are taken as UTC."""
+    """Collects the lines with a clue from several logs, within a fixed limit of memory.
 
-    def __init__(self, signs: Sequence[Sign], period: Sequence[float], now: float) -> None:
-        self._signs, self._period, self._now = signs, period, now
-        self._clues = {sign[0]: 0 for sign in signs}
+    `period` is the start and the end of the time of interest, each 0 if open. Blocks outside of it are left
+    out; for this test, times without a zone are read as UTC."""
+
+    def __init__(self, keys: Sequence[Sign], period: Sequence[float], now: float) -> None:
+        self._keys, self._period, self._now = keys, period, now
+        self._clues = {key[0]: 0 for key in keys}
         self._known: set[bytes] = set()
         self._wanted: dict[bytes, list[Sign]] = {}
         self._size = self._weight = 0
@@ -92,48 +110,51 @@ class Scanner:
         self._waiting: deque[tuple[_Log, _Block]] = deque()
 
     def add(self, origin: str, content: Iterable[bytes], written: float = 0.0) -> None:
-        """If `content` raises an error, the lines before it are kept."""
+        """Scans one log. If `content` raises an error, the lines before the error are kept."""
         log, number = _Log(origin, written), 1
         self._logs.append(log)
         seen: Counter[bytes] = Counter()
-        previous = None
+        previous_rare = None
         for data in map(_as_text, _blocks(content)):
-            if len(data) > BLOCK // 8 and self._outside(data):
+            if len(data) > BLOCK // 8 and self._is_outside_period(data):
                 number += data.count(b"\n") + 1
                 continue
             shapes = data.translate(_LOWER, _VARYING).split(b"\n")
-            different = set(shapes)
-            if not different <= self._known:
-                self._learn(different, shapes, data)
-            wanted = set(filter(self._wanted.__contains__, different))
-            found = self._found(shapes, wanted) if wanted else []
+            distinct = set(shapes)
+            if not distinct <= self._known:
+                self._learn_shapes(distinct, shapes, data)
+            wanted = set(filter(self._wanted.__contains__, distinct))
+            hits = self._find_hits(shapes, wanted) if wanted else []
             if len(seen) > LINES_MAX:
                 seen.clear()
             seen.update(wanted)
-            rare = any(seen[one] <= _RARE for one in wanted)
+            rare = any(seen[shape] <= _RARE for shape in wanted)
             # An incident may go on in the next block.
             block = _Block(
-                data, number, number + len(shapes) - 1, found, rare=rare or previous is True
+                data, number, number + len(shapes) - 1, hits, rare=rare or previous_rare is True
             )
-            starting = {one for one in wanted for sign in self._wanted[one] if sign[2] in _STARTS}
-            block.starts = [at for at in found if shapes[at] in starting] if starting else []
-            size = sum(map(len, map(shapes.__getitem__, found)))
-            block.weight = max(len(found), size // _USUAL)
-            self._hold(log, block)
-            number, previous = number + len(shapes), rare
+            starting = {
+                shape for shape in wanted for key in self._wanted[shape] if key[2] in _STARTS
+            }
+            block.starts = [at for at in hits if shapes[at] in starting] if starting else []
+            size = sum(map(len, map(shapes.__getitem__, hits)))
+            block.weight = max(len(hits), size // _USUAL)
+            self._add_block(log, block)
+            number, previous_rare = number + len(shapes), rare
 
     def forget_last(self) -> None:
+        """Discards the log that was added last."""
         self._weight -= sum(self._logs.pop().weights.values())
 
     def scans(self) -> list[Scan]:
         while self._waiting:
-            self._settle(self._waiting.popleft()[1])
+            self._reduce_block(self._waiting.popleft()[1])
         return [
             Scan(log.origin, log.written, "".join(block.text for block in log.blocks).encode())
             for log in self._logs
         ]
 
-    def _outside(self, data: bytes) -> bool:
+    def _is_outside_period(self, data: bytes) -> bool:
         since, until = self._period
         if not since and not until:
             return False
@@ -142,57 +163,65 @@ class Scanner:
             bool(times) and times == sorted(times) and (times[-1] < since or 0 < until < times[0])
         )
 
-    def _learn(self, different: set[bytes], shapes: list[bytes], data: bytes) -> None:
+    def _learn_shapes(self, distinct: set[bytes], shapes: list[bytes], data: bytes) -> None:
+        """Searches an example of each new shape for clues, and remembers the result."""
         if self._size > _SHAPES_MAX:
             self._known, self._wanted, self._size = set(), {}, 0
-        new = list(different - self._known)
+        new = list(distinct - self._known)
         self._known.update(new)
         self._size += sum(map(len, new)) + 100 * len(new)
         example = dict(zip(shapes, data.split(b"\n")))  # noqa: B905 - Python 3.6
-        lines = [example[one].translate(_LOWER, _DIGITS).decode("utf-8", "replace") for one in new]
+        lines = [
+            example[shape].translate(_LOWER, _DIGITS).decode("utf-8", "replace") for shape in new
+        ]
         # The catalogue sees "sudo: " where the log has "sudo[12]: ".
         lines = [line + line[:120].replace("[]: ", ": ", 1) for line in lines]
         for index in having(self._clues, lines):
-            signs = showing(self._signs, lines[index])
-            if signs:
-                self._wanted[new[index]] = signs
+            keys = showing(self._keys, lines[index])
+            if keys:
+                self._wanted[new[index]] = keys
 
-    def _found(self, shapes: list[bytes], wanted: set[bytes]) -> list[int]:
-        found = list(compress(count(), map(wanted.__contains__, shapes)))
-        if len(found) > _FLOOD and len({self._wanted[one][0][2] for one in wanted}) == 1:
-            found = found[:5] + found[-5:]
-        context = {one: sign[3] for one in wanted for sign in self._wanted[one] if sign[3]}
+    def _find_hits(self, shapes: list[bytes], wanted: set[bytes]) -> list[int]:
+        """Returns the indexes of the lines with a wanted shape, and of their context lines."""
+        hits = list(compress(count(), map(wanted.__contains__, shapes)))
+        if len(hits) > _FLOOD and len({self._wanted[shape][0][2] for shape in wanted}) == 1:
+            hits = hits[:5] + hits[-5:]
+        context = {shape: key[3] for shape in wanted for key in self._wanted[shape] if key[3]}
         if not context:
-            return found
-        before = (range(max(0, at - context.get(shapes[at], 0)), at + 1) for at in found)
+            return hits
+        before = (range(max(0, at - context.get(shapes[at], 0)), at + 1) for at in hits)
         return sorted(set().union(*before))
 
-    def _hold(self, log: _Log, block: _Block) -> None:
+    def _add_block(self, log: _Log, block: _Block) -> None:
+        """Adds a block to its log, and drops old blocks while too many lines are kept."""
         log.blocks.append(block)
-        if not block.found:
-            self._settle(block)
+        if not block.hits:
+            self._reduce_block(block)
             return
         log.held[block.rare].append(block)
-        self._weigh(log, block, block.weight)
+        self._add_weight(log, block, block.weight)
         self._waiting.append((log, block))
         while self._weight > LINES_MAX:
-            self._drop(max(self._logs, key=lambda one: sum(one.weights.values())))
+            self._drop_oldest(
+                max(self._logs, key=lambda candidate: sum(candidate.weights.values()))
+            )
         if len(self._waiting) > _WAITING_MAX:
             log, block = self._waiting.popleft()
             if block.data and log in self._logs:
-                self._settle(block)
-                more = max(block.text.count("\n"), len(block.text) // _USUAL) - block.weight
-                block.weight += more
-                self._weigh(log, block, more)
+                self._reduce_block(block)
+                extra = max(block.text.count("\n"), len(block.text) // _USUAL) - block.weight
+                block.weight += extra
+                self._add_weight(log, block, extra)
 
-    def _weigh(self, log: _Log, block: _Block, more: int) -> None:
-        log.weights[block.rare] += more
-        self._weight += more
+    def _add_weight(self, log: _Log, block: _Block, extra: int) -> None:
+        log.weights[block.rare] += extra
+        self._weight += extra
 
-    def _drop(self, log: _Log) -> None:
-        """The oldest block. Those with rare lines get up to half of the room."""
+    def _drop_oldest(self, log: _Log) -> None:
+        """Drops the oldest block with clues, and keeps only its ends. Blocks with rare lines get up to half
+        of the space."""
         block = log.held[log.weights[True] > log.weights[False]].popleft()
-        self._weigh(log, block, -block.weight)
+        self._add_weight(log, block, -block.weight)
         if block.data:
             ends = [
                 (number, _head(line))
@@ -202,27 +231,27 @@ class Scanner:
             marks = re.findall(r"(?m)^(\d+)[][](.*)", block.text)
             ends = [(int(number), head) for number, head in marks[:1] + marks[-1:]]
         block.text = "".join(f"{number}{SKIPPED}{head}\n" for number, head in ends)
-        block.data, block.found = b"", []
+        block.data, block.hits = b"", []
 
-    def _settle(self, block: _Block) -> None:
-        """Replaces its data by the lines to keep."""
+    def _reduce_block(self, block: _Block) -> None:
+        """Replaces the raw data of a block by the lines to keep."""
         if not block.data:
             return
-        lines = block.data.split(b"\n") if block.found else []
-        found = list(_timed((block.number + at, _dated(lines, at)) for at in block.found))
-        watched = block.starts + (block.found[:200] + block.found[-200:]) * block.rare
+        lines = block.data.split(b"\n") if block.hits else []
+        hits = list(_timed((block.number + at, _dated(lines, at)) for at in block.hits))
+        watched = block.starts + (block.hits[:200] + block.hits[-200:]) * block.rare
         if block.rare and block.number == 1:
             watched = list(range(len(lines)))
         runs = [
             list(_timed(_thinned(lines[begin:end], block.number + begin)))
             for begin, end in _around(sorted(watched))
         ]
-        others = (*_ends(block.data, block.number, block.last), *found[:: 1 + len(found) // 20])
+        others = (*_ends(block.data, block.number, block.last), *hits[:: 1 + len(hits) // 20])
         starts = [block.number + at for at in block.starts]
-        marks = _stretches([*runs, *([one] for one in others)], starts, self._now)
-        kept = sorted((*marks, *((n, FOUND, line) for n, line in found)), key=lambda one: one[0])
-        block.text = "".join(f"{number}{what}{line}\n" for number, what, line in kept)
-        block.data, block.found = b"", []
+        marks = _stretches([*runs, *([line] for line in others)], starts, self._now)
+        kept = sorted((*marks, *((n, FOUND, line) for n, line in hits)), key=lambda entry: entry[0])
+        block.text = "".join(f"{number}{mark}{line}\n" for number, mark, line in kept)
+        block.data, block.hits = b"", []
 
 
 def has_times(head: bytes) -> bool:
@@ -231,36 +260,42 @@ def has_times(head: bytes) -> bool:
 
 
 def _blocks(content: Iterable[bytes]) -> Iterator[bytes]:
-    """Whole lines, without the last line end. The middle of a huge line is left out."""
-    rest = b""
+    """Yields blocks of whole lines, without the last line break. The middle of a huge line is left out."""
+    buffer = b""
     for chunk in content:
         # After a reset, a file can have a run of NUL bytes in place of its last lines.
-        rest += re.sub(rb"\0+", b"\0", chunk) if b"\0" in chunk else chunk
-        if len(rest) >= BLOCK // 2:
-            end = rest.rfind(b"\n")
+        buffer += re.sub(rb"\0+", b"\0", chunk) if b"\0" in chunk else chunk
+        if len(buffer) >= BLOCK // 2:
+            end = buffer.rfind(b"\n")
             if end >= 0:
-                yield rest[:end]
-            rest = rest[end + 1 :]
-            rest = rest[: BLOCK // 8] + rest[-BLOCK // 8 :] if len(rest) > BLOCK // 4 else rest
-    if rest:
-        yield rest
+                yield buffer[:end]
+            buffer = buffer[end + 1 :]
+            buffer = (
+                buffer[: BLOCK // 8] + buffer[-BLOCK // 8 :] if len(buffer) > BLOCK // 4 else buffer
+            )
+    if buffer:
+        yield buffer
 
 
 def _as_text(data: bytes) -> bytes:
-    """The JSON of journalctl as its short-unix, line for line."""
+    """Converts the JSON output of journalctl to its format short-unix, line by line. Other data is returned
+    unchanged."""
     if data.find(b'"__REALTIME_TIMESTAMP"', 0, BLOCK // 4) < 0:
         return data
     lines = data.decode("utf-8", "replace").split("\n")
     for at, line in enumerate(lines):
-        for one in in_json(line):
-            said = one.line[len(one.program) + 2 :] if one.program else one.line
-            head = f"{one.host or '-'} {one.program or '-'}" + (f"[{one.pid}]" if one.pid else "")
-            lines[at] = f"{one.time:.6f} {head}: {said}".replace("\n", " ")
+        for entry in in_json(line):
+            message = entry.line[len(entry.program) + 2 :] if entry.program else entry.line
+            head = f"{entry.host or '-'} {entry.program or '-'}" + (
+                f"[{entry.pid}]" if entry.pid else ""
+            )
+            lines[at] = f"{entry.time:.6f} {head}: {message}".replace("\n", " ")
     return "\n".join(lines).encode("utf-8", "replace")
 
 
 def _timed(lines: Iterable[tuple[int, bytes]]) -> Iterator[tuple[int, str]]:
-    """The lines that have a time, each from that time on."""
+    """Yields the lines that have a timestamp, with their numbers. Anything before the timestamp is
+    removed."""
     for number, data in lines:
         for part in data.split(b"\0", 8):
             line = part[:LINE_MAX].decode("utf-8", "replace").rstrip("\r")
@@ -268,11 +303,12 @@ def _timed(lines: Iterable[tuple[int, bytes]]) -> Iterator[tuple[int, str]]:
                 line = _AGENT.sub(r"\2  \1", _PREFIX.sub("", line, 1), 1)
                 if not stamp(line):
                     continue
-            yield from ((number, one) for one in _untorn(line))
+            yield from ((number, piece) for piece in _untorn(line))
 
 
 def _thinned(lines: Sequence[bytes], number: int) -> Iterator[tuple[int, bytes]]:
-    """With their numbers. Of lines in a row from the same second and host, only the outer ones."""
+    """Yields the lines with their numbers, starting at `number`. Of consecutive lines from the same second
+    and host, only the first and the last are kept."""
     heads = [b"", *(_FRACTION.sub(b"", line[:_HEAD], 1) for line in lines), b""]
     for at, line in enumerate(lines):
         if not heads[at] == heads[at + 1] == heads[at + 2]:
@@ -280,7 +316,8 @@ def _thinned(lines: Sequence[bytes], number: int) -> Iterator[tuple[int, bytes]]
 
 
 def _dated(lines: Sequence[bytes], at: int) -> bytes:
-    """The mark that journalctl puts between two boots gets the time of the next line."""
+    """Returns the line at an index. The separator that journalctl prints between two boots gets the
+    timestamp of the next line."""
     if lines[at].startswith(b"-- "):
         for _, following in _timed(enumerate(lines[at + 1 : at + 2])):
             return _head(following).encode() + lines[at]
@@ -288,7 +325,8 @@ def _dated(lines: Sequence[bytes], at: int) -> bytes:
 
 
 def _untorn(line: str) -> list[str]:
-    """A line that was cut off by a reset runs into the first line of the next boot."""
+    """Splits a line that was cut off by a reset from the first line of the next boot, which follows it
+    without a line break."""
     # The next line begins like this one: with the same month, or the same year.
     at = line.find(line[:4], 20)
     if at > 0 and line[at - 1].isalnum() and stamp(line[at:]):
@@ -299,51 +337,58 @@ def _untorn(line: str) -> list[str]:
 
 
 def _ends(data: bytes, number: int, end: int) -> list[tuple[int, str]]:
-    """The first and the last line with a time, if they are near the ends. `number` and `end`:
-    those of the first and last line."""
+    """Returns the first and the last line with a timestamp, if they are near the ends of the data. `number`
+    and `end` are the numbers of the first and the last line."""
     first, last = data[:4096].split(b"\n"), data[-4096:].split(b"\n")
-    found = (_timed(enumerate(first, number)), _timed(zip(count(end, -1), reversed(last))))
-    return [one for one in (next(side, None) for side in found) if one]
+    sides = (_timed(enumerate(first, number)), _timed(zip(count(end, -1), reversed(last))))
+    return [line for line in (next(side, None) for side in sides) if line]
 
 
 def _head(line: str) -> str:
-    """The time and the host: the message of a line without a clue stays where it is."""
-    timed, host = stamp(line), record(line, 0, 0).host
-    return (line[: timed.end] if timed else "") + (f" {host} -: " if host else " ")
+    """Returns only the time and the host of a line, so that the message of a line without a clue does not
+    leave the node."""
+    timestamp, host = stamp(line), record(line, 0, 0).host
+    return (line[: timestamp.end] if timestamp else "") + (f" {host} -: " if host else " ")
 
 
-def _around(places: Iterable[int]) -> list[list[int]]:
-    """Ranges of lines that do not overlap."""
-    found: list[list[int]] = []
-    for at in places:
-        if not found or found[-1][1] < at - _NEAR:
-            found.append([max(0, at - _NEAR), 0])
-        found[-1][1] = at + _NEAR
-    return found
+def _around(indexes: Iterable[int]) -> list[list[int]]:
+    """Returns ranges that cover the lines near these sorted indexes, and that do not overlap."""
+    ranges: list[list[int]] = []
+    for at in indexes:
+        if not ranges or ranges[-1][1] < at - _NEAR:
+            ranges.append([max(0, at - _NEAR), 0])
+        ranges[-1][1] = at + _NEAR
+    return ranges
 
 
 def _stretches(
     runs: Sequence[Sequence[tuple[int, str]]], starts: Sequence[int], now: float
 ) -> Iterator[tuple[int, str, str]]:
-    """The first and last lines of each host's stretches. Between two runs, lines are left out, so
-    no silence is known there. `starts`: the numbers of the lines before which it matters most."""
-    every: dict[tuple[int, str], int] = {}
+    """Yields the first and the last line of each stretch of each host, with its number and mark.
+
+    Lines are left out between two `runs`, so no silence can be detected there. `starts` are the numbers of
+    the lines before which a silence matters most."""
+    run_of: dict[tuple[int, str], int] = {}
     for run, lines in enumerate(runs):
         for line in lines:
-            every.setdefault(line, run)
+            run_of.setdefault(line, run)
     hosts: dict[str, list[tuple[int, str]]] = {}
     host = ""
-    for one in sorted(every, key=lambda one: one[0]):
-        host = record(one[1], 0, 0).host or host
-        hosts.setdefault(host, []).append(one)
+    for entry in sorted(run_of, key=lambda entry: entry[0]):
+        host = record(entry[1], 0, 0).host or host
+        hosts.setdefault(host, []).append(entry)
     near = {number - back for number in starts[-_SILENCES_MAX:] for back in range(_NEAR)}
-    for own in list(hosts.values())[:_SILENCES_MAX]:
-        times = [line_time(line, now, 0) for _, line in own]
-        pairs = (at for at in range(1, len(own)) if every[own[at]] == every[own[at - 1]])
+    for entries in list(hosts.values())[:_SILENCES_MAX]:
+        times = [line_time(line, now, 0) for _, line in entries]
+        pairs = (
+            at for at in range(1, len(entries)) if run_of[entries[at]] == run_of[entries[at - 1]]
+        )
         lengths = ((abs(times[at] - times[at - 1]), at) for at in pairs)
-        silences = sorted((own[at][0] in near, s, at) for s, at in lengths if s > SILENCE)
+        silences = sorted(
+            (entries[at][0] in near, length, at) for length, at in lengths if length > SILENCE
+        )
         begin = 0
-        for end in (*sorted(silence[2] for silence in silences[-_SILENCES_MAX:]), len(own)):
-            yield own[begin][0], FIRST, _head(own[begin][1])
-            yield own[end - 1][0], LAST, _head(own[end - 1][1])
+        for end in (*sorted(silence[2] for silence in silences[-_SILENCES_MAX:]), len(entries)):
+            yield entries[begin][0], FIRST, _head(entries[begin][1])
+            yield entries[end - 1][0], LAST, _head(entries[end - 1][1])
             begin = end

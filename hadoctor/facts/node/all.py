@@ -1,5 +1,5 @@
-"""The kinds of facts about a node that can be saved and loaded: the records of this package, except
-those that are derived from others."""
+"""Lists the kinds of facts about a node that can be saved and loaded: the named tuples of this package,
+except those that are derived from others."""
 
 from __future__ import annotations
 
@@ -14,10 +14,14 @@ def _kinds() -> Iterator[type]:
     for file in list_folder(os.path.dirname(__file__)):
         if file.endswith(".py") and file not in ("__init__.py", "all.py"):
             module = import_module(f"{__package__}.{file[:-3]}")
-            for one in vars(module).values():
-                record = isinstance(one, type) and issubclass(one, tuple)
-                if record and one.__module__ == module.__name__ and not hasattr(one, "derived"):
-                    yield one
+            for value in vars(module).values():
+                is_record = isinstance(value, type) and issubclass(value, tuple)
+                if (
+                    is_record
+                    and value.__module__ == module.__name__
+                    and not hasattr(value, "derived")
+                ):
+                    yield value
 
 
 KINDS = tuple(dict.fromkeys(_kinds()))

@@ -14,24 +14,26 @@ class BrokenAgent(NamedTuple):
     """An agent of a configured resource that the kernel cannot execute."""
 
     agent: str
-    """As Pacemaker names it: ocf:heartbeat:Dummy, stonith:fence_ipmilan."""
+    """The agent as Pacemaker names it: ocf:heartbeat:Dummy, stonith:fence_ipmilan."""
     path: str
     mode: int
     interpreter: str = ""
-    """The program in its first line, if that does not exist; otherwise the mode is the reason."""
+    """The interpreter in the agent's `#!` line, if it does not exist. If this is empty, the file mode is
+    the problem."""
 
 
 @compared(ocf="agent {}", fence="fence agent {}", broken=Field("unusable", topic=Topic.RESOURCES))
 class InstalledAgents(NamedTuple):
-    """OCF agents as `heartbeat:IPaddr2`, the folder and file in /usr/lib/ocf/resource.d; fence
-    agents as `fence_ipmilan`, the programs in /usr/sbin."""
+    """The agents on this node. OCF agents are named by their folder and file in /usr/lib/ocf/resource.d, as
+    in `heartbeat:IPaddr2`. Fence agents are named by their program in /usr/sbin, as in `fence_ipmilan`."""
 
     ocf: tuple[str, ...] = ()
     fence: tuple[str, ...] = ()
     broken: tuple[BrokenAgent, ...] = ()
 
     def has(self, class_: str, provider: str, type_: str) -> bool | None:
-        """None if unknown: plugins of the old stonith are in other folders."""
+        """Returns whether an agent is installed. The result is None for plugins of the old stonith, which
+        are in other folders."""
         if class_ == "ocf":
             return f"{provider}:{type_}" in self.ocf
         return type_ in self.fence if type_.startswith("fence_") else None
@@ -87,14 +89,16 @@ class HanaHook(NamedTuple):
 
 @compared("HANA {sid}", refused="sudo refuses {}", unread=VARYING, unasked=VARYING)
 class HanaDatabase(NamedTuple):
+    """A HANA database. `sid` is its SAP system ID."""
+
     sid: str
     hooks: tuple[HanaHook, ...] | None = ()
     refused: tuple[str, ...] | None = ()
     """The commands of the replication hook that sudo does not allow without a password."""
     unread: str = ""
-    """Why `hooks` is None."""
+    """Why global.ini could not be read, if `hooks` is None."""
     unasked: str = ""
-    """Why `refused` is None."""
+    """Why sudo could not be queried, if `refused` is None."""
 
     @property
     def user(self) -> str:
@@ -102,12 +106,13 @@ class HanaDatabase(NamedTuple):
 
     @property
     def settings(self) -> str:
+        """Returns the path of the database's global.ini."""
         return f"/usr/sap/{self.sid}/SYS/global/hdb/custom/config/global.ini"
 
 
 @compared(topic=Topic.RESOURCES)
 class HanaDatabases(NamedTuple):
-    """Those that have a resource."""
+    """The HANA databases that have a cluster resource."""
 
     databases: tuple[HanaDatabase, ...] = ()
 
@@ -117,7 +122,7 @@ class HanaDatabases(NamedTuple):
 
 @compared("{path}, line '{line}'", program=VARYING, address=VARYING, port=VARYING)
 class ServiceBind(NamedTuple):
-    """`program`: haproxy, nginx or apache."""
+    """An address that a service is configured to listen on. `program` is haproxy, nginx or apache."""
 
     program: str
     path: str
@@ -129,7 +134,7 @@ class ServiceBind(NamedTuple):
 
 @compared(topic=Topic.RESOURCES)
 class ServiceBinds(NamedTuple):
-    """Only single addresses, not wildcards."""
+    """The specific addresses that services listen on. Wildcard addresses are left out."""
 
     binds: tuple[ServiceBind, ...] = ()
 
@@ -147,6 +152,6 @@ class ServiceConfig(NamedTuple):
 
 @compared(topic=Topic.RESOURCES)
 class ServiceConfigs(NamedTuple):
-    """The files of hadoctor.model.pacemaker.services that exist on this node."""
+    """The configuration files from `hadoctor.model.pacemaker.services` that exist on this node."""
 
     files: tuple[ServiceConfig, ...] = ()

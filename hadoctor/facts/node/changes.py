@@ -1,5 +1,6 @@
-"""What has changed on a node lately, and when its problems began. Only a node that shows trouble is
-asked for more than the origins of its settings. All times are by its own clock."""
+"""What has changed on a node recently, and when its problems began.
+
+On a healthy node, only the origins of its settings are collected. All times are by the node's own clock."""
 
 from __future__ import annotations
 
@@ -15,6 +16,8 @@ from hadoctor.thing import Kind, Thing
 
 
 class Sort(Enum):
+    """What sort of thing was changed."""
+
     FILE = "file"
     FOLDER = "folder"
     """A file seems to have been removed."""
@@ -24,10 +27,12 @@ class Sort(Enum):
     COMMAND = "command"
     BOOT = "boot"
     SETTING = "setting"
-    """Of the running system: its firewall, a connection, or its clock."""
+    """A setting of the running system: its firewall, a connection, or its clock."""
 
 
 class Topic(Enum):
+    """The area that a change affects."""
+
     COROSYNC = "corosync"
     PACEMAKER = "pacemaker"
     FIREWALL = "firewall"
@@ -53,23 +58,28 @@ _TOPICS = {
 
 
 def topic(name: str) -> Topic:
-    """Of a path, unit, package or program."""
-    fitting = (
-        one for one, words in _TOPICS.items() if re.search(f"(?<![a-z])(?:{words})", name.lower())
+    """Returns the area that a path, unit, package or program belongs to."""
+    matches = (
+        area
+        for area, pattern in _TOPICS.items()
+        if re.search(f"(?<![a-z])(?:{pattern})", name.lower())
     )
-    return next(fitting, Topic.OTHER)
+    return next(matches, Topic.OTHER)
 
 
 class Change(NamedTuple):
+    """One change to a node."""
+
     sort: Sort
     time: float
     text: str
-    """A clause: '/etc/hosts was edited'."""
+    """A description as a clause, such as '/etc/hosts was edited'."""
     name: str = ""
     """The path, unit or package; the version of the CIB; the command line."""
     topic: Topic = Topic.OTHER
     about: tuple[Thing, ...] = ()
-    """The resources that use it; for the CIB, what was changed."""
+    """The resources that use the changed file, unit or package; for the CIB, the objects that were
+    changed."""
     details: tuple[str, ...] = ()
     """The difference, without secrets."""
     applies: bool = False
@@ -77,11 +87,13 @@ class Change(NamedTuple):
 
     @property
     def of_resources(self) -> bool:
-        return any(one.kind is Kind.RESOURCE for one in self.about)
+        """Returns whether the change concerns a resource."""
+        return any(thing.kind is Kind.RESOURCE for thing in self.about)
 
 
 class Trouble(Enum):
-    """Of those that a problem shows, the first one dates it: the others may follow from it."""
+    """The kinds of problems. If several occur together, the first in this order gives the starting time, as
+    the others may be its consequences."""
 
     COROSYNC = "corosync"
     NODE = "node"
@@ -92,14 +104,16 @@ class Trouble(Enum):
 
 
 class Onset(NamedTuple):
+    """The beginning of a problem."""
+
     trouble: Trouble
     name: str
-    """Of the node, link or resource, or the kind of log message."""
+    """The name of the node, link or resource, or the kind of log message."""
     time: float
     text: str
-    """A clause: 'n2 went missing'."""
+    """A description as a clause, such as 'n2 went missing'."""
     worked: float = 0.0
-    """When it had last begun to work; 0 if that is not known."""
+    """When the affected part last started working; 0 if that is not known."""
 
 
 LEFT_OVER = 24 * 3600.0
@@ -107,13 +121,13 @@ LEFT_OVER = 24 * 3600.0
 
 
 class Origin(NamedTuple):
-    """When an `Intent` began, and who set it."""
+    """When a deliberate setting or stop (an `Intent`), such as a standby, began, and who made it."""
 
     key: str
     time: float
-    """It has been in effect without a break since then."""
+    """The intent has been in effect without interruption since this time."""
     exact: bool = False
-    """If not, it may be older."""
+    """Whether `time` is its beginning. Otherwise the intent may be older."""
     user: str = ""
     node: str = ""
     """Where the user ran the command."""
@@ -121,6 +135,8 @@ class Origin(NamedTuple):
 
 @varying
 class Changes(NamedTuple):
+    """The recent changes and problems of a node. `now` is the time at which they were collected."""
+
     changes: tuple[Change, ...] = ()
     onsets: tuple[Onset, ...] = ()
     now: float = 0.0
@@ -132,6 +148,6 @@ class Changes(NamedTuple):
         return next((origin for origin in self.origins if origin.key == intent.key), None)
 
     def left_over(self, intent: Intent) -> bool:
-        """Returns whether it is known to be older than a day."""
+        """Returns whether the intent is known to be older than a day."""
         origin = self.origin(intent)
         return origin is not None and self.now - origin.time > LEFT_OVER

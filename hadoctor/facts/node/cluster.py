@@ -31,19 +31,19 @@ class NodeState(NamedTuple):
     standby: bool = False
     maintenance: bool = False
     pending: bool = False
-    """It is joining, or is stuck while joining."""
+    """Whether the node is joining, or is stuck while joining."""
     unclean: bool = False
-    """Its state is unknown, so it must be fenced."""
+    """Whether its state is unknown, so that it must be fenced."""
     type: str = "member"
     """member, remote, ping or unknown."""
     feature_set: str = ""
     id: str = ""
     on_fail: bool = False
-    """On standby because a resource has failed there (`on-fail=standby`)."""
+    """Whether it is on standby because a resource has failed there (`on-fail=standby`)."""
     health: str = ""
     """red, yellow or green; empty if nothing reports its health."""
     leaving: bool = False
-    """Its Pacemaker is shutting down."""
+    """Whether its Pacemaker is shutting down."""
 
     @property
     def steady(self) -> bool:
@@ -71,7 +71,7 @@ class ResourceState(NamedTuple):
     ignored: bool = False
     """Whether its failure is ignored, as configured."""
     around: str = ""
-    """The kind of the innermost group, clone or bundle that contains it; empty at the top level."""
+    """The innermost container of the resource: group, clone or bundle; empty at the top level."""
     parents: tuple[str, ...] = ()
     """The IDs of everything that contains it, outermost first."""
     disabled: bool = False
@@ -112,9 +112,10 @@ class Failure(NamedTuple):
     when: str = ""
     """The time as crm_mon prints it."""
     logged: tuple[str, ...] = ()
-    """The lines with which its agent or unit explained it. Only the node where it failed has them."""
+    """The log lines in which its agent or unit explained the failure. Only the node where it failed has
+    them."""
     log: str = ""
-    """The file or command that they come from."""
+    """The file or command that `logged` comes from."""
 
 
 class Operation(NamedTuple):
@@ -124,7 +125,7 @@ class Operation(NamedTuple):
     task: str
     node: str
     seconds: int
-    """Since it began; 0 if that is unknown."""
+    """The seconds since the action began; 0 if that is unknown."""
 
 
 class FailCount(NamedTuple):
@@ -148,13 +149,15 @@ class Ban(NamedTuple):
 
 
 class Attribute(NamedTuple):
+    """A node attribute."""
+
     node: str
     name: str
     value: str
 
 
 def telling(attributes: Iterable[Attribute]) -> tuple[Attribute, ...]:
-    """Those that rules understand. Others are not kept, as they may hold anything."""
+    """Returns the node attributes that rules use. Others are not kept, as they may hold anything."""
     return tuple(
         attribute
         for attribute in attributes
@@ -170,13 +173,15 @@ class NoCluster(NamedTuple):
 
 
 def _active(resources: tuple[ResourceState, ...]) -> dict[str, int]:
-    found = dict.fromkeys((resource.id for resource in resources), 0)
+    """Returns the number of running instances of each resource."""
+    counts = dict.fromkeys((resource.id for resource in resources), 0)
     for resource in resources:
-        found[resource.id] += len(resource.nodes)
-    return found
+        counts[resource.id] += len(resource.nodes)
+    return counts
 
 
 def _failed(failures: tuple[Failure, ...]) -> tuple[str, ...]:
+    """Returns a description of each failure."""
     return tuple(
         f"failed {failure.task} of {failure.resource} on {failure.node}" for failure in failures
     )
@@ -199,7 +204,7 @@ class ClusterState(NamedTuple):
     maintenance: bool = False
     fencing: bool = True
     stopped: bool = False
-    """stop-all-resources."""
+    """The cluster property stop-all-resources."""
     no_quorum_policy: str = "stop"
     nodes: tuple[NodeState, ...] = ()
     resources: tuple[ResourceState, ...] = ()
@@ -212,15 +217,15 @@ class ClusterState(NamedTuple):
     """Errors from the first probe of an agent on a node. The cluster then does not run the resource
     there, but does not count this as a failure."""
     at_work: bool = False
-    """Whether the designated controller is still acting, so that stopped resources may start next; or
-    `changed`."""
+    """Whether the designated controller is still acting, so that stopped resources may start next. Also
+    true if `changed` is."""
     starting: bool = False
     """Whether there is no designated controller yet because Pacemaker has only just started here."""
     operations: tuple[Operation, ...] = ()
     changed: bool = False
     """Whether nodes or resources changed while the probes ran, so that other facts may not match."""
     attributes: tuple[Attribute, ...] = ()
-    """See `telling`."""
+    """The node attributes that `relevant_attributes` keeps."""
     lacks_fence_device: bool = False
     """Whether pcs warns that fencing is enabled without a device."""
     inactive: int = 0
@@ -230,38 +235,44 @@ class ClusterState(NamedTuple):
 
     @property
     def sure(self) -> frozenset[str]:
-        """The nodes whose state the cluster knows."""
+        """Returns the names of the nodes that are online and not unclean."""
         return frozenset(node.name for node in self.nodes if node.online and not node.unclean)
 
     @property
     def primaries(self) -> int:
-        """How many clones have a promoted instance."""
-        promoted = (copy for copy in self.resources if copy.role in ("Promoted", "Master"))
-        return len({copy.parents[:1] or plain(copy.id) for copy in promoted})
+        """Returns how many clones have a promoted instance."""
+        promoted = (
+            instance for instance in self.resources if instance.role in ("Promoted", "Master")
+        )
+        return len({instance.parents[:1] or plain(instance.id) for instance in promoted})
 
     def name_of(self, nodeid: int) -> str | None:
-        """Pacemaker's name for the node with a corosync ID, as the nodelist may have no names."""
+        """Returns Pacemaker's name for the node with a corosync ID. The nodelist may have no names."""
         return next((node.name for node in self.nodes if nodeid and node.id == str(nodeid)), None)
 
     def merged(self, later: ClusterState) -> ClusterState:
-        """With another piece of a pasted status. If both show the same things, only the later counts."""
-        if self._subjects() & later._subjects():
+        """Returns this pasted status combined with a later piece. If both show the same node, resource or
+        summary, only the later piece counts."""
+        if self._shown_items() & later._shown_items():
             return later
         lists = ("nodes", "failures", "fail_counts", "bans", "pending", "unfit", "attributes")
-        both: dict[str, Any] = {
+        joined: dict[str, Any] = {
             name: tuple(dict.fromkeys(getattr(self, name) + getattr(later, name))) for name in lists
         }
         summary = self if "dc" in later.unshown else later
         return summary._replace(
-            **both,
-            resources=tuple(one for one in self.resources + later.resources if one.role),
+            **joined,
+            resources=tuple(
+                resource for resource in self.resources + later.resources if resource.role
+            ),
             maintenance=self.maintenance or later.maintenance,
             stopped=self.stopped or later.stopped,
             lacks_fence_device=self.lacks_fence_device or later.lacks_fence_device,
-            unshown=tuple(one for one in self.unshown if one in later.unshown),
+            unshown=tuple(part for part in self.unshown if part in later.unshown),
         ).completed()
 
-    def _subjects(self) -> set[tuple[str, str]]:
+    def _shown_items(self) -> set[tuple[str, str]]:
+        """Returns what this status shows: the summary with the DC, each node and each resource."""
         return {
             *(() if "dc" in self.unshown else [("dc", "")]),
             *(("node", node.name) for node in self.nodes),
@@ -269,8 +280,10 @@ class ClusterState(NamedTuple):
         }
 
     def completed(self) -> ClusterState:
-        """With what the failures add to a pasted list of resources. Some are hidden in a clone or cut
-        off, and old releases show a blocked one as failed and unmanaged."""
+        """Returns a pasted status whose resources are completed from its failures.
+
+        A failed resource may be hidden in a clone or cut off, and old releases show a blocked resource as
+        failed and unmanaged."""
         stuck = {plain(failure.resource) for failure in self.failures if failure.task == "stop"}
         listed = [
             resource._replace(blocked=True)
@@ -278,13 +291,19 @@ class ClusterState(NamedTuple):
             else resource
             for resource in self.resources
         ]
-        failed = {plain(one.resource) for some in (self.failures, self.fail_counts) for one in some}
-        unlisted = sorted(failed - {plain(one.id) for one in listed})
-        return self._replace(resources=(*listed, *(ResourceState(one, "", "") for one in unlisted)))
+        failed = {
+            plain(entry.resource)
+            for entries in (self.failures, self.fail_counts)
+            for entry in entries
+        }
+        unlisted = sorted(failed - {plain(resource.id) for resource in listed})
+        return self._replace(
+            resources=(*listed, *(ResourceState(name, "", "") for name in unlisted))
+        )
 
 
 def plain(name: str) -> str:
-    """A resource's ID without the number of an instance."""
+    """Returns the ID of a resource without the instance number: `ping:1` becomes `ping`."""
     head, colon, number = name.rpartition(":")
     return head if colon and number.isdecimal() else name
 
@@ -304,11 +323,11 @@ MEANING = {
     124: "it did not finish in time",
     198: "it did not finish in time",
 }
-"""By OCF's exit codes (resource agent API 1.1; Pacemaker Explained, `OCF Return Codes`)."""
+"""The meaning of each OCF exit code (resource agent API 1.1; Pacemaker Explained, `OCF Return Codes`)."""
 
 
 def said(failure: Failure) -> str:
-    """`monitor on n1: not running (what the agent said)`."""
+    """Returns a failure as one line: `monitor on n1: not running (exit reason)`."""
     result = failure.meaning.lower() or f"exit code {failure.code}"
     # Pacemaker 3 says "Done" for an action that ran to its end, and capitalises the result.
     if failure.status.lower() not in ("", "complete", "done"):
@@ -318,31 +337,33 @@ def said(failure: Failure) -> str:
 
 
 def combined(failures: Iterable[Failure]) -> list[Failure]:
-    """For people: one for each result, whose `node` lists all that it happened on."""
+    """Merges failures that differ only in their node, for messages. `node` then lists all those nodes."""
     alike: dict[str, list[Failure]] = {}
     for failure in failures:
         alike.setdefault(said(failure._replace(node="")), []).append(failure)
     return [
-        next((one for one in some if one.logged), some[0])._replace(
-            node=listed(dict.fromkeys(one.node for one in some))
+        next((failure for failure in group if failure.logged), group[0])._replace(
+            node=listed(dict.fromkeys(failure.node for failure in group))
         )
-        for some in alike.values()
+        for group in alike.values()
     ]
 
 
 def result(failure: Failure) -> int:
-    """The exit code, also if Pacemaker itself could not run the action."""
+    """Returns the exit code of a failure, or the equivalent code if the action timed out or its agent is
+    not installed."""
     status = failure.status.lower()
     return 124 if "timed out" in status else 5 if "not installed" in status else failure.code
 
 
 def lacks_agent(failure: Failure) -> bool:
-    """Pacemaker found nothing to run. An agent that misses a program returns the same code."""
+    """Returns whether Pacemaker found no agent to run. The exit code does not show this, as an agent that
+    lacks a program returns the same code."""
     return failure.status.lower() == "not installed"
 
 
 def meaning(failure: Failure) -> str:
-    """What that means; empty if the code does not tell."""
+    """Returns the meaning of a failure in plain words; empty if its exit code has none."""
     if lacks_agent(failure):
         return f"its agent or unit is not installed on {failure.node}"
     if failure.task == "start" and result(failure) == 7:
@@ -356,7 +377,8 @@ INFINITY = 1_000_000
 
 
 class FailedOn(NamedTuple):
-    """The data of a finding about a resource: where it has failed or hangs, whichever node reports it."""
+    """The data of a finding about a resource: the nodes on which it has failed or hangs, whichever node
+    reports it."""
 
     nodes: tuple[str, ...]
 
@@ -379,7 +401,7 @@ class Instances(NamedTuple):
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """The nodes on which it is active."""
+        """Returns the nodes on which the primitive is active."""
         return tuple(dict.fromkeys(node for instance in self.instances for node in instance.nodes))
 
     @property
@@ -390,7 +412,7 @@ class Instances(NamedTuple):
 
     @property
     def banned(self) -> tuple[FailCount, ...]:
-        """The nodes on which it may not run any more because it failed there too often."""
+        """Returns the fail counts that are high enough to ban the primitive from their nodes."""
         return tuple(
             count
             for count in self.counts
@@ -416,7 +438,8 @@ class Instances(NamedTuple):
 
 @lru_cache(maxsize=4)
 def by_resource(cluster: ClusterState) -> tuple[Instances, ...]:
-    """The primitives in crm_mon's order, without the numbers of instances: `ping:1` becomes `ping`."""
+    """Returns the instances grouped by primitive, in crm_mon's order. The IDs have no instance numbers:
+    `ping:1` becomes `ping`."""
     instances: dict[str, list[ResourceState]] = {}
     for resource in cluster.resources:
         instances.setdefault(plain(resource.id), []).append(resource)
@@ -427,13 +450,13 @@ def by_resource(cluster: ClusterState) -> tuple[Instances, ...]:
     for count in cluster.fail_counts:
         counts.setdefault(plain(count.resource), []).append(count)
     return tuple(
-        Instances(name, tuple(found), tuple(failures.get(name, ())), tuple(counts.get(name, ())))
-        for name, found in instances.items()
+        Instances(name, tuple(states), tuple(failures.get(name, ())), tuple(counts.get(name, ())))
+        for name, states in instances.items()
     )
 
 
 Copies = Instances
-"""The name that site rules may use."""
+"""An alias that site rules may import."""
 
 
 # The resources of a cluster that are down, and whether the cluster would act on them.
@@ -441,29 +464,34 @@ Copies = Instances
 
 def free_to_start(cluster: ClusterState) -> bool:
     """Returns whether the cluster could start resources, and is not already doing so."""
-    able = any(
+    has_usable_node = any(
         node.online and not (node.standby or node.maintenance or node.pending)
         for node in cluster.nodes
     )
     quorate = cluster.quorate or cluster.no_quorum_policy == "ignore"
     # While a node has to be fenced, the cluster is busy until that has worked.
     busy = cluster.at_work and not any(node.unclean for node in cluster.nodes)
-    return able and quorate and not (cluster.maintenance or cluster.stopped or busy)
+    return has_usable_node and quorate and not (cluster.maintenance or cluster.stopped or busy)
 
 
 def down(cluster: ClusterState) -> dict[str, Instances]:
-    """The primitives that run nowhere, without fence devices. A bundle without a container is listed
-    instead of its parts."""
-    return {one.id: one for one in _wholes(cluster) if not (one.nodes or one.is_fencing)}
+    """Returns the primitives that run nowhere, by ID and without fence devices. A bundle of which nothing
+    runs is listed instead of its parts."""
+    return {
+        resource.id: resource
+        for resource in _wholes(cluster)
+        if not (resource.nodes or resource.is_fencing)
+    }
 
 
 def _wholes(cluster: ClusterState) -> Iterator[Instances]:
+    """Yields the primitives outside of bundles, then each bundle as one resource."""
     bundles: dict[str, list[Instances]] = {}
-    for one in by_resource(cluster):
-        if one.first.around == "bundle" and one.first.parents:
-            bundles.setdefault(one.first.parents[0], []).append(one)
+    for resource in by_resource(cluster):
+        if resource.first.around == "bundle" and resource.first.parents:
+            bundles.setdefault(resource.first.parents[0], []).append(resource)
         else:
-            yield one
+            yield resource
     for name, parts in bundles.items():
         yield Instances(
             name,
@@ -479,6 +507,8 @@ FOLDER = "/var/lib/pacemaker/cib"
 
 
 class DiscardedCib(NamedTuple):
+    """A CIB file that Pacemaker has set aside."""
+
     path: str
     modified: float
     """When it was last written, in seconds since the epoch."""
@@ -490,6 +520,6 @@ class DiscardedCib(NamedTuple):
 
 @varying
 class DiscardedCibs(NamedTuple):
-    """Newest first."""
+    """The discarded CIB files, newest first."""
 
     files: tuple[DiscardedCib, ...] = ()

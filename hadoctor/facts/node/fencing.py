@@ -20,11 +20,12 @@ class Coverage(NamedTuple):
 
 @varying
 class FenceDevices(NamedTuple):
-    """`registered`: the devices known to this fencer, even if they are not started here."""
+    """The fence devices. `registered` lists those known to this node's fencer, even if they are not started
+    here."""
 
     registered: tuple[str, ...] = ()
     coverage: tuple[Coverage, ...] = ()
-    """For every node in question; empty if the fencer did not answer in time."""
+    """The devices for each node that was asked about; empty if the fencer did not answer in time."""
 
 
 class FenceEvent(NamedTuple):
@@ -38,7 +39,7 @@ class FenceEvent(NamedTuple):
     client: str = ""
     """The client that requested it, e.g. stonith_admin.1889."""
     completed: str = ""
-    """As stonith_admin prints it; the text sorts by time."""
+    """The time of completion as stonith_admin prints it. The text sorts by time."""
     reason: str = ""
 
     @property
@@ -47,21 +48,21 @@ class FenceEvent(NamedTuple):
 
     @property
     def time(self) -> float | None:
-        """`completed`, such as 2026-11-25 04:33:23Z, in seconds since the epoch."""
+        """Returns `completed`, such as 2026-11-25 04:33:23Z, in seconds since the epoch."""
         from datetime import datetime, timezone
 
         try:
             # Python 3.10 accepts neither a Z nor a blank before the offset, and only 3 or 6 decimals.
             plain = re.sub(r"\.\d+| (?=[+-])", "", self.completed.strip().replace("Z", "+00:00"))
-            found = datetime.fromisoformat(plain)
+            parsed = datetime.fromisoformat(plain)
         except ValueError:
             return None
-        return (found if found.tzinfo else found.replace(tzinfo=timezone.utc)).timestamp()
+        return (parsed if parsed.tzinfo else parsed.replace(tzinfo=timezone.utc)).timestamp()
 
 
 @varying
 class FenceHistory(NamedTuple):
-    """Newest first."""
+    """The fencing events, newest first."""
 
     events: tuple[FenceEvent, ...] = ()
 
@@ -83,13 +84,13 @@ class SbdSlot(NamedTuple):
 
 @compared("SBD disk {path}", slots=VARYING, uuid="UUID")
 class SbdDisk(NamedTuple):
-    """Times are in seconds, as in the header."""
+    """The header and the slots of an SBD disk. The timeouts are in seconds."""
 
     path: str
     trouble: str = ""
     """Why sbd cannot use it; everything else is then unknown."""
     uuid: str = ""
-    """From the header: two paths with the same UUID are one disk."""
+    """The UUID in the header. Two paths with the same UUID are the same disk."""
     watchdog: int = 0
     allocate: int = 0
     loop: int = 0
@@ -101,7 +102,7 @@ class SbdDisk(NamedTuple):
 
     @property
     def times(self) -> dict[str, int]:
-        """sbd expects the same times on all disks."""
+        """Returns the timeouts by name. sbd expects the same ones on all disks."""
         return {
             "watchdog": self.watchdog,
             "allocate": self.allocate,
@@ -110,9 +111,9 @@ class SbdDisk(NamedTuple):
         }
 
     def slot(self, node: str) -> SbdSlot | None:
-        """sbd compares names without regard to upper and lower case."""
+        """Returns the slot of a node. Like sbd, it ignores the case of the name."""
         wanted = node.lower()[:NAME_MAX]
-        return next((one for one in self.slots or () if one.node.lower() == wanted), None)
+        return next((slot for slot in self.slots or () if slot.node.lower() == wanted), None)
 
 
 @compared(topic=Topic.DAEMONS | Topic.RESOURCES)
@@ -122,7 +123,7 @@ class SbdDisks(NamedTuple):
     disks: tuple[SbdDisk, ...] = ()
 
     def merged(self, later: SbdDisks) -> SbdDisks:
-        return SbdDisks(tuple({one.path: one for one in (*self.disks, *later.disks)}.values()))
+        return SbdDisks(tuple({disk.path: disk for disk in (*self.disks, *later.disks)}.values()))
 
     @property
     def usable(self) -> tuple[SbdDisk, ...]:
@@ -130,7 +131,7 @@ class SbdDisks(NamedTuple):
 
     @property
     def first(self) -> SbdDisk | None:
-        """The disk whose times sbd uses: the first that it can read."""
+        """Returns the disk whose timeouts sbd uses: the first that it can read."""
         return next(iter(self.usable), None)
 
     @property
@@ -140,14 +141,14 @@ class SbdDisks(NamedTuple):
 
 
 class SbdSlots(NamedTuple):
-    """Disks of which only the paths and slots need to be known."""
+    """SBD disks, for rules that need only their paths and slots."""
 
     disks: tuple[SbdDisk, ...]
 
     @staticmethod
     def derived(facts: Facts) -> SbdSlots | Unknown:
-        found = facts.get(SbdDisks)
-        return found if isinstance(found, Unknown) else SbdSlots(found.usable)
+        disks = facts.get(SbdDisks)
+        return disks if isinstance(disks, Unknown) else SbdSlots(disks.usable)
 
 
 TO_FENCE = frozenset(("reset", "off", "crashdump"))
@@ -180,7 +181,7 @@ class Watchdog(NamedTuple):
 
 @compared(topic=Topic.DAEMONS)
 class Watchdogs(NamedTuple):
-    """Empty if the machine has none."""
+    """The watchdog devices; empty if the machine has none."""
 
     found: tuple[Watchdog, ...] = ()
 
@@ -190,11 +191,11 @@ class Softdog(NamedTuple):
     """The kernel's software watchdog, and whether it will also be loaded after a reboot."""
 
     loaded: bool = False
-    """As a module; a built-in driver is always available."""
+    """Whether the module is loaded. A built-in driver is always available."""
     at_boot: str = ""
     """The file that loads it at boot; empty if there is none."""
     denied: str = ""
-    """The file in modprobe.d that prevents this."""
+    """The file in modprobe.d that prevents loading it."""
 
 
 # What the power button of this host does: a fence device may press it instead of cutting the power.
@@ -213,5 +214,5 @@ class PowerKey(NamedTuple):
     active: bool = True
     """Whether systemd-logind, which handles the button, is running."""
     running: str = ""
-    """The setting that it currently uses; empty if unknown. It only reads the files at its start or
-    on SIGHUP."""
+    """The setting that systemd-logind currently uses; empty if unknown. It reads its files only at its
+    start or on SIGHUP."""

@@ -1,4 +1,4 @@
-"""The cluster's files on a node with their permissions, also on Proxmox VE."""
+"""The cluster's files on a node with their permissions, and the facts about Proxmox VE."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class FileState(NamedTuple):
 
     @property
     def permissions(self) -> str:
-        """As in `ls -l`: -r--------."""
+        """Returns the type and permissions as `ls -l` shows them: -r--------."""
         letters = "".join(
             letter if self.mode >> (8 - n) & 1 else "-" for n, letter in enumerate("rwxrwxrwx")
         )
@@ -40,7 +40,7 @@ class FileState(NamedTuple):
 
     @property
     def listed(self) -> str:
-        """A line as in `ls -ld`."""
+        """Returns a line like that of `ls -ld`."""
         return f"{self.permissions} {self.owner} {self.group} {self.size} {self.path}"
 
 
@@ -54,7 +54,7 @@ class Pmxcfs(NamedTuple):
     version: int = 0
     """config_version in /etc/pve; 0 if there is none."""
     local_version: int | None = None
-    """The same in /etc/corosync; None without that file."""
+    """config_version in /etc/corosync; None without that file."""
 
 
 @compared(
@@ -66,14 +66,15 @@ class Pmxcfs(NamedTuple):
     remote_key="key of Pacemaker Remote",
 )
 class ClusterFiles(NamedTuple):
-    """The existing files and folders; `missing`: those that should exist."""
+    """The cluster's files and folders. `files` has those that exist, and `missing` the paths that should
+    exist but do not."""
 
     files: tuple[FileState, ...] = ()
     missing: tuple[str, ...] = ()
     absent: tuple[str, ...] = ()
     """Paths that do not exist, including the folders of corosync's log files."""
     users: tuple[str, ...] = ()
-    """Which of user and group exist: `user hacluster`, `group haclient`."""
+    """The cluster's accounts that exist: `user hacluster`, `group haclient`."""
     remote_key: str = REMOTE_KEY
     """The expected path of the Pacemaker Remote key."""
     shared: FileState | None = None
@@ -94,7 +95,7 @@ class Authkey(NamedTuple):
 
     file: FileState
     folder: FileState | None = None
-    """Its folder."""
+    """The folder that contains the file."""
     distinct: int = 256
     """The number of different bytes in the part that is used (at most 4096 bytes)."""
     text: bool = False
@@ -134,10 +135,12 @@ class Proxmox(NamedTuple):
 
 
 def _written_by_pvecm(conf: Corosync) -> bool:
-    """It sorts the sections and always writes these keys: create_conf() and write_conf() in
+    """Returns whether the file looks as if Proxmox VE wrote it.
+
+    Proxmox VE sorts the sections and always writes these keys: see create_conf() and write_conf() in
     PVE/Corosync.pm. Neither pcs nor crmsh nor the packaged examples look like that."""
     sections = [conf.sections(name) for name in ("logging", "nodelist", "quorum", "totem")]
-    starts = [found[0].start for found in sections if found]
+    starts = [section[0].start for section in sections if section]
     keys = ("logging.debug", "logging.to_syslog", "totem.ip_version", "totem.secauth")
     return (
         len(starts) == len(sections)
@@ -149,13 +152,14 @@ def _written_by_pvecm(conf: Corosync) -> bool:
 
 
 def config_version(data: bytes) -> int:
-    """As pmxcfs reads it: the first match, even in a comment; 0 if there is none."""
-    found = re.search(rb"config_version\s*:\s*(\d{1,20})", data)
-    return int(found[1]) if found else 0
+    """Returns config_version as pmxcfs reads it: the first match, even in a comment; 0 if there is none."""
+    match = re.search(rb"config_version\s*:\s*(\d{1,20})", data)
+    return int(match[1]) if match else 0
 
 
 class HaManager(NamedTuple):
-    """`kind`: master, or lrm for the local resource manager of a node."""
+    """A manager in `ha-manager status`. `kind` is master, or lrm for the local resource manager of a
+    node."""
 
     kind: str
     node: str
@@ -168,7 +172,7 @@ class HaManager(NamedTuple):
 
 
 class HaService(NamedTuple):
-    """`id`: vm:100 or ct:101."""
+    """A guest in `ha-manager status`. `id` is like vm:100 or ct:101."""
 
     id: str
     node: str
@@ -178,7 +182,7 @@ class HaService(NamedTuple):
 
 @varying
 class HaStatus(NamedTuple):
-    """`ha-manager status`; empty on other hosts."""
+    """The output of `ha-manager status`; empty on hosts without Proxmox VE."""
 
     managers: tuple[HaManager, ...] = ()
     services: tuple[HaService, ...] = ()

@@ -21,12 +21,17 @@ from hadoctor.model.firewall.ruleset import RuleSet, Verb, combined
 
 
 def _rules(firewall: Firewall) -> tuple[str, ...] | None:
-    found = firewall.rules()
-    if found.doubts:
+    """Returns the rules and drop policies as texts to compare; None if the rule set is uncertain."""
+    ruleset = firewall.rules()
+    if ruleset.doubts:
         return None
-    chains = ((table, chain) for table in found.tables for chain in table.chains.values())
-    closed = (f"'policy drop' in {t.label} {c.name}" for t, c in chains if c.policy is Verb.DROP)
-    return (*closed, *(f"'{rule.text}' in {rule.place}" for rule in found.rules))
+    chains = ((table, chain) for table in ruleset.tables for chain in table.chains.values())
+    closed = (
+        f"'policy drop' in {table.label} {chain.name}"
+        for table, chain in chains
+        if chain.policy is Verb.DROP
+    )
+    return (*closed, *(f"'{rule.text}' in {rule.place}" for rule in ruleset.rules))
 
 
 @compared(
@@ -49,7 +54,7 @@ class Firewall(NamedTuple):
     """Why some rules cannot be read; then no packet is certain to pass."""
 
     def rules(self) -> RuleSet:
-        """All rules of the node."""
+        """Parses the output of all tools, and returns the rules as one set."""
         return combined(
             nft.read(self.nft),
             iptables.read(self.iptables, 4),
@@ -65,14 +70,15 @@ class Firewall(NamedTuple):
 
 @compared("firewall at boot", Topic.NONE, files="file {}", firewall=Field(nature=Nature.OWN))
 class BootFirewall(NamedTuple):
-    """Unknown if this cannot be determined, e.g. because a tool generates its rules when it starts."""
+    """The firewall rules after the next reboot. The fact is Unknown if they cannot be determined, e.g.
+    because a tool generates its rules when it starts."""
 
     unit: str
     """The service that loads them: nftables, netfilter-persistent, iptables or ip6tables."""
     files: tuple[str, ...]
     """The files that it loads."""
     firewall: Firewall
-    """What the tools would then show."""
+    """The rules as the tools would show them after the reboot."""
 
 
 # The services that load firewall rules, now and at boot.
@@ -85,7 +91,8 @@ class FirewallUnit(NamedTuple):
     name: str
     """ufw, firewalld, nftables, netfilter-persistent, iptables or ip6tables."""
     active: bool
-    """According to systemd; for ufw also ENABLED in ufw.conf, without which its service does nothing."""
+    """Whether systemd reports it as active. ufw also needs ENABLED in ufw.conf, without which its service
+    does nothing."""
     boots: bool | None
     """Whether it loads rules at boot; None if unknown (static, generated …)."""
     conflicts: tuple[str, ...] = ()
@@ -115,15 +122,16 @@ class FirewallUnits(NamedTuple):
 
 
 class Crossing(NamedTuple):
-    """The cluster's packets and the firewall of this node."""
+    """What is needed to trace the cluster's packets through this node's firewall: its rules, and the
+    addresses of the host."""
 
     rules: RuleSet
     host: Host | Unknown
-    """Unknown if corosync uses an address or name here that nothing on this node explains."""
+    """Unknown if corosync uses an address or name here that cannot be matched to this node."""
 
     @staticmethod
     def derived(facts: Facts) -> Crossing | Unknown:
-        """Shared, because it takes a while to read a large set of rules."""
+        """Computes the fact once for all rules, because it takes a while to parse a large rule set."""
         corosync, firewall = facts.get(Corosync), facts.get(Firewall)
         interfaces, identity = facts.get(Interfaces), facts.get(Identity)
         names = facts.get(Names)
@@ -148,23 +156,25 @@ def cluster_host(
     names: Names,
     routes: Routes | Unknown,
 ) -> Host | Unknown:
-    here = Here(interfaces, identity, names)
-    node = here.node(corosync)
+    """Returns this host as the firewall model needs it: its node, its addresses, the resolved names and the
+    interface to each peer."""
+    lookup = Here(interfaces, identity, names)
+    node = lookup.node(corosync)
     if node is None:
         return Unknown("which node this is")
     if isinstance(node, Unknown):
         return node
     resolved = {}
     for name in _names(corosync):
-        literals = here.resolved(name.text)
-        found = None if isinstance(literals, Unknown) else preferred(literals, corosync.families)
-        if found is not None:
-            resolved[name.text] = found
+        literals = lookup.resolved(name.text)
+        chosen = None if isinstance(literals, Unknown) else preferred(literals, corosync.families)
+        if chosen is not None:
+            resolved[name.text] = chosen
     server = corosync.text("quorum.device.net.host") or ""
-    told = here.resolved(server) if isinstance(parse(server), Name) else ()
-    if not isinstance(told, Unknown) and told:
+    server_addresses = lookup.resolved(server) if isinstance(parse(server), Name) else ()
+    if not isinstance(server_addresses, Unknown) and server_addresses:
         # corosync-qdevice uses the first address of any family.
-        resolved.setdefault(server, told[0])
+        resolved.setdefault(server, server_addresses[0])
     return Host(
         node,
         {address.literal: address.interface for address in interfaces.addresses},
@@ -174,8 +184,10 @@ def cluster_host(
 
 
 def nameless(corosync: Corosync, host: Host) -> tuple[str, ...]:
-    """The names in the nodelist with unknown addresses: packets to them are not checked."""
-    return tuple(dict.fromkeys(e.text for e in _names(corosync) if e.text not in host.names))
+    """Returns the names in the nodelist whose addresses are unknown. Packets to them are not checked."""
+    return tuple(
+        dict.fromkeys(name.text for name in _names(corosync) if name.text not in host.names)
+    )
 
 
 def _names(corosync: Corosync) -> Iterator[Name]:
@@ -186,7 +198,8 @@ def _names(corosync: Corosync) -> Iterator[Name]:
 
 
 def _returns(routes: Routes) -> Iterator[tuple[tuple[Literal, Literal], str]]:
+    """Yields each pair of this node's and a peer's address, with the interface that leads to the peer."""
     for route in routes.routes:
-        own, peer = parse(route.own), parse(route.peer)
-        if route.interface and isinstance(own, Literal) and isinstance(peer, Literal):
-            yield (own, peer), route.interface
+        local, peer = parse(route.own), parse(route.peer)
+        if route.interface and isinstance(local, Literal) and isinstance(peer, Literal):
+            yield (local, peer), route.interface

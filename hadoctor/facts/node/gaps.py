@@ -1,4 +1,4 @@
-"""What the probes could not find out, and which of that keeps a cluster from being called healthy."""
+"""What the probes could not find out, and which of these gaps prevent calling a cluster healthy."""
 
 from __future__ import annotations
 
@@ -15,17 +15,19 @@ from hadoctor.facts.node.services import Stack
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-# What the probes could not find out, although they gave a fact or ran out of time.
+# Facts that are incomplete, because their probe got only some of its answers or ran out of time.
 
 
 @varying
 class Gaps(NamedTuple):
-    """A rule that reads one of these facts is listed as skipped, even if it has run."""
+    """The facts that are incomplete. A rule that reads one of them is listed as skipped, even if it has
+    run."""
 
     by_fact: Mapping[str, Unknown] = {}
-    """A question without an answer, by the name of the kind."""
+    """Why each fact is incomplete, by the name of its class."""
 
     def of(self, kinds: Iterable[type]) -> Unknown | None:
+        """Returns why the first incomplete one of these facts is incomplete; None if all are complete."""
         return next(filter(None, (self.by_fact.get(kind.__name__) for kind in kinds)), None)
 
 
@@ -46,14 +48,16 @@ class Part(Enum):
     RESOURCES = "nodes and resources"
     FENCING = "fencing"
     OTHER = "parts of the host"
-    """Whatever else did not answer in time."""
+    """Anything else that did not answer in time."""
 
 
 class Unseen(NamedTuple):
+    """A part of the cluster's state that could not be examined, with the reason."""
+
     part: Part
     why: Unknown
     node: str = ""
-    """The input with the facts of the node."""
+    """The path of the input with the facts of the node."""
 
 
 OF_COROSYNC: tuple[tuple[Part, type], ...] = (
@@ -72,26 +76,27 @@ AT_WORK = Unknown("the cluster is still starting or moving them", Missing.NO_ANS
 
 
 def unseen(node: str, facts: Facts) -> Iterator[Unseen]:
-    """`node`: the path of the input."""
-    found = list(_unseen(facts)) or _late(facts)
-    return (one._replace(node=node) for one in found)
+    """Returns the parts of the cluster's state that could not be examined on a node. `node` is the path of
+    the input."""
+    parts = list(_unseen(facts)) or _late(facts)
+    return (part._replace(node=node) for part in parts)
 
 
 def _late(facts: Facts) -> list[Unseen]:
     gaps = facts.get(Gaps)
-    whys = () if isinstance(gaps, Unknown) else dict.fromkeys(gaps.by_fact.values())
-    return [Unseen(Part.OTHER, why) for why in whys if timed_out(why)]
+    reasons = () if isinstance(gaps, Unknown) else dict.fromkeys(gaps.by_fact.values())
+    return [Unseen(Part.OTHER, why) for why in reasons if timed_out(why)]
 
 
 def clustered(facts: Facts) -> bool:
     """Returns whether the node is in a cluster, or should be."""
     conf = facts.get(CorosyncFile)
-    gone = isinstance(conf, Unknown) and conf.kind is Missing.NO_FILE
-    return not gone or _corosync_runs(facts) or _remote(facts)
+    no_file = isinstance(conf, Unknown) and conf.kind is Missing.NO_FILE
+    return not no_file or _corosync_runs(facts) or _remote(facts)
 
 
 def uses_pacemaker(facts: Facts) -> bool:
-    """Pacemaker is optional. A node with a stored CIB has used it."""
+    """Returns whether the node uses Pacemaker, which is optional. A node with a stored CIB has used it."""
     stack = facts.get(Stack)
     if isinstance(stack, Unknown) or _remote(facts):
         return True
@@ -104,7 +109,8 @@ def _corosync_runs(facts: Facts) -> bool:
 
 
 def _remote(facts: Facts) -> bool:
-    """A Pacemaker Remote node has no corosync, but the cluster still answers there."""
+    """Returns whether this is a Pacemaker Remote node: it has no corosync, but the cluster status is
+    available."""
     return isinstance(facts.get(ClusterState), ClusterState) and not _corosync_runs(facts)
 
 
@@ -128,7 +134,7 @@ def _unseen(facts: Facts) -> Iterator[Unseen]:
             if cluster.starting or cluster.at_work:
                 yield Unseen(Part.RESOURCES, STARTING if cluster.starting else AT_WORK)
             discarded = facts.get(DiscardedCibs)
-            # An empty configuration may be the rest of a discarded one.
+            # An empty configuration may mean that Pacemaker has discarded the real one.
             if not cluster.resources and _denied(discarded):
                 yield Unseen(Part.CIB, discarded)
 
@@ -138,6 +144,7 @@ def _denied(fact: object) -> TypeGuard[Unknown]:
 
 
 def _missing(part: Part, fact: object, down: Unknown | None) -> Iterator[Unseen]:
-    """`down`: why nothing can answer, if that is known."""
+    """Yields the part if its fact is unknown. `down` is the stopped daemon that explains this, if there is
+    one."""
     if isinstance(fact, Unknown):
         yield Unseen(part, down or fact)

@@ -13,7 +13,8 @@ from hadoctor.model.host_files import BootMount
 
 @compared("time service {kind}", enabled=AT_BOOT, conflicts=VARYING)
 class TimeDaemon(NamedTuple):
-    """A program that sets the clock. `kind`: chrony, ntp (ntpd of ntp and ntpsec), timesyncd, openntpd."""
+    """A program that sets the clock. `kind` is chrony, ntp (ntpd of ntp and ntpsec), timesyncd or
+    openntpd."""
 
     kind: str
     unit: str = ""
@@ -22,7 +23,7 @@ class TimeDaemon(NamedTuple):
     enabled: bool | None = None
     """Whether it starts at boot; None if unknown."""
     conflicts: tuple[str, ...] = ()
-    """The units that conflict with its own."""
+    """The units that conflict with its unit."""
     failed: bool = False
     """Whether it ended with an error, according to systemd."""
     refuses: str = ""
@@ -35,7 +36,7 @@ class TimeDaemon(NamedTuple):
 
 @compared("clock", whole=VARYING, synchronized=STATE)
 class Synchronization(NamedTuple):
-    """The status that the daemon reports. `command`: the command that was used."""
+    """The status that the time daemon reports. `command` is the command that queried it."""
 
     command: str
     line: str = ""
@@ -58,12 +59,13 @@ class Synchronization(NamedTuple):
         """Returns whether the clock follows a source; stratum 16 means that it does not."""
         return self.synchronized and (self.stratum or 0) < 16
 
-    def with_sources(self, found: list[tuple[str, bool]]) -> Synchronization:
-        """`found`: the address of each source, and whether it answers."""
+    def with_sources(self, sources: list[tuple[str, bool]]) -> Synchronization:
+        """Returns a copy with the time sources. `sources` has the address of each, and whether it
+        answers."""
         return self._replace(
-            sources=len(found),
-            reachable=sum(answers for _, answers in found),
-            servers=tuple(server for server, _ in found),
+            sources=len(sources),
+            reachable=sum(answers for _, answers in sources),
+            servers=tuple(server for server, _ in sources),
         )
 
 
@@ -81,8 +83,10 @@ class ClockStep(NamedTuple):
 
 @compared(helpers="program {} that sets the clock", why=VARYING, virtual="virtual machine")
 class Clock(NamedTuple):
+    """How the clock of this node is set, and whether it is synchronized."""
+
     daemons: tuple[TimeDaemon, ...] = ()
-    """The installed or running ones."""
+    """The time daemons that are installed or running."""
     helpers: tuple[str, ...] = ()
     """Other running programs that may set the clock: ptp4l, phc2sys, vmtoolsd …"""
     state: Synchronization | None = None
@@ -101,7 +105,7 @@ class Clock(NamedTuple):
         return tuple(daemon for daemon in self.daemons if daemon.running)
 
 
-# How far a node's clock is from that of the computer that asked all nodes.
+# The offset between a node's clock and that of the computer that queried all nodes.
 
 
 @varying
@@ -119,17 +123,18 @@ class ClockOffset(NamedTuple):
 
 @compared("CPU quota of {group}", whole=VARYING, share=Field("processors", read=str))
 class Quota(NamedTuple):
-    """A control group (v2) with a limit on CPU time."""
+    """A control group (v2) with a limit on CPU time. `held_seconds` is the total time for which it was
+    throttled."""
 
     group: str
     """E.g. /system.slice/corosync.service."""
     share: float
-    """In processors: 0.2 for `cpu.max` with 20000 100000."""
+    """The limit in processors: 0.2 for `cpu.max` with 20000 100000."""
     held: int
-    """In how many periods it was throttled since it was created."""
+    """The number of periods in which the group was throttled since it was created."""
     held_seconds: float
     new: int = 0
-    """In how many periods within the last `seconds`."""
+    """The number of such periods within the last `CpuTime.seconds`."""
 
 
 @compared(
@@ -138,7 +143,7 @@ class Quota(NamedTuple):
     locked=VARYING,
 )
 class CpuTime(NamedTuple):
-    """For the host, and for the corosync process if it runs."""
+    """The CPU load of the host, and the scheduling of the corosync process if it runs."""
 
     seconds: float = 0.0
     """The time between both measurements."""
@@ -154,7 +159,7 @@ class CpuTime(NamedTuple):
     locked: bool = True
     """Whether corosync's memory is locked, so that it cannot be swapped out."""
     quotas: tuple[Quota, ...] = ()
-    """The limits of its control group and of those above it."""
+    """The limits of corosync's control group and of its parent groups."""
 
 
 # Kernel settings that affect the cluster's addresses, and restrictions on its daemons.
@@ -162,7 +167,8 @@ class CpuTime(NamedTuple):
 
 @compared(topic=Topic.NETWORK | Topic.RESOURCES, values=Field("sysctl {}", partial=True))
 class Sysctls(NamedTuple):
-    """By name as in sysctl(8), where a dot in an interface's name is written as a slash."""
+    """Kernel settings by their names in sysctl(8), where a dot in an interface's name is written as a
+    slash."""
 
     values: dict[str, str]
 
@@ -170,9 +176,10 @@ class Sysctls(NamedTuple):
         return self.values.get(name)
 
     def effective(self, interface: str, setting: str) -> str:
-        """The higher one of the IPv4 settings for all interfaces and for this one."""
+        """Returns the IPv4 setting that applies to an interface: the higher of its own value and that for
+        `all`."""
         name = interface.replace(".", "/")
-        return max(self.get(f"net.ipv4.conf.{one}.{setting}") or "0" for one in ("all", name))
+        return max(self.get(f"net.ipv4.conf.{scope}.{setting}") or "0" for scope in ("all", name))
 
     def strict(self, interface: str) -> bool:
         """Returns whether the kernel drops incoming packets whose reply would use another interface."""
@@ -182,8 +189,8 @@ class Sysctls(NamedTuple):
         """Returns whether the secondary addresses of a network stay when the primary one is removed; None
         if unknown."""
         name = interface.replace(".", "/")
-        found = [self.get(f"net.ipv4.conf.{one}.promote_secondaries") for one in ("all", name)]
-        return None if None in found else "1" in found
+        values = [self.get(f"net.ipv4.conf.{scope}.promote_secondaries") for scope in ("all", name)]
+        return None if None in values else "1" in values
 
 
 @compared(
@@ -192,6 +199,8 @@ class Sysctls(NamedTuple):
     apparmor="enforced AppArmor profile {}",
 )
 class Confinement(NamedTuple):
+    """The security modules that restrict the cluster's daemons."""
+
     selinux: str = "none"
     """none, permissive or enforcing."""
     apparmor: tuple[str, ...] = ()
@@ -203,7 +212,8 @@ class Confinement(NamedTuple):
 
 @compared("file system of {path}", whole=VARYING, read_only="read-only", temporary="in memory")
 class Room(NamedTuple):
-    """The file system that contains a folder. In bytes; inodes are 0 if their number is not fixed."""
+    """The capacity of the file system that contains the folder `path`. Sizes are in bytes. The inode counts
+    are 0 if their number is not fixed."""
 
     path: str
     total: int
@@ -223,7 +233,8 @@ class Storage(NamedTuple):
 
 
 def _size(size: int) -> str:
-    """Rounded, as the kernel keeps a little more or less for itself at each boot."""
+    """Formats a memory size. It is rounded, as the kernel reserves a slightly different amount at each
+    boot."""
     return f"{size / 2**30:.2g} GiB" if size < 100 * 2**30 else f"{size / 2**40:.2g} TiB"
 
 
@@ -237,7 +248,7 @@ class Memory(NamedTuple):
     swap_free: int = 0
 
 
-# How many files the cluster's daemons have open, and how many they may.
+# How many files the cluster's daemons have open, and their limits.
 
 
 class FilesOfDaemon(NamedTuple):
@@ -262,22 +273,23 @@ class Upgrades(NamedTuple):
     timer: str = ""
     """The timer or cron job that starts it."""
     origin: str = ""
-    """The command or file that it comes from."""
+    """The command or file that this information comes from."""
     line: str = ""
     excluded: tuple[str, ...] = ()
-    """The cluster packages that it leaves alone."""
+    """The cluster packages that are excluded from the upgrades."""
     packages: tuple[str, ...] = ()
     """The installed packages of the cluster."""
 
 
-# How the host is set up. No rule reads this: it is there to be compared.
+# How the host is set up. No rule reads this; it is only compared between nodes and over time.
 
 _PROGRAMS = Topic.DAEMONS | Topic.RESOURCES
 
 
 @compared("{path}", kind="type", mode=MODE, digest="checksum")
 class UsedFile(NamedTuple):
-    """A file or folder that the daemons or resources depend on. None: not known, or not comparable."""
+    """A file or folder that the daemons or resources depend on. A field is None if it is unknown or not
+    comparable."""
 
     path: str
     kind: str
@@ -286,7 +298,8 @@ class UsedFile(NamedTuple):
     owner: str | None = None
     group: str | None = None
     digest: str | None = None
-    """Only of programs and configurations, and without their comments and secrets."""
+    """The checksum of a program or configuration file, without comments and secrets; None for other
+    files."""
 
 
 @compared(
@@ -302,7 +315,7 @@ class UsedFile(NamedTuple):
     packages="package {}",
 )
 class Inventory(NamedTuple):
-    """A part is None if it could not be read."""
+    """The setup of the host. A field is None if it could not be read."""
 
     network: Mapping[str, str] | None = None
     """The sysctls below `net`."""
@@ -315,7 +328,7 @@ class Inventory(NamedTuple):
     mounts: Mapping[str, str] | None = None
     """The type and the restrictions of each file system, by its mount point."""
     limits: Mapping[str, str] | None = None
-    """Those of the running daemons."""
+    """The resource limits of the running daemons."""
     accounts: Mapping[str, str] | None = None
     """The users and groups of the cluster and its resources."""
     settings: tuple[str, ...] | None = None

@@ -93,37 +93,41 @@ class Identity(NamedTuple):
 
 
 class Here:
-    """Searches like corosync 3, in the same order: by the host name, by the names of the host's addresses,
-    then by the addresses of the names in the nodelist. (Names from a reverse DNS lookup are not used.)"""
+    """Finds the node in the nodelist that this host is.
+
+    It searches like corosync 3, in the same order: by the host name, by the host's addresses, then by the
+    addresses of the names in the nodelist. Names from a reverse DNS lookup are not used."""
 
     def __init__(self, interfaces: Interfaces, identity: Identity, names: Names) -> None:
         self.interfaces = interfaces
         self.identity = identity
         self.names = names
-        self._here = {address.literal for address in interfaces.addresses}
+        self._local_addresses = {address.literal for address in interfaces.addresses}
 
     def node(self, corosync: Corosync) -> Node | Unknown | None:
-        """None if corosync does not find itself, and so does not start."""
+        """Returns this host's node; None if corosync would not find it, and so would not start."""
         by_name = self.by_name(corosync)
         if by_name is not None:
             return by_name
         entries = list(_entries(corosync))
         for node, entry in entries:
-            if parse(entry.text) in self._here:
+            if parse(entry.text) in self._local_addresses:
                 return node
         unknown: Unknown | None = None
         for node, entry in entries:
             if isinstance(parse(entry.text), Name):
-                found = self.resolved(entry.text)
-                if isinstance(found, Unknown):
-                    unknown = unknown or found
-                elif any(literal in self._here for literal in found):
+                literals = self.resolved(entry.text)
+                if isinstance(literals, Unknown):
+                    unknown = unknown or literals
+                elif any(literal in self._local_addresses for literal in literals):
                     return node
         return unknown
 
     def by_name(self, corosync: Corosync) -> Node | None:
-        """The node that matches the host name: first the whole name, then shorter and shorter forms
-        without the last domain, then the names in the nodelist without their domains."""
+        """Returns the node that matches the host name.
+
+        It tries the whole name, then the name with one domain label after another removed, then the names
+        in the nodelist without their domains."""
         name = self.identity.hostname
         names = [name]
         while "." in name:
@@ -140,7 +144,7 @@ class Here:
         return None
 
     def resolved(self, name: str) -> tuple[Literal, ...] | Unknown:
-        """The addresses from the resolver, preferred one first."""
+        """Returns the addresses that the resolver gives for a name, the preferred one first."""
         answer = self.names.of(name)
         if answer is None or answer.timeout:
             return Unknown(answer.why if answer else f"{name} was not looked up")
@@ -148,18 +152,18 @@ class Here:
         return tuple(literal for literal in literals if isinstance(literal, Literal))
 
     def address(self, entry: Entry, families: tuple[int, ...]) -> Literal | Unknown | None:
-        """The address that corosync uses for an entry; None if there is none."""
+        """Returns the address that corosync uses for an entry; None if there is none."""
         literal = parse(entry.text)
         if isinstance(literal, Literal):
             return literal
-        found = self.resolved(entry.text)
-        if isinstance(found, Unknown):
-            return found
-        return preferred(found, families)
+        literals = self.resolved(entry.text)
+        if isinstance(literals, Unknown):
+            return literals
+        return preferred(literals, families)
 
 
 def preferred(literals: tuple[Literal, ...], families: tuple[int, ...]) -> Literal | None:
-    """The first address of the first family that exists."""
+    """Returns the first address of the first family in `families` that has one."""
     return next(
         (literal for family in families for literal in literals if literal.family == family), None
     )
@@ -172,14 +176,15 @@ def _entries(corosync: Corosync) -> Iterator[tuple[Node, Entry]]:
                 yield node, node.keys[key]
 
 
-# The right address for each name in the nodelist, as far as this node knows. Never uses the
-# resolution of the name itself, which may be wrong.
+# The correct address for each name in the nodelist, as far as this node knows. The resolver's answer for
+# the name is never used, as it may be wrong.
 
 _RING = re.compile(r"r\((\d+)\) ip\(([^)]*)\)")
 
 
 class Addresses:
-    """`local`: the node that this host is; None if unknown."""
+    """Works out the correct address for each name in the nodelist. `local` is the node that this host is;
+    None if unknown."""
 
     def __init__(
         self,
@@ -196,87 +201,95 @@ class Addresses:
         self._members = dict(_members(running)) if running else {}
 
     def of(self, node: Node) -> dict[str, Literal | None]:
-        """The names of a node, as in the file; None if the address is unknown."""
+        """Returns the correct address for each name of a node in the nodelist; None where it is unknown."""
         links = {
-            entry.text: self._link(node, link)
+            entry.text: self._link_address(node, link)
             for link, entry in node.addresses.items()
             if is_name(entry)
         }
         if node.name is None or node.name.text in links or not is_name(node.name):
             return links
         # Only tools use the node's name, and they connect to the first link.
-        own = [self._link(node, link) for link in node.addresses]
-        return {**links, node.name.text: next((a for a in own if a), None)}
+        addresses = [self._link_address(node, link) for link in node.addresses]
+        return {**links, node.name.text: next((address for address in addresses if address), None)}
 
     def owners(self) -> dict[Literal, set[int]]:
-        """The positions of the nodes that known addresses belong to."""
-        found: dict[Literal, set[int]] = {}
+        """Returns each known address with the nodelist positions of the nodes that have it."""
+        owners: dict[Literal, set[int]] = {}
         for node in self._corosync.nodes:
             for link in node.addresses:
-                literal = self._certain(node, link)
+                literal = self._certain_address(node, link)
                 if literal:
-                    found.setdefault(literal, set()).add(node.position)
-        return found
+                    owners.setdefault(literal, set()).add(node.position)
+        return owners
 
     def denied(self, node: Node, literal: Literal) -> bool:
+        """Returns whether this host's addresses show that `literal` cannot belong to `node`."""
         return self._interfaces.denies(node, literal, self._local)
 
     def mappings(self, name: str) -> tuple[HostsMapping, ...]:
         return self._hosts.mappings(name)
 
-    def _link(self, node: Node, link: int) -> Literal | None:
-        certain = self._certain(node, link)
+    def _link_address(self, node: Node, link: int) -> Literal | None:
+        """Returns the address of a node on a link: the certain one, else the only plausible one in the
+        hosts file, else for the local node the one in its peers' network."""
+        certain = self._certain_address(node, link)
         if certain:
             return certain
-        elsewhere = {a for a, positions in self.owners().items() if node.position not in positions}
-        given = set(self._given(node, link)) - elsewhere
-        if len(given) == 1:
-            return given.pop()
-        return None if given or node is not self._local else self._own(link)
+        elsewhere = {
+            address
+            for address, positions in self.owners().items()
+            if node.position not in positions
+        }
+        candidates = set(self._from_hosts_file(node, link)) - elsewhere
+        if len(candidates) == 1:
+            return candidates.pop()
+        return None if candidates or node is not self._local else self._address_near_peers(link)
 
-    def _certain(self, node: Node, link: int) -> Literal | None:
-        """According to the nodelist, or to corosync itself if it is connected to the node; unless
-        the host contradicts."""
+    def _certain_address(self, node: Node, link: int) -> Literal | None:
+        """Returns the address of a node on a link according to the nodelist, or to the running corosync if
+        the node is a member. The result is None if this host's addresses contradict it."""
         literal = parse(node.addresses[link].text)
         if not isinstance(literal, Literal):
             literal = self._members.get((node.nodeid or 0, link))
-            if literal is None or not self._fits(literal):
+            if literal is None or not self._is_usable(literal):
                 return None
         # If the nodelist is wrong, corosync uses the wrong address, too.
         return None if self.denied(node, literal) else literal
 
-    def _given(self, node: Node, link: int) -> Iterator[Literal]:
+    def _from_hosts_file(self, node: Node, link: int) -> Iterator[Literal]:
+        """Yields the plausible addresses that the hosts file has for a node on a link."""
         for mapping in self._hosts.mappings(node.addresses[link].text):
-            if self._fits(mapping.literal) and not self.denied(node, mapping.literal):
+            if self._is_usable(mapping.literal) and not self.denied(node, mapping.literal):
                 yield mapping.literal
 
-    def _fits(self, literal: Literal) -> bool:
+    def _is_usable(self, literal: Literal) -> bool:
         return not literal.loopback and literal.family in self._corosync.families
 
-    def _own(self, link: int) -> Literal | None:
-        """The only address of this host that is in a network with all known peers."""
+    def _address_near_peers(self, link: int) -> Literal | None:
+        """Returns the only address of this host that shares a network with all known peers on a link."""
         peers: set[Literal] = set()
         for node in self._corosync.nodes:
             if node is not self._local and link in node.addresses:
-                certain = self._certain(node, link)
-                peers |= {certain} if certain else set(self._given(node, link))
-        fits = {
+                certain = self._certain_address(node, link)
+                peers |= {certain} if certain else set(self._from_hosts_file(node, link))
+        candidates = {
             address.literal
             for address in self._interfaces.addresses
-            if self._fits(address.literal)
+            if self._is_usable(address.literal)
             and peers
             and all(address.network.holds(peer) for peer in peers)
         }
-        return fits.pop() if len(fits) == 1 else None
+        return candidates.pop() if len(candidates) == 1 else None
 
 
 def is_name(entry: Entry) -> bool:
-    """Returns whether a hosts file can contain it."""
+    """Returns whether an entry is a host name that a hosts file can contain."""
     return isinstance(parse(entry.text), Name) and "%" not in entry.text
 
 
 def _members(running: RunningMap) -> Iterator[tuple[tuple[int, int], Literal]]:
-    """(node ID, link): the address that corosync uses for a node that is currently a member."""
+    """Yields (node ID, link) with the address that corosync uses there, for each current member."""
     for member in running.members:
         if member.status == "joined":
             for link, text in _RING.findall(member.address):

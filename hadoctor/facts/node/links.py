@@ -23,7 +23,8 @@ class LinkState(NamedTuple):
     """The payload of a packet in bytes; 0 until knet has determined it."""
     ups: int = 0
     downs: int = 0
-    """How often it went up and down since corosync started. It starts down, so 1 is not a failure."""
+    """How often the link went up and down since corosync started. It starts as down, so 1 is not a
+    failure."""
     latency: int = 0
     """The average round trip of the last 2048 pings in microseconds, which covers many minutes."""
     latency_max: int = 0
@@ -38,11 +39,11 @@ class LinkState(NamedTuple):
     heard: int = 0
     """Pings received from the other node since corosync started."""
     one_way: bool = False
-    """Whether some arrived during the probe, but no answers to this node's own pings."""
+    """Whether pings from the other node arrived during the probe, but no answers to this node's pings."""
 
     @property
     def one_way_loss(self) -> str:
-        """What `one_way` means, with the counters."""
+        """Returns a description of `one_way` for messages, with the counters."""
         return (
             "its packets arrive here, but ours do not arrive there"
             f" ({self.pings} pings sent, {self.pongs} answered, {self.heard} received)"
@@ -56,12 +57,12 @@ class KnetLinks(NamedTuple):
 
     @property
     def reached(self) -> frozenset[int]:
-        """The IDs of the nodes with a link that is connected."""
+        """Returns the IDs of the nodes to which at least one link is connected."""
         return frozenset(link.nodeid for link in self.links if link.connected)
 
     def merged(self, later: KnetLinks) -> KnetLinks:
-        both = {(one.nodeid, one.link): one for one in (*self.links, *later.links)}
-        return KnetLinks(tuple(both.values()))
+        by_link = {(state.nodeid, state.link): state for state in (*self.links, *later.links)}
+        return KnetLinks(tuple(by_link.values()))
 
 
 class Ring(NamedTuple):
@@ -75,7 +76,7 @@ class Ring(NamedTuple):
     retransmitted: int = 0
     """The number of retransmitted messages."""
     again: int = 0
-    """The number within the last `seconds`."""
+    """The number of messages retransmitted within the last `seconds`."""
     seconds: float = 0.0
     token_age: int = 0
     """Milliseconds since the last token; unknown for corosync 2."""
@@ -97,7 +98,7 @@ class RingAddress(NamedTuple):
     faulty: bool = False
     """Corosync 2 with redundant rings: the ring is marked faulty."""
     problems: int = 0
-    """With rrp_mode active: how many tokens have lately arrived only on the other ring."""
+    """With rrp_mode active: how many tokens have recently arrived only on the other ring."""
 
 
 @varying
@@ -106,7 +107,8 @@ class RingAddresses(NamedTuple):
 
 
 class LinkHealth(NamedTuple):
-    """What tells whether a link is down: knet's links to the members, or the rings of corosync 2."""
+    """The facts that show whether a link is down: knet's links to the members, or the rings of corosync
+    2."""
 
     running: RunningMap
     knet: KnetLinks
@@ -114,7 +116,8 @@ class LinkHealth(NamedTuple):
 
     @staticmethod
     def derived(facts: Facts) -> LinkHealth | Unknown:
-        """Some bundles, and pasted text, have only the map or only corosync-cfgtool's output."""
+        """Combines the facts that are known. Some support bundles and pasted texts have only the cmap or
+        only the output of corosync-cfgtool."""
         running, knet, rings = facts.get(RunningMap), facts.get(KnetLinks), facts.get(RingAddresses)
         if isinstance(rings, Unknown):
             mapped = {} if isinstance(running, Unknown) else running.rings
@@ -131,26 +134,31 @@ class LinkHealth(NamedTuple):
 # Links that are slow, or that keep going down while their node stays a member.
 
 LEAST = 3
-"""Fewer times may be a single network disturbance, or somebody who reconfigured an interface."""
+"""How often a link must go down to count as flapping. Fewer times may be a single network disturbance, or
+somebody reconfiguring an interface."""
 RECENT = 600.0
-"""In seconds. Older problems are over or fixed."""
+"""Seconds after which a link problem counts as over or fixed."""
 
 
 class Flapping(NamedTuple):
+    """A link that keeps going down."""
+
     state: LinkState
     name: str
-    """The ID of the node."""
+    """The name of the other node."""
     times: int
-    """Since corosync started, without the times when the node itself left."""
+    """How often the link went down since corosync started, without the times when the node itself left."""
     log: LinkDowns
     """The matching messages in the log of the last hour."""
     ago: float
-    """Seconds since the last time."""
+    """Seconds since the link last went down."""
     lost: str = ""
-    """The number of unanswered pings while another link showed that the node was up."""
+    """A sentence about the pings that were lost although another link shows that the node was up; may be
+    empty."""
 
 
 def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flapping]:
+    """Yields the links to members that went down repeatedly, and at least once recently."""
     for state in links.links:
         member = running.member(state.nodeid)
         down = log.down(state.nodeid, state.link)
@@ -165,13 +173,15 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
 
 
 def slow_links(running: RunningMap, links: KnetLinks) -> list[LinkState]:
-    """The links to members whose round trip takes more than a tenth of the token timeout."""
+    """Returns the links to members whose round trip takes more than a tenth of the token timeout."""
     token, joined = number(running.keys.get("runtime.config.totem.token")), running.joined
     up = (link for link in links.links if link.connected and link.nodeid in joined)
-    return [one for one in up if token and max(one.latency, one.latency_now) > token * 100]
+    return [link for link in up if token and max(link.latency, link.latency_now) > token * 100]
 
 
 def _lost(state: LinkState, links: KnetLinks) -> str:
+    """Describes the unanswered pings on a link, if they are more than twice those on the best other link to
+    the node."""
     others = [
         link for link in links.links if link.nodeid == state.nodeid and link.link != state.link
     ]

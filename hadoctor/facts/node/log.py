@@ -1,4 +1,4 @@
-"""The events in the logs of a node, and views of them: how often, when, and in which order."""
+"""The events in the logs of a node, and summaries of them."""
 
 from __future__ import annotations
 
@@ -13,11 +13,12 @@ from hadoctor.facts.logs.catalogue import kinds, known
 from hadoctor.facts.logs.events import STARTS_AND_EXITS, Complaint, Event
 
 ECHO = 5.0
-"""Seconds within which all daemons have noticed the same thing."""
+"""Seconds within which all daemons log the same event."""
 
 
 class Symptom(NamedTuple):
-    """`kind`: a name from hadoctor/facts/logs/messages.txt."""
+    """All occurrences of one known message in a period. `kind` is a name from
+    hadoctor/facts/logs/messages.txt."""
 
     kind: str
     times: int
@@ -32,7 +33,7 @@ class Symptom(NamedTuple):
 
     @property
     def values(self) -> Mapping[str, str]:
-        """The named parts of the line."""
+        """Returns the named parts of the line."""
         kind = known(self.kind)
         return (kind.values(self.line) if kind else None) or {}
 
@@ -47,15 +48,15 @@ class LinkDowns(NamedTuple):
     """The latest of these lines."""
     origin: str
     last: float | None = None
-    """When, in seconds since the epoch; None if the log has no times."""
+    """The time of the latest line in seconds since the epoch; None if the log has no times."""
 
 
 class Stuck(NamedTuple):
-    """The latest consecutive `Retransmit List:` lines that begin with the same message: the oldest
-    one that a node is missing."""
+    """A retransmission that makes no progress: the latest consecutive `Retransmit List:` lines that begin
+    with the same message, which is the oldest one that a node is missing."""
 
     message: str
-    """Its number, as corosync prints it."""
+    """The sequence number of that message, as corosync prints it."""
     times: int
     line: str
     origin: str
@@ -82,8 +83,10 @@ class AgentError(NamedTuple):
 
 @varying
 class Log(NamedTuple):
-    """`events` cover three days. The symptoms and the other summaries cover the current period, and
-    are all that the saved facts of hadoctor 0.1 have."""
+    """What the logs of a node say.
+
+    `events` cover three days. The symptoms and the other summaries cover the current period (see `since`).
+    Facts saved by hadoctor 0.1 have only the summaries."""
 
     symptoms: tuple[Symptom, ...] = ()
     read: tuple[str, ...] = ()
@@ -94,7 +97,7 @@ class Log(NamedTuple):
     cut: bool = False
     """Whether some of the log was not read because of its size."""
     downs: tuple[LinkDowns, ...] = ()
-    """By link."""
+    """One entry for each link that went down."""
     stuck: Stuck | None = None
     failed_exit: FailedExit | None = None
     """None if corosync runs, or exited normally."""
@@ -102,48 +105,50 @@ class Log(NamedTuple):
     conf_written: float = 0.0
     """When corosync.conf was last changed, if corosync is not running."""
     events: tuple[Event, ...] = ()
-    """Also from before a restart or reboot. In the order of each log."""
+    """All events in the order of each log, including those from before a restart or reboot."""
     names: Mapping[str, str] = {}
     """The names of the nodes, by ID."""
     running: bool = True
     """Whether corosync runs."""
     pasted: bool = False
-    """Whether somebody chose these lines. The period is then theirs, and `now` is the last one."""
+    """Whether the user pasted these lines. They then make up the period, and `now` is the time of the last
+    one."""
     complaints: tuple[Complaint, ...] = ()
     """What went wrong in pasted lines, in order of time."""
 
     def between(self, since: float, until: float = float("inf")) -> list[Event]:
-        """Events without a time count as the latest."""
+        """Returns the events of a period. Events without a time count as the latest."""
         return [event for event in self.events if since <= (event.time or self.now) < until]
 
     def counted(self, since: float, until: float = float("inf")) -> tuple[Symptom, ...]:
-        """The symptoms of any period."""
+        """Returns the symptoms in a period."""
         return tuple(_symptoms(self.between(since, until), running=self.running))
 
     def latest(self, seconds: float, kind: str, **values: str) -> list[Event]:
-        """The events of a kind with these values in the last seconds of the current period."""
+        """Returns the events of a kind that have these values, from the last `seconds` of the current
+        period."""
         recent = self.between(max(self.since, self.now - seconds))
-        fitting = (one for one in recent if values.items() <= one.values.items())
-        return max(_by_log(fitting, kind), key=len, default=[])
+        matches = (event for event in recent if values.items() <= event.values.items())
+        return max(_by_log(matches, kind), key=len, default=[])
 
     def summarized(self) -> Log:
-        """With the summaries of its events."""
+        """Returns a copy with the summaries computed from the events."""
         recent = self.between(self.since)
         # The times of pasted lines may be of different zones.
         recent = recent if self.pasted else _without_earlier_failures(recent)
         errors = {
-            (one.origin, one.values.get("resource", ""), one.values.get("action", "")): one
-            for one in recent
-            if one.kind == "agent-error"
+            (event.origin, event.values.get("resource", ""), event.values.get("action", "")): event
+            for event in recent
+            if event.kind == "agent-error"
         }
         return self._replace(
             symptoms=tuple(_symptoms(recent, running=self.running)),
             downs=tuple(sorted(_downs(recent))),
-            stuck=max(_stuck(recent), key=lambda one: one.times, default=None),
+            stuck=max(_stuck(recent), key=lambda stuck: stuck.times, default=None),
             failed_exit=None if self.running else next(_failed_exits(recent), None),
             agent_errors=tuple(
-                AgentError(resource, action, one.values.get("text", ""), origin)
-                for (origin, resource, action), one in errors.items()
+                AgentError(resource, action, event.values.get("text", ""), origin)
+                for (origin, resource, action), event in errors.items()
             ),
         )
 
@@ -180,17 +185,18 @@ class LogStorage(NamedTuple):
 
 
 def _by_log(events: Iterable[Event], *wanted: str) -> list[list[Event]]:
-    """The events of these kinds in each log. The journal and a file often have the same ones, so
-    they must not be added up."""
-    found: dict[str, list[Event]] = {}
+    """Returns the events of the wanted kinds, grouped by log. The journal and a file often have the same
+    events, so the groups must not be added up."""
+    by_origin: dict[str, list[Event]] = {}
     for event in events:
         if event.kind in wanted:
-            found.setdefault(event.origin, []).append(event)
-    return list(found.values())
+            by_origin.setdefault(event.origin, []).append(event)
+    return list(by_origin.values())
 
 
 def _without_earlier_failures(events: Sequence[Event]) -> list[Event]:
-    """A failure from before the last start of corosync does not explain why it is down now."""
+    """Removes the failures from before the last start of corosync, which do not explain why it is down
+    now."""
     failures = {"exited", *(kind.event for kind in kinds().values() if kind.stopped)}
     # A file has only whole seconds, so its lines may seem to precede the start in the journal.
     start = max((event.time for event in events if event.kind == "corosync"), default=0.0) - 1
@@ -201,17 +207,19 @@ def _symptoms(events: Sequence[Event], *, running: bool) -> Iterator[Symptom]:
     for kind in filter(None, map(kinds().get, dict.fromkeys(event.kind for event in events))):
         if not kind.meaning or (kind.stopped and running):
             continue
-        found = []
-        for some in _by_log(events, kind.event):
-            times = sorted(one.time for one in some if one.time)
-            alike = Counter(tuple(map(one.values.get, kind.apart.split())) for one in some)
+        per_log = []
+        for group in _by_log(events, kind.event):
+            times = sorted(event.time for event in group if event.time)
+            alike = Counter(tuple(map(event.values.get, kind.apart.split())) for event in group)
             count = max(alike.values())
             if kind.echoed and times:
                 count = 1 + sum(later - earlier > ECHO for earlier, later in pairwise(times))
-            best = next((one for one in reversed(some) if re.search(kind.best, one.line)), some[-1])
+            best = next(
+                (event for event in reversed(group) if re.search(kind.best, event.line)), group[-1]
+            )
             span = min(times, default=None), max(times, default=None)
-            found.append(Symptom(kind.name, count, best.line, best.origin, *span))
-        yield max(found, key=lambda one: one.times)
+            per_log.append(Symptom(kind.name, count, best.line, best.origin, *span))
+        yield max(per_log, key=lambda symptom: symptom.times)
 
 
 def _downs(events: Sequence[Event]) -> Iterator[LinkDowns]:
@@ -219,14 +227,14 @@ def _downs(events: Sequence[Event]) -> Iterator[LinkDowns]:
     for event in events:
         if event.kind == "link":
             links.setdefault((int(event.values["id"]), int(event.values["link"])), []).append(event)
-    for link, every in links.items():
-        some = max(_by_log(every, "link"), key=len)
-        yield LinkDowns(*link, len(some), some[-1].line, some[-1].origin, some[-1].time or None)
+    for link, link_events in links.items():
+        group = max(_by_log(link_events, "link"), key=len)
+        yield LinkDowns(*link, len(group), group[-1].line, group[-1].origin, group[-1].time or None)
 
 
 def _stuck(events: Sequence[Event]) -> Iterator[Stuck]:
-    for some in _by_log((event for event in events if "oldest" in event.values), "retransmits"):
-        last, *_ = same = list(next(groupby(reversed(some), lambda one: one.values))[1])
+    for group in _by_log((event for event in events if "oldest" in event.values), "retransmits"):
+        last, *_ = same = list(next(groupby(reversed(group), lambda event: event.values))[1])
         span = same[-1].time or None, last.time or None
         yield Stuck(last.values["oldest"], len(same), last.line, last.origin, *span)
 

@@ -16,18 +16,20 @@ from hadoctor.model.corosync import Corosync
 
 
 class Absent(NamedTuple):
+    """A node that is missing from the ring. `line` is the line of output that shows this."""
+
     name: str
     said: str
-    """A few words that begin with its name."""
+    """A short description that begins with the node's name, such as 'n2 has left'."""
     line: str
     routes: tuple[Route, ...]
-    """Those to it without a router: only they tell whether its host is up."""
+    """The routes to the node without a gateway. Only these show whether its host is up."""
     one_way: bool
     """Whether its packets arrive here, but ours do not arrive there."""
     connected: bool = False
     """Whether its corosync answers knet's pings."""
     details: tuple[tuple[str, str], ...] = ()
-    """What else was seen, each with the command that shows it."""
+    """Further observations, each as the command that shows it and a text."""
 
 
 class Alive(NamedTuple):
@@ -39,78 +41,86 @@ class Alive(NamedTuple):
 def absent(
     running: RunningMap, links: KnetLinks | None, routes: Routes | None = None
 ) -> tuple[Absent, ...]:
-    """The nodes in the nodelist that are not members, except those whose ID is unknown."""
+    """Returns the nodes in the nodelist that are not members, except those whose ID is unknown."""
     # Only possible once the daemon knows at least itself.
     nodes = running.nodes if running.joined else ()
-    gone = (node for node in nodes if node.nodeid and node.nodeid not in running.joined)
-    return tuple(_described(node, running, links, routes) for node in gone)
+    missing = (node for node in nodes if node.nodeid and node.nodeid not in running.joined)
+    return tuple(_described(node, running, links, routes) for node in missing)
 
 
 def others(
     running: RunningMap, links: KnetLinks | None, routes: Routes | None
 ) -> tuple[Absent, ...]:
-    """All other nodes, for a corosync without a ring; one without a name if none is known."""
+    """Returns all other nodes as absent, for a corosync without a ring. If none is known, the result is one
+    placeholder, 'another node'."""
     nodes = (node for node in running.nodes if node != running.own)
-    found = tuple(_described(node, running, links, routes) for node in nodes)
-    return found or (Absent("another node", "", "", (), one_way=False),)
+    missing = tuple(_described(node, running, links, routes) for node in nodes)
+    return missing or (Absent("another node", "", "", (), one_way=False),)
 
 
 def _described(
     node: RunningNode, running: RunningMap, links: KnetLinks | None, routes: Routes | None
 ) -> Absent:
     key = f"members.{node.nodeid}.status"
-    line = next((running.line(k) for k in running.keys if k.endswith("." + key)), key)
-    left = running.member(node.nodeid)
-    seen = "has left" if left else "has not been seen since corosync started here"
-    own = [one for one in (links.links if links else ()) if one.nodeid == node.nodeid]
-    ways = [r for r in (routes.routes if routes else ()) if running.owner(r.listed) == node]
-    direct = tuple(way for way in ways if not way.gateway)
+    line = next((running.line(name) for name in running.keys if name.endswith("." + key)), key)
+    member = running.member(node.nodeid)
+    status = "has left" if member else "has not been seen since corosync started here"
+    states = [state for state in (links.links if links else ()) if state.nodeid == node.nodeid]
+    node_routes = [
+        route for route in (routes.routes if routes else ()) if running.owner(route.listed) == node
+    ]
+    direct = tuple(route for route in node_routes if not route.gateway)
     details = (
-        *((("knet", _links(node.name, own)),) if own else ()),
+        *((("knet", _links(node.name, states)),) if states else ()),
         *(("ip neigh", text) for text in _neighbours(direct)),
-        # A netmask that is too long shows only in this.
+        # Only the route reveals a netmask that is too long.
         *(
-            ("ip route", f"packets to {way.peer} go through {way.gateway}")
-            for way in ways
-            if way.gateway
+            ("ip route", f"packets to {route.peer} go through {route.gateway}")
+            for route in node_routes
+            if route.gateway
         ),
     )
-    one_way, connected = _one_way(own) is not None, any(one.connected for one in own)
-    return Absent(node.name, f"{node.name} {seen}", line, direct, one_way, connected, details)
+    one_way, connected = _one_way(states) is not None, any(state.connected for state in states)
+    return Absent(node.name, f"{node.name} {status}", line, direct, one_way, connected, details)
 
 
-def _one_way(own: list[LinkState]) -> LinkState | None:
-    if any(one.connected for one in own):
+def _one_way(states: list[LinkState]) -> LinkState | None:
+    """Returns a link on which packets only arrive, unless some link to the node is connected."""
+    if any(state.connected for state in states):
         return None
-    return next((one for one in own if one.one_way), None)
+    return next((state for state in states if state.one_way), None)
 
 
-def _links(name: str, own: list[LinkState]) -> str:
-    if link := _one_way(own):
+def _links(name: str, states: list[LinkState]) -> str:
+    if link := _one_way(states):
         return f"{name}: {link.one_way_loss}"
-    up = [str(one.link) for one in own if one.connected]
+    up = [str(state.link) for state in states if state.connected]
     return (
         f"link {', '.join(up)} to {name} is connected" if up else f"no link to {name} is connected"
     )
 
 
 def _neighbours(hops: tuple[Route, ...]) -> list[str]:
-    there = [hop for hop in hops if hop.neighbour == "REACHABLE"]
-    mute = [hop for hop in hops if hop.unanswered]
+    reachable = [hop for hop in hops if hop.neighbour == "REACHABLE"]
+    unanswered = [hop for hop in hops if hop.unanswered]
     # The kernel considers a neighbour reachable until 45 s after its last answer.
-    told = [
-        f"{one.peer}{_mac(one)} answered on {one.interface} within the last minute" for one in there
+    lines = [
+        f"{hop.peer}{_mac(hop)} answered on {hop.interface} within the last minute"
+        for hop in reachable
     ]
-    return told + [f"nobody answers for {one.peer}{_name(one)} on {one.interface}" for one in mute]
+    return lines + [
+        f"nobody answers for {hop.peer}{_name(hop)} on {hop.interface}" for hop in unanswered
+    ]
 
 
 def _mac(route: Route) -> str:
-    """It tells the node from another host with the same address."""
+    """Formats the MAC address, which distinguishes the node from another host with the same IP address."""
     return f" ({route.mac})" if route.mac else ""
 
 
 def _name(route: Route) -> str:
-    """If the nodelist has a name, this host may have a wrong address for it."""
+    """Formats the name from the nodelist, if it has one, because this host may resolve it to a wrong
+    address."""
     is_name = route.written and not isinstance(parse(route.written), Literal)
     return f", this host's address for '{route.written}'," if is_name else ""
 
@@ -120,7 +130,7 @@ def _name(route: Route) -> str:
 
 
 class Members(NamedTuple):
-    """The nodes that corosync has seen, which an excerpt of its map may show without the rest."""
+    """The nodes that corosync has seen. An excerpt of the cmap may show them without the other keys."""
 
     members: tuple[RunningMember, ...]
 
@@ -131,39 +141,43 @@ class Members(NamedTuple):
 
 
 class Membership(NamedTuple):
+    """The number of configured nodes, and the nodes that are missing."""
+
     configured: int
     absent: tuple[Absent, ...]
     origin: str
-    """The command that shows it."""
+    """The command that this information comes from."""
     lacking: int = 0
-    """Votes that are missing, if nothing tells whose they are. `configured` then counts votes."""
+    """The number of missing votes, if it is unknown which nodes they belong to. `configured` then counts
+    votes."""
 
     @staticmethod
     def derived(facts: Facts) -> Membership | Unknown:
         running, knet, routes = facts.get(RunningMap), facts.get(KnetLinks), facts.get(Routes)
         if isinstance(running, Unknown):
             return _without_map(facts) or running
-        gone = absent(
+        missing = absent(
             running,
             None if isinstance(knet, Unknown) else knet,
             None if isinstance(routes, Unknown) else routes,
         )
-        return Membership(len(running.nodes), gone, "corosync-cmapctl")
+        return Membership(len(running.nodes), missing, "corosync-cmapctl")
 
 
 def _without_map(facts: Facts) -> Membership | None:
-    """From the other tools of corosync, with the names from corosync.conf if that is known."""
+    """Works out the membership without the full cmap, from the other tools of corosync. The names come from
+    corosync.conf if that is known."""
     quorum, seen, knet = facts.get(QuorumState), facts.get(Members), facts.get(KnetLinks)
     names = _names(facts.get(Corosync))
 
-    def gone(nodeid: int, said: str, line: str = "", address: str = "") -> Absent:
+    def absent_node(nodeid: int, status: str, line: str = "", address: str = "") -> Absent:
         name = names.get(nodeid) or address or f"node {nodeid}"
-        return Absent(name, f"{name} {said}", line, (), one_way=False)
+        return Absent(name, f"{name} {status}", line, (), one_way=False)
 
-    found = None
+    membership = None
     if isinstance(seen, Members):
         left = tuple(
-            gone(
+            absent_node(
                 member.nodeid,
                 "has left",
                 f"members.{member.nodeid}.status = left",
@@ -174,20 +188,27 @@ def _without_map(facts: Facts) -> Membership | None:
         )
         ids = {member.nodeid for member in seen.members}
         never = sorted(names.keys() - ids) if ids <= names.keys() else []
-        left += tuple(gone(one, "has not been seen since corosync started here") for one in never)
-        found = Membership(len(ids) + len(never), left, "corosync-cmapctl")
+        left += tuple(
+            absent_node(nodeid, "has not been seen since corosync started here") for nodeid in never
+        )
+        membership = Membership(len(ids) + len(never), left, "corosync-cmapctl")
     elif isinstance(knet, KnetLinks):
         ids = {link.nodeid for link in knet.links}
-        cut = sorted(ids - knet.reached)
-        left = tuple(gone(one, "is connected on no link", f"nodeid {one}") for one in cut)
-        found = Membership(max(len(ids) + 1, len(names)), left, "corosync-cfgtool -s")
-    if isinstance(quorum, Unknown) or not quorum.total or (found and found.absent):
-        return found
+        disconnected = sorted(ids - knet.reached)
+        left = tuple(
+            absent_node(nodeid, "is connected on no link", f"nodeid {nodeid}")
+            for nodeid in disconnected
+        )
+        membership = Membership(max(len(ids) + 1, len(names)), left, "corosync-cfgtool -s")
+    if isinstance(quorum, Unknown) or not quorum.total or (membership and membership.absent):
+        return membership
     origin, lacking = "corosync-quorumtool -s", quorum.lacking
-    here = {voter.nodeid for voter in quorum.voters if voter.nodeid}
-    listed = sum(voter.votes for voter in quorum.voters) == quorum.total
-    if lacking and listed and here < names.keys():
-        left = tuple(gone(one, "is not a member") for one in sorted(names.keys() - here))
+    present = {voter.nodeid for voter in quorum.voters if voter.nodeid}
+    all_listed = sum(voter.votes for voter in quorum.voters) == quorum.total
+    if lacking and all_listed and present < names.keys():
+        left = tuple(
+            absent_node(nodeid, "is not a member") for nodeid in sorted(names.keys() - present)
+        )
         return Membership(len(names), left, origin)
     cluster = facts.get(ClusterState)
     nodes = (
@@ -201,22 +222,24 @@ def _without_map(facts: Facts) -> Membership | None:
         left = tuple(Absent(name, f"{name} is offline", "", (), one_way=False) for name in offline)
         return Membership(len(nodes), left, origin)
     return Membership(
-        quorum.expected, (), origin, 0 if listed and here == names.keys() else lacking
+        quorum.expected, (), origin, 0 if all_listed and present == names.keys() else lacking
     )
 
 
 def _names(conf: Corosync | Unknown) -> dict[int, str]:
-    """By node ID."""
+    """Returns the names of the nodes by node ID."""
     nodes = () if isinstance(conf, Unknown) else conf.nodes
-    keys = [{key: entry.text for key, entry in node.keys.items()} for node in nodes]
+    settings = [{key: entry.text for key, entry in node.keys.items()} for node in nodes]
     return {
-        number(one["nodeid"]): one.get("name") or one.get("ring0_addr", "")
-        for one in keys
-        if number(one.get("nodeid"))
+        number(keys["nodeid"]): keys.get("name") or keys.get("ring0_addr", "")
+        for keys in settings
+        if number(keys.get("nodeid"))
     }
 
 
 class Quorate(NamedTuple):
+    """Whether this node has quorum."""
+
     value: bool
     """Also true without a quorum provider."""
     origin: str = "cibadmin --query"

@@ -17,6 +17,8 @@ from hadoctor.facts.interfaces import Interface, Interfaces
     "route to {peer}", whole=VARYING, interface="interface", gateway="gateway", forbidden="blocked"
 )
 class Route(NamedTuple):
+    """The route from this node to another one on a corosync link."""
+
     link: int
     own: str
     """This node's address on the link."""
@@ -27,7 +29,7 @@ class Route(NamedTuple):
     gateway: str = ""
     """The next hop; empty if the peer is in the same network."""
     expected: str = ""
-    """The interface with the own address, if the peer is in the network of that address; a host
+    """The interface that has this node's address, if the peer is in the network of that address. A host
     address (/32, /128) has no network."""
     why: str = ""
     """Why there is no route, in the kernel's words."""
@@ -42,6 +44,7 @@ class Route(NamedTuple):
 
     @property
     def listed(self) -> str:
+        """Returns the peer as the nodelist has it."""
         return self.written or self.peer
 
     @property
@@ -52,7 +55,7 @@ class Route(NamedTuple):
 
 @compared(topic=Topic.NETWORK, routes=Field(partial=True))
 class Routes(NamedTuple):
-    """From each own address in the nodelist to each peer on the same link."""
+    """The routes from each of this node's addresses in the nodelist to each peer on the same link."""
 
     routes: tuple[Route, ...]
 
@@ -93,7 +96,7 @@ class Sockets(NamedTuple):
     udp: tuple[UdpSocket, ...]
 
     def on(self, port: int) -> tuple[UdpSocket, ...]:
-        return tuple(s for s in self.udp if s.port == port)
+        return tuple(socket for socket in self.udp if socket.port == port)
 
 
 # How the node resolves the names of the cluster, using all sources in nsswitch.conf.
@@ -106,26 +109,28 @@ class Sockets(NamedTuple):
     timeout=Field("lookup timed out", Nature.STATE),
 )
 class Answer(NamedTuple):
+    """The result of resolving one name."""
+
     name: str
     addresses: tuple[str, ...] = ()
-    """The preferred address first. None if the name does not resolve."""
+    """The addresses, the preferred one first; empty if the name does not resolve."""
     why: str = ""
     """The resolver's error message."""
     seconds: float = 0.0
-    """How long it took."""
+    """How long the lookup took."""
     timeout: bool = False
     """Whether the resolver did not answer in time, so that nothing is known about the name."""
 
 
 @compared(topic=Topic.NETWORK, answers=Field(partial=True))
 class Names(NamedTuple):
-    """The names in the nodelist including node names, the host's own name, and that of the quorum
-    device's server."""
+    """The lookups of the cluster's names: the addresses and node names in the nodelist, the host's own
+    name, and that of the quorum device's server."""
 
     answers: tuple[Answer, ...]
 
     def of(self, name: str) -> Answer | None:
-        """The result for a name, regardless of upper and lower case."""
+        """Returns the result for a name, ignoring case."""
         wanted = name.lower()
         return next((answer for answer in self.answers if answer.name.lower() == wanted), None)
 
@@ -148,17 +153,18 @@ class Bond(NamedTuple):
 
 
 class Carrier(NamedTuple):
-    """From /sys/class/net. `errors` and `drops` count packets since the interface was created."""
+    """The counters of an interface from /sys/class/net. `errors` counts packets since the interface was
+    created."""
 
     name: str
     errors: Mapping[str, int] = {}
     """The errors by kind (rx_errors, tx_errors, rx_crc_errors …)."""
     new: Mapping[str, int] = {}
-    """The errors within the last `seconds`; counters that did not change are left out."""
+    """The errors within the last `Carriers.seconds`; counters that did not change are left out."""
     losses: int = 0
     """How often it has lost its carrier."""
     bonds: tuple[str, ...] = ()
-    """The bonds that it is or is built on."""
+    """The bonds that carry its traffic: the interface itself, or those below it."""
 
 
 @compared(topic=Topic.NETWORK, carriers=VARYING)
@@ -174,14 +180,17 @@ class Carriers(NamedTuple):
 
 
 class SomeInterfaces(NamedTuple):
-    """Unlike `Interfaces`, it says nothing about the addresses that it leaves out."""
+    """A list of interfaces that may be incomplete. Unlike `Interfaces`, it does not prove that the host
+    lacks an address."""
 
     interfaces: tuple[Interface, ...]
 
     @staticmethod
     def derived(facts: Facts) -> SomeInterfaces | Unknown:
-        every = facts.get(Interfaces)
-        return every if isinstance(every, Unknown) else SomeInterfaces(every.interfaces)
+        interfaces = facts.get(Interfaces)
+        return (
+            interfaces if isinstance(interfaces, Unknown) else SomeInterfaces(interfaces.interfaces)
+        )
 
 
 # The programs that bring up the interfaces of the cluster's links, and whether the boot waits for them.
@@ -219,7 +228,7 @@ class NetworkSetup(NamedTuple):
 class Conntrack(NamedTuple):
     entries: int = 0
     limit: int = 0
-    """0 if the kernel tracks no connections, or any number of them."""
+    """The maximum number of entries; 0 if the kernel tracks no connections or has no limit."""
 
 
 # IPsec policies that drop packets at this moment: `ip xfrm policy` and /proc/net/xfrm_stat.
@@ -237,7 +246,8 @@ class Policy(NamedTuple):
 
 class Ipsec(NamedTuple):
     dropping: tuple[Policy, ...] = ()
-    """The kernel counts drops for each kind of policy, so not each of these need be at fault."""
+    """The policies that may be dropping packets. The kernel only counts drops for each kind of policy, so
+    some of these may be harmless."""
 
 
 # Queueing disciplines that disturb packets on purpose: `tc qdisc show`.
@@ -247,7 +257,7 @@ class Ipsec(NamedTuple):
 class Qdisc(NamedTuple):
     interface: str
     parent: str
-    """As tc takes it: "root", or e.g. "parent 1:3"."""
+    """The parent as an argument for tc: "root", or e.g. "parent 1:3"."""
     effect: str
     """In the words of tc: "netem delay 200ms loss 30%", "blackhole"."""
 
@@ -262,9 +272,10 @@ class Qdiscs(NamedTuple):
 
 @compared("guest agent", Topic.RESOURCES, forwards="adds local routes", routes=VARYING)
 class GuestAgent(NamedTuple):
-    """Empty outside Google Cloud."""
+    """The guest agent of Google Cloud. Elsewhere, the fields have their defaults."""
 
     forwards: bool = False
-    """Whether it is installed, and its settings let it add a local route for each such address."""
+    """Whether the agent is installed, and its settings let it add a local route for each address of a load
+    balancer."""
     routes: tuple[NetworkRoute, ...] = ()
     """The local routes that it has added."""

@@ -1,4 +1,5 @@
-"""How far corosync's packets get between this node and each other one, and the limits of these paths."""
+"""How far corosync's packets get between this node and each other node, and whether the measured paths are
+good enough for corosync."""
 
 from __future__ import annotations
 
@@ -14,16 +15,18 @@ from hadoctor.model import corosync
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 
-# How far corosync's packets get between this node and each other one.
+# Packet paths: where the captured packets were seen, and where they got lost.
 
 ORIGIN = "packet headers"
 REPEATED = 2
-"""Packets. A single one may have passed just as the counting began or ended."""
+"""The minimum number of packets that counts as evidence. A single one may have passed just as the counting
+began or ended."""
 USUAL_PORTS = range(5000, 6000)
 
 
 class Trail(NamedTuple):
-    """The packets from and to one node on one link."""
+    """The packet path to one other node on one link: how many packets were seen at each stage, in both
+    directions."""
 
     name: str
     nodeid: int
@@ -31,42 +34,48 @@ class Trail(NamedTuple):
     port: int
     member: bool = False
     arrived: int = 0
-    """At an interface of this node, for corosync's address and port."""
+    """The packets that reached an interface of this node, for corosync's address and port."""
     passed: int | None = None
-    """Those that got through the firewall; None for SCTP."""
+    """The packets that got through the firewall; None for SCTP."""
     accepted: int | None = None
     """Pings and answers that knet counted; None for other transports."""
     left: int | None = None
-    """Ours, through an interface; None if none had to, or they would not be visible."""
+    """The packets that left this node through an interface; None if none had to be sent, or they would not
+    be visible."""
     silent: bool = False
     """Whether a corosync on that node would have sent something in this time, but nothing came."""
     incoming: Flow | None = None
     astray: Flow | None = None
-    """What its corosync sends instead, to a port or multicast address that is not ours."""
+    """Packets that the other node's corosync sends to a port or multicast address that this node does not
+    use."""
     rewritten: str = ""
-    """The source address that our packets leave with, if it is not corosync's."""
+    """The source address that this node's packets leave with, if it is not corosync's."""
     alias: str = ""
-    """The source address that its packets come with, if that is not the one in the nodelist."""
+    """The source address that the other node's packets come with, if it is not the one in the nodelist."""
     refusal: Refusal | None = None
     multicast: bool = False
-    """Whether its packets to our multicast address arrive."""
+    """Whether the other node's packets to this node's multicast address arrive."""
     answered: bool = False
     """Whether knet got answers to its pings."""
     transport: str = ""
-    """The one that its source ports point to, if that is not ours."""
+    """The transport that the other node's source ports indicate, if it differs from this node's."""
     at_fault: bool = False
     """In the data of a finding: whether the defect is on the other node's side."""
 
     @property
     def dropped(self) -> int:
+        """Returns the number of packets that the firewall dropped."""
         return 0 if self.passed is None else max(0, self.arrived - self.passed)
 
     @property
     def rejected(self) -> bool:
+        """Returns whether packets got through the firewall, but knet accepted none of them."""
         return self.accepted == 0 and (self.passed or 0) >= REPEATED
 
 
 class Trails(NamedTuple):
+    """The packet paths to all other nodes, from a capture that lasted `seconds`."""
+
     trails: tuple[Trail, ...] = ()
     strangers: tuple[Flow, ...] = ()
     """Packets that reach corosync's sockets from hosts outside the nodelist."""
@@ -83,16 +92,18 @@ class Trails(NamedTuple):
         if not traffic.capture.seconds:
             return Trails()
         routes, sockets = facts.get(Routes), facts.get(Sockets)
-        ways = list(paths(running, Routes(()) if isinstance(routes, Unknown) else routes))
-        strangers = _strangers(traffic.capture, running, ways)
-        used = None if isinstance(sockets, Unknown) else {one.port for one in sockets.udp}
-        usual = {running.group, *(route.peer for _, route in ways)}
+        node_routes = list(paths(running, Routes(()) if isinstance(routes, Unknown) else routes))
+        strangers = _strangers(traffic.capture, running, node_routes)
+        bound_ports = (
+            None if isinstance(sockets, Unknown) else {socket.port for socket in sockets.udp}
+        )
+        known_targets = {running.group, *(route.peer for _, route in node_routes)}
         ports = {running.port(link) for link in running.links}
         sent = (flow for flow in traffic.capture.flows if flow.outgoing and flow.port in ports)
-        detour = any(one.target not in usual for one in sent)
+        detour = any(flow.target not in known_targets for flow in sent)
         trails = tuple(
-            _trail(node, route, running, traffic, used, strangers, detour=detour)
-            for node, route in (ways if traffic.followed else ())
+            _trail(node, route, running, traffic, bound_ports, strangers, detour=detour)
+            for node, route in (node_routes if traffic.followed else ())
         )
         aliases = {trail.alias for trail in trails}
         others = tuple(stranger for stranger in strangers if stranger.source not in aliases)
@@ -104,12 +115,15 @@ class Trails(NamedTuple):
         return self.counters.get("SocketDrops", 0) >= REPEATED
 
     def to(self, name: str) -> tuple[Trail, ...]:
+        """Returns the packet paths to the node with this name."""
         return tuple(trail for trail in self.trails if trail.name == name)
 
 
 def _as_configured(traffic: Traffic, facts: Facts) -> Trails | Unknown:
-    """For a daemon that does not answer. It may send nothing at all, so only the kernel's errors
-    show that its packets cannot leave."""
+    """Returns the packet paths according to corosync.conf, for a corosync that does not answer.
+
+    Such a daemon may send nothing at all, so only the kernel's error counters show that its packets cannot
+    leave."""
     conf, routes, capture = facts.get(Corosync), facts.get(Routes), traffic.capture
     if isinstance(conf, Unknown):
         return conf
@@ -117,14 +131,16 @@ def _as_configured(traffic: Traffic, facts: Facts) -> Trails | Unknown:
         return routes
     ports = {link.number: link.port for link in conf.links}
     names = {entry.text: node.label for node in conf.nodes for entry in node.addresses.values()}
-    errors = sum(traffic.counters.get(f"Udp{six}SndbufErrors", 0) for six in ("", "6"))
+    errors = sum(traffic.counters.get(f"Udp{version}SndbufErrors", 0) for version in ("", "6"))
     failing = capture.complete and errors >= REPEATED
     trails = []
     for route in (
         route for route in routes.routes if route.link in ports and route.listed in names
     ):
         port = ports[route.link]
-        theirs = [f for f in _from(capture, route) if (f.target, f.port) == (route.own, port)]
+        incoming = [
+            flow for flow in _from(capture, route) if (flow.target, flow.port) == (route.own, port)
+        ]
         passed, left = _passed(capture, route, port), _count(_to(capture, route, port))
         trails.append(
             Trail(
@@ -132,10 +148,12 @@ def _as_configured(traffic: Traffic, facts: Facts) -> Trails | Unknown:
                 0,
                 route,
                 port,
-                arrived=max(passed, _count(theirs)),
-                passed=passed if capture.complete and not any(f.sctp for f in theirs) else None,
+                arrived=max(passed, _count(incoming)),
+                passed=passed
+                if capture.complete and not any(flow.sctp for flow in incoming)
+                else None,
                 left=left if left or (failing and _would_show(route, traffic)) else None,
-                incoming=theirs[0] if theirs else None,
+                incoming=incoming[0] if incoming else None,
             )
         )
     # While some packets leave, the daemon need not have tried to send the others.
@@ -157,7 +175,11 @@ def _to(capture: Capture, route: Route, port: int) -> list[Flow]:
 
 
 def _passed(capture: Capture, route: Route, port: int) -> int:
-    return sum(p.packets for p in capture.passed if (p.source, p.port) == (route.peer, port))
+    return sum(
+        counted.packets
+        for counted in capture.passed
+        if (counted.source, counted.port) == (route.peer, port)
+    )
 
 
 def _count(flows: list[Flow]) -> int:
@@ -165,7 +187,7 @@ def _count(flows: list[Flow]) -> int:
 
 
 def paths(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNode, Route]]:
-    """To each other node of the running nodelist whose address is known."""
+    """Yields the route on each link to each other node of the running nodelist whose address is known."""
     itself, known = (
         running.member(running.own_id),
         {(route.link, route.listed): route for route in routes.routes},
@@ -184,20 +206,21 @@ def paths(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNode, Ro
 
 
 def _strangers(
-    capture: Capture, running: RunningMap, ways: list[tuple[RunningNode, Route]]
+    capture: Capture, running: RunningMap, node_routes: list[tuple[RunningNode, Route]]
 ) -> tuple[Flow, ...]:
-    """None unless the addresses of all nodes are known."""
+    """Returns the flows that reach corosync from hosts that are not in the nodelist; empty unless the
+    addresses of all nodes are known."""
     listed = sum(len(running.addresses(node)) for node in running.nodes if node != running.own)
-    if not ways or len(ways) < listed:
+    if not node_routes or len(node_routes) < listed:
         return ()
-    own = {route.own for _, route in ways}
-    known = own | {route.peer for _, route in ways}
-    passed = {(one.source, one.port) for one in capture.passed}
+    local = {route.own for _, route in node_routes}
+    known = local | {route.peer for _, route in node_routes}
+    passed = {(counted.source, counted.port) for counted in capture.passed}
     return tuple(
         flow
         for flow in capture.flows
         if not flow.outgoing and flow.source not in known and (flow.source, flow.port) in passed
-        if flow.target in own or flow.target == running.group
+        if flow.target in local or flow.target == running.group
     )
 
 
@@ -206,31 +229,41 @@ def _trail(
     route: Route,
     running: RunningMap,
     traffic: Traffic,
-    used: set[int] | None,
+    bound_ports: set[int] | None,
     strangers: tuple[Flow, ...],
     *,
     detour: bool,
 ) -> Trail:
-    """`detour`: whether corosync sends to an address that is not known as a node's."""
+    """Returns the packet path to one node on one link.
+
+    `bound_ports` are the UDP ports in use on this host, and `strangers` the flows from hosts that are not
+    in the nodelist. `detour` says that corosync sends to an address that is not known to belong to a
+    node."""
     capture, port = traffic.capture, running.port(route.link)
-    theirs = _from(capture, route)
-    right = [f for f in theirs if f.port == port and f.target in (route.own, running.group)]
-    ours, passed = _to(capture, route, port), _passed(capture, route, port)
+    incoming = _from(capture, route)
+    addressed = [
+        flow for flow in incoming if flow.port == port and flow.target in (route.own, running.group)
+    ]
+    outgoing, passed = _to(capture, route, port), _passed(capture, route, port)
     knet = next(
         (exchange for exchange in traffic.exchanges if exchange[:2] == (node.nodeid, route.link)),
         None,
     )
-    arrived = max(passed, _count(right))
+    arrived = max(passed, _count(addressed))
     long_enough = capture.complete and capture.seconds >= 2 * running.ping_interval(route.link)
-    astray = None if arrived else next((f for f in theirs if _astray(f, port, used)), None)
+    astray = (
+        None
+        if arrived
+        else next((flow for flow in incoming if _astray(flow, port, bound_ports)), None)
+    )
     same_host = (
         stranger.source
         for stranger in strangers
         if stranger.mac == route.mac != "" and not route.gateway
     )
     alias = "" if arrived else next(same_host, "")
-    left = _count(ours)
-    due = long_enough and not detour and _must_leave(route, running, traffic, knet)
+    left = _count(outgoing)
+    must_send = long_enough and not detour and _must_leave(route, running, traffic, knet)
     return Trail(
         node.name,
         node.nodeid,
@@ -238,14 +271,21 @@ def _trail(
         port,
         node.nodeid in running.joined,
         arrived,
-        passed if capture.complete and not any(one.sctp for one in right) else None,
+        passed if capture.complete and not any(flow.sctp for flow in addressed) else None,
         knet.accepted if knet else None,
-        left if left or due else None,
-        # With the other transports, only one node of each ring calls those outside.
+        left if left or must_send else None,
+        # With the other transports, only one node of each ring sends to the nodes outside of it.
         bool(knet) and long_enough and not (arrived or astray or alias or (knet and knet.accepted)),
-        right[0] if right else None,
+        addressed[0] if addressed else None,
         astray,
-        next((one.source for one in ours if all(f.source != route.own for f in ours)), ""),
+        next(
+            (
+                flow.source
+                for flow in outgoing
+                if all(other.source != route.own for other in outgoing)
+            ),
+            "",
+        ),
         alias,
         next(
             (
@@ -255,21 +295,23 @@ def _trail(
             ),
             None,
         ),
-        any(one.target == running.group for one in right),
+        any(flow.target == running.group for flow in addressed),
         bool(knet and knet.answered),
-        "" if node.nodeid in running.joined else _other_transport(right, capture, running),
+        "" if node.nodeid in running.joined else _other_transport(addressed, capture, running),
     )
 
 
 def _other_transport(flows: list[Flow], capture: Capture, running: RunningMap) -> str:
-    """knet sends from the port that it sends to. udpu does so only with the token, and calls
-    other rings from any port."""
+    """Returns the transport that the incoming flows indicate, if it differs from this node's.
+
+    knet sends from the port that it sends to. udpu does so only with the token, and contacts other rings
+    from any port."""
     if sum(flow.packets for flow in flows if not flow.sctp) < REPEATED:
         return ""
     like_knet = all(flow.source_port == flow.port for flow in flows)
     if running.transport == "knet":
         return "" if like_knet else "udp or udpu"
-    # The ring may have formed just before the listening.
+    # The ring may have formed just before the capture.
     token = any(
         flow.outgoing and flow.source_port == flow.port and flow.target != flow.source
         for flow in capture.flows
@@ -277,25 +319,27 @@ def _other_transport(flows: list[Flow], capture: Capture, running: RunningMap) -
     return "knet" if running.transport == "udpu" and like_knet and not token else ""
 
 
-def _astray(flow: Flow, port: int, used: set[int] | None) -> bool:
-    """Returns whether it looks like corosync's: knet sends from the port that it sends to, multicast from
-    the one below, udpu from any."""
+def _astray(flow: Flow, port: int, bound_ports: set[int] | None) -> bool:
+    """Returns whether a flow looks like corosync's, but goes to the wrong port or multicast address. knet
+    sends from the port that it sends to, multicast from the port below it, and udpu from any port."""
     target = parse(flow.target)
     if flow.packets < REPEATED or min(flow.port, flow.source_port) < 1024:
         return False
     if isinstance(target, Literal) and (target.multicast or flow.target == "255.255.255.255"):
         return flow.port == port or flow.source_port == flow.port - 1
-    unused = used is not None and flow.port not in used and flow.port != port
+    unused = bound_ports is not None and flow.port not in bound_ports and flow.port != port
     return unused and (flow.source_port == flow.port or flow.port in USUAL_PORTS)
 
 
 def _must_leave(route: Route, running: RunningMap, traffic: Traffic, knet: Exchange | None) -> bool:
+    """Returns whether corosync must have sent packets on this route that the capture would show."""
     sending = knet.sent > 0 if knet else running.transport == "udpu" and len(running.joined) == 1
     return sending and _would_show(route, traffic)
 
 
 def _would_show(route: Route, traffic: Traffic) -> bool:
-    """Packets to a host that does not answer ARP requests stay in the kernel."""
+    """Returns whether the capture would show packets sent on this route. Packets to a host that does not
+    answer ARP requests stay in the kernel, and IPsec hides packets."""
     waiting = route.unanswered or (route.gateway or route.peer) in traffic.unresolved
     return bool(route.interface) and not (waiting or traffic.encrypted)
 
@@ -308,17 +352,20 @@ HEAVY = 0.2
 
 
 class OnPath(NamedTuple):
-    """The data of a finding about the paths from one node to those that it names."""
+    """The data of a finding about the paths from the reporting node to the nodes that the finding names."""
 
     owner: bool = False
-    """Whether it is about the address of the named node, which knows that better."""
+    """Whether the finding is about who uses the address of the named node. That node's own check is more
+    reliable."""
 
 
 class Measured(NamedTuple):
+    """The results of the test pings, with the corosync settings needed to judge them."""
+
     pings: Pings
     corosync: Corosync
     token: int
-    """In milliseconds; from the file if the daemon does not answer."""
+    """The token timeout in milliseconds; from the file if the daemon does not answer."""
 
     @staticmethod
     def derived(facts: Facts) -> Measured | Unknown:
@@ -330,7 +377,9 @@ class Measured(NamedTuple):
         keys = {} if isinstance(running, Unknown) else running.keys
         token = number(keys.get("runtime.config.totem.token")) or corosync.timers.token
         # Facts of older releases have no names.
-        names = {e.text: node.label for node in corosync.nodes for e in node.addresses.values()}
+        names = {
+            entry.text: node.label for node in corosync.nodes for entry in node.addresses.values()
+        }
         named = (ping._replace(node=ping.node or names.get(ping.peer, "")) for ping in pings.pings)
         return Measured(pings._replace(pings=tuple(named)), corosync, token)
 
@@ -338,8 +387,10 @@ class Measured(NamedTuple):
         return ping.round_trip > self.token / 10
 
     def ping_timeout(self, link: int) -> int:
-        """knet's, in milliseconds; 0 for other transports."""
-        keys = next((one.keys for one in self.corosync.links if one.number == link), {})
+        """Returns knet's ping timeout for a link in milliseconds; 0 for other transports."""
+        keys = next(
+            (configured.keys for configured in self.corosync.links if configured.number == link), {}
+        )
         return corosync.pings(keys, self.token).timeout if self.corosync.transport == "knet" else 0
 
     def too_slow(self, ping: Ping) -> bool:
@@ -355,11 +406,14 @@ class Measured(NamedTuple):
 
     def without_spare(self, ping: Ping) -> bool:
         """Returns whether no other link to that node is known to work."""
-        others = (one for one in self.pings.pings if one.node == ping.node and one is not ping)
-        return not any(one.answered and not self.broken(one) for one in others)
+        others = (
+            other for other in self.pings.pings if other.node == ping.node and other is not ping
+        )
+        return not any(other.answered and not self.broken(other) for other in others)
 
     def by_link(self, faulty: Callable[[Ping], bool]) -> Iterator[tuple[list[Ping], list[Ping]]]:
-        """For each link with faulty paths: those, and the others that were answered."""
+        """Yields, for each link with a faulty path, the answered pings that are faulty and those that are
+        not."""
         for link in sorted({ping.link for ping in self.pings.pings if faulty(ping)}):
             answered = [ping for ping in self.pings.pings if ping.link == link and ping.answered]
-            yield list(filter(faulty, answered)), [one for one in answered if not faulty(one)]
+            yield list(filter(faulty, answered)), [ping for ping in answered if not faulty(ping)]

@@ -1,4 +1,5 @@
-"""The paths from this node to the others. Only measured with --probe, --all or --on."""
+"""The results of test pings and ARP requests from this node. They are only sent with --probe, --all or
+--on."""
 
 from __future__ import annotations
 
@@ -9,24 +10,25 @@ LOSSY = 0.08
 
 
 class Ping(NamedTuple):
-    """The path to one node on one link, as ICMP finds it. A firewall may treat UDP differently."""
+    """The path to one node on one link, as measured with ICMP. A firewall may treat UDP differently."""
 
     link: int
     peer: str
     """The other node's address."""
     size: int
-    """Of a full-sized packet in bytes, with its headers: the MTU of the interface."""
+    """The size of a full-sized packet in bytes, with its headers: the MTU of the interface."""
     answered: bool
     """Whether a ping of any size was answered. Many healthy networks filter all of them."""
     large_lost: bool = False
     """Whether full-sized pings vanished without an error, while small ones were answered."""
     sent: int = 0
     received: int = 0
-    """Small pings. Both are 0 in facts of releases that did not count them."""
+    """The numbers of small pings sent and answered. Both are 0 in facts from releases that did not count
+    them."""
     limited: bool = False
     """Whether a rate limit for ICMP may explain the lost ones."""
     round_trip: float = 0.0
-    """The median in milliseconds; 0 without an answer."""
+    """The median round trip in milliseconds; 0 without an answer."""
     largest: int = 0
     """The largest packet that was answered, in bytes with its headers; 0 if that is not known."""
     macs: tuple[str, ...] | None = None
@@ -43,7 +45,7 @@ class Ping(NamedTuple):
 
     @property
     def what_passes(self) -> str:
-        """The end of a sentence about lost large packets."""
+        """Returns the end of a sentence about lost large packets, which says what still gets through."""
         if self.largest:
             return f"; the largest that passes has {self.largest} bytes"
         return ", but small ones arrive"
@@ -54,7 +56,7 @@ class Ping(NamedTuple):
 
     @property
     def payload(self) -> int:
-        """The argument of `ping -s` for a full-sized packet."""
+        """Returns the argument of `ping -s` for a full-sized packet."""
         return self.size - (48 if ":" in self.peer else 28)
 
     @property
@@ -81,11 +83,11 @@ class Pings(NamedTuple):
         return self.node or "this node"
 
     def to(self, peer: str) -> Ping | None:
-        """By the address, as in `Route.peer`."""
+        """Returns the result for an address, written as in `Route.peer`."""
         return next((ping for ping in self.pings if ping.peer == peer), None)
 
 
-# Who else answers for this node's addresses. Only measured with --probe, --all or --on.
+# Other hosts that answer ARP requests for this node's addresses.
 
 
 class ArpAnswer(NamedTuple):

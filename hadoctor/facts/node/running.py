@@ -1,4 +1,5 @@
-"""What the running corosync says about its settings and quorum, and how it differs from its file."""
+"""The settings and the quorum state of the running corosync, and how its settings differ from
+corosync.conf."""
 
 from __future__ import annotations
 
@@ -23,7 +24,7 @@ from hadoctor.syntax.corosync import parse as parse_conf
 
 # The running configuration of corosync: its map of keys (cmap), by `corosync-cmapctl`.
 
-# Corosync 2 stores them under the name of its ring protocol.
+# Corosync 2 stores the members under the name of its ring protocol.
 _MEMBER = re.compile(r"runtime\.(?:totem\.pg\.mrp\.srp\.)?members\.(\d+)\.(\w+)")
 _IP = re.compile(r"r\((\d{1,2})\) ip\(([^)\s]+)\)")
 _RUNNING_NODE = re.compile(r"nodelist\.node\.(\d+)\.(\w+)")
@@ -33,7 +34,7 @@ _RING = re.compile(r"nodelist\.node\.(\d+)\.ring(\d)_addr")
 
 
 class RunningMember(NamedTuple):
-    """A node that corosync has seen since it started. `status`: joined or left."""
+    """A node that corosync has seen since it started. `status` is joined or left."""
 
     nodeid: int
     status: str
@@ -45,7 +46,7 @@ class RunningMember(NamedTuple):
 
     @property
     def addresses(self) -> dict[int, str]:
-        """By link."""
+        """Returns the member's addresses by link."""
         return {int(link): ip for link, ip in _IP.findall(self.address)}
 
 
@@ -60,27 +61,32 @@ class RunningNode(NamedTuple):
 
 
 def _settings(keys: dict[str, str]) -> dict[str, str]:
-    """Without the daemon's state, and without what it fills in for its own node."""
-    own = ("nodelist.local_node_pos", "bindnetaddr", "totem.nodeid")
+    """Returns the keys to compare between nodes: without the daemon's state, and without the keys that it
+    fills in for its own node."""
+    node_specific = ("nodelist.local_node_pos", "bindnetaddr", "totem.nodeid")
     wanted = ("totem.", "quorum.", "nodelist.", "logging.", "system.", "runtime.config.")
-    return {k: v for k, v in keys.items() if k.startswith(wanted) and not k.endswith(own)}
+    return {
+        key: value
+        for key, value in keys.items()
+        if key.startswith(wanted) and not key.endswith(node_specific)
+    }
 
 
 @compared("running corosync", Topic.NETWORK | Topic.DAEMONS, keys=Field("{}", read=_settings))
 class RunningMap(NamedTuple):
-    """The keys with their values as text, without statistics (services, clients). Secrets are
-    replaced by asterisks."""
+    """The cmap of the running corosync: its keys with their values as text, without statistics (services,
+    clients). Secrets are replaced by asterisks."""
 
     keys: dict[str, str]
 
     @property
     def members(self) -> tuple[RunningMember, ...]:
-        """By node ID."""
-        found: dict[int, dict[str, str]] = {}
+        """Returns the nodes that corosync has seen, sorted by node ID."""
+        by_id: dict[int, dict[str, str]] = {}
         for key, value in self.keys.items():
             match = _MEMBER.fullmatch(key)
             if match:
-                found.setdefault(int(match[1]), {})[match[2]] = value
+                by_id.setdefault(int(match[1]), {})[match[2]] = value
         return tuple(
             RunningMember(
                 nodeid,
@@ -89,23 +95,23 @@ class RunningMap(NamedTuple):
                 number(keys.get("config_version")),
                 number(keys.get("join_count")),
             )
-            for nodeid, keys in sorted(found.items())
+            for nodeid, keys in sorted(by_id.items())
         )
 
     @property
     def joined(self) -> frozenset[int]:
-        """The IDs of the current members."""
+        """Returns the IDs of the current members."""
         return frozenset(member.nodeid for member in self.members if member.status == "joined")
 
     @property
     def nodes(self) -> tuple[RunningNode, ...]:
-        """The running nodelist."""
+        """Returns the running nodelist."""
         positions = {int(match[1]) for key in self.keys if (match := _RUNNING_NODE.fullmatch(key))}
         return tuple(map(self._node, sorted(positions)))
 
     @property
     def own(self) -> RunningNode | None:
-        """This node."""
+        """Returns this node's entry in the running nodelist."""
         position = self.keys.get("nodelist.local_node_pos", "")
         start = f"nodelist.node.{position}."
         match = next(
@@ -123,20 +129,20 @@ class RunningMap(NamedTuple):
 
     @property
     def own_id(self) -> int:
-        """The ID of this node; 0 if unknown."""
-        own = self.own
-        said = number(self.keys.get("runtime.votequorum.this_node_id"))
-        return said or (own.nodeid if own is not None else 0)
+        """Returns the ID of this node; 0 if unknown."""
+        node = self.own
+        reported = number(self.keys.get("runtime.votequorum.this_node_id"))
+        return reported or (node.nodeid if node is not None else 0)
 
     def member(self, nodeid: int) -> RunningMember | None:
         return next((member for member in self.members if member.nodeid == nodeid), None)
 
     def name(self, nodeid: int) -> str:
-        """The name of a node for messages."""
+        """Returns the name of a node for messages."""
         return next((node.name for node in self.nodes if node.nodeid == nodeid), f"node {nodeid}")
 
     def owner(self, address: str) -> RunningNode | None:
-        """The node in the nodelist with an address, as written there."""
+        """Returns the node that has this address, as written in the nodelist."""
         positions = {
             match[1]
             for key, value in self.keys.items()
@@ -146,59 +152,59 @@ class RunningMap(NamedTuple):
 
     @property
     def links(self) -> tuple[int, ...]:
-        """The numbers of the links that have addresses in the nodelist."""
+        """Returns the numbers of the links that have addresses in the nodelist."""
         return tuple(
             sorted({int(match[2]) for key in self.keys if (match := _RING.fullmatch(key))})
         )
 
     def addresses(self, node: RunningNode) -> dict[int, str]:
-        """By link, as written in the nodelist."""
+        """Returns the addresses of a node by link, as written in the nodelist."""
         keys = {link: f"nodelist.node.{node.position}.ring{link}_addr" for link in range(8)}
         return {link: self.keys[key] for link, key in keys.items() if key in self.keys}
 
     @property
-    def _old(self) -> bool:
-        """Only corosync 2 has these keys."""
+    def _is_corosync_2(self) -> bool:
+        """Returns whether this is corosync 2, the only release with these keys."""
         return any(key.startswith("runtime.totem.pg.") for key in self.keys)
 
     @property
     def rings(self) -> dict[int, bool]:
-        """For each ring of corosync 2, whether it is marked as faulty."""
+        """Returns, for each ring of corosync 2, whether it is marked as faulty."""
         keys = {ring: FAULTY.format(ring) for ring in (0, 1)}
         return {ring: self.keys[key] == "1" for ring, key in keys.items() if key in self.keys}
 
     @property
     def transport(self) -> str:
-        return self.keys.get("totem.transport", "udp" if self._old else "knet")
+        return self.keys.get("totem.transport", "udp" if self._is_corosync_2 else "knet")
 
     @property
     def group(self) -> str:
-        """The multicast address of the first link; empty if the transport uses none."""
+        """Returns the multicast address of the first link; empty if the transport uses none."""
         group = self.keys.get("totem.interface.0.mcastaddr", "")
         return group if group and self.transport == "udp" else ""
 
     @property
     def encrypts(self) -> bool:
-        """Returns whether it uses its key."""
+        """Returns whether corosync uses its authkey."""
         settings = (self.keys.get(f"totem.{name}") for name in ("crypto_hash", "secauth"))
         return any(setting not in (None, "none", "off") for setting in settings)
 
     def port(self, link: int) -> int:
-        said = number(self.keys.get(f"totem.interface.{link}.mcastport"))
-        return said or DEFAULT_PORT + (0 if self._old else link)
+        configured = number(self.keys.get(f"totem.interface.{link}.mcastport"))
+        return configured or DEFAULT_PORT + (0 if self._is_corosync_2 else link)
 
     def ping_interval(self, link: int) -> float:
-        """Seconds between two pings of knet; 0 if unknown."""
+        """Returns the seconds between two pings of knet; 0 if unknown."""
         key = f"runtime.config.totem.interface.{link}.knet_ping_interval"
         return number(self.keys.get(key)) / 1000
 
     def line(self, key: str) -> str:
-        """A key with its value, as corosync-cmapctl shows them (without the type)."""
+        """Returns a key with its value, as corosync-cmapctl shows them but without the type."""
         return f"{key} = {self.keys.get(key, '')}"
 
 
 def number(text: str | None) -> int:
-    """0 for anything that is not a number."""
+    """Parses an unsigned integer; returns 0 for any other text."""
     return int(text) if text and text.isdecimal() and len(text) < 20 else 0
 
 
@@ -206,15 +212,15 @@ def number(text: str | None) -> int:
 
 
 def own_interfaces(running: RunningMap, interfaces: Interfaces) -> dict[int, Interface]:
-    """By link: the interface with corosync's address on that link."""
+    """Returns, for each link, the interface that has corosync's address."""
     member = running.member(running.own_id)
     by_name = {interface.name: interface for interface in interfaces.interfaces}
-    found = {}
+    by_link = {}
     for link, text in member.addresses.items() if member is not None else ():
         local = interfaces.own(parse(text))
         if local is not None and local.interface in by_name:
-            found[link] = by_name[local.interface]
-    return found
+            by_link[link] = by_name[local.interface]
+    return by_link
 
 
 # The state of votequorum: `corosync-quorumtool -s -i`.
@@ -226,8 +232,8 @@ class Voter(NamedTuple):
     nodeid: int
     votes: int
     device: str = ""
-    """Its state of the quorum device: A (alive), V (voting), NMW (not master wins) and their
-    opposites NA, NV, MW; NR if none is registered. Empty without a quorum device."""
+    """The state of the quorum device as this member sees it: A (alive), V (voting), NMW (not master wins)
+    and their opposites NA, NV, MW; NR if none is registered. Empty without a quorum device."""
 
     @property
     def cut_off(self) -> bool:
@@ -244,12 +250,12 @@ class Voter(NamedTuple):
     total=Field("votes", Nature.STATE),
 )
 class QuorumState(NamedTuple):
-    """All numbers are votes."""
+    """The state of votequorum. `expected`, `highest`, `total` and `quorum` count votes."""
 
     quorate: bool
     provider: str = "corosync_votequorum"
     nodeid: int = 0
-    """Of this node."""
+    """The ID of this node."""
     ring: str = ""
     """The ring ID, e.g. 1.2f: its leader and a number that increases."""
     expected: int = 0
@@ -266,7 +272,8 @@ class QuorumState(NamedTuple):
 
     @property
     def lacking(self) -> int:
-        """The missing votes, unless they may all be those of a quorum device that is known to exist."""
+        """Returns the number of missing votes of nodes; 0 if all missing votes may belong to a quorum
+        device."""
         missing = max(0, self.expected - self.total)
         device = "Qdevice" in self.flags or any(voter.nodeid == 0 for voter in self.voters)
         if not device or any(voter.nodeid == 0 and voter.votes for voter in self.voters):
@@ -308,7 +315,8 @@ class QdeviceState(NamedTuple):
 
 
 class QdeviceHealth(NamedTuple):
-    """What tells whether the quorum device votes: its daemon, or the list of members."""
+    """The facts that show whether the quorum device votes: the state of its daemon, and the list of
+    members."""
 
     device: QdeviceState | None
     voters: tuple[Voter, ...]
@@ -323,27 +331,28 @@ class QdeviceHealth(NamedTuple):
 
 # Differences between the running corosync and its file.
 #
-# The keys of the running map are compared with those that the daemon would store from the file. Keys that it
-# writes itself are left out: the address of each link, generated node ids, its own position in the list. Tested
-# with corosync 3.1.7. A reload leaves most keys that it cannot change as they were, but it stores a link's new
-# port and keeps using the old one: only the sockets show that.
+# The keys of the running cmap are compared with those that the daemon would store from the file. Keys that
+# it writes itself are left out: the address of each link, generated node IDs, its own position in the list.
+# Tested with corosync 3.1.7. A reload leaves most keys that it cannot change as they were, but it stores a
+# link's new port and keeps using the old one: only the sockets show that.
 
 COMPARED = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
 RUNNING = "the running corosync"
-"""The name of a text that was made from the running map."""
+"""The source name of a configuration that was generated from the running cmap."""
 SECRETS = ("totem.key",)
 _MADE = re.compile(
     r"totem\.interface\.\d+\.member\..*|totem\.(?:nodeid|config_path)|nodelist\.local_node_pos"
     r"|nodelist\.node\.\d+\.nodeid|quorum\.cancel_wait_for_all"
 )
-"""Keys that the daemon or a command writes, without one in the file."""
+"""Keys that the daemon or a command writes, although the file does not have them."""
 _BIND = re.compile(r"totem\.interface\.\d+\.bindnetaddr|totem\.nodeid")
 _CHOSEN = re.compile(r"totem\.interface\.(\d+)\.(mcastport|mcastaddr)")
 _DRIFT_NODE = re.compile(r"nodelist\.node\.(\d+)\.(.+)")
 
 
 class Difference(NamedTuple):
-    """`running` or `written` is None if the key is only in the other."""
+    """A key whose running value differs from the file. `running` or `written` is None if that side lacks
+    the key."""
 
     key: str
     running: str | None
@@ -351,7 +360,7 @@ class Difference(NamedTuple):
     entry: Entry | None
     """Its place in the file."""
     option: Option | None
-    """None: an unknown key."""
+    """None for an unknown key."""
     needs: Needs = Needs.RELOAD
     """What makes the daemon use the value in the file."""
 
@@ -370,26 +379,28 @@ class Difference(NamedTuple):
 def differences(
     corosync: Corosync, running: RunningMap, sockets: Sockets | Unknown | None = None
 ) -> tuple[Difference, ...]:
-    found = _compared(corosync, running, sockets)
-    if not found:
+    """Returns the differences between the running corosync and its file, each with the action that would
+    apply the value in the file."""
+    changed = _compared(corosync, running, sockets)
+    if not changed:
         return ()
     needs: dict[str, Needs] = {}
-    for edit in edits(_running(corosync, found), corosync):
+    for edit in edits(_running(corosync, changed), corosync):
         # Nodes may have changed their positions, so they count as one.
         key = NODE if edit.node else edit.key
         needs[key] = max(
             Needs.RELOAD if edit.by_name else edit.needs, needs.get(key, Needs.NOTHING)
         )
 
-    def judged(one: Difference) -> Difference:
-        need = needs.get(NODE if _DRIFT_NODE.fullmatch(one.key) else one.key)
-        if not need and one.option and not one.option.reloadable:
+    def with_needs(difference: Difference) -> Difference:
+        need = needs.get(NODE if _DRIFT_NODE.fullmatch(difference.key) else difference.key)
+        if not need and difference.option and not difference.option.reloadable:
             # It has no effect, but a reload may keep the old value in the map.
-            device = one.key.startswith("quorum.device.")
+            device = difference.key.startswith("quorum.device.")
             need = Needs.DEVICE_RESTART if device else Needs.ROLLING_RESTART
-        return one._replace(needs=need or Needs.RELOAD)
+        return difference._replace(needs=need or Needs.RELOAD)
 
-    return tuple(map(judged, found))
+    return tuple(map(with_needs, changed))
 
 
 def in_use(
@@ -398,10 +409,10 @@ def in_use(
     sockets: Sockets | Unknown,
     quorum: QuorumState | Unknown,
 ) -> Corosync:
-    """The configuration that the daemon runs with. `corosync` is its file, which supplies
-    the values that the daemon does not show."""
-    found = _compared(corosync, running, sockets)
-    stored = _running(corosync, found) if found else corosync
+    """Returns the configuration that the daemon runs with. `corosync` is its file, which supplies the
+    values that the daemon does not show."""
+    changed = _compared(corosync, running, sockets)
+    stored = _running(corosync, changed) if changed else corosync
     if isinstance(quorum, Unknown) or not quorum.flags or not stored.votes.counted:
         return stored
     # A reload stores these options without using them.
@@ -420,10 +431,15 @@ def in_use(
     return _running(stored, unused) if unused else stored
 
 
-def _running(corosync: Corosync, found: tuple[Difference, ...]) -> Corosync:
-    keys: dict[str, str | None] = {k: _text(e) for k, e in corosync.cmap.entries.items()}
-    keys.update((one.key, one.running) for one in found)
-    text = as_text({k: v for k, v in keys.items() if v is not None}, corosync.target)
+def _running(corosync: Corosync, changed: tuple[Difference, ...]) -> Corosync:
+    """Returns the configuration of the file with the running values of the `changed` keys."""
+    keys: dict[str, str | None] = {
+        key: _text(entry) for key, entry in corosync.cmap.entries.items()
+    }
+    keys.update((difference.key, difference.running) for difference in changed)
+    text = as_text(
+        {key: value for key, value in keys.items() if value is not None}, corosync.target
+    )
     return Corosync(parse_conf(Source(RUNNING, text), corosync.target), corosync.target)
 
 
@@ -433,10 +449,14 @@ def _compared(
     keys = running.keys
     if isinstance(sockets, Sockets):
         keys = {**keys, **dict(_ports(corosync, running, sockets))}
-    written = {k: e for k, e in corosync.cmap.entries.items() if k.startswith(COMPARED)}
+    written = {
+        key: entry for key, entry in corosync.cmap.entries.items() if key.startswith(COMPARED)
+    }
     spoiled = corosync.cmap.spoiled
-    same_nodes = _nodes(running.keys) == _nodes({k: _text(e) for k, e in written.items()})
-    found: list[Difference] = []
+    same_nodes = _nodes(running.keys) == _nodes(
+        {key: _text(entry) for key, entry in written.items()}
+    )
+    changed: list[Difference] = []
     for key in sorted(written.keys() | keys.keys()):
         if not key.startswith(COMPARED) or key in SECRETS or _BIND.fullmatch(key):
             continue
@@ -449,17 +469,21 @@ def _compared(
         if text != value and not _implied(corosync, key, value):
             section, _, name = re.sub(r"\.\d+(?=\.)", "", key).rpartition(".")
             option = entry.option if entry else corosync.schema.option(section, name)
-            found.append(Difference(key, value, text, entry, option))
-    return tuple(found)
+            changed.append(Difference(key, value, text, entry, option))
+    return tuple(changed)
 
 
 def _ports(corosync: Corosync, running: RunningMap, sockets: Sockets) -> Iterator[tuple[str, str]]:
-    """The port on which the daemon listens for each link, as a key with its value."""
-    own = running.member(running.own_id)
-    addresses = own.addresses if own is not None else {}
+    """Yields the port on which the daemon listens for each link, as a cmap key with its value."""
+    member = running.member(running.own_id)
+    addresses = member.addresses if member is not None else {}
     for link in corosync.links:
         address = addresses.get(link.number, "")
-        ports = {s.port for s in sockets.udp if s.process == "corosync" and s.address == address}
+        ports = {
+            socket.port
+            for socket in sockets.udp
+            if socket.process == "corosync" and socket.address == address
+        }
         # Links may share an address. udp also uses the port below, udpu random ones for sending.
         if ports and link.port and list(addresses.values()).count(address) == 1:
             usual = max(ports) if corosync.transport == "udp" else min(ports)
@@ -484,14 +508,14 @@ def _implied(corosync: Corosync, key: str, value: str | None) -> bool:
 
 
 def _text(entry: Entry) -> str:
-    """The value as corosync-cmapctl prints it."""
+    """Returns the value of an entry as corosync-cmapctl prints it."""
     if isinstance(entry.value, int):
         return str(entry.value)
     return entry.value.encode("latin-1", "replace").decode("utf-8", "replace")
 
 
 def _nodes(keys: Mapping[str, str]) -> list[tuple[tuple[str, str], ...]]:
-    """The nodes without their order."""
+    """Returns the keys of each node in a form that does not depend on the order of the nodes."""
     nodes: dict[str, dict[str, str]] = {}
     for key, value in keys.items():
         match = _DRIFT_NODE.fullmatch(key)

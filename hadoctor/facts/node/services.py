@@ -18,7 +18,7 @@ class Override(NamedTuple):
 
     path: str
     line: str
-    """`LimitNOFILE=12`. A value that may hold a secret is left out."""
+    """The line, such as `LimitNOFILE=12`. A value that may hold a secret is left out."""
 
 
 def _limit(value: float | None) -> str:
@@ -26,7 +26,7 @@ def _limit(value: float | None) -> str:
 
 
 def _lasting(drop_ins: tuple[str, ...]) -> tuple[str, ...]:
-    """Pacemaker adds one to a unit while it runs it."""
+    """Returns the drop-ins without the one that Pacemaker adds to a unit while it runs the unit."""
     return tuple(path for path in drop_ins if not path.endswith("/50-pacemaker.conf"))
 
 
@@ -79,7 +79,7 @@ class Service(NamedTuple):
     memory_max: int | None = None
     """In bytes; None if there is no limit."""
     origin: str = ""
-    """The command or folder that it comes from."""
+    """The command or folder that this information comes from."""
     refused: bool = False
     """Whether systemd found errors in its files, and so cannot start it."""
     overrides: tuple[Override, ...] = ()
@@ -94,8 +94,8 @@ class Service(NamedTuple):
 
     @property
     def gave_up(self) -> bool:
-        """Pacemaker exits with 100 after a fatal error. Its unit calls that a success, so that systemd
-        does not restart it."""
+        """Returns whether Pacemaker has exited with 100, as it does after a fatal error. Its unit treats
+        that as a success, so that systemd does not restart it."""
         return (self.name, self.active, self.status) == ("pacemaker", "inactive", 100)
 
     @property
@@ -105,7 +105,7 @@ class Service(NamedTuple):
 
     @property
     def mending(self) -> str:
-        """What to do if systemd cannot load it."""
+        """Returns the advice for a unit that systemd cannot load."""
         return sh(
             "systemd-analyze verify -- {}.service names the mistake; then systemctl daemon-reload",
             self.name,
@@ -115,7 +115,7 @@ class Service(NamedTuple):
 @compared(topic=Topic.DAEMONS, systemd=VARYING)
 class Services(NamedTuple):
     services: tuple[Service, ...] = ()
-    """The installed ones."""
+    """The installed services."""
     systemd: bool = True
     """Whether systemd runs the services."""
 
@@ -129,7 +129,8 @@ class Services(NamedTuple):
 
 @compared("process {name}", whole=STATE, pid=VARYING, state=VARYING)
 class Process(NamedTuple):
-    """`name`: the kernel's name, truncated to 15 characters (`pacemaker-contr`)."""
+    """A running daemon. `name` is the kernel's name for it, truncated to 15 characters
+    (`pacemaker-contr`)."""
 
     name: str
     pid: int
@@ -151,7 +152,7 @@ class Process(NamedTuple):
 
 @compared(topic=Topic.DAEMONS, whole=VARYING, processes=STATE)
 class Stack(NamedTuple):
-    """The daemons of this cluster, and those of others that do the same work."""
+    """The running daemons of the cluster stack, and those of other cluster software such as keepalived."""
 
     processes: tuple[Process, ...] = ()
     configured: bool = True
@@ -163,7 +164,7 @@ class Stack(NamedTuple):
     """Whether there are certificates for the connection to the quorum device's server."""
 
     def process(self, *names: str) -> Process | None:
-        """The first process with one of these names."""
+        """Returns the first process with one of these names."""
         return next((process for process in self.processes if process.name in names), None)
 
     @property
@@ -172,7 +173,7 @@ class Stack(NamedTuple):
 
     @property
     def pacemaker(self) -> Process | None:
-        """The parent of Pacemaker's daemons (2.x: pacemakerd)."""
+        """Returns pacemakerd, the parent of Pacemaker's daemons."""
         return self.process("pacemakerd")
 
     @property
@@ -181,12 +182,12 @@ class Stack(NamedTuple):
 
     @property
     def missing(self) -> tuple[str, ...]:
-        """The daemons that pacemakerd should have started but that are missing. Only for Pacemaker
-        2 and later, as those of 1.1 have other names."""
-        here = {process.name for process in self.processes}
-        if self.pacemaker is None or not here & set(DAEMONS):
+        """Returns the daemons that pacemakerd should have started but that are not running. It works only
+        for Pacemaker 2 and later, as the daemons of 1.1 have other names."""
+        running = {process.name for process in self.processes}
+        if self.pacemaker is None or not running & set(DAEMONS):
             return ()
-        return tuple(full for name, full in DAEMONS.items() if name not in here)
+        return tuple(full for name, full in DAEMONS.items() if name not in running)
 
 
 CONF = "/etc/corosync/corosync.conf"
@@ -212,7 +213,7 @@ OTHERS = {
 """Other programs that move addresses between hosts or form a cluster."""
 
 
-# Which daemons are down, also where the processes are unknown.
+# Which daemons are down, even if the list of processes is unknown.
 
 
 class Unreachable(NamedTuple):
@@ -224,7 +225,8 @@ class Unreachable(NamedTuple):
 
 
 class Daemons(NamedTuple):
-    """Unlike `Services`, it says nothing about the units that it leaves out."""
+    """What is known about the cluster's daemons. Unlike in `Services`, a unit that is not listed may still
+    be installed."""
 
     stack: Stack | None = None
     units: tuple[Service, ...] = ()
@@ -238,26 +240,28 @@ class Daemons(NamedTuple):
         return Daemons(stack, () if isinstance(services, Unknown) else services.services)
 
     def merged(self, later: Daemons) -> Daemons:
-        units = {one.name: one for one in (*self.units, *later.units)}
-        tools = {one.unit: one for one in (*self.unreachable, *later.unreachable)}
-        return Daemons(None, tuple(units.values()), tuple(tools.values()))
+        units = {unit.name: unit for unit in (*self.units, *later.units)}
+        errors = {error.unit: error for error in (*self.unreachable, *later.unreachable)}
+        return Daemons(None, tuple(units.values()), tuple(errors.values()))
 
     @property
     def services(self) -> Services:
         return Services(self.units)
 
     def complaint(self, name: str) -> Unreachable | None:
-        return next((one for one in self.unreachable if one.unit == name), None)
+        """Returns the error of a tool that could not connect to the daemon of this unit."""
+        return next((error for error in self.unreachable if error.unit == name), None)
 
     def failed(self, name: str) -> bool:
-        """Returns whether it should run, but does not. systemd knows that better than a tool."""
+        """Returns whether a daemon should run, but does not. The state in systemd takes precedence over a
+        tool's error."""
         unit = self.services.get(name)
         if unit is None:
             return self.complaint(name) is not None
         return unit.active == "failed" or unit.sub == "auto-restart"
 
     def stopped(self, name: str) -> bool:
-        """Returns whether it has failed, or was not started."""
+        """Returns whether a daemon has failed, or was not started."""
         unit = self.services.get(name)
         return self.failed(name) or (unit is not None and unit.active == "inactive")
 
@@ -278,7 +282,8 @@ class UnitFiles(NamedTuple):
     """The services that the CIB names and that are active now."""
 
     def at_boot(self, unit: str) -> tuple[str, ...]:
-        """The enabled units that start this one: itself, or the socket, timer or path with its name."""
+        """Returns the enabled units that start this unit: the unit itself, or the socket, timer or path
+        with its name."""
         stem = unit.removesuffix(".service")
         names = [f"{stem}.{kind}" for kind in KINDS]
         return tuple(
@@ -290,8 +295,10 @@ class UnitFiles(NamedTuple):
 
 
 class Restarting(NamedTuple):
+    """A unit that systemd restarts automatically."""
+
     unit: str
-    """Including `.service`."""
+    """The name of the unit, including `.service`."""
     restart: str
     """Restart=: always, on-failure …; never `no`."""
     path: str = ""
@@ -301,7 +308,7 @@ class Restarting(NamedTuple):
 @varying
 class Restarts(NamedTuple):
     units: tuple[Restarting, ...] = ()
-    """The running ones."""
+    """The units that are running."""
 
     def get(self, unit: str) -> Restarting | None:
-        return next((one for one in self.units if one.unit == unit), None)
+        return next((entry for entry in self.units if entry.unit == unit), None)

@@ -13,16 +13,20 @@ from hadoctor.model.cib.text import VALUE_ESCAPES
 
 
 class Shell(Enum):
+    """A cluster shell. Each method returns the text of a command for the user, and runs nothing."""
+
     CRM = "crm"
     PCS = "pcs"
     NONE = "none"
     """Pacemaker's own tools, which every node has."""
 
     def _command(self, *words: str, tools: str, crm: str = "", pcs: str = "") -> Command:
-        """The forms are those of `sh`. A shell without a suitable command uses Pacemaker's tools.
-        So do unusual names: crm splits its arguments again, and hands them to a shell."""
-        own = {Shell.CRM: crm, Shell.PCS: pcs}.get(self) if all(map(is_plain, words)) else ""
-        return sh(own or tools, *words)
+        """Returns the template for this shell, with `words` filled in by `sh`.
+
+        A shell without a suitable command falls back to Pacemaker's `tools`. So do unusual names, because
+        crm splits its arguments again and passes them to a system shell."""
+        template = {Shell.CRM: crm, Shell.PCS: pcs}.get(self) if all(map(is_plain, words)) else ""
+        return sh(template or tools, *words)
 
     @property
     def show(self) -> Command:
@@ -49,7 +53,8 @@ class Shell(Enum):
         )
 
     def delete_property(self, name: str) -> Command:
-        """crmsh has no command for this, and pcs rejects names that it does not know."""
+        """Deletes a cluster property with Pacemaker's tools. crmsh has no command for this, and pcs rejects
+        names that it does not know."""
         return self._command(name, tools="crm_attribute --name {} --delete")
 
     def set_meta(self, resource: str, name: str, value: str) -> Command:
@@ -79,13 +84,13 @@ class Shell(Enum):
             tools="crm_resource --resource {} --meta --delete-parameter {}",
         )
 
-    def delete_constraint(self, identity: str) -> Command:
-        if self is not Shell.NONE and is_plain(identity):
+    def delete_constraint(self, constraint: str) -> Command:
+        if self is not Shell.NONE and is_plain(constraint):
             return self._command(
-                identity, crm="crm configure delete {}", pcs="pcs constraint remove {}", tools=""
+                constraint, crm="crm configure delete {}", pcs="pcs constraint remove {}", tools=""
             )
         # XPath has no escape for a quotation mark.
-        parts = [f'"{part}"' for part in identity.split('"')]
+        parts = [f'"{part}"' for part in constraint.split('"')]
         text = "concat(" + """, '"', """.join(parts) + ")" if parts[1:] else parts[0]
         return sh("cibadmin --delete --xpath {}", f"//constraints/*[@id={text}]")
 
@@ -108,7 +113,7 @@ class Shell(Enum):
         )
 
     def manage(self, resource: str) -> Command:
-        """Ends `is-managed=false`, like `start`."""
+        """Ends `is-managed=false`. As with `start`, pcs removes the setting."""
         return self._command(
             resource,
             crm="crm resource manage {}",
@@ -126,7 +131,8 @@ class Shell(Enum):
         )
 
     def move(self, resource: str, node: str) -> Command:
-        """Leaves a constraint. Whether `pcs resource move` does depends on its release."""
+        """Moves a resource and leaves a constraint behind. pcs is not used, as it depends on its release
+        whether `pcs resource move` leaves one."""
         return self._command(
             resource,
             node,
@@ -135,7 +141,8 @@ class Shell(Enum):
         )
 
     def locate(self, resource: str, node: str, score: str, *, promoted: bool = False) -> Command:
-        """Adds a location. The shells' words for a role depend on their release."""
+        """Adds a location constraint. One for the promoted role uses cibadmin, as the shells' names for
+        that role depend on their release."""
         id_ = re.sub(r"[^\w.-]", "_", f"{resource}-{'promoted-' * promoted}on-{node}-{score}")
         if self is not Shell.NONE and not promoted and is_plain(resource) and is_plain(node):
             return self._command(
@@ -144,13 +151,15 @@ class Shell(Enum):
                 pcs="pcs constraint location add {} {} {} {}",
                 tools="",
             )
-        named = {"id": id_, "rsc": resource, "node": node, "score": score}
-        named |= {"role": "Master"} if promoted else {}
-        text = " ".join(f'{name}="{one.translate(VALUE_ESCAPES)}"' for name, one in named.items())
+        attributes = {"id": id_, "rsc": resource, "node": node, "score": score}
+        attributes |= {"role": "Master"} if promoted else {}
+        text = " ".join(
+            f'{name}="{value.translate(VALUE_ESCAPES)}"' for name, value in attributes.items()
+        )
         return sh("cibadmin --create --scope constraints --xml-text {}", f"<rsc_location {text}/>")
 
     def node_attribute(self, node: str, name: str, value: str | None) -> Command:
-        """Sets a permanent one; None removes it."""
+        """Sets a permanent node attribute; a `value` of None removes it."""
         if value is None:
             return self._command(
                 node,
@@ -167,6 +176,7 @@ class Shell(Enum):
         )
 
     def capacity(self, node: str, name: str, amount: str) -> Command:
+        """Sets a utilization attribute of a node."""
         return self._command(
             *(node, name, amount),
             crm="crm node utilization {} set {} {}",
@@ -227,7 +237,8 @@ class Shell(Enum):
         )
 
     def new_fence_device(self, node: str) -> Command:
-        """With the placeholders AGENT and PARAMETERS; empty without a shell."""
+        """Creates a fence device for a node, with the placeholders AGENT and PARAMETERS. The command is
+        empty without a shell."""
         node = node if is_plain(node) else "NODE"
         return self._command(
             f"fence-{node}",
@@ -239,11 +250,12 @@ class Shell(Enum):
 
 
 def shell_of(identity: Identity | Unknown) -> Shell:
-    """The installed shell; if both are, the distribution's own. For files without a node: crm."""
+    """Returns the installed shell, or the distribution's default if both are installed. For files without a
+    node, it returns crm."""
     if isinstance(identity, Unknown):
         return Shell.CRM
-    usual = Shell(identity.distribution.shell) if identity.distribution else Shell.CRM
-    pcs = usual is Shell.PCS if identity.pcs is None else identity.pcs
+    default = Shell(identity.distribution.shell) if identity.distribution else Shell.CRM
+    pcs = default is Shell.PCS if identity.pcs is None else identity.pcs
     if identity.crmsh is None:
         return Shell.PCS if pcs else Shell.NONE
-    return usual if identity.pcs else Shell.CRM
+    return default if identity.pcs else Shell.CRM

@@ -1,5 +1,5 @@
-"""Corosync's packets as this node saw them for a moment: headers and counts, never contents.
-Also runs on remote nodes, under Python 3.6."""
+"""A short capture of corosync's packets on this node: headers and counts, never contents. This module also
+runs on remote nodes, under Python 3.6."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class Flow(NamedTuple):
     outgoing: bool = False
     interface: str = ""
     mac: str = ""
-    """The hardware address that they came from."""
+    """The hardware address that the packets came from."""
     sctp: bool = False
 
 
@@ -40,14 +40,14 @@ class Refusal(NamedTuple):
     sender: str
     target: str
     port: int
-    """Where the packets were to go."""
+    """The port that the refused packets were sent to; `target` is their address."""
     meanwhile: bool = False
-    """Whether that host sent to the same port here both before and after an error."""
+    """Whether that host sent packets to the same port on this node both before and after an error."""
 
 
 class Capture(NamedTuple):
     seconds: float = 0.0
-    """0 if there was no reason to listen."""
+    """The duration of the capture; 0 if there was no reason to capture."""
     flows: tuple[Flow, ...] = ()
     passed: tuple[Passed, ...] = ()
     refusals: tuple[Refusal, ...] = ()
@@ -56,26 +56,27 @@ class Capture(NamedTuple):
 
 
 class Exchange(NamedTuple):
-    """What knet counted on a link meanwhile."""
+    """What knet counted on a link during the capture."""
 
     nodeid: int
     link: int
     sent: int
-    """Pings."""
+    """The pings that this node sent."""
     accepted: int
     """Pings and answers from the other node."""
     answered: int = 0
-    """Only the answers."""
+    """The answers from the other node, without its pings."""
 
 
 class Traffic(NamedTuple):
     capture: Capture = Capture()
     exchanges: tuple[Exchange, ...] = ()
     counters: Mapping[str, int] = {}
-    """The kernel's error counters that grew meanwhile, by their names in nstat(8). `SocketDrops`
+    """The kernel's error counters that grew during the capture, by their names in nstat(8). `SocketDrops`
     counts the packets that corosync's own sockets dropped."""
     followed: bool = False
-    """Whether the other nodes' packets were followed. Otherwise it only shows who sends to our ports."""
+    """Whether the packets to and from each other node were traced. Otherwise the capture only shows who
+    sends to this node's ports."""
     encrypted: bool = False
     """Whether IPsec may hide outgoing packets."""
     unresolved: tuple[str, ...] = ()
