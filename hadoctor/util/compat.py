@@ -1,5 +1,4 @@
-"""Evens out differences between Python versions: TOML as people save it, and errors from a lack of
-memory."""
+"""Reads TOML files on all supported Python versions, and recognises errors caused by a lack of memory."""
 
 from __future__ import annotations
 
@@ -24,7 +23,8 @@ RESERVE = 8 * 1024 * 1024
 
 
 def exhausted(error: Exception) -> bool:
-    """Near the limit of memory, Python also raises OSError, ImportError and SystemError."""
+    """Returns whether an error was caused by a lack of memory. Near the limit, Python also raises OSError,
+    ImportError and SystemError."""
     try:
         bytes(RESERVE)
     except MemoryError:
@@ -44,18 +44,21 @@ class TomlError(ValueError):
 
 
 def decoded(data: bytes) -> str:
-    """Editors on Windows add a byte order mark, or use UTF-16. Raises UnicodeDecodeError."""
+    """Decodes a text file. Editors on Windows add a byte order mark, or use UTF-16. Raises
+    UnicodeDecodeError."""
     return data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
 
 
 def parsed(text: str) -> dict[str, Any]:
-    """Raises TomlError."""
+    """Parses TOML text. Raises TomlError."""
 
     try:
         return tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
-        found = re.search(r"\(at line (\d+), column (\d+)\)", str(error))
-        line, column = (int(found[1]), int(found[2])) if found else (text.count("\n") + 1, 1)
+        position = re.search(r"\(at line (\d+), column (\d+)\)", str(error))
+        line, column = (
+            (int(position[1]), int(position[2])) if position else (text.count("\n") + 1, 1)
+        )
         message = str(error).partition(" (at ")[0]
         problem = _cause(text.split("\n")[line - 1], column) or message[:1].lower() + message[1:]
         raise TomlError(line, column, problem) from error
@@ -69,12 +72,12 @@ def _cause(line: str, column: int) -> str:
     if line.startswith("<<<<<<<"):
         return "unresolved merge conflict"
     # A typographic closing quote is noticed only at the end of the line.
-    found = _TYPOGRAPHIC.match(line, column - 1) or (
+    character = _TYPOGRAPHIC.match(line, column - 1) or (
         _TYPOGRAPHIC.search(line) if column >= len(line.rstrip("\r")) else None
     )
-    if found is None:
+    if character is None:
         return ""
-    name = unicodedata.name(found[0]).lower()
+    name = unicodedata.name(character[0]).lower()
     if "quot" in name:
-        return f'typographic quotes ({found[0]}); replace them with "'
+        return f'typographic quotes ({character[0]}); replace them with "'
     return f"typographic character ({name}); replace it with a plain one"

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 STOPS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 """The signals with which a user ends the program."""
 _UNREPLACEABLE = (errno.EACCES, errno.EPERM, errno.EBUSY, errno.EROFS)
-"""The folder does not allow new files, or the file is a mount point."""
+"""The errors that mean that the folder does not allow new files, or that the file is a mount point."""
 
 
 class ChangedError(Exception):
@@ -96,7 +96,7 @@ def put(path: str, data: bytes) -> None:
 
 
 def _is_output(path: str) -> bool:
-    """Returns whether this file is the program's standard output."""
+    """Returns whether this file is the program's standard output or standard error."""
     for handle in (1, 2):
         with contextlib.suppress(OSError):
             if os.path.samestat(os.fstat(handle), os.stat(path)):
@@ -119,7 +119,7 @@ def _overwrite(path: str, data: bytes) -> None:
 
 
 def _content(path: str) -> bytes | None:
-    """None if the file no longer exists."""
+    """Returns the content of a file; None if it no longer exists."""
     try:
         with open(path, "rb") as stream:
             return stream.read()
@@ -128,8 +128,9 @@ def _content(path: str) -> bytes | None:
 
 
 def _like(handle: int, target: str, before: os.stat_result) -> None:
-    own = os.fstat(handle)
-    if (own.st_uid, own.st_gid) != (before.st_uid, before.st_gid):
+    """Gives an open file the owner, mode and extended attributes of `target`, whose status is `before`."""
+    status = os.fstat(handle)
+    if (status.st_uid, status.st_gid) != (before.st_uid, before.st_gid):
         os.fchown(handle, before.st_uid, before.st_gid)
     os.fchmod(handle, before.st_mode & 0o7777)
     try:
@@ -157,7 +158,7 @@ LINKS = 40
 
 def exposure(path: str, *, with_content: bool = False) -> str:
     """Returns why a path is open to users other than this one and root; empty if it is not. Every folder
-    and link on the way counts. `with_content`: so does everything in the folder."""
+    and link on the way counts, and with `with_content` so does everything in the folder."""
     try:
         return _on_the_way(path) or (_inside(path) if with_content else "")
     except OSError as error:

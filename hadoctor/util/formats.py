@@ -28,13 +28,14 @@ class Format(NamedTuple):
     def refusal(self, mark: object) -> str:
         """Returns why a file with this mark cannot be read, if it is of a newer version; otherwise
         empty."""
-        found = re.fullmatch(rf"hadoctor-{self.name}-([0-9]{{1,9}})", str(mark))
-        if not found or int(found[1]) <= self.version:
+        match = re.fullmatch(rf"hadoctor-{self.name}-([0-9]{{1,9}})", str(mark))
+        if not match or int(match[1]) <= self.version:
             return ""
         return f"written by a newer hadoctor ({mark}; this one reads {self.mark}): upgrade hadoctor"
 
     def refusal_of_text(self, text: str) -> str:
-        """The same for a text with its mark in a comment."""
+        """Returns why a text with its mark in a comment cannot be read, if it is of a newer version;
+        otherwise empty."""
         marks = re.findall(r"(?m)^# format: (\S+)", text)
         return next(filter(None, map(self.refusal, marks)), "")
 

@@ -19,7 +19,7 @@ def zipped(path: str) -> bool:
 
 
 def read_text(path: str) -> str:
-    """Raises OSError if there is no such file."""
+    """Returns the text of a file. Raises OSError if there is no such file."""
     if zipped(path):
         return str(_LOADER.get_data(path), "utf-8")
     with open(path, "rb") as stream:
@@ -27,7 +27,7 @@ def read_text(path: str) -> str:
 
 
 def list_folder(path: str) -> list[str]:
-    """The names in a folder, sorted."""
+    """Returns the names in a folder, sorted."""
     if zipped(path):
         return read_text(os.path.join(path, INDEX)).splitlines()
     return sorted(os.listdir(path))

@@ -31,7 +31,7 @@ class Job(NamedTuple):
     writes: Sequence[str]
     """The options that name files for it to write."""
     limit: float
-    """Seconds."""
+    """The timeout in seconds."""
 
 
 class Result(NamedTuple):
@@ -39,11 +39,12 @@ class Result(NamedTuple):
     out: bytes
     err: bytes
     written: Mapping[str, bytes]
-    """By option; without the files that the program did not write."""
+    """The content of the files that the program wrote, by the option that names them."""
 
 
 class Sandbox:
-    """`folders`: the variables that tell the program where to put files of its own."""
+    """Runs jobs, each in its own folder. `folders` are the environment variables that tell the program
+    where to put files of its own."""
 
     def __init__(self, environment: Mapping[str, str], folders: Sequence[str]) -> None:
         self._environment = environment
@@ -53,12 +54,13 @@ class Sandbox:
         self._closed = False
 
     def run(self, job: Job) -> Result | str:
-        """The result, or why there is none. Many threads can call it at once."""
+        """Runs a job, and returns its result or the reason why there is none. Many threads can call it at
+        once."""
         name, folder = os.path.basename(job.program), ""
         try:
             folder = tempfile.mkdtemp(prefix="hadoctor-")
             self._folders.add(folder)
-            found = self._in(folder, job)
+            result = self._in(folder, job)
         except subprocess.TimeoutExpired:
             return f"{name} did not answer in {job.limit:.0f} s"
         except OSError as error:  # a full disk, or a limit on file sizes or processes
@@ -66,10 +68,10 @@ class Sandbox:
         finally:
             shutil.rmtree(folder, ignore_errors=True)
             self._folders.discard(folder)
-        if found.code in (-signal.SIGXFSZ, -signal.SIGXCPU):
-            what = "File size" if found.code == -signal.SIGXFSZ else "CPU time"
+        if result.code in (-signal.SIGXFSZ, -signal.SIGXCPU):
+            what = "File size" if result.code == -signal.SIGXFSZ else "CPU time"
             return f"{name} was stopped: {what} limit exceeded"
-        return found
+        return result
 
     def close(self) -> None:
         """Ends the runs of other threads, and waits until their files are gone."""
@@ -83,7 +85,7 @@ class Sandbox:
     def _in(self, folder: str, job: Job) -> Result:
         if self._closed:
             raise OSError(0, "it was interrupted")
-        paths = {one: f"{folder}/{one.strip('-')}" for one in (*job.reads, *job.writes)}
+        paths = {option: f"{folder}/{option.strip('-')}" for option in (*job.reads, *job.writes)}
         for option, data in job.reads.items():
             with open(paths[option], "wb") as stream:
                 stream.write(data)
@@ -107,14 +109,14 @@ class Sandbox:
             raise
         finally:
             self._running.discard(process)
-        printed, said = (
-            _content(f"{folder}/{one}").replace(os.fsencode(folder + "/"), b"")
-            for one in ("stdout", "stderr")
+        stdout, stderr = (
+            _content(f"{folder}/{name}").replace(os.fsencode(folder + "/"), b"")
+            for name in ("stdout", "stderr")
         )
         written = {
             write: _content(paths[write]) for write in job.writes if os.path.exists(paths[write])
         }
-        return Result(code, printed, said, written)
+        return Result(code, stdout, stderr, written)
 
 
 def _content(path: str) -> bytes:
@@ -123,25 +125,28 @@ def _content(path: str) -> bytes:
 
 
 def _limited(seconds: float) -> list[str]:
-    """The prefix that runs a command within the limits, or not at all. It disables core dumps, which
-    could contain passwords, and never raises an inherited limit. A shell sets them, because Python
-    would have to copy its whole process for that."""
+    """Returns the prefix that runs a command within the limits, or not at all.
+
+    It disables core dumps, which could contain passwords, and never raises an inherited limit. A shell sets
+    the limits, because Python would have to copy its whole process for that."""
     script = ""
-    for kind, option, unit, most in (
+    for kind, option, unit, maximum in (
         (resource.RLIMIT_CORE, "-c", 512, 0),
         (resource.RLIMIT_AS, "-v", 1024, MEMORY_MAX),
         (resource.RLIMIT_FSIZE, "-f", 512, SIZE_MAX),
         (resource.RLIMIT_CPU, "-t", 1, int(seconds) + 2),  # in case that hadoctor is killed
     ):
         inherited, _ = resource.getrlimit(kind)
-        limit = most if inherited == resource.RLIM_INFINITY else min(most, inherited)
+        limit = maximum if inherited == resource.RLIM_INFINITY else min(maximum, inherited)
         script += f"ulimit {option} {limit // unit} && "
     return ["/bin/sh", "-c", script + 'exec "$@"', "sh"]
 
 
 def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
-    """Like `process.wait(limit)`, which polls and so loses up to 50 ms in every run. The pipe to
-    its input breaks when it exits."""
+    """Waits for a process and returns its exit code.
+
+    `process.wait(limit)` polls, and so loses up to 50 ms in every run. This waits for the pipe to the input
+    of the process instead, which breaks when it exits."""
     assert process.stdin is not None
     until = time.monotonic() + limit
     with process.stdin:

@@ -8,10 +8,9 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from hashlib import shake_256
 
-# What is secret, and where it is in a text. Every output that hides secrets asks here.
-#
-# A secret is recognised by its name. No parser is used, because the line that a report shows is often
-# the one that cannot be parsed. This module is also sent to the nodes.
+# What is secret, and where it is in a text. Every output that hides secrets uses these functions.\n\nA
+# secret is recognised by its name. No parser is used, because the line that a report shows is often the one
+# that cannot be parsed. This module is also sent to the nodes.
 
 _CERTAIN = rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
 _NAME = _CERTAIN + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
@@ -30,7 +29,7 @@ _PIECE = 4096
 _REACH = 2048
 """How far the beginning of a statement or a tag is searched for."""
 _LETTERS = bytes(
-    one if one in b"abcdefghijklmnopqrstuvwxyz_.-" else 32 for one in bytes(range(256)).lower()
+    byte if byte in b"abcdefghijklmnopqrstuvwxyz_.-" else 32 for byte in bytes(range(256)).lower()
 )
 _QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
 _SECRET_WORD = rb"(?:" + _QUOTED + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
@@ -64,17 +63,17 @@ def _is_misspelt(end: bytes) -> bool:
     return False
 
 
-def _resembles(one: bytes, other: bytes, typos: int) -> bool:
-    if abs(len(one) - len(other)) > typos or len(set(other).difference(one)) > typos:
+def _resembles(word: bytes, other: bytes, typos: int) -> bool:
+    if abs(len(word) - len(other)) > typos or len(set(other).difference(word)) > typos:
         return False
-    while one and one[:1] == other[:1]:
-        one, other = one[1:], other[1:]
-    if one == other or not typos:
-        return one == other
-    rests = [(one[1:], other), (one, other[1:]), (one[1:], other[1:])]
-    if one[:2] == other[1::-1]:
-        rests.append((one[2:], other[2:]))
-    return any(_resembles(a, b, typos - 1) for a, b in rests)
+    while word and word[:1] == other[:1]:
+        word, other = word[1:], other[1:]
+    if word == other or not typos:
+        return word == other
+    rests = [(word[1:], other), (word, other[1:]), (word[1:], other[1:])]
+    if word[:2] == other[1::-1]:
+        rests.append((word[2:], other[2:]))
+    return any(_resembles(left, right, typos - 1) for left, right in rests)
 
 
 def is_secret(name: str, value: str) -> bool:
@@ -88,25 +87,29 @@ def mentioned(text: bytes) -> bool:
 
 
 def secrets(text: bytes) -> list[tuple[int, int]]:
-    """The start and end of all that people must not see, in order. In a damaged line, that is
+    """Returns the start and end of each secret in a text, in order. In a damaged line, a range covers
     everything that may belong to the secret."""
-    found: list[tuple[int, int]] = []
+    merged: list[tuple[int, int]] = []
     places = [*keys(text), *values(text, _damaged_value), *_by_position(text)]
     for start, end in sorted((*places, *_of_variables(text, places))):
-        if found and start <= found[-1][1]:
-            found[-1] = found[-1][0], max(end, found[-1][1])
+        if merged and start <= merged[-1][1]:
+            merged[-1] = merged[-1][0], max(end, merged[-1][1])
         elif start < end:
-            found.append((start, end))
-    return found
+            merged.append((start, end))
+    return merged
 
 
 def _by_position(text: bytes) -> Iterator[tuple[int, int]]:
-    """Passwords without a name before them: the option -p of pcs, the input of passwd, and a new
-    value in Pacemaker's log, where only the ID of the nvpair hints at its name."""
+    """Yields the places of passwords without a name before them: the option -p of pcs, the input of passwd,
+    and a new value in Pacemaker's log, where only the ID of the nvpair hints at its name."""
     if b"@value=" in text:
-        for one in re.finditer(rb"nvpair\[@id='([^'\n]{1,300})'\]:[^\n]{0,300}?@value=(.*)", text):
-            if is_secret_name(one[1].rpartition(b"-")[2]) or re.search(_CERTAIN, one[1].lower()):
-                yield one.span(2)
+        for change in re.finditer(
+            rb"nvpair\[@id='([^'\n]{1,300})'\]:[^\n]{0,300}?@value=(.*)", text
+        ):
+            if is_secret_name(change[1].rpartition(b"-")[2]) or re.search(
+                _CERTAIN, change[1].lower()
+            ):
+                yield change.span(2)
     if b"auth" in text:
         # In YAML, the options may be on further lines without a backslash.
         auth = rb"(?:host |cluster |local-) {0,9}auth\b%s(?:\r?\n[ \t]+-[up]%s)*" % (_REST, _REST)
@@ -118,37 +121,42 @@ def _by_position(text: bytes) -> Iterator[tuple[int, int]]:
         piped = rb"\b(?:echo|printf) ([^\n]{1,200}?) ?\| ?(?:(?:sudo|ssh) [^|\n]{0,60}?)?"
         program = rb"(?:/[a-z/]{1,12}/)?(?:ch)?passwd\b"
         for pattern in (piped + program, rb"passwd [^<\n]{0,60}<<< ?([^\r\n]+)"):
-            yield from (one.span(1) for one in re.finditer(pattern, text))
+            yield from (match.span(1) for match in re.finditer(pattern, text))
 
 
 def _of_variables(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
-    """The values of the variables that these secrets come from, in a script or a playbook."""
+    """Yields the places of the values of the variables that these secrets come from, in a script or a
+    playbook."""
     # `token` is usually corosync's timeout, and a variable for an API's token is named after it.
     waiting = [place for place in places if b"token" not in text[max(0, place[0] - 8) : place[0]]]
     if not waiting or (b"$" not in text and b"{{" not in text):
         return
     use = re.compile(rb"(?:\$\{?|\{\{ ?(?:item\.)?)([A-Za-z_]\w*)")
     assigned: dict[bytes, list[tuple[int, int]]] = {}
-    # The value in YAML is only looked at, as it may contain further assignments.
-    for one in re.finditer(rb"\b(\w+)(?:=(%s)|: +(?=([^\r\n]{1,200})))" % _SECRET_WORD, text):
-        assigned.setdefault(one[1], []).append(one.span(2) if one[2] else one.span(3))
+    # The value in YAML is matched by a lookahead, as it may contain further assignments.
+    for assignment in re.finditer(
+        rb"\b(\w+)(?:=(%s)|: +(?=([^\r\n]{1,200})))" % _SECRET_WORD, text
+    ):
+        assigned.setdefault(assignment[1], []).append(
+            assignment.span(2) if assignment[2] else assignment.span(3)
+        )
     while waiting and assigned:
         start, end = waiting.pop()
         # A blank ends the secret in `passwd={{ name }}`.
         end += 100 if text.endswith(b"{{", start, end) else 0
         for name in use.findall(text, start, end):
-            found = assigned.pop(name, [])
-            waiting += found
-            yield from found
+            spans = assigned.pop(name, [])
+            waiting += spans
+            yield from spans
 
 
 def masked(text: bytes) -> bytes:
-    """The text without its secrets. Positions and line numbers stay valid."""
+    """Returns the text without its secrets. Positions and line numbers stay valid."""
     return starred(text, secrets(text))
 
 
 def starred(text: bytes, places: Iterable[tuple[int, int]]) -> bytes:
-    """The text with a star for each byte at these places, except line ends."""
+    """Returns the text with a star for each byte at these places, except line ends."""
     result = bytearray(text)
     for start, end in places:
         result[start:end] = re.sub(rb"[^\r\n]", b"*", text[start:end])
@@ -156,16 +164,16 @@ def starred(text: bytes, places: Iterable[tuple[int, int]]) -> bytes:
 
 
 def keys(text: bytes) -> Iterator[tuple[int, int]]:
-    """The places of totem.key: in a corosync.conf, a comment, or the output of corosync-cmapctl."""
+    """Yields the places of totem.key: in a corosync.conf, a comment, or the output of corosync-cmapctl."""
     if b"key" in text:
         line = rb"(?m)(?:^|[{#\r])[ \t]*(?:totem\.)?key(?: \(str\) =|[ \t]*[:=])[ \t]*(\S[^\r\n]*)"
-        yield from (_stripped(one) for one in re.finditer(line, text))
+        yield from (_stripped(match) for match in re.finditer(line, text))
     if not _is_conf(text):
         return
     # The name is misspelt or has no colon, and the key may go on in the next line.
     name = rb"(?im)^[^a-z\n#]{0,20}(?:k[key]{1,3}|ek?y)(?![\w.-])[ \t:=]*"
     damaged = name + rb"([^\r\n]*(?:\r?\n[^\s:{}#]+\r?$)*)"
-    yield from (_stripped(one) for one in re.finditer(damaged, text))
+    yield from (_stripped(match) for match in re.finditer(damaged, text))
     # Nothing else in this file is such a long run of random characters.
     for run in re.finditer(rb"(?<![\w+/.-])(?:key)?([\w+][\w+/=]{64,})", text):
         if len(set(run[1])) >= 16 and re.search(rb"\d", run[1]):
@@ -183,28 +191,29 @@ def _stripped(match: re.Match[bytes]) -> tuple[int, int]:
 def values(
     text: bytes, value_after: Callable[[re.Match[bytes]], tuple[int, int]]
 ) -> Iterator[tuple[int, int]]:
-    """The places of the values that belong to secret names, and of passwords in URLs. `value_after`
+    """Yields the places of the values that belong to secret names, and of passwords in URLs. `value_after`
     finds the value of a name outside XML."""
     if b"@" in text:
         yield from (url.span(1) for url in re.finditer(rb"://[\w.%-]*:([^\s/@\"']+)@", text))
-    done, conf = 0, _is_conf(text)
+    position, conf = 0, _is_conf(text)
     for name in _names(text):
-        if name.start() < done or _is_timeout(name, conf) or _is_folder(name):
+        if name.start() < position or _is_timeout(name, conf) or _is_folder(name):
             continue
         for start, end in _xml_values(name) or [value_after(name)]:
             if start < end and text[start:end].strip(b"\"'") != b"lrm://":
-                done = max(done, end)
+                position = max(position, end)
                 yield start, end
 
 
 def _names(text: bytes) -> Iterator[re.Match[bytes]]:
-    """Most pieces of a large text have no such word, and their few different words show that fast."""
+    """Yields the words that may be the name of a secret. A large text is searched in chunks: most have no
+    such word, which the set of their words shows quickly."""
     word, at = re.compile(rb"[\w.-]+"), 0
     while at < len(text):
         last = word.match(text, at + _PIECE)
         end = last.end() if last else at + _PIECE
         if any(map(_is_suspect, set(text[at:end].translate(_LETTERS, b"0123456789").split()))):
-            yield from (one for one in word.finditer(text, at, end) if _is_suspect(one[0]))
+            yield from (match for match in word.finditer(text, at, end) if _is_suspect(match[0]))
         at = end
 
 
@@ -217,7 +226,8 @@ def _is_suspect(word: bytes) -> bool:
 
 
 def _is_timeout(name: re.Match[bytes], conf: bool) -> bool:
-    """corosync's `token` is a time, or in a template a tag."""
+    """Returns whether a name is harmless in its context, mainly corosync's `token`, whose value is a time
+    or a template tag."""
     if not name[0].lower().endswith(b"token"):
         return conf and not re.search(_CERTAIN, name[0].lower())
     number = rb"[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])|: ?(?:\{\{|<%=)"
@@ -227,12 +237,13 @@ def _is_timeout(name: re.Match[bytes], conf: bool) -> bool:
 
 
 def _is_folder(name: re.Match[bytes]) -> bool:
-    """In a line of sudo, PWD is the working directory."""
+    """Returns whether a name is the PWD in a log line of sudo, which is the working directory."""
     return bool(re.compile(rb"PWD=/[^;\n]{0,500}; USER=").match(name.string, name.start()))
 
 
 def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
-    """The value of the nvpair with this name, or all that may be its value if the tag is damaged."""
+    """Returns the place of the value of the nvpair with this name, or of all that may be its value if the
+    tag is damaged."""
     text, (start, end) = name.string, name.span()
     before = text[max(0, start - 12) : start]
     named = re.search(rb"(?:name(?:\W{1,5}|=&quot;)|(?<!id=)[\"'])\Z", before)
@@ -244,24 +255,27 @@ def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
     tag = re.compile(rb"<([\w:-]+)(?:" + _ATTRIBUTE + rb")+\s*/?>").match(text, opening)
     pair = tag is not None and tag[1].startswith(b"nv")
     if tag and tag.end() > end and not (pair and b"value" not in tag[0] and tag[0][-2:] != b"/>"):
-        found = list(re.compile(_ATTRIBUTE).finditer(text, opening, tag.end()))
-        own = [one[1] for one in found if one.start() < start < one.end()]
+        attributes = list(re.compile(_ATTRIBUTE).finditer(text, opening, tag.end()))
+        holder = [
+            attribute[1] for attribute in attributes if attribute.start() < start < attribute.end()
+        ]
         # In an nvpair, the names of the attributes may be misspelt as well.
         return [
-            (one.start(2) + 1, one.end(2) - 1)
-            for one in found
-            if (one[1] == b"value" and b"name" in own)
+            (attribute.start(2) + 1, attribute.end(2) - 1)
+            for attribute in attributes
+            if (attribute[1] == b"value" and b"name" in holder)
             or (
                 pair
-                and own not in ([], [b"value"], [b"id"])
-                and one[1] not in (b"id", b"id-ref", *own)
+                and holder not in ([], [b"value"], [b"id"])
+                and attribute[1] not in (b"id", b"id-ref", *holder)
             )
         ]
     return _in_damaged_tag(name, start - len(named[0]))
 
 
 def _in_damaged_tag(name: re.Match[bytes], label: int) -> list[tuple[int, int]]:
-    """`label`: where the attribute with the name begins."""
+    """Returns the places that may hold the value in a damaged nvpair. `label` is where the attribute with
+    the name begins."""
     text, near = name.string, max(0, name.start() - _REACH)
     begin = max(near, text.rfind(b"/>", near, label), text.rfind(b"<nvpair", near, label))
     if all(text.find(word, begin, name.end() + 200) < 0 for word in (b"nvpair", b"value=")):
@@ -274,7 +288,7 @@ def _in_damaged_tag(name: re.Match[bytes], label: int) -> list[tuple[int, int]]:
 
 
 def _statement(name: re.Match[bytes]) -> bytes:
-    """The text before a name in its line, with the lines that it continues."""
+    """Returns the text before a name in its line, with the lines that it continues."""
     before = name.string[max(0, name.start() - _REACH) : name.start()]
     return before.replace(b"\\\n", b" ").replace(b"\\\r\n", b" ").rpartition(b"\n")[2]
 
@@ -289,12 +303,12 @@ def _in_parameters(name: re.Match[bytes]) -> bool:
 
 
 def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
-    """What follows a name, up to where something else certainly begins."""
-    text, before, listed = name.string, _statement(name), _in_parameters(name)
+    """Returns the place of what follows a name, up to where something else certainly begins."""
+    text, before, in_params = name.string, _statement(name), _in_parameters(name)
     if is_secret_name(name[0]):
         at = _past(rb"[ \t]*=" if name[0][:2] != b"--" else rb"[ =]", text, name.end())
-        if at > name.end() and (listed or before.strip() or text[name.end()] == ord("=")):
-            return _assigned(text, at, before, listed)
+        if at > name.end() and (in_params or before.strip() or text[name.end()] == ord("=")):
+            return _assigned(text, at, before, in_params)
         # As in an INI or YAML file.
         at = _past(rb"[ \t]*[:=][ \t]*", text, name.end())
         if at > name.end() and not before.strip(b" \t#"):
@@ -305,27 +319,29 @@ def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
             return at, _past(rb"[^\r\n]*", text, at)
     # Among parameters, a name without '=' is a mistake, and the secret follows.
     outside = before.rstrip(b"\"'\\")
-    if not listed or not outside[-1:].isspace() or _open_quote(outside):
+    if not in_params or not outside[-1:].isspace() or _open_quote(outside):
         return 0, 0
     glued = re.match(_GLUED, name[0])
     if text[name.end() : name.end() + 1] == b"=" or not (glued or is_secret_name(name[0])):
         return 0, 0
     at = _past(_BLANKS, text, name.start() + glued.end() if glued else name.end())
-    return at, _words_end(text, at, listed)
+    return at, _words_end(text, at, in_params)
 
 
-def _assigned(text: bytes, at: int, before: bytes, listed: bool) -> tuple[int, int]:
+def _assigned(text: bytes, at: int, before: bytes, in_params: bool) -> tuple[int, int]:
     quote = _open_quote(before)
     if quote:
         end = _past(rb"(?:\\.|[^\n\\%s])+(?=%s(?![^\s/>,}]))" % (quote, quote), text, at)
         if end > at:
             following = _past(_BLANKS, text, end + 1)
-            more = listed and following > end + 1 and not re.compile(_NEXT).match(text, following)
-            return at, _words_end(text, following, listed) if more else end
+            more = (
+                in_params and following > end + 1 and not re.compile(_NEXT).match(text, following)
+            )
+            return at, _words_end(text, following, in_params) if more else end
     start = _past(_BLANKS, text, at)
     if start > at and re.compile(_NEXT).match(text, start):
         return 0, 0
-    return start, _words_end(text, start, listed)
+    return start, _words_end(text, start, in_params)
 
 
 def _open_quote(before: bytes) -> bytes:
@@ -334,7 +350,7 @@ def _open_quote(before: bytes) -> bytes:
 
 
 def _words_end(text: bytes, at: int, listed: bool) -> int:
-    """The end of a value. Among parameters, words without a name are a part of it."""
+    """Returns the end of a value. Among parameters (`listed`), words without a name are a part of it."""
     while True:
         end = _past(_SECRET_WORD, text, at)
         quote = text[end : end + 1]
@@ -350,15 +366,14 @@ def _words_end(text: bytes, at: int, listed: bool) -> int:
 
 
 def _past(pattern: bytes, text: bytes, at: int) -> int:
-    """The position after the pattern; `at` if it does not match there."""
-    found = re.compile(pattern).match(text, at)
-    return found.end() if found else at
+    """Returns the position after the pattern; `at` if it does not match there."""
+    match = re.compile(pattern).match(text, at)
+    return match.end() if match else at
 
 
-# Removes secrets from what leaves a node: its answers over ssh, and its saved facts.
-#
-# Unlike the texts that `secret.masked` prepares for people, these are still to be parsed and checked:
-# their syntax and positions stay valid, and different keys stay different.
+# Removes secrets from what leaves a node: its answers over ssh, and its saved facts.\n\nUnlike the texts
+# that `mask_secrets` prepares for people, these are still to be parsed and checked: their syntax and
+# positions stay valid, and different keys stay different.
 
 _MASKING_WORD = re.compile(rb"\"(?:[^\"\\\n]|\\.)*\"|'[^'\n]*'|[^\s\"<]+|\".*")
 _MOUNT_OPTION = re.compile(rb"[^\s,]+")
@@ -378,10 +393,9 @@ CUT_MIN = 80
 class Masks:
     """Finds secrets by their names, and the passwords of the given CIBs also by their values.
 
-    `vocabulary`: the words by which log messages are recognised. A password that is one of them, or
-    the name of a node or resource, is only masked next to its name: stars elsewhere would change
-    findings and give it away.
-    """
+    `vocabulary` has the words by which log messages are recognised. A password that is one of them, or the
+    name of a node or resource, is only masked next to its name: stars elsewhere would change findings and
+    give it away."""
 
     def __init__(self, cibs: Iterable[bytes], vocabulary: Iterable[bytes] = ()) -> None:
         known: set[bytes] = set()
@@ -390,25 +404,31 @@ class Masks:
             known.update(cib[start:end] for start, end in values(cib, lambda _: (0, 0)))
             public.update(re.findall(rb'\s(?:id|uname|type)="([^"]*)"', cib))
             public.update(re.findall(rb'"(?:cluster-name|username|login)" value="([^"]*)"', cib))
-        known = {one for one in known | set(map(_unescaped, known)) if len(one) > 3} - public
+        known = {
+            password for password in known | set(map(_unescaped, known)) if len(password) > 3
+        } - public
         self._in_messages = _any_of(known)
-        self._beginnings = tuple({one[:n] for one in known for n in range(4, min(len(one), 200))})
+        self._beginnings = tuple(
+            {password[:n] for password in known for n in range(4, min(len(password), 200))}
+        )
         # Outside messages, a simple word or a number is more likely to mean something else.
         simple = re.compile(rb".{,7}|[a-z]+|[\d.]+")
-        self._anywhere = _any_of({one for one in known if not simple.fullmatch(one)})
+        self._anywhere = _any_of({password for password in known if not simple.fullmatch(password)})
 
     def text(self, data: bytes, path: str = "") -> bytes:
-        """A file, or the output of a command."""
+        """Masks the secrets in a file, or in the output of a command."""
         data = _by_name(data, _MOUNT_OPTION if path == "/etc/fstab" else _MASKING_WORD)
-        data = _REASON.sub(lambda one: _with(one, 1, _hide(self._in_messages, one[1])), data)
+        data = _REASON.sub(
+            lambda reason: _with(reason, 1, _hide(self._in_messages, reason[1])), data
+        )
         return _hide(self._anywhere, data)
 
     def messages(self, data: bytes) -> bytes:
-        """A log, error messages or a command line."""
+        """Masks the secrets in a log, error messages or a command line."""
         return _by_name(_hide(self._in_messages, data), _MASKING_WORD)
 
     def line(self, text: str) -> str:
-        """The same for a line that is already decoded, and may have been cut within a password."""
+        """Masks the secrets in a line that is already decoded, and may have been cut within a password."""
         data = self.messages(text.encode("utf-8", "replace"))
         if len(data) >= CUT_MIN and data.endswith(self._beginnings):
             cut = max(len(beginning) for beginning in self._beginnings if data.endswith(beginning))
@@ -422,25 +442,25 @@ def _by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
         value = word.match(data, sign.end()) if sign and is_secret_name(name[0]) else None
         return value.span() if value else (0, 0)
 
-    masked, done = bytearray(data), 0
-    changes = (one.span(2) for one in _CHANGE.finditer(data) if is_secret_name(one[1]))
+    masked, position = bytearray(data), 0
+    changes = (change.span(2) for change in _CHANGE.finditer(data) if is_secret_name(change[1]))
     for start, end in (*values(data, value_after), *changes):
         masked[start:end] = _stars(data[start:end])
     for start, end in sorted(keys(data), key=lambda place: (place[0], -place[1])):
-        if start >= done:
-            masked[start:end], done = _stand_in(data[start:end]), end
+        if start >= position:
+            masked[start:end], position = _stand_in(data[start:end]), end
     return bytes(masked)
 
 
 def _stand_in(key: bytes) -> bytes:
-    """A text of the same length and syntax, equal for equal keys."""
+    """Returns a replacement for a key, with the same length and syntax, and equal for equal keys."""
     if len(key) >= KEY_MIN and len(set(key)) >= 16:
-        made = bytearray(shake_256(key).hexdigest(len(key))[: len(key)], "ascii")
+        replacement = bytearray(shake_256(key).hexdigest(len(key))[: len(key)], "ascii")
     else:
-        made = bytearray(b"*" * len(key))
+        replacement = bytearray(b"*" * len(key))
     for kept in _KEY_SYNTAX.finditer(key):
-        made[kept.start()] = key[kept.start()]
-    return bytes(made)
+        replacement[kept.start()] = key[kept.start()]
+    return bytes(replacement)
 
 
 def _unquoted(value: bytes) -> bytes:
@@ -460,7 +480,7 @@ def _unescaped(value: bytes) -> bytes:
 def _stars(value: bytes) -> bytes:
     inner = _unquoted(value)
     quote = value[:1] if inner != value else b""
-    return quote + _GARBLED.sub(lambda one: one[1] or b"*", inner) + quote
+    return quote + _GARBLED.sub(lambda match: match[1] or b"*", inner) + quote
 
 
 def _with(match: re.Match[bytes], last_group: int, new: bytes) -> bytes:
@@ -468,7 +488,8 @@ def _with(match: re.Match[bytes], last_group: int, new: bytes) -> bytes:
 
 
 def _any_of(texts: set[bytes]) -> re.Pattern[bytes] | None:
-    """Short values only count as whole words; longer ones also in `-Psecret`."""
+    """Returns a pattern for any of these texts. Short ones only match as whole words; longer ones also in
+    `-Psecret`."""
     forms = [
         re.escape(text) if len(text) > 7 else rb"(?<!\w)" + re.escape(text) + rb"(?!\w)"
         for text in sorted(texts, key=len, reverse=True)
@@ -477,4 +498,4 @@ def _any_of(texts: set[bytes]) -> re.Pattern[bytes] | None:
 
 
 def _hide(known: re.Pattern[bytes] | None, data: bytes) -> bytes:
-    return known.sub(lambda one: b"*" * len(one[0]), data) if known else data
+    return known.sub(lambda match: b"*" * len(match[0]), data) if known else data

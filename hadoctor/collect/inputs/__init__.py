@@ -1,12 +1,11 @@
 """Reads what the user passes, and turns it into facts.
 
-* `files` is the entry point for files and standard input. `search` reads a folder: `folders` chooses
-  its files, `counting` says whose findings count, and `guesses` what is only assumed about them.
-* `reading` gets the bytes, `packed` (with `archive` and `compression`) unpacks them, and `limits` refuses
-  too much.
-* `language` has the table of notations and identifies an input; `foreign` recognises wrong inputs.
+* `files` is the entry point for files, folders and standard input.
+* `folders` chooses the files in a folder, and `heuristics` says what is only assumed about them.
+* `language` reads an input and identifies its notation; `foreign` recognises wrong inputs.
+* `archive` unpacks archives and compressed files.
 * `restore` and `altered` undo what copying has done to a text.
-* `templates` reads a text with placeholders, unless it is one of the node's `own_files`.
-* `corosync`, `cib` and `sbd` give the facts of a configuration; `companions` finds the files next to it.
-* `snapshot` is everything known about one node, `saved` a node as a file, `installed` its releases.
-"""
+* `embedded` extracts configurations from scripts, documents and playbooks.
+* `templates` reads a text with placeholders.
+* `configuration` reads a text in a known notation, using `corosync` or `pacemaker`.
+* `snapshot` holds everything known about one node, and saves and loads it."""

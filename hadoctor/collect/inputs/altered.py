@@ -1,5 +1,5 @@
-"""Facts from a text that was altered on its way: one finding names the cause, and the rules check
-what was meant."""
+"""Facts from a text that was altered by copying or editing: one finding names the alteration, and the rules
+check the restored text."""
 
 from __future__ import annotations
 
@@ -29,7 +29,8 @@ _BY_HAND = {
     *(Alteration.GREP, Alteration.DIFF, Alteration.QUOTED, Alteration.HOST, Alteration.HOSTS),
     *(Alteration.HTML, Alteration.FENCE, Alteration.SURROUNDED),
 }
-"""Lines may be missing from such a text, or a fix would delete what somebody wrote around it."""
+"""The alterations that get no automatic fix: lines may be missing from the text, or a fix would delete what
+somebody wrote around it."""
 _TITLES = {
     Alteration.UTF16: "save it as UTF-8 (iconv -f UTF-16 -t UTF-8)",
     Alteration.UTF32: "save it as UTF-8 (iconv -f UTF-32 -t UTF-8)",
@@ -38,7 +39,8 @@ _TITLES = {
 
 
 def rejected(source: Source, target: Target) -> bool:
-    """Returns whether corosync rejects a text for its form. If not, the text is judged as it is."""
+    """Returns whether corosync rejects a text because of its syntax. If not, the text is checked as it
+    is."""
     file = CorosyncFile(parse(source, target), target)
     return (
         any(problem.refused for problem in file.document.problems)
@@ -50,24 +52,26 @@ def rejected(source: Source, target: Target) -> bool:
 def with_cause(
     subject: Subject, file: Source, alterations: tuple[Alteration, ...], characters: str = ""
 ) -> Subject:
-    """`subject` was read from the restored text of `file`, so the only edit that fits the file is
-    the one that restores it. `characters`: the look-alikes that were replaced."""
+    """Returns `subject` with a finding that says how `file` was altered.
+
+    `subject` was read from the restored text, so the only edit that fits the file is the one that restores
+    it. `characters` names the look-alike characters that were replaced."""
     assert subject.source is not None
     kind, text = subject.input.kind, subject.source
-    harmful = [one for one in dict.fromkeys(alterations) if one.harms(kind)]
+    harmful = [alteration for alteration in dict.fromkeys(alterations) if alteration.harms(kind)]
     if not harmful and not characters:
         return subject._replace(allows=never)
     if _BY_HAND.intersection(harmful) or subject.allows is not None:
         fix = guided("use the original file, or restore its plain text")
-    elif doubt := _doubt(file, text, harmful, characters):
-        fix = guided(doubt)
+    elif advice := _doubt(file, text, harmful, characters):
+        fix = guided(advice)
     else:
         title = _TITLES.get(harmful[0]) if len(harmful) == 1 else None
         edit = Edit(file.whole, text.data.decode("latin-1").lstrip("\r\n"))
         fix = Fix(title or "restore the plain text", (edit,))
     why = _WHY.get(kind) or f"{NOTATIONS[kind].rejects} the whole file"
     finding = Finding(
-        "; ".join(filter(None, (*(one.value for one in harmful), characters))),
+        "; ".join(filter(None, (*(alteration.value for alteration in harmful), characters))),
         _first_difference(file, text, shown=Alteration.PROMPT in harmful[:1]),
         why=f"{why}; the other findings are about the restored text",
         # How much Pacemaker reads of invalid XML depends on its release.
@@ -75,10 +79,10 @@ def with_cause(
         severity=Severity.ERROR,
         fix=fix,
     )
-    around = _AROUND.issuperset(harmful) and not characters
+    only_surrounded = _AROUND.issuperset(harmful) and not characters
     fact = subject.facts.get(PacemakerFile)
     known: dict[type, object] = (
-        {AlteredConf: AlteredConf("lines" if around else "bytes", finding)}
+        {AlteredConf: AlteredConf("lines" if only_surrounded else "bytes", finding)}
         if isinstance(fact, Unknown)
         else {PacemakerFile: fact._replace(altered=finding)}
     )
@@ -90,7 +94,7 @@ def with_cause(
 
 
 def _doubt(file: Source, text: Source, harmful: list[Alteration], characters: str) -> str:
-    """What to do by hand if the restored text is only a guess; empty if it is certain."""
+    """Returns what to do by hand if the restored text may be wrong; empty if it is certain."""
     if Alteration.VISIBLE_ENDS in harmful and b"M-" in file.data:
         return "use the original file: cat -A has rewritten characters that are not ASCII"
     if not characters:
@@ -109,15 +113,21 @@ def _doubt(file: Source, text: Source, harmful: list[Alteration], characters: st
 
 
 def _first_difference(file: Source, text: Source, *, shown: bool) -> Span:
-    """`shown`: point into the file itself, where secrets can be masked only if its lines are plain."""
+    """Returns the first place where the restored `text` differs from `file`.
+
+    With `shown`, the place is in the file itself, where secrets can be masked only if its lines are plain.
+    Otherwise it is in the restored text."""
     pairs = enumerate(zip(file.data, text.data, strict=False))
-    at = next((n for n, (a, b) in pairs if a != b), min(len(file.data), len(text.data)))
+    at = next(
+        (offset for offset, (old, new) in pairs if old != new), min(len(file.data), len(text.data))
+    )
     return (file if shown else text).span(at, at)
 
 
 def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes, str]:
-    """The text with plain characters in its syntax, and the names of those that were replaced.
-    Unchanged if the real program does not mind them."""
+    """Returns the text with ASCII characters in its syntax, and the names of the look-alikes replaced.
+
+    The text is unchanged if the real program accepts them."""
     text, typeset = data.decode("latin-1"), Typeset()
     if kind == CONF:
         return typeset.corosync(text).encode("latin-1"), typeset.cause
@@ -125,17 +135,18 @@ def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes
         plain = data if _is_well_formed(data) else typeset.xml(text).encode("latin-1")
         return plain, typeset.cause
     # A soft hyphen is either a hyphen or nothing: take what makes more sense to the shell.
-    readings = [typeset.crm(text).encode("latin-1")]
+    candidates = [typeset.crm(text).encode("latin-1")]
     if not typeset.cause:
         return data, ""
     if SOFT_HYPHEN in text:
-        readings.append(Typeset("").crm(text).encode("latin-1"))
-    best = min((data, *readings), key=lambda one: _errors(one, targets))
+        candidates.append(Typeset("").crm(text).encode("latin-1"))
+    best = min((data, *candidates), key=lambda candidate: _errors(candidate, targets))
     return best, "" if best is data else typeset.cause
 
 
 def _is_well_formed(data: bytes) -> bool:
-    """With a DOCTYPE, which may define anything, the text is left to our own parser."""
+    """Returns whether the text is well-formed XML. A text with a DOCTYPE, which may define anything, counts
+    as well-formed and is left to our own parser."""
     from pyexpat import ExpatError, ParserCreate
 
     try:
@@ -145,6 +156,7 @@ def _is_well_formed(data: bytes) -> bool:
 
 
 def _errors(data: bytes, targets: Targets) -> int:
+    """Returns how many errors the crm shell would report, not counting references to undefined ids."""
     from hadoctor.model.crm.load import load
 
     try:

@@ -1,4 +1,5 @@
-"""Reads untrusted tar and zip archives in one pass. Nothing is written, and no link is followed."""
+"""Reads untrusted compressed files and tar and zip archives in one pass. Nothing is written, and no link is
+followed."""
 
 from __future__ import annotations
 
@@ -27,7 +28,7 @@ DECOMPRESSORS: dict[bytes, Callable[[], Any]] = {
     rb"BZh[1-9](?:1AY&SY|\x17rE8P)": bz2.BZ2Decompressor,
     rb"\xfd7zXZ\x00": lambda: lzma.LZMADecompressor(memlimit=XZ_MEMORY),
 }
-"""By the first bytes of the data."""
+"""The decompressor for each format, by a pattern for the first bytes of the data."""
 MAGIC_MAX = 10
 
 
@@ -36,7 +37,7 @@ class UnpackError(Exception):
 
 
 class TruncatedError(UnpackError):
-    """What was read before is valid."""
+    """The data ends too early. Everything read before this error is valid."""
 
     def __init__(self) -> None:
         super().__init__("the file is truncated: copy or download it again")
@@ -47,7 +48,8 @@ def is_compressed(head: bytes) -> bool:
 
 
 def decompress(data: bytes, limit: int) -> bytes:
-    """The content of a gzip, bzip2 or xz file; other data stays as it is."""
+    """Returns the content of a gzip, bzip2 or xz file, up to `limit` bytes. Other data is returned as it
+    is."""
     content = io.BytesIO()
     for chunk in decompressed(chunks(io.BytesIO(data).read)):
         if content.tell() + len(chunk) > limit:
@@ -61,14 +63,16 @@ def chunks(read: Callable[[int], bytes]) -> Iterator[bytes]:
 
 
 def decompressed(source: Iterator[bytes]) -> Iterator[bytes]:
-    """Like `decompress`, in small pieces and without a limit."""
+    """Yields the decompressed data in small chunks, without a size limit. Other data passes through."""
     data = next(source, b"")
     if not is_compressed(data):
         yield from chain((data,), source)
         return
     # Parallel compressors write several streams in a row.
-    while new := next((n for magic, n in DECOMPRESSORS.items() if re.match(magic, data)), None):
-        decompressor = new()
+    while factory := next(
+        (create for magic, create in DECOMPRESSORS.items() if re.match(magic, data)), None
+    ):
+        decompressor = factory()
         yield from _stream(decompressor, data, source)
         data = decompressor.unused_data
         if len(data) < MAGIC_MAX:
@@ -93,16 +97,19 @@ PACKED_MAX = 4096 * MIB
 UNPACKED_MAX = 32768 * MIB
 UNPACKED_FREE = 512 * MIB
 RATIO_MAX = 200
-"""Beyond UNPACKED_FREE, an archive may grow by this factor. Logs reach about 50."""
+"""An archive may unpack to UNPACKED_ALLOWANCE plus this multiple of its size. Logs reach about 50."""
 ENTRIES_MAX = 1_000_000
 HEADER_MAX = 16 * 1024
-"""Of one entry, with its long names and attributes, which tarfile keeps in memory."""
+"""The maximum size of an entry's header with its long names and attributes, which tarfile keeps in
+memory."""
 ZIP_INDEX_MAX = 32 * MIB
 ZIP = b"PK\x03\x04"
 SUFFIXES = (".tar", ".tar.gz", ".tar.bz2", ".tar.xz", ".tgz", ".tbz", ".tbz2", ".txz")
 
 
 class Entry(NamedTuple):
+    """A file, folder or link in an archive."""
+
     name: str
     """Relative, without `.` and `..`."""
     kind: str
@@ -111,7 +118,7 @@ class Entry(NamedTuple):
     content: Iterator[bytes]
     """Valid until the next entry is taken."""
     target: str = ""
-    """Of a link, unchecked: never pass it to the file system."""
+    """The target of a link. It is not validated: never pass it to the file system."""
     mode: int = 0
     owner: str = ""
     """Empty if mode and owner were not recorded."""
@@ -147,7 +154,8 @@ class Budget:
 
 
 def is_archive(head: bytes) -> bool:
-    """`head`: at least the first MiB of a file, as bzip2 only decompresses whole blocks."""
+    """Returns whether a file is a tar or zip archive. `head` must be at least its first MiB, as bzip2 only
+    decompresses whole blocks."""
     try:
         start = next(decompressed(iter((head,))), b"")
     except UnpackError:
@@ -156,14 +164,16 @@ def is_archive(head: bytes) -> bool:
 
 
 def entries(file: IO[bytes], budget: Budget) -> Iterator[Entry]:
-    """Leaves out devices, pipes, and names that lead outside the archive."""
+    """Yields the entries of a tar or zip archive, except devices, pipes, and names that point outside
+    it."""
     zipped = file.read(len(ZIP)) == ZIP
     file.seek(0)
     return _zip_entries(file, budget) if zipped else tar_entries(chunks(file.read), budget)
 
 
 def tar_entries(source: Iterator[bytes], budget: Budget) -> Iterator[Entry]:
-    """Like `entries`, for a stream, such as the content of another entry."""
+    """Yields the entries of a tar archive that is read as a stream, such as the content of another
+    entry."""
     stream = _Forward(decompressed(source))
     with (
         _damage(),
@@ -171,7 +181,7 @@ def tar_entries(source: Iterator[bytes], budget: Budget) -> Iterator[Entry]:
     ):
         while info := tar.next():
             budget.admit(info.size if info.size < 0 else tar.offset - info.offset)
-            # tarfile would collect both until the end.
+            # tarfile would accumulate its members and the PAX headers until the end of the archive.
             cast("Any", tar).members.clear()
             tar.pax_headers = {}
             name, kind = inside(info.name), _kind(info)
@@ -188,23 +198,24 @@ def tar_entries(source: Iterator[bytes], budget: Budget) -> Iterator[Entry]:
 
 
 def in_folder(top: str) -> Iterator[Entry]:
-    """Without owners and modes, as unpacking may have changed them."""
+    """Yields the entries of an unpacked archive, without owners and modes: unpacking may have changed
+    them."""
     todo, budget = [""], Budget(0)
     while todo:
         folder = todo.pop()
         with os.scandir(os.path.join(top, folder)) as listing:
-            for one in listing:
+            for child in listing:
                 budget.admit(0)
-                name, found = folder + one.name, one.stat(follow_symlinks=False)
-                if stat.S_ISLNK(found.st_mode):
-                    yield Entry(name, "link", 0, iter(()), os.readlink(one))
-                elif not os.access(one, os.R_OK):
+                name, status = folder + child.name, child.stat(follow_symlinks=False)
+                if stat.S_ISLNK(status.st_mode):
+                    yield Entry(name, "link", 0, iter(()), os.readlink(child))
+                elif not os.access(child, os.R_OK):
                     continue
-                elif stat.S_ISDIR(found.st_mode):
+                elif stat.S_ISDIR(status.st_mode):
                     todo.append(f"{name}/")
-                elif stat.S_ISREG(found.st_mode):
-                    content = _content(one.path) if found.st_size else iter(())
-                    yield Entry(name, "file", found.st_size, content, modified=found.st_mtime)
+                elif stat.S_ISREG(status.st_mode):
+                    content = _content(child.path) if status.st_size else iter(())
+                    yield Entry(name, "file", status.st_size, content, modified=status.st_mtime)
 
 
 def _content(path: str) -> Iterator[bytes]:
@@ -213,7 +224,7 @@ def _content(path: str) -> Iterator[bytes]:
 
 
 def inside(name: str) -> str:
-    """The normal form of a name in an archive; empty if it leads outside."""
+    """Returns the normalised name of an entry; empty if it points outside the archive."""
     parts = [part for part in name.split("/") if part not in ("", ".")]
     return "" if ".." in parts else "/".join(parts)
 
@@ -227,6 +238,7 @@ def _kind(info: tarfile.TarInfo) -> str:
 
 @contextmanager
 def _damage() -> Iterator[None]:
+    """Turns the errors that a damaged archive causes into UnpackError."""
     try:
         yield
     except (
@@ -237,7 +249,8 @@ def _damage() -> Iterator[None]:
 
 
 class _Header(tarfile.TarInfo):
-    """tarfile would mistake an invalid header for the end, and silently drop the rest."""
+    """A tar header that raises an error if it is invalid. tarfile would mistake it for the end of the
+    archive, and silently drop the rest."""
 
     @classmethod
     def fromtarfile(cls, tar: tarfile.TarFile) -> _Header:
@@ -248,7 +261,8 @@ class _Header(tarfile.TarInfo):
 
 
 class _Forward:
-    """The file that tarfile reads headers from. It cannot go back, so no archive can loop."""
+    """The file that tarfile reads headers from. It cannot seek backwards, so no archive can cause a
+    loop."""
 
     def __init__(self, source: Iterator[bytes]) -> None:
         self._source = source
@@ -285,7 +299,8 @@ class _Forward:
 
 
 class _SmallReads:
-    """zipfile reads the whole index at once, and needs ten times its size in memory."""
+    """A file that limits the size of each read. zipfile reads the whole index at once, and needs ten times
+    its size in memory."""
 
     def __init__(self, file: IO[bytes]) -> None:
         self._file = file
@@ -327,7 +342,8 @@ _BACKUP_ENTRIES = 100
 
 
 def unpack(data: bytes, limit: int) -> bytes | dict[str, bytes] | str:
-    """The content of a compressed file, the configurations of a backup by name, or why not."""
+    """Returns the content of a compressed file, the configurations of a backup by name, or the reason why
+    the data cannot be unpacked."""
     try:
         if is_archive(data[:MIB]):
             return _backup(data, limit) or ARCHIVE
@@ -337,13 +353,16 @@ def unpack(data: bytes, limit: int) -> bytes | dict[str, bytes] | str:
 
 
 def _backup(data: bytes, limit: int) -> dict[str, bytes]:
-    """A backup has its files at the top; a support bundle has them in a folder, and is not read on."""
-    found = {}
+    """Returns the configurations in a pcs backup by name; empty for any other archive.
+
+    A backup has its files at the top level. A support bundle has them in a folder, so reading stops at the
+    first such entry."""
+    contents = {}
     for entry in islice(entries(io.BytesIO(data), Budget(len(data))), _BACKUP_ENTRIES):
         if "/" in entry.name and not entry.name.startswith("uidgid.d/"):
             return {}
         if entry.kind == "file" and entry.name in _CONFIGURATIONS:
             if entry.size > limit:
                 raise UnpackError(f"{entry.name} in it is larger than {limit // MIB} MiB")
-            found[entry.name] = b"".join(entry.content)
-    return found
+            contents[entry.name] = b"".join(entry.content)
+    return contents

@@ -25,79 +25,88 @@ from hadoctor.util.secrets import mentioned
 
 
 def configuration(
-    name: str, found: Recognised, targets: Targets, beside: str | None
+    name: str, recognised: Recognised, targets: Targets, beside: str | None
 ) -> Subject | Input:
-    if found.kind not in NOTATIONS:
-        return Input(name, found.kind or "unknown", found.why or "not a single configuration")
-    typeset = may_be_typeset(found) and not embedded.has_markup(Source(name, found.data))
-    if found.alterations or typeset:
-        subject = _restored(name, found, targets, beside)
+    """Returns the subject for a recognised text, or an Input with the reason why it cannot be checked.
+    `beside` is the folder with the other files that belong to it."""
+    if recognised.kind not in NOTATIONS:
+        return Input(
+            name, recognised.kind or "unknown", recognised.why or "not a single configuration"
+        )
+    typeset = may_be_typeset(recognised) and not embedded.has_markup(Source(name, recognised.data))
+    if recognised.alterations or typeset:
+        subject = _restored(name, recognised, targets, beside)
     else:
-        subject = _subject(Source(name, found.data), found.kind, targets, beside)
+        subject = _subject(Source(name, recognised.data), recognised.kind, targets, beside)
     if isinstance(subject, Input) or subject.source is None:
         return subject
     # The reader of crm text drops colour codes wherever they are.
-    shifted = subject.read is None and subject.source.file.data != found.data
-    return subject._replace(allows=never) if shifted or found.compressed else subject
+    shifted = subject.read is None and subject.source.file.data != recognised.data
+    return subject._replace(allows=never) if shifted or recognised.compressed else subject
 
 
 def _restored(
-    name: str, found: Recognised, targets: Targets, beside: str | None
+    name: str, recognised: Recognised, targets: Targets, beside: str | None
 ) -> Subject | Input:
+    """Reads a text that was altered by copying, after restoring it."""
     from hadoctor.collect.inputs import altered
 
-    file, data, characters = Source(name, found.data), found.restored, ""
-    if found.kind == CONF:
-        if why := too_large(CONF, found.data):
+    file, data, characters = Source(name, recognised.data), recognised.restored, ""
+    if recognised.kind == CONF:
+        if why := too_large(CONF, recognised.data):
             return Input(name, CONF, why)
         if not altered.rejected(file, targets.corosync):
             return _subject(file, CONF, targets, beside)
     if not data.isascii():
-        data, characters = altered.without_look_alikes(data, found.kind, targets)
-    subject = _subject(Source(name, data), found.kind, targets, beside)
-    if isinstance(subject, Input) or data == found.data:
+        data, characters = altered.without_look_alikes(data, recognised.kind, targets)
+    subject = _subject(Source(name, data), recognised.kind, targets, beside)
+    if isinstance(subject, Input) or data == recognised.data:
         return subject
     template = subject.facts.get(Template)
-    if isinstance(template, Template) and (template.rendered or found.kind == CONF):
+    if isinstance(template, Template) and (template.rendered or recognised.kind == CONF):
         # Tags may look like alterations, and placeholders are the first thing to fix.
         return subject
-    return altered.with_cause(subject, file, found.alterations, characters)
+    return altered.with_cause(subject, file, recognised.alterations, characters)
 
 
 def _subject(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
-    """The first configuration in a text, with the others as its parts."""
+    """Returns the first configuration in a text, with the others as its parts."""
     try:
         parts = embedded.parts_or_whole(source, kind)
     except TooLargeError as error:
         return Input(source.name, kind, str(error))
-    found = [_within_file(part, targets, beside) for part in parts]
-    first, *others = [one for one in with_parts(found) if isinstance(one, Subject)] or found
+    subjects = [_within_file(part, targets, beside) for part in parts]
+    first, *others = [
+        subject for subject in with_parts(subjects) if isinstance(subject, Subject)
+    ] or subjects
     if isinstance(first, Input):
         return first
     template = first.facts.get(Template)
-    unread = isinstance(template, Template) and not template.readings and template.answer
-    if isinstance(unread, Unchecked) and not others:
-        return first.input._replace(error=unread.why)
-    return first._replace(parts=tuple(one for one in others if isinstance(one, Subject)))
+    answer = isinstance(template, Template) and not template.readings and template.answer
+    if isinstance(answer, Unchecked) and not others:
+        return first.input._replace(error=answer.why)
+    return first._replace(parts=tuple(other for other in others if isinstance(other, Subject)))
 
 
 def _within_file(part: Part, targets: Targets, beside: str | None) -> Subject | Input:
-    """A part, with what the text around it says about it."""
-    found = _part(part.source, part.kind, targets, None if part.example else beside)
-    if isinstance(found, Input) or not (part.keeps or part.example or part.remarks):
-        return found
+    """Reads one configuration in a file, and adds the remarks and the filter from the text around it."""
+    subject = _part(part.source, part.kind, targets, None if part.example else beside)
+    if isinstance(subject, Input) or not (part.keeps or part.example or part.remarks):
+        return subject
     if part.example and part.kind != CONF:
         from hadoctor.collect.inputs.pacemaker import as_partial
 
-        found = as_partial(found)
+        subject = as_partial(subject)
     first, *others = (
-        one._replace(keeps=one.keeps or part.keeps, example=part.example)
-        for one in (found, *found.parts)
+        member._replace(keeps=member.keeps or part.keeps, example=part.example)
+        for member in (subject, *subject.parts)
     )
     return first._replace(parts=tuple(others), remarks=(*first.remarks, *part.remarks))
 
 
 def _part(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
+    """Reads one configuration, as a template if it has placeholders."""
+
     def read(text: Source) -> Subject | Input:
         return _read(text, kind, targets, beside)
 
@@ -132,22 +141,22 @@ def _read(source: Source, kind: str, targets: Targets, beside: str | None) -> Su
     return subject if beside is None else _with_place(subject, beside)
 
 
-def _with_place(found: Subject | Input, folder: str) -> Subject | Input:
-    """A Pacemaker configuration with the SBD settings next to it and its own location."""
+def _with_place(subject: Subject | Input, folder: str) -> Subject | Input:
+    """Returns a Pacemaker subject with the facts that depend on its folder, such as the SBD settings."""
     from hadoctor.collect.inputs import corosync
 
-    if isinstance(found, Input):
-        return found
-    if found.input.kind == PCS:
+    if isinstance(subject, Input):
+        return subject
+    if subject.input.kind == PCS:
         from hadoctor.collect.inputs.pacemaker import among_others
 
-        found = among_others(found, folder)
+        subject = among_others(subject, folder)
     known = corosync.sbd_beside(folder)
-    if found.source is not None and mentioned(found.source.data):
+    if subject.source is not None and mentioned(subject.source.data):
         from hadoctor.collect.inputs.corosync import exposed
         from hadoctor.facts.kinds import SecretsFile
 
-        path = os.path.join(folder, os.path.basename(found.source.name))
+        path = os.path.join(folder, os.path.basename(subject.source.name))
         known[SecretsFile] = SecretsFile(not os.path.islink(path) and exposed(path))
     apart = any(os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATES))
-    return found._replace(facts=found.facts.merged(Facts(known)), beside=folder, apart=apart)
+    return subject._replace(facts=subject.facts.merged(Facts(known)), beside=folder, apart=apart)

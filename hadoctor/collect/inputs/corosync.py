@@ -30,11 +30,12 @@ ABSENT = {
 }
 """The reason to give when there is no such file next to a configuration."""
 _OF_DEFAULTS = ("COR024", "NET008", "TOT015")
-"""Advice against what pcs does by itself: no node names in 0.9, names as addresses, one link."""
+"""The rules that advise against the defaults of pcs: no node names (0.9), names as addresses, one link."""
 
 
 def subject(source: Source, target: Target, beside: str | None = None) -> Subject:
-    """`beside`: the folder with the other files that belong to it."""
+    """Returns the facts of a corosync.conf. `beside` is the folder with the other files that belong to
+    it."""
     document = parse(source, target)
     known: dict[type, object] = {**ABSENT, CorosyncFile: CorosyncFile(document, target)}
     if document.nesting_sure:
@@ -53,21 +54,23 @@ def subject(source: Source, target: Target, beside: str | None = None) -> Subjec
 
 
 def written_by_pcs(source: Source, targets: Targets, *, corosync_2: bool) -> Subject:
-    """The form of `pcs cluster setup` tells which corosync the file is for."""
+    """Returns the subject for the corosync.conf that `pcs cluster setup` would write. The syntax of that
+    command tells which corosync release the file is for."""
     target = targets.corosync
     if target.before("3") != corosync_2:
         target = COROSYNC_2 if corosync_2 else DEFAULT
-    found = subject(source, target)
-    return found._replace(targets=targets._replace(corosync=target), keeps=_is_about_the_commands)
+    conf = subject(source, target)
+    return conf._replace(targets=targets._replace(corosync=target), keeps=_is_about_the_commands)
 
 
 def changed_by_pcs(source: Source, targets: Targets) -> Subject:
-    """Some settings of a file that exists on the nodes. Corosync 3 knows all that pcs can change."""
+    """Returns the subject for the settings that pcs commands change in an existing corosync.conf. It is
+    checked against corosync 3, which supports everything that pcs can change."""
 
     def keeps(code: str, finding: Finding) -> bool:
         # The warning of QUO015 is about a setting that the file may have.
-        of_device = code == "QUO015" and finding.severity != Severity.WARNING
-        return of_device or holds_in_excerpt(code, finding)
+        about_device = code == "QUO015" and finding.severity != Severity.WARNING
+        return about_device or holds_in_excerpt(code, finding)
 
     return written_by_pcs(source, targets, corosync_2=False)._replace(excerpt=True, keeps=keeps)
 
@@ -77,10 +80,11 @@ def _is_about_the_commands(code: str, _finding: Finding) -> bool:
 
 
 def uidgid(source: Source, target: Target) -> Subject:
+    """Returns the facts of a file in uidgid.d."""
     document = parse(source, target)
     beside = (AuthkeyFile, DefaultsFile, Hosts, Interfaces, ServiceFiles)
-    foreign = frozenset((Corosync, CorosyncFile, AlteredConf, Template, *beside))
-    facts = Facts({UidgidFile: UidgidFile(document)}, foreign)
+    inapplicable = frozenset((Corosync, CorosyncFile, AlteredConf, Template, *beside))
+    facts = Facts({UidgidFile: UidgidFile(document)}, inapplicable)
     return Subject(Input(source.name, "uidgid.d"), facts, remarks=of_document(document))
 
 
@@ -89,6 +93,7 @@ def uidgid(source: Source, target: Target) -> Subject:
 
 
 def companions_beside(folder: str, target: Target) -> dict[type, object]:
+    """Returns the facts of the files that belong to the corosync.conf in `folder`, by type."""
     known: dict[type, object] = {}
     key = os.path.join(folder, "authkey")
     if os.path.isfile(key):
@@ -136,7 +141,7 @@ SEALS = (
 
 
 def _authkey(path: str) -> AuthkeyFile:
-    """Its first bytes show whether it is encrypted; they are not kept."""
+    """Returns the facts of a key file. Its first bytes show whether it is encrypted; they are not kept."""
 
     try:
         size = os.path.getsize(path)
@@ -158,7 +163,7 @@ def _interfaces(path: str) -> Interfaces | Unknown:
 
 
 def _hosts(folder: str) -> Hosts | None:
-    """`hosts` next to the file, or in the folder above if that is an (unpacked) /etc."""
+    """Reads `hosts` in this folder, or in the folder above if that is an (unpacked) /etc."""
     places = [os.path.join(folder, "hosts")]
     if os.path.basename(folder) == "corosync":
         places.append(os.path.join(os.path.dirname(folder), "hosts"))
@@ -178,8 +183,7 @@ def _here() -> str:
         return ""
 
 
-# The SBD settings next to a configuration. In a module of its own because a Pacemaker
-# configuration needs no other neighbouring file.
+# The SBD settings, which are also read next to a Pacemaker configuration.
 
 SETTINGS = ("default", "sysconfig")
 """The folders of `Distribution.settings`. Repeated so that a plain `check` need not import that
@@ -187,14 +191,14 @@ table; a test compares them."""
 
 
 def settings_near(folder: str, service: str) -> list[str]:
-    """Where the environment file of a service can be, relative to the folder of a configuration."""
+    """Returns the possible paths of a service's environment file, relative to a configuration's folder."""
     names = [f"{name}/{service}" for name in SETTINGS]
     inside_etc = os.path.basename(os.path.abspath(folder)) == "corosync"
     return names + [f"../{name}" for name in names if inside_etc]
 
 
 def sbd_beside(folder: str) -> dict[type, object]:
-    """The SBD settings next to a corosync.conf or a Pacemaker configuration."""
+    """Reads the SBD settings next to a corosync.conf or a Pacemaker configuration."""
     for name in ("sbd", *settings_near(folder, "sbd")):
         path = os.path.normpath(os.path.join(folder, name))
         data = read_bytes(path) if os.path.isfile(path) else None
@@ -214,10 +218,9 @@ _MOST = 256 * 1024
 
 
 def exposed(path: str) -> bool | None:
-    """True if git would add the file, False if it is ignored or not in a working tree.
+    """Returns True if git would add the file, False if it is ignored or not in a working tree.
 
-    None if uncertain: patterns with a backslash, or a filter that may encrypt.
-    """
+    Returns None if that is uncertain: a pattern has a backslash, or a filter may encrypt the file."""
     try:
         folder, name = os.path.split(os.path.abspath(path))
     except OSError:
@@ -240,26 +243,27 @@ def exposed(path: str) -> bool | None:
 
 
 def _ignored(root: str, parts: list[str]) -> bool | None:
-    """An excluded folder excludes its content; otherwise the last matching pattern decides."""
+    """Returns whether git ignores a path; None if uncertain. An excluded folder excludes its content;
+    otherwise the last matching pattern decides."""
     patterns = [(_text(line), depth) for line, depth in _lines(root, parts, ".gitignore")]
     for end in range(1, len(parts) + 1):
         verdict: bool | None = False
         for pattern, depth in patterns:
             if depth < end:
-                no = pattern.startswith("!")
+                negated = pattern.startswith("!")
                 fits = _fits(pattern.removeprefix("!"), parts[depth:end], end < len(parts))
-                verdict = None if fits is None else not no if fits else verdict
+                verdict = None if fits is None else not negated if fits else verdict
         if verdict is not False:
             return verdict
     return False
 
 
-def _fits(pattern: str, parts: list[str], folder: bool) -> bool | None:
+def _fits(pattern: str, parts: list[str], is_folder: bool) -> bool | None:
     """Returns whether a pattern matches this path, relative to the folder of the pattern's file."""
     if "\\" in pattern:
-        return None if _fits(pattern.replace("\\", ""), parts, folder) is not False else False
+        return None if _fits(pattern.replace("\\", ""), parts, is_folder) is not False else False
     if pattern.endswith("/"):
-        if not folder:
+        if not is_folder:
             return False
         pattern = pattern.rstrip("/")
     words = pattern.removeprefix("/").split("/")
@@ -279,11 +283,12 @@ def _fits(pattern: str, parts: list[str], folder: bool) -> bool | None:
 
 
 def _lines(root: str, parts: list[str], name: str) -> Iterator[tuple[bytes, int]]:
-    """The lines of all ignore files that may apply to a path, the strongest last, each with the
-    number of folders between it and the root."""
+    """Yields the lines of all .gitignore or .gitattributes files (`name`) that may apply to a path.
+
+    The lines with the highest precedence come last. Each comes with the depth of its file below `root`."""
     files = [(os.path.join(root, *parts[:depth], name), depth) for depth in range(len(parts))]
-    inside = "exclude" if name == ".gitignore" else "attributes"
-    for file, depth in [(os.path.join(root, ".git", "info", inside), 0), *files]:
+    info_name = "exclude" if name == ".gitignore" else "attributes"
+    for file, depth in [(os.path.join(root, ".git", "info", info_name), 0), *files]:
         if os.path.isfile(file):
             with open(file, "rb") as stream:
                 data = stream.read(_MOST + 1)

@@ -38,10 +38,8 @@ from hadoctor.facts.subject import Input, Subject, counted, not_counting, with_g
 from hadoctor.source import Source
 from hadoctor.target import Targets
 
-# Facts from files and standard input.
-#
-# A corosync.conf and the files next to it (authkey, service.d, hosts, ip-addr.json) form one set of
-# facts; crm text or a CIB forms another.
+# A corosync.conf and the files next to it (authkey, service.d, hosts, ip-addr.json) form one set of facts;
+# crm text or a CIB forms another.
 
 PASTED_MAX = 2 * 1024 * 1024
 _PASTED = rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
@@ -54,7 +52,7 @@ def subjects(
     unread: list[Unread] | None = None,
     search: Search = Search(),  # noqa: B008 an immutable value
 ) -> Iterator[Subject | Input]:
-    """Facts for each file, folder by folder; just an Input if there is nothing to check. `unread`
+    """Yields the facts of each file, folder by folder; just an Input if there is nothing to check. `unread`
     collects files that look like configurations but were skipped."""
     unread = [] if unread is None else unread
     for path in paths:
@@ -76,22 +74,22 @@ def is_companion(path: str, paths: Sequence[str]) -> bool:
 def given(
     name: str, data: bytes, targets: Targets, beside: str | None = None
 ) -> Iterator[Subject | Input]:
-    """What a text contains: one configuration, those of a backup, or the saved facts of a node."""
-    found = recognise(name, data)
-    if found.kind == BACKUP:
-        for member, content in found.members:
+    """Yields what a text contains: one configuration, those of a backup, or the saved facts of a node."""
+    recognised = recognise(name, data)
+    if recognised.kind == BACKUP:
+        for member, content in recognised.members:
             inside = recognise(member, content)._replace(compressed=True)
             yield configuration(f"{name}/{member}", inside, targets, None)
         return
-    if found.kind != FACTS:
-        yield configuration(name, found, targets, beside)
+    if recognised.kind != FACTS:
+        yield configuration(name, recognised, targets, beside)
         return
     from hadoctor.collect.inputs.snapshot import installed, load
     from hadoctor.collect.inputs.snapshot import subjects as of_node
     from hadoctor.facts.serialize import LoadError
 
     try:
-        node = load(found.restored)
+        node = load(recognised.restored)
     except LoadError as error:
         yield Input(name, FACTS, str(error))
         return
@@ -104,8 +102,8 @@ def given(
 def from_bytes(
     name: str, data: bytes, targets: Targets, beside: str | None = None, kind: str = ""
 ) -> Subject | Input:
-    """One configuration from memory. `beside`: the folder with the other files that belong to it;
-    `kind`: its language, if already known."""
+    """Reads one configuration from memory. `beside` is the folder with the other files that belong to it,
+    and `kind` its notation, if already known."""
     return configuration(name, recognise(name, data, kind), targets, beside)
 
 
@@ -115,7 +113,7 @@ def _file(path: str, targets: Targets) -> Iterator[Subject | Input]:
 
 
 def at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Input]:
-    """What a file contains, or would contain if `data` were saved to it."""
+    """Yields what a file contains, or would contain if `data` were saved to it."""
     folder = os.path.dirname(path)
     if os.path.basename(folder) == "uidgid.d":
         from hadoctor.collect.inputs.corosync import uidgid
@@ -126,55 +124,60 @@ def at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Inpu
         yield from given(path, data, targets, folder)
 
 
-def maybe_pasted(found: Subject | Input, stdin: bytes | None = None) -> Source | None:
-    """The text of an input that may have output, prose or gaps in it. A quick look spares other
-    inputs the search; a file with the name of a configuration is one, however damaged."""
-    path, kind, _ = found if isinstance(found, Input) else found.input
+def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source | None:
+    """Returns the text of an input if it may be a paste with command output, prose or gaps in it.
+
+    This quick test saves a full search of other inputs. A file with the name of a configuration is treated
+    as one, however damaged."""
+    path, kind, _ = subject if isinstance(subject, Input) else subject.input
     if by_name(os.path.basename(path)) or is_template(path) or path.endswith(SOURCES):
         return None
-    if isinstance(found, Input):
-        again = kind == "unknown" and stdin is None and os.path.isfile(path)
-        data = read_bytes(path) if again else stdin
-    elif found.source is None or found.saved or kind not in NOTATIONS or kind == CIB:
+    if isinstance(subject, Input):
+        reread = kind == "unknown" and stdin is None and os.path.isfile(path)
+        data = read_bytes(path) if reread else stdin
+    elif subject.source is None or subject.saved or kind not in NOTATIONS or kind == CIB:
         return None
     else:
-        data = stdin or found.read or found.source.file.data
+        data = stdin or subject.read or subject.source.file.data
     if not isinstance(data, bytes) or len(data) > PASTED_MAX or binary(data):
         return None
     text = Source(path, data)
     if is_script(text) or has_markup(text) or structured(text.text):
         return None
-    return text if isinstance(found, Input) or re.search(_PASTED, data) else None
+    return text if isinstance(subject, Input) or re.search(_PASTED, data) else None
 
 
-# Reads the configurations in a folder, and marks those that do not count.
+# Reads the configurations in a folder, and marks those whose findings do not affect the exit code ("do not
+# count").
 
 Read = Callable[[str], Iterable[Subject | Input]]
 
 _MAY_ONLY_QUOTE = (folders.DOCUMENTS, folders.SCRIPTS)
-"""If nothing is found in such a file, it is unrelated. The report of an earlier run is an example."""
+"""The kinds of files that may only quote commands, such as the report of an earlier run. If no
+configuration is found in one, it is not listed as skipped."""
 
 
 def found_in(
     path: str, read: Read, unread: list[Unread], search: Search
 ) -> Iterator[Subject | Input]:
-    """`path`: a folder, or a file that a hook has passed."""
+    """Yields the configurations in `path`, which is a folder, or a file that a pre-commit hook has
+    passed."""
     if not os.path.isdir(path):
-        for one in _sifted([path], read, ".", unread, search):
-            yield one._replace(apart=True) if isinstance(one, Subject) else one
+        for subject in _sifted([path], read, ".", unread, search):
+            yield subject._replace(apart=True) if isinstance(subject, Subject) else subject
         return
-    found, before = False, len(unread)
+    has_configuration, before = False, len(unread)
     files = tracked(path) if search.hook else walk(path)
-    for one in _sifted(files, read, path, unread, search):
-        found = found or _is_whole(one)
-        yield one
-    if not found and not search.hook:
+    for subject in _sifted(files, read, path, unread, search):
+        has_configuration = has_configuration or _is_whole(subject)
+        yield subject
+    if not has_configuration and not search.hook:
         which = " that can be checked" if unread[before:] else ""
         yield Input(path, "folder", f"no cluster configuration in this folder{which}")
 
 
-def _is_whole(one: Subject | Input) -> bool:
-    return (one.input if isinstance(one, Subject) else one).kind != "uidgid.d"
+def _is_whole(subject: Subject | Input) -> bool:
+    return (subject.input if isinstance(subject, Subject) else subject).kind != "uidgid.d"
 
 
 def _sifted(
@@ -184,23 +187,28 @@ def _sifted(
     unread: list[Unread],
     search: Search,
 ) -> Iterator[Subject | Input]:
-    """First the files that always count, as they decide about the others."""
-    guesser = Guesser(root)
+    """Yields the configurations in `files`, and adds the skipped files to `unread`. The files that always
+    count come first, as they decide whether the others count."""
+    heuristics = Guesser(root)
 
-    def guessed(chosen: Chosen) -> Iterator[Subject | Input]:
-        for one in read(chosen.path):
-            yield _doubted(guesser.marked(one, chosen), chosen) if isinstance(one, Subject) else one
+    def read_chosen(chosen: Chosen) -> Iterator[Subject | Input]:
+        for subject in read(chosen.path):
+            yield (
+                _doubted(heuristics.with_assumptions(subject, chosen), chosen)
+                if isinstance(subject, Subject)
+                else subject
+            )
 
-    def always(chosen: Chosen) -> Iterator[Subject | Input]:
-        for one in guessed(chosen):
-            if isinstance(one, Subject) and _quotes_conf(one):
+    def read_counted(chosen: Chosen) -> Iterator[Subject | Input]:
+        for subject in read_chosen(chosen):
+            if isinstance(subject, Subject) and _quotes_conf(subject):
                 why = "notes with a corosync.conf; give it by name to check it"
                 unread.append(Unread(chosen.path, why))
             else:
-                yield from _partly(_on_its_own(one, chosen), chosen, search)
+                yield from _partly(_on_its_own(subject, chosen), chosen, search)
 
     named = {os.path.realpath(path) for path in search.named if os.path.isfile(path)}
-    later, spare = [], {}
+    optional, unlikely = [], {}
     alone, empty = not search.hook, not search.hook
     for file in files:
         chosen = look_at(file) if isinstance(file, str) else file
@@ -215,25 +223,29 @@ def _sifted(
             empty = False
             yield from read(chosen.path)
         elif why := set_aside(chosen.path, root):
-            spare[chosen] = why
+            unlikely[chosen] = why
         elif chosen.kind:
-            later.append(chosen)
+            optional.append(chosen)
         else:
-            for one in always(chosen):
-                empty = empty and not _is_whole(one)
-                yield one
+            for subject in read_counted(chosen):
+                empty = empty and not _is_whole(subject)
+                yield subject
     kinds = {*search.counted, *(folders.IF_ALONE if alone else ())}
-    for chosen in later:
+    for chosen in optional:
         if chosen.kind in kinds or search.uncounted:
-            for one in _further(chosen, guessed(chosen), unread, counts=chosen.kind in kinds):
+            for subject in _further(
+                chosen, read_chosen(chosen), unread, counts=chosen.kind in kinds
+            ):
                 empty = False
-                yield one
+                yield subject
         elif chosen.sure:
             what = "a " + chosen.kind.removesuffix("s")
             unread.append(Unread(chosen.path, f"{what}; to check it: --count {chosen.kind}"))
-    for chosen, why in spare.items():
+    for chosen, why in unlikely.items():
         if empty and not chosen.kind:
-            yield from always(chosen)  # Release 0.1 read it, and a folder without any file fails.
+            yield from read_counted(
+                chosen
+            )  # Release 0.1 read it, and a folder without any file fails.
         elif chosen.sure:
             unread.append(Unread(chosen.path, why))
 
@@ -248,7 +260,8 @@ def _doubted(subject: Subject, chosen: Chosen) -> Subject:
 
 
 def _was_read(file: Chosen | Unread | Input) -> bool:
-    """Returns whether release 0.1 read it. The folder may then have passed, if only with a baseline."""
+    """Returns whether release 0.1 read this file. The folder may then have passed, if only with a
+    baseline."""
     if isinstance(file, Chosen):
         return bool(file.notation)
     name = os.path.basename(file.path)
@@ -256,7 +269,8 @@ def _was_read(file: Chosen | Unread | Input) -> bool:
 
 
 def _on_its_own(subject: Subject | Input, chosen: Chosen) -> Subject | Input:
-    """Files such as `conf_templates/udpu.conf` are alternatives, not the copies of several nodes."""
+    """Marks a file such as `conf_templates/udpu.conf` as a separate example: such files are alternatives,
+    not the copies of several nodes."""
     folder, name = os.path.split(chosen.path)
     is_choice = folder.endswith("templates") and chosen.notation == CONF and CONF not in name
     if isinstance(subject, Subject) and is_choice:
@@ -265,7 +279,7 @@ def _on_its_own(subject: Subject | Input, chosen: Chosen) -> Subject | Input:
 
 
 def _partly(subject: Subject | Input, chosen: Chosen, search: Search) -> Iterable[Subject | Input]:
-    """A file that always counts may have parts that do not."""
+    """Marks or drops the parts that do not count in a file that always counts."""
     if isinstance(subject, Input) or subject.saved or folders.SCRIPTS in search.counted:
         return [subject]
     marked = [not_counting(subject, folders.further(subject, chosen.notation))]
@@ -305,14 +319,16 @@ def _by_content(subject: Subject, chosen: Chosen) -> bool:
 
 
 def _further(
-    chosen: Chosen, found: Iterable[Subject | Input], unread: list[Unread], *, counts: bool
+    chosen: Chosen, subjects: Iterable[Subject | Input], unread: list[Unread], *, counts: bool
 ) -> Iterator[Subject | Input]:
-    for one in found:
-        if isinstance(one, Subject) and _by_content(one, chosen) and _is_notes(one):
+    """Yields the configurations of a file that counts only on request, and lists in `unread` those that
+    cannot be checked."""
+    for subject in subjects:
+        if isinstance(subject, Subject) and _by_content(subject, chosen) and _is_notes(subject):
             unread.append(Unread(chosen.path, "notes with crm text; give it by name to check it"))
-        elif isinstance(one, Subject):
-            yield one if counts else not_counting(one, folders.notations(one))
-        elif counts and one.kind != "unknown":
-            yield one
-        elif one.kind != "unknown" or (chosen.sure and chosen.kind not in _MAY_ONLY_QUOTE):
-            unread.append(Unread(one.path, one.error))
+        elif isinstance(subject, Subject):
+            yield subject if counts else not_counting(subject, folders.notations(subject))
+        elif counts and subject.kind != "unknown":
+            yield subject
+        elif subject.kind != "unknown" or (chosen.sure and chosen.kind not in _MAY_ONLY_QUOTE):
+            unread.append(Unread(subject.path, subject.error))

@@ -21,12 +21,13 @@ from hadoctor.source import Source
 SCRIPTS = "scripts"
 PLAYBOOKS = "playbooks"
 CONFIGURATIONS = "configurations"
-"""Those with an unusual name, or in a notation that is new."""
+"""Configurations with an unusual name, or in a notation that release 0.1 did not read."""
 DOCUMENTS = "documents"
 COUNTING_TEMPLATES = "templates"
 KINDS = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS, DOCUMENTS, COUNTING_TEMPLATES)
 IF_ALONE = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
-"""These count in a folder in which release 0.1 found nothing: there, the check has always failed."""
+"""The kinds that count in a folder in which release 0.1 found nothing: there, the check has always
+failed."""
 
 ALWAYS = (CONF, CRM, CIB, FACTS)
 """The notations of release 0.1."""
@@ -39,7 +40,8 @@ _WAS_SKIPPED = (
 
 
 def was_read(name: str, kind: str, head: bytes) -> bool:
-    """Returns whether release 0.1 read a file that is found by its content. This must never accept more."""
+    """Returns whether release 0.1 read a file that is found by its content. This must never accept more
+    files than that release did."""
     if kind not in ALWAYS or (name.lower().endswith(".sh") and kind != CRM):
         return False
     if kind == CRM and re.search(rb"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", head):
@@ -54,7 +56,7 @@ class Search(NamedTuple):
     hook: bool = False
     """The paths come from a pre-commit hook, and nobody has chosen them one by one."""
     counted: Collection[str] = ()
-    """The further kinds of files that count."""
+    """The kinds of files that the user has asked to count as well."""
     uncounted: bool = False
     """Also read the files that do not count, instead of only listing them."""
     named: Collection[str] = ()
@@ -62,11 +64,12 @@ class Search(NamedTuple):
 
 
 def notations(subject: Subject) -> frozenset[str]:
-    return frozenset(one.input.kind for one in (subject, *subject.parts))
+    return frozenset(part.input.kind for part in (subject, *subject.parts))
 
 
 def further(subject: Subject, known: str) -> frozenset[str]:
-    """In a file that always counts because of the notation `known`: the notations that do not."""
+    """Returns the notations that do not count in a file that always counts because of the notation
+    `known`."""
     if not subject.parts and (subject.source is None or subject.source.file is subject.source):
         return frozenset()
     return notations(subject) - {known}
@@ -86,13 +89,14 @@ _SIGNS = (
     *(b"pcs", b"crm", b"totem", b"nodelist", b"primitive ", b"stonith", b"<cib", b"(class="),
     b"ha_cluster_",
 )
-"""Nearly every configuration has one of these. Other files get no closer look."""
+"""Nearly every configuration contains one of these. Other files are not examined further."""
 _SIGNS_IF_USUAL = (
     *_SIGNS,
     *(b"primitive\t", b"property", b"_defaults", b"location", b"rsc_template", b"fencing_topology"),
     *(b"facts", b"\0", b"cluster ", b"quorate:", b"local node id", b"current dc: ", b") = "),
 )
-"""The same in lower case, with the signs of fragments, saved facts, UTF-16 and the output of tools."""
+"""`_SIGNS` for the lower-cased text of files with a usual suffix, plus the signs of fragments, saved facts,
+UTF-16 and the output of tools."""
 _SPECIAL = re.compile(r"(?i)corosync|cib|pe-|crm|configure_show|\A(?:ha|sysstats|version)\.txt")
 _OF_CONTAINERS = {
     "script": SCRIPTS,
@@ -112,7 +116,7 @@ _PLAIN_COPY = (
     r"(?i)(?:~|\.(?:bak|old|orig|save|saved|example|sample|dist|rpm\w+|dpkg-\w+|ucf-\w+|sw[a-p]|tmp)"
     r"|[.-]\d{6}[\w.:-]*)$"
 )
-"""The copies that no release has read."""
+"""The names of backup copies, which no release of hadoctor has read."""
 COPY = re.compile(
     rf"{_PLAIN_COPY}|[._-](?:backups?|bak|bc?kp?|old|orig|original)[\d_.-]{{0,20}}(?:\.conf)?$"
     r"|(?<=\.conf)\.(?:example|sample)\.\w+$"
@@ -121,7 +125,7 @@ _OF_TESTS = (
     r"(?:^|/)(?:tests|(?:unit|func|pcs)[_-]?tests?|test[_-]?(?:data|cases|files)|_*fixtures?_*|spec"
     r"|test/(?:data|features|resources))/|(?:^|/)test/[^/]*(?:test|fake|mock)[^/]*$"
 )
-"""`test` alone is often the name of a real environment."""
+"""The paths of test data. `test` alone does not match: it is often the name of a real environment."""
 _CONFIGURES = re.compile(
     rb"\bcrm (?:-\S+ ){0,5}configure (?!show)\w|\btotem \{"
     rb"|\bpcs (?:-f \S+ )?(?:\w+ create|constraint \w+ \S|property set|cluster setup)"
@@ -132,7 +136,7 @@ _OF_BUNDLES = {
     "sysstats.txt": "sysinfo.txt",
     "version.txt": "sos_commands",
 }
-"""A file of a support bundle, and what is next to it there."""
+"""Pairs of names that identify a support bundle if they are in the same folder."""
 
 
 class Unread(NamedTuple):
@@ -147,15 +151,15 @@ class Chosen(NamedTuple):
 
     path: str
     kind: str = ""
-    """One of `counting.KINDS`; empty if it always counts."""
+    """One of `KINDS`; empty if it always counts."""
     notation: str = ""
-    """If release 0.1 read it: for which notation."""
+    """The notation in which release 0.1 read it, if it did."""
     sure: bool = True
     """False if it may only mention a cluster."""
 
 
 def walk(path: str) -> Iterator[str | Unread | Input]:
-    """The files in a folder and its subfolders, in order, without hidden folders. An Input is a
+    """Yields the files in a folder and its subfolders, in order, without hidden folders. An Input is a
     folder that cannot be read."""
     errors: list[OSError] = []
     inside = os.path.join(os.path.realpath(path), "")
@@ -172,19 +176,19 @@ def walk(path: str) -> Iterator[str | Unread | Input]:
 
 
 def tracked(path: str) -> Iterator[str | Input]:
-    """The files of `walk` that Git tracks, or would after the next commit."""
+    """Yields the files of `walk` that Git tracks, or would after the next commit."""
     import subprocess
 
     # The file system monitor is a program that the repository's settings name.
     command = ("git", "-c", "core.fsmonitor=", "--literal-pathspecs", "ls-files", "-z", "--", path)
     try:
-        done = subprocess.run(command, capture_output=True, check=False)
+        process = subprocess.run(command, capture_output=True, check=False)
     except OSError as error:
         yield Input(path, "folder", f"git: {reason(error)}")
         return
-    if done.returncode:
-        yield Input(path, "folder", f"git: {os.fsdecode(done.stderr).strip()}")
-    files = {os.path.split(name) for name in os.fsdecode(done.stdout).split("\0") if name}
+    if process.returncode:
+        yield Input(path, "folder", f"git: {os.fsdecode(process.stderr).strip()}")
+    files = {os.path.split(name) for name in os.fsdecode(process.stdout).split("\0") if name}
     for folder, name in sorted(files, key=lambda file: (file[0].split("/"), file[1])):
         file = os.path.join(folder, name)
         hidden = re.search(r"(?:^|/)\.[^./]", os.path.relpath(folder or ".", path))
@@ -193,7 +197,7 @@ def tracked(path: str) -> Iterator[str | Input]:
 
 
 def look_at(file: str) -> Chosen | Unread | None:
-    """What to do with a file in a folder; None if it has nothing to do with a cluster."""
+    """Decides whether to read a file in a folder. Returns None if it has nothing to do with a cluster."""
     name = file[file.rfind(os.sep) + 1 :]
     if _SPECIAL.search(name) or "uidgid.d" in file:
         return _by_name(file, name)
@@ -225,7 +229,7 @@ def set_aside(file: str, root: str) -> str:
 
 
 def _by_name(file: str, name: str) -> Chosen | Unread | None:
-    """For the few files whose name may say something."""
+    """Classifies one of the few files whose name suggests a cluster."""
     if name in _OF_BUNDLES and os.path.lexists(file.removesuffix(name) + _OF_BUNDLES[name]):
         return Unread(file, "part of a support bundle; run: hadoctor diagnose FOLDER")
     if os.path.basename(os.path.dirname(file)) == "uidgid.d":
@@ -254,14 +258,15 @@ def _by_name(file: str, name: str) -> Chosen | Unread | None:
         return _named(file, named, head)
     if likely and foreign.is_packed(head):
         return Unread(file, "compressed; give it by name to check it")
-    found = _by_content(file, name, head, usual=usual)
-    if found or not likely:
-        return found
+    choice = _by_content(file, name, head, usual=usual)
+    if choice or not likely:
+        return choice
     return Unread(file, language.recognise("", head).why or "not clearly a configuration")
 
 
 def _named(file: str, kind: str, head: bytes) -> Chosen | Unread:
-    """The daemon reads its own file whatever it contains."""
+    """Classifies a file with the name of a configuration. This node's corosync.conf is always chosen, as
+    the daemon reads it whatever it contains."""
     if is_own_conf(file):
         return Chosen(file, notation=kind)
     if language.misnamed(kind, head):
@@ -310,7 +315,7 @@ def _has_tags(file: str, kind: str, head: bytes) -> bool:
         return False
 
     def has(pattern: bytes) -> bool:
-        return any(found[1] for found in re.finditer(rb"(?m)^[ \t]*#.*|" + pattern, head))
+        return any(match[1] for match in re.finditer(rb"(?m)^[ \t]*#.*|" + pattern, head))
 
     if kind == CONF or file.endswith(TEMPLATES):
         return has(rb"(\{\{|\{%|<%)")
@@ -319,7 +324,8 @@ def _has_tags(file: str, kind: str, head: bytes) -> bool:
 
 
 def head_of(file: str, size: int) -> bytes:
-    """The beginning of a file. Pipes and the files in /proc could block."""
+    """Returns the first `size` bytes of a regular file. Pipes and the files in /proc could block, so they
+    are not read."""
     status = os.stat(file)
     if not stat.S_ISREG(status.st_mode):
         raise OSError("not a regular file")
@@ -343,5 +349,5 @@ def is_own_conf(path: str) -> bool:
 
 
 def is_own(path: str) -> bool:
-    """Returns whether it is one of these files, or a copy or an earlier state next to it."""
+    """Returns whether a path is a configuration of this node, or a copy or an earlier state next to one."""
     return os.path.realpath(path).startswith((*CONFS, _OF_PACEMAKER))

@@ -1,4 +1,6 @@
-"""Recognises files that people pass by mistake, and suggests what to pass instead."""
+"""Recognises files that people pass by mistake, and suggests what to pass instead.
+
+Most functions return the message for the user, or an empty string if the text is not of their kind."""
 
 from __future__ import annotations
 
@@ -84,7 +86,7 @@ def is_packed(data: bytes) -> bool:
 
 
 def binary(data: bytes) -> str:
-    """What kind of binary file this is, if its first bytes tell."""
+    """Returns the message for a binary file that is recognised by its first bytes."""
     if data.startswith(b"\x28\xb5\x2f\xfd"):
         return "zstd data; unpack it first: zstdcat FILE | hadoctor check -"
     if data.startswith((b"{\\rtf", b"\xd0\xcf\x11\xe0")):
@@ -97,7 +99,8 @@ def binary(data: bytes) -> str:
 
 
 def structured(text: str) -> str:
-    """JSON, a diff or a recipe of the crm shell, whatever its content."""
+    """Returns the message for JSON, a diff, or a script or template of the crm shell, whatever its
+    content."""
     if text.lstrip()[:1] in ("{", "[") and re.match(_JSON, text):
         if re.search(r'"(?:primitives|colocation_set|nvsets|cluster_uuid)":', text[:_HEAD]):
             return f"JSON output of pcs; {_GIVE_CIB}"
@@ -110,7 +113,7 @@ def structured(text: str) -> str:
 
 
 def printed(text: str) -> str:
-    """Human-readable output of cluster tools."""
+    """Returns the message for the human-readable output of a cluster tool."""
     head = text[:_HEAD]
     for output in _OUTPUTS:
         if output.hint in head and re.search(output.pattern, head):
@@ -119,7 +122,7 @@ def printed(text: str) -> str:
 
 
 def unreadable(text: str) -> str:
-    """An empty file, or binary data."""
+    """Returns the message for an empty file or binary data."""
     if not text.strip("\0 \t\r\n\f\v"):
         return EMPTY
     return (
@@ -128,7 +131,8 @@ def unreadable(text: str) -> str:
 
 
 def is_noise(text: str) -> bool:
-    """NUL bytes do not count: a crash can fill a real configuration with them."""
+    """Returns whether a text has many control characters. NUL bytes do not count: a crash can fill a real
+    configuration with them."""
     head = text[:4096]
     return len(head) - len(head.translate(_NO_CONTROLS)) > max(2, len(head) // 20)
 
@@ -143,7 +147,7 @@ def playbook(text: str) -> str:
 
 
 def other_file(base: str, text: str) -> str:
-    """What a text is that is not a configuration."""
+    """Returns the message for any text that is not a configuration. `base` is the name of its file."""
     if base in COMPANIONS:
         return "only read together with a configuration next to it; check that, or the folder"
     head = text[:_HEAD]
@@ -151,7 +155,7 @@ def other_file(base: str, text: str) -> str:
 
 
 def xml(text: str) -> str:
-    """XML that is not a CIB."""
+    """Returns the message for XML that is not a CIB."""
     if re.search(_CIB, text) or re.search(_CIB_PART, text):
         return ""
     root = re.search(r"<([A-Za-z_][\w:.-]{0,40})", text)
@@ -165,8 +169,8 @@ def without_comments(text: str) -> str:
 
 
 def around(base: str, text: str, *, commands: bool = False) -> str:
-    """Programs, web pages and playbooks, which may contain a configuration. `commands` are read from
-    all of them but programs."""
+    """Returns the message for a configuration inside a program, a web page or a playbook. If the text has
+    `commands`, only programs get a message, as commands are read from the other files."""
     embedded = base.lower().endswith(SOURCES if commands else (*SOURCES, *_PAGES))
     if not embedded and (commands or not text.startswith("#!")):
         return ""
@@ -176,10 +180,13 @@ def around(base: str, text: str, *, commands: bool = False) -> str:
 
 
 def surrounded(text: str) -> str:
-    """A CIB or saved facts with other text in front: a prompt, a mail, a code fence."""
+    """Returns the message for a CIB or saved facts with other text in front: a prompt, a mail, a code
+    fence."""
     what = "a CIB" if re.search(_CIB, text) else ""
     what = what or ("saved facts" if re.search(r'"format"\s*:\s*"hadoctor-facts', text) else "")
     if not what:
         return ""
-    first = text.lstrip()[:80].splitlines()[0].strip()
-    return f"{what} with other text in front; remove everything before it, from {first[:40]!r} on"
+    first_line = text.lstrip()[:80].splitlines()[0].strip()
+    return (
+        f"{what} with other text in front; remove everything before it, from {first_line[:40]!r} on"
+    )

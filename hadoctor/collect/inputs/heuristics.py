@@ -1,7 +1,8 @@
-"""What a search has to guess about the files that it finds, and which findings rest on each guess.
+"""What a folder search has to assume about the files that it finds, and which findings depend on each
+assumption.
 
-A file that the user names is taken as it is. `engine/run.py` weighs the findings.
-"""
+Nothing is assumed about a file that the user names. `engine/run.py` applies the assumptions to the
+findings."""
 
 from __future__ import annotations
 
@@ -52,38 +53,40 @@ _MOST_PROGRAMS = 100
 
 
 class Guesser:
-    """For the files below one folder."""
+    """Works out the assumptions about the files below one folder."""
 
     def __init__(self, root: str) -> None:
         self._root = os.path.join(os.path.abspath(root), "")
         self._programs: dict[str, list[tuple[str, str]]] = {}
 
-    def marked(self, subject: Subject, chosen: Chosen) -> Subject:
+    def with_assumptions(self, subject: Subject, chosen: Chosen) -> Subject:
+        """Returns the subject with the assumptions about its file."""
         if subject.saved or subject.source is None or is_own(chosen.path):
             return subject
         file = subject.source.file
-        of_text = (*_excerpt(subject, file), *self._filled_in(file))
-        guesses = (*of_text, *_by_kind(subject, chosen, file), *self._related(chosen))
-        # A fix would rest on the same guess.
-        return with_guesses(subject._replace(allows=never) if of_text else subject, guesses)
+        about_text = (*_excerpt(subject, file), *self._filled_in(file))
+        assumptions = (*about_text, *_by_kind(subject, chosen, file), *self._related(chosen))
+        # A fix would depend on the same assumption.
+        return with_guesses(subject._replace(allows=never) if about_text else subject, assumptions)
 
     def _filled_in(self, file: Source) -> Iterator[Guess]:
-        """A script that names the file may replace some of its words, as with `sed s/NODES/…/`."""
+        """Yields an assumption for each script that names the file and replaces some of its words, as with
+        `sed s/NODES/…/`."""
         name = os.path.basename(file.name)
         if name.endswith(_GUESSES_PROGRAMS) or not any(
-            one[1] for one in _CAPITALS.finditer(file.text)
+            match[1] for match in _CAPITALS.finditer(file.text)
         ):
             return
         code = re.sub(r"(?m)^[ \t]*#.*", "", file.text)
         for program, text in self._nearby(file.name):
             replaced = _SUBSTITUTION.findall(text) if name in text else ()
-            if words := {one for one in replaced if one in code}:
+            if words := {word for word in replaced if word in code}:
                 why = f"{program} fills in {', '.join(sorted(words)[:5])}"
                 whole_lines = any(line.strip() in words for line in code.split("\n"))
                 yield Guess(why, _depends_on(words, whole_lines=whole_lines), refuted=True)
 
     def _nearby(self, path: str) -> Iterator[tuple[str, str]]:
-        """The names and texts of the programs with a substitution, up to two folders higher."""
+        """Yields the name and text of each program with a substitution, up to two folders above `path`."""
         folder = os.path.abspath(path)
         for _ in range(3):
             folder = os.path.dirname(folder)
@@ -91,11 +94,14 @@ class Guesser:
                 return
             if folder not in self._programs:
                 places = (os.path.join(folder, name) for name in _OF_PROGRAMS)
-                self._programs[folder] = [one for place in places for one in _programs(place)]
+                self._programs[folder] = [
+                    program for place in places for program in _programs(place)
+                ]
             yield from self._programs[folder]
 
     def _related(self, chosen: Chosen) -> Iterator[Guess]:
-        """Only the names and places of two files suggest that they are in use together."""
+        """Yields the assumption that a file is in use together with others, if only its name and place
+        suggest it."""
         *folders, name = os.path.abspath(chosen.path).removeprefix(self._root).split(os.sep)
         plain = os.path.join(os.path.dirname(chosen.path), CONF)
         # Unlike corosync-udpu.conf, corosync.conf.node2 is evidently the file of another node.
@@ -107,7 +113,8 @@ class Guesser:
 
 
 def _by_kind(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
-    """The less we know about how a text is used, the less of it an error may depend on."""
+    """Yields the assumptions for this kind of file. The less is known about how a text is used, the more of
+    its findings depend on one."""
     printed = subject.input.kind in (CIB, PCS_CONFIG)
     is_document = chosen.kind == folders.DOCUMENTS
     is_template = re.search(_TEMPLATE, os.path.basename(chosen.path))
@@ -120,7 +127,7 @@ def _by_kind(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
         shown_by=_has_oldest_pcs,
         of_release=True,
     )
-    yield Guess("unless it is for another release", lambda _c, _f: True, of_release=True)
+    yield Guess("unless it is for another release", lambda _code, _finding: True, of_release=True)
     if is_document or (
         chosen.kind == folders.SCRIPTS and not is_script(file) and re.search(_NO_COMMAND, file.text)
     ):
@@ -137,35 +144,43 @@ def _is_of_pacemaker_1(finding: Finding) -> bool:
     return isinstance(finding.data, Dated) and finding.data.program == "pacemaker"
 
 
-def _has_oldest_pcs(found: Sequence[Reported]) -> bool:
-    return any(one.code == _OLD_PCS and _is_of_pacemaker_1(one.finding) for one in found)
+def _has_oldest_pcs(findings: Sequence[Reported]) -> bool:
+    return any(
+        reported.code == _OLD_PCS and _is_of_pacemaker_1(reported.finding) for reported in findings
+    )
 
 
 def _is_wrong_in_any_guide(code: str, finding: Finding) -> bool:
-    """A guide has alternatives, remarks and values to replace. None of them explains a word that has
-    a correction, or two statements of one block that contradict each other."""
+    """Returns whether a finding holds even in a guide, which has alternatives, remarks and values to
+    replace.
+
+    None of those explains a word that has a correction, or two statements of one block that contradict each
+    other."""
     if finding.reach is Reach.WORD:
         return finding.fix is not None and code not in (*SYNTAX, _REMARK)
     return finding.reach is Reach.PLACES and bool(finding.notes) and not _joins_commands(finding)
 
 
 def _is_wrong_in_any_script(code: str, finding: Finding) -> bool:
-    """Other steps may add to a script, and some of its commands may never run. But one that turns
-    fencing off says so itself; `doubts.py` looks for a step that turns it on again."""
+    """Returns whether a finding holds even if other steps add to a script, or some of its commands never
+    run.
+
+    Turning fencing off is always explicit; `script_heuristics` looks for a step that turns it on again."""
     if code in WITHOUT_FENCING or finding.reach is Reach.WORD:
         return True
     return holds_in_excerpt(code, finding) and not _joins_commands(finding)
 
 
 def _joins_commands(finding: Finding) -> bool:
-    """Returns whether another command or block begins between its places."""
+    """Returns whether another command or block begins between the places of a finding."""
     starts = [at.start for at in _places(finding)]
     between = finding.at.source.text[min(starts) : max(starts) + len("pcs ")]
     return re.search(_NEXT_COMMAND, between[1:]) is not None
 
 
 def _excerpt(subject: Subject, file: Source) -> Iterator[Guess]:
-    """The gap itself is still reported: the file cannot be used like this."""
+    """Yields the assumptions for a file that marks omitted lines. The mark itself is still reported: the
+    file cannot be used like this."""
     if subject.input.kind not in (CONF, CRM) or not (gap := _GAP.search(file.text)):
         return
     if subject.source is file:
@@ -175,13 +190,14 @@ def _excerpt(subject: Subject, file: Source) -> Iterator[Guess]:
 
 
 def _may_be_in_gap(code: str, finding: Finding) -> bool:
-    """The omitted lines may be part of a statement."""
-    is_there = code in SYNTAX or code in WITHOUT_FENCING
-    return not is_there and finding.reach in (Reach.STATEMENT, Reach.FILE)
+    """Returns whether omitted lines, which may be part of a statement, could explain a finding."""
+    is_explicit = code in SYNTAX or code in WITHOUT_FENCING
+    return not is_explicit and finding.reach in (Reach.STATEMENT, Reach.FILE)
 
 
 def _depends_on(words: set[str], *, whole_lines: bool) -> Callable[[str, Finding], bool]:
-    """`whole_lines`: a word represents lines, so nothing is known to be missing."""
+    """Returns a test for whether a finding depends on one of these placeholder words. With `whole_lines`, a
+    word represents lines, so nothing is known to be missing."""
 
     def depends(code: str, finding: Finding) -> bool:
         lines = (at.source.line_bytes(at.line).decode("latin-1") for at in _places(finding))
@@ -201,7 +217,7 @@ def spans_files(_code: str, finding: Finding) -> bool:
 
 
 def _leaves(folders: set[str]) -> Callable[[str, Finding], bool]:
-    """Returns whether a finding has places inside and outside the folders with these names."""
+    """Returns a test for whether a finding has places inside and outside the folders with these names."""
 
     def leaves(_code: str, finding: Finding) -> bool:
         paths = (os.path.abspath(at.source.name).split(os.sep) for at in _places(finding))
@@ -224,10 +240,9 @@ def _programs(folder: str) -> Iterator[tuple[str, str]]:
             yield name, text
 
 
-# Signs that a text in a folder is not what its author gives to the real program.
-#
-# They apply to scripts, playbooks, templates, documents and notes, never to a plain configuration or to a
-# file that the user names. A finding that one of them touches is listed as not checked.
+# Signs that a text in a folder is not what its author gives to the real program.\n\nThey apply to scripts,
+# playbooks, templates, documents and notes, never to a plain configuration or to a file that the user
+# names. A finding that one of them affects is listed as not checked.
 
 FLOOD = 6
 """Nobody leaves so many syntax errors in a file that is in use."""
@@ -254,6 +269,7 @@ _DOUBTS_PROGRAMS = (".sh", ".bash", ".pcs", ".yml", ".yaml", ".j2")
 
 
 def doubts(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
+    """Yields the reasons why findings in a script, playbook, template or document may be false."""
     name = os.path.basename(chosen.path)
     printed = subject.input.kind in (CIB, PCS_CONFIG) and not embedded.has_markup(file)
     plain = by_name(name) or name.endswith(_PLAIN) or ".conf" in name
@@ -262,48 +278,57 @@ def doubts(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
     ):
         return
 
-    def doubt(why: str, touches: Callable[[str, Finding], object]) -> Guess:
-        return Guess(why, lambda c, f: f.at.source.name == file.name and bool(touches(c, f)), True)
+    def heuristic(why: str, affects: Callable[[str, Finding], object]) -> Guess:
+        return Guess(
+            why,
+            lambda code, finding: (
+                finding.at.source.name == file.name and bool(affects(code, finding))
+            ),
+            True,
+        )
 
-    yield doubt("many lines are not understood", _any)._replace(shown_by=_is_flood)
-    yield doubt("the line has markup or another language in it", _has_markup)
-    yield doubt("the value looks like one to fill in", _is_stand_in)
+    yield heuristic("many lines are not understood", _any)._replace(shown_by=_is_flood)
+    yield heuristic("the line has markup or another language in it", _has_markup)
+    yield heuristic("the value looks like one to fill in", _is_stand_in)
     elsewhere = cache(lambda: _turned_on_nearby(chosen.path))
-    yield doubt(
+    yield heuristic(
         "a later step turns fencing on",
-        lambda code, one: code in WITHOUT_FENCING and (_turned_on_below(one.at) or elsewhere()),
+        lambda code, finding: (
+            code in WITHOUT_FENCING and (_turned_on_below(finding.at) or elsewhere())
+        ),
     )
-    yield doubt("the text has several versions of a resource", _mixes_attempts)
-    yield doubt("the commands only operate the cluster", _is_operation)
+    yield heuristic("the text has several versions of a resource", _mixes_attempts)
+    yield heuristic("the commands only operate the cluster", _is_operation)
     if chosen.kind == folders.COUNTING_TEMPLATES:
-        yield doubt("a template is not compared with other files", spans_files)
+        yield heuristic("a template is not compared with other files", spans_files)
     is_run = embedded.is_script(file) or chosen.kind in (
         folders.PLAYBOOKS,
         folders.COUNTING_TEMPLATES,
     )
     if not is_run and not plain:
-        yield doubt("the text also shows how to turn fencing on", _shows_both)
-        yield doubt("the line has a remark in it", _is_annotated)
-        yield doubt("the line is prose, or belongs to another program", _is_foreign)
-        yield doubt("the text shows this as a mistake", _is_known_mistake)
-        yield doubt("the command seems to continue in the next line", _is_wrapped)
+        yield heuristic("the text also shows how to turn fencing on", _shows_both)
+        yield heuristic("the line has a remark in it", _is_annotated)
+        yield heuristic("the line is prose, or belongs to another program", _is_foreign)
+        yield heuristic("the text shows this as a mistake", _is_known_mistake)
+        yield heuristic("the command seems to continue in the next line", _is_wrapped)
 
 
 def _line(at: Span, offset: int = 0) -> str:
-    """The line of a place, or one near it."""
+    """Returns the line of a place, or the one `offset` lines from it; empty if there is none."""
     number = at.line + offset
     exists = 0 < number <= len(at.source.line_starts)
     return shown(at.source.line_bytes(number)[:_LONGEST]) if exists else ""
 
 
 def _next_line(at: Span) -> str:
-    """The line after a command."""
+    """Returns the line after the command at a place, skipping its continuation lines."""
     continued = (n for n in range(50) if not _line(at, n).rstrip().endswith("\\"))
     return _line(at, next(continued, 0) + 1)
 
 
 def _is_operation(code: str, finding: Finding) -> bool:
-    """A script that defines no resource sets maintenance mode or standby on purpose."""
+    """Returns whether a finding is about maintenance mode or standby in a script that defines no resource,
+    and so sets them on purpose."""
     defines = r"\bprimitive |\bresource create "
     return code in ("PCM004", "PCM005") and not re.search(defines, finding.at.source.text)
 
@@ -312,9 +337,10 @@ def _any(_code: str, _finding: Finding) -> bool:
     return True
 
 
-def _is_flood(found: Sequence[Reported]) -> bool:
-    """A word that the shell removes is understood, however often it occurs."""
-    places = (one.finding.at for one in found if one.code in SYNTAX)
+def _is_flood(findings: Sequence[Reported]) -> bool:
+    """Returns whether many lines have syntax errors. Words that the shell removes (`$…`, `#…`) do not
+    count."""
+    places = (reported.finding.at for reported in findings if reported.code in SYNTAX)
     return len({at.line for at in places if not at.text.startswith(("$", "#"))}) >= FLOOD
 
 
@@ -323,21 +349,21 @@ def _has_markup(_code: str, finding: Finding) -> object:
 
 
 def _is_stand_in(_code: str, finding: Finding) -> object:
-    """Returns whether it is about a value such as `VIP_ADDRESS` or `yes/no`, or one that the script
+    """Returns whether a finding is about a value such as `VIP_ADDRESS` or `yes/no`, or one that the script
     replaces."""
-    at, whole = finding.at, finding.at.source.text
+    at, file_text = finding.at, finding.at.source.text
     if re.search(r"(?i)\b(?:class|standard):provider:", _line(at)):
         return True
     if finding.fix and finding.fix.edits:
         return False  # It is known what was meant.
-    if name := re.match(r"""(?:[\w-]*=)?["']?\$\{?(\w+)""", whole[at.start : at.start + 200]):
-        assigned = re.search(rf"""\b{name[1]}=["']?([^\s"']*)""", whole)
+    if name := re.match(r"""(?:[\w-]*=)?["']?\$\{?(\w+)""", file_text[at.start : at.start + 200]):
+        assigned = re.search(rf"""\b{name[1]}=["']?([^\s"']*)""", file_text)
         return assigned and (not assigned[1] or re.fullmatch(_STAND_IN, assigned[1]))
-    text, before = at.text[:200], whole[max(0, at.start - 4) : at.start]
+    text, before = at.text[:200], file_text[max(0, at.start - 4) : at.start]
     if "=" not in text and ":" not in text and not re.search(r"""(?:=|:\s+)["']?\Z""", before):
         return False
     value = re.split(r"=|:\s", text)[-1].strip("\"' ")
-    replaced = value and re.search(rf"\bsed\b.{{0,40}}\bs[/|#@]{re.escape(value)}[/|#@]", whole)
+    replaced = value and re.search(rf"\bsed\b.{{0,40}}\bs[/|#@]{re.escape(value)}[/|#@]", file_text)
     compared = (
         finding.notes and "_" not in value
     )  # Names such as the SID of SAP are in capitals, too.
@@ -348,9 +374,9 @@ def _is_annotated(_code: str, finding: Finding) -> object:
     line = _line(finding.at)
     command = re.search(r"\b(?:pcs|crm)[ (].*", line)
     code = re.sub(r"^crm\(.*?#", "", command[0]) if command else line
-    found = re.search(_ANNOTATION, re.sub(_QUOTED, "", code))
+    annotation = re.search(_ANNOTATION, re.sub(_QUOTED, "", code))
     # The remark must be in the finding's place, or be a part of the same value.
-    return found and (found[0][-1] in finding.at.text or not finding.at.text)
+    return annotation and (annotation[0][-1] in finding.at.text or not finding.at.text)
 
 
 def _is_foreign(code: str, finding: Finding) -> bool:
@@ -361,15 +387,15 @@ def _is_foreign(code: str, finding: Finding) -> bool:
     from hadoctor.model.options import OPTIONS
 
     known = sorted(KEYWORDS) if code == "PCM001" else [option.key for option in OPTIONS]
-    first = re.split(r"[\s:{=]", line.strip())[0]
-    if first in known or suggest(first, known):
+    first_word = re.split(r"[\s:{=]", line.strip())[0]
+    if first_word in known or suggest(first_word, known):
         return code == "PCM001" and not _is_among_crm(finding.at)
     return not re.fullmatch(r"\s*[a-z_\d{}]+\s*", line) and not re.match(_GOES_ON, line)
 
 
 def _is_among_crm(at: Span) -> bool:
-    """Returns whether its paragraph has something that only the crm shell has: haproxy also knows
-    `group`."""
+    """Returns whether the paragraph around a place has something that only crm text has. A keyword is not
+    enough: haproxy also has `group`."""
     lines = [_line(at)]
     for step in (-1, 1):
         for offset in range(step, 30 * step, step):
@@ -390,12 +416,14 @@ def _is_wrapped(code: str, finding: Finding) -> object:
 
 
 def _turned_on_below(at: Span) -> object:
-    """Setups turn fencing off until they have created the devices."""
+    """Returns whether fencing is turned on after a place. Setups turn it off until they have created the
+    devices."""
     return re.search(_TURNS_ON, at.source.text[at.end :])
 
 
 def _shows_both(code: str, finding: Finding) -> object:
-    """A guide that turns fencing off after it has created the devices shows an alternative."""
+    """Returns whether a guide turns fencing off only as an alternative: it also turns fencing on, or has
+    already created the devices."""
     text, start = finding.at.source.text, finding.at.start
     return code in WITHOUT_FENCING and (
         re.search(rf"property (?:set )?(?:{_TURNS_ON})", text) or "stonith create " in text[:start]
@@ -403,7 +431,8 @@ def _shows_both(code: str, finding: Finding) -> object:
 
 
 def _mixes_attempts(code: str, finding: Finding) -> bool:
-    """pcs refuses to create an id again, so such a text is not run from top to bottom."""
+    """Returns whether a contradiction is in a text that creates a resource twice. pcs rejects that, so such
+    a text is not run from top to bottom."""
     if code not in ("CON005", "CON008"):
         return False
     ids = re.findall(r"resource create ([\w.-]+)\s", without_comments(finding.at.source.text))
@@ -411,14 +440,15 @@ def _mixes_attempts(code: str, finding: Finding) -> bool:
 
 
 def _turned_on_nearby(path: str) -> bool:
-    """The same for the other programs of its folder, or of the other roles."""
+    """Returns whether another script in the same folder, or in one of the Ansible roles, turns fencing
+    on."""
     from glob import escape, glob
 
     folder = os.path.dirname(os.path.abspath(path))
     roles = os.path.dirname(os.path.dirname(folder))
     pattern = f"{escape(roles)}/*/*/*" if roles.endswith("/roles") else f"{escape(folder)}/*"
-    others = (one for one in sorted(glob(pattern)) if one != os.path.abspath(path))
-    for other in [one for one in others if one.endswith(_DOUBTS_PROGRAMS)][:_MOST_FILES]:
+    others = (file for file in sorted(glob(pattern)) if file != os.path.abspath(path))
+    for other in [file for file in others if file.endswith(_DOUBTS_PROGRAMS)][:_MOST_FILES]:
         try:
             code = without_comments(head_of(other, 65536).decode("latin-1"))
         except OSError:

@@ -1,5 +1,7 @@
-"""The table of notations, and which one an input is in: by its content, or by its name if the content
-is ambiguous. Anything else but saved facts is foreign, and is neither checked nor changed."""
+"""Reads an input, checks its size, and identifies its notation: by its content, or by its name if the
+content is ambiguous.
+
+Anything that is not in a known notation or saved facts is foreign, and is neither checked nor changed."""
 
 from __future__ import annotations
 
@@ -34,7 +36,7 @@ SAVED = "hadoctor-facts"
 
 _HEAD = 65536
 _ENDS = 512 * 1024
-"""The language shows in so many bytes at either end of a text."""
+"""The number of bytes at either end of a text that are searched to identify its notation."""
 # Patterns are compiled on demand: most inputs need only one or two.
 _KEYWORD = (
     r"(?:primitive|rsc_template|group|clone|ms|master|bundle|location|colocation|collocation|order"
@@ -93,15 +95,15 @@ class Notation(NamedTuple):
 
 
 class Recognised(NamedTuple):
-    """`kind` is one of the above or empty; if it is empty, `why` says what the input is and what to
-    do."""
+    """What an input was identified as. `kind` is a notation, FACTS or BACKUP; if it is empty, `why` says
+    what the input is and what to do."""
 
     kind: str
     why: str = ""
     data: bytes = b""
     """The content, decompressed."""
     restored: bytes = b""
-    """The same without the alterations."""
+    """The content with its alterations undone."""
     alterations: tuple[Alteration, ...] = ()
     compressed: bool = False
     members: tuple[tuple[str, bytes], ...] = ()
@@ -109,7 +111,7 @@ class Recognised(NamedTuple):
 
 
 def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
-    """Detect what an input is. `kind`: its language, if already known."""
+    """Detects what an input is. `kind` is its notation, if already known."""
     if not foreign.is_packed(data):
         return _unpacked(name, data, kind)
     from hadoctor.collect.inputs.archive import unpack
@@ -125,24 +127,26 @@ def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
 def _unpacked(name: str, data: bytes, kind: str) -> Recognised:
     if why := foreign.binary(data) or too_large("", data):
         return Recognised("", why)
-    found = Recognised(kind, "", data, data)
+    recognised = Recognised(kind, "", data, data)
     if b"\0" not in data and embedded.has_markup(Source(name, data)):
         kind = kind or _within(name, data.decode("latin-1"))
-        return found._replace(kind=kind) if kind else Recognised("", foreign.NO_CODE)
+        return recognised._replace(kind=kind) if kind else Recognised("", foreign.NO_CODE)
     if _may_be_altered(data) and not foreign.structured(_text(data[:_HEAD])):
         from hadoctor.collect.inputs.restore import restore
 
         text, alterations = restore(data)
         if alterations:
-            found = found._replace(restored=text.encode("latin-1"), alterations=alterations)
+            recognised = recognised._replace(
+                restored=text.encode("latin-1"), alterations=alterations
+            )
     if not kind:
-        kind, why, *_ = _identify(name, _text(found.restored))
-    why = why or too_large(kind, found.restored)
-    return Recognised("", why) if why else found._replace(kind=kind)
+        kind, why, *_ = _identify(name, _text(recognised.restored))
+    why = why or too_large(kind, recognised.restored)
+    return Recognised("", why) if why else recognised._replace(kind=kind)
 
 
 def too_large(kind: str, data: bytes) -> str:
-    """The limit that a text exceeds, if any."""
+    """Returns a message about the limit that a text exceeds; empty if there is none."""
     if len(data) < _HEAD:
         return ""
 
@@ -150,7 +154,8 @@ def too_large(kind: str, data: bytes) -> str:
 
 
 def _may_be_altered(data: bytes) -> bool:
-    """A quick look that spares plain files the work of restoring."""
+    """Returns whether a text may have been altered by copying. This quick test saves restoring plain
+    files."""
     ends = data if len(data) < 2 * _HEAD else data[:_HEAD] + b" " + data[-_HEAD:]
     bare = ends.strip()
     return (
@@ -163,12 +168,14 @@ def _may_be_altered(data: bytes) -> bool:
     )
 
 
-def may_be_typeset(found: Recognised) -> bool:
+def may_be_typeset(recognised: Recognised) -> bool:
     """Returns whether look-alikes of ASCII characters may be in the syntax. In a corosync.conf, only those
     at the beginning of a line are restored."""
-    if found.data.isascii():
+    if recognised.data.isascii():
         return False
-    return found.kind != CONF or bool(re.search(rb"(?m)^[ \t]*\w*[\xc2\xe2\xe3\xef]", found.data))
+    return recognised.kind != CONF or bool(
+        re.search(rb"(?m)^[ \t]*\w*[\xc2\xe2\xe3\xef]", recognised.data)
+    )
 
 
 def is_template(path: str) -> bool:
@@ -179,7 +186,7 @@ def is_template(path: str) -> bool:
 
 
 def may_have_placeholders(data: bytes, kind: str) -> bool:
-    """A quick look that spares other files the search."""
+    """Returns whether a text may have placeholders. This quick test saves a full search of other files."""
     if kind not in (CONF, CRM, CIB, PCS):
         return False
     angle = (b'="<', b"='<", b"<%", b"&lt;") if kind == CIB else (b"<",)
@@ -191,7 +198,7 @@ def may_have_placeholders(data: bytes, kind: str) -> bool:
 
 
 def by_name(base: str) -> str:
-    """The notation that a file name suggests, if any."""
+    """Returns the notation that a file name suggests, if any."""
     kinds = (kind for kind, notation in NOTATIONS.items() if base.endswith(notation.names))
     return CONF if base.startswith(CONF) else next(kinds, "")
 
@@ -235,15 +242,15 @@ def _only_holds_crm(base: str, code: str) -> bool:
 
 
 def _within(name: str, text: str) -> str:
-    """The notation of the first configuration in a script, a document or a playbook."""
+    """Returns the notation of the first configuration in a script, a document or a playbook."""
     if not name.lower().endswith(embedded.DOCUMENTS) and foreign.structured(text):
         return ""
     return next((part.kind for part in embedded.parts(Source(name, text.encode("latin-1")))), "")
 
 
 def _foreign(text: str, named: str) -> str:
-    """What a text is if it is clearly something else. If its name is that of a configuration, the
-    content has to be even clearer."""
+    """Returns the message for a text that is clearly not a configuration; otherwise empty. If its file name
+    suggests the notation `named`, the content has to be even clearer."""
     if other := foreign.structured(text):
         return other
     other = "" if is_pcs_output(text) else foreign.printed(text)
@@ -276,7 +283,7 @@ def misnamed(kind: str, head: bytes) -> bool:
 
 
 def clearly(name: str, head: bytes) -> str:
-    """The kind of a file in a folder, by its beginning; empty if there is any doubt."""
+    """Returns the kind of a file in a folder, by its beginning; empty if it is not certain."""
     if foreign.is_packed(head):
         return ""
     text = _text(_unpacked(name, head, CIB).restored)
@@ -289,8 +296,12 @@ def clearly(name: str, head: bytes) -> str:
         return ""
     if re.search(r"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", text):
         return CONF if not foreign.around(name, text) else CRM if _runs_crm(text) else ""
-    plain = ((kind, one) for kind, one in NOTATIONS.items() if one.commands or one.output)
-    return next((kind for kind, one in plain if one.detect(text)), "")
+    plain = (
+        (kind, notation)
+        for kind, notation in NOTATIONS.items()
+        if notation.commands or notation.output
+    )
+    return next((kind for kind, notation in plain if notation.detect(text)), "")
 
 
 def _is_xml(text: str) -> bool:
@@ -308,7 +319,8 @@ def is_saved(text: str) -> bool:
 
 
 def _text(data: bytes) -> str:
-    """The text with one character per byte, as everywhere."""
+    """Decodes a text with one character per byte, so that offsets stay valid, and drops its byte order
+    mark."""
     return data.removeprefix(b"\xef\xbb\xbf").decode("latin-1")
 
 
@@ -347,12 +359,10 @@ def _is_damaged_conf(text: str) -> bool:
     from hadoctor.model.options import OPTIONS
 
     keys, text = {option.key for option in OPTIONS}, text[:_HEAD]
-    if any(found in keys for found in re.findall(_PAIR, text)) or re.search(
-        r"\bring\d_addr\b", text
-    ):
+    if any(key in keys for key in re.findall(_PAIR, text)) or re.search(r"\bring\d_addr\b", text):
         return True
     shared = re.findall(_SHARED_SECTION, text)[:10]
-    if any(found in keys or ("_" in found and suggest(found, sorted(keys))) for found in shared):
+    if any(key in keys or ("_" in key and suggest(key, sorted(keys))) for key in shared):
         return True
     sections = set(re.findall(_ANY_SECTION, text))
     return any(suggest(section, _OWN_SECTIONS) for section in sections)
@@ -390,7 +400,8 @@ Count = tuple[str, int, int]
 
 
 def exceeded(kind: str, data: bytes) -> str:
-    """The first limit that a text exceeds, for the user. Without a `kind`: the limit for all texts."""
+    """Returns a message about the first limit that a text exceeds. Without a `kind`, it checks the limit
+    for all texts."""
     for what, count, limit in _COUNTS.get(kind, _any)(data):
         if count > limit:
             return f"too large: {count:,} {what}; the limit is {limit:,}"
@@ -472,23 +483,32 @@ def too_many_bytes(data: bytes) -> str:
 
 
 def read_stdin() -> bytes:
-    """The content of standard input. More than SIZE_MAX bytes means that it is too large; the rest
-    is left unread."""
+    """Reads standard input. More than SIZE_MAX bytes means that it is too large; the rest is left
+    unread."""
     return sys.stdin.buffer.read(SIZE_MAX + 1)
 
 
 def read(path: str, stdin_name: str = "<stdin>") -> tuple[Source, str, list[str]] | str:
-    """The source to convert, its language and what was wrong with its form; or why it cannot be read."""
+    """Returns the source to convert, its notation and the alterations that were undone; or the reason why
+    it cannot be read."""
     name = stdin_name if path == "-" else path
     data = read_stdin() if path == "-" else read_bytes(path)
     if isinstance(data, Input):
         return data.error
     if len(data) > SIZE_MAX:
         return too_many_bytes(data)
-    found = recognise(name, data)
-    if found.kind == FACTS:
+    recognised = recognise(name, data)
+    if recognised.kind == FACTS:
         return "saved facts; only one configuration can be converted"
-    if found.kind == BACKUP:
+    if recognised.kind == BACKUP:
         return "a backup; unpack it, as only one configuration can be converted"
-    undone = [alteration.value for alteration in found.alterations if alteration.harms(found.kind)]
-    return (Source(name, found.restored), found.kind, undone) if found.kind else found.why
+    undone = [
+        alteration.value
+        for alteration in recognised.alterations
+        if alteration.harms(recognised.kind)
+    ]
+    return (
+        (Source(name, recognised.restored), recognised.kind, undone)
+        if recognised.kind
+        else recognised.why
+    )

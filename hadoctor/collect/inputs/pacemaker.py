@@ -21,7 +21,7 @@ from hadoctor.model.pacemaker.node_names import nodeid
 from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
 from hadoctor.model.pacemaker.placement import has_properties
 from hadoctor.model.pcs.load import Loaded, load
-from hadoctor.model.pcs.output import load as load_output_load
+from hadoctor.model.pcs.output import load as load_pcs_output
 from hadoctor.model.refusal import MOST_REFUSALS
 from hadoctor.source import Source, TooLargeError
 from hadoctor.syntax.derived import MARK, Remark, changes_words
@@ -29,10 +29,9 @@ from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation
 from hadoctor.target import DEFAULTS, Targets
 
-# Facts from Pacemaker configurations: crm text and CIB XML.
-
 Read = tuple[PacemakerFile, Pacemaker | None, Iterable[Remark]]
-"""What the reader of a notation returns, unless it returns why the text is something else."""
+"""What the reader of a notation returns. If the text is in another notation, it returns a message
+instead."""
 
 
 def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
@@ -58,6 +57,7 @@ def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
 
 
 def _written(file: PacemakerFile) -> Iterator[Subject]:
+    """Yields the corosync.conf files that the pcs commands of `file` would write or change."""
     for source, corosync_2 in file.confs:
         from hadoctor.collect.inputs.corosync import written_by_pcs
 
@@ -108,36 +108,37 @@ def from_crm(source: Source, targets: Targets) -> Read:
 
 
 def fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
-    """Without the errors that arise only if the text is loaded into an empty cluster."""
+    """Returns `file` without the errors that arise only if the text is loaded into an empty cluster."""
     elsewhere = tuple(refusal.at for refusal in file.refusals if refusal.elsewhere)
     if not elsewhere:
         return file
     emptied = {
-        one.span
-        for one in configuration.walk()
+        element.span
+        for element in configuration.walk()
         if NOTATIONS[file.notation].commands
-        and one.tag in ("group", "clone", "master")
-        and not any(one.all("primitive", "group"))
+        and element.tag in ("group", "clone", "master")
+        and not any(element.all("primitive", "group"))
     }
     left = tuple(
         refusal for refusal in file.refusals if not refusal.elsewhere and refusal.at not in emptied
     )
-    accepted = not any(one.refused for one in left)
+    accepted = not any(refusal.refused for refusal in left)
     return file._replace(refusals=left, accepted=accepted, elsewhere=elsewhere)
 
 
 def as_partial(subject: Subject) -> Subject:
-    """A guide shows a configuration as it is after some steps: what is missing may come later."""
-    whole = subject.facts.get(Pacemaker)
-    if not isinstance(whole, Pacemaker) or whole.partial:
+    """Returns the subject with its configuration marked as partial, so that what is missing may be added
+    later, as in a guide that shows the state after some steps."""
+    pacemaker = subject.facts.get(Pacemaker)
+    if not isinstance(pacemaker, Pacemaker) or pacemaker.partial:
         return subject
     part = Pacemaker(
-        whole.configuration,
-        whole.target,
-        notation=whole.notation,
+        pacemaker.configuration,
+        pacemaker.target,
+        notation=pacemaker.notation,
         partial=True,
-        sure=whole.sure,
-        translated=whole.translated,
+        sure=pacemaker.sure,
+        translated=pacemaker.translated,
     )
     return subject._replace(facts=subject.facts.with_({Pacemaker: part}))
 
@@ -149,12 +150,12 @@ def _is_partial(configuration: Element) -> bool:
     return not has_properties(configuration) or not filled & {"nodes", "resources"}
 
 
-def from_xml(source: Source, given: Targets) -> Read | str:
+def from_xml(source: Source, requested: Targets) -> Read | str:
     from hadoctor.model.cib.load import load, schema_name, translated
 
-    loaded = load(source, given)
-    targets = for_cib(loaded.cib, loaded.configuration, given)
-    if schema_name(loaded.cib, targets) != schema_name(loaded.cib, given):
+    loaded = load(source, requested)
+    targets = for_cib(loaded.cib, loaded.configuration, requested)
+    if schema_name(loaded.cib, targets) != schema_name(loaded.cib, requested):
         del loaded  # Two trees of a large CIB would double the memory.
         loaded = load(source, targets)
     if loaded.foreign:
@@ -198,10 +199,10 @@ def _cib_remarks(root: Element) -> Iterator[Remark]:
 
 
 def with_names(conf: Subject, *others: Subject) -> Subject:
-    """With the names from the first CIB among `others`."""
+    """Returns a corosync.conf subject with the node names from the first CIB among `others`."""
     for other in others:
-        if isinstance(found := other.facts.get(Pacemaker), Pacemaker):
-            names = CibNames({nodeid(node): node.name for node in found.members})
+        if isinstance(pacemaker := other.facts.get(Pacemaker), Pacemaker):
+            names = CibNames({nodeid(node): node.name for node in pacemaker.members})
             return conf._replace(facts=conf.facts.with_({CibNames: names}))
     return conf
 
@@ -237,23 +238,25 @@ def from_commands(source: Source, targets: Targets) -> Read:
         old_forms=loaded.old_forms,
         undone=loaded.undone,
     )
-    whole = _is_whole(source.file, loaded)
-    if not whole or not loaded.understood:
+    complete = _is_whole(source.file, loaded)
+    if not complete or not loaded.understood:
         file = fragment(file, loaded.configuration)
     file = file._replace(elsewhere=(*file.elsewhere, *loaded.elsewhere))
     pacemaker = Pacemaker(
         loaded.configuration,
         loaded.targets.pacemaker,
         notation=PCS,
-        partial=not whole,
+        partial=not complete,
         sure=loaded.understood,
     )
     return file, pacemaker, _pcs_remarks(loaded.commands) if MARK in source.data else ()
 
 
 def _is_whole(file: Source, loaded: Loaded) -> bool:
-    """Returns whether the commands are all that a cluster gets. Like crm text, they then have properties
-    and resources. A script must also set up the cluster; documents and playbooks never count."""
+    """Returns whether the commands are the complete configuration of a cluster.
+
+    Like crm text, they must then have properties and resources. A script must also set up the cluster;
+    documents and playbooks are never complete."""
     filled = {section.tag for section in loaded.configuration.children if section.children}
     if "resources" not in filled or not has_properties(loaded.configuration):
         return False
@@ -267,13 +270,14 @@ def _is_whole(file: Source, loaded: Loaded) -> bool:
 
 
 def among_others(subject: Subject, folder: str) -> Subject:
-    """A script is not the whole configuration if another one in its folder adds to a cluster."""
+    """Returns the subject of a script, marked as partial if another script in its folder adds to a
+    cluster."""
     pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
     if isinstance(pacemaker, Unknown) or isinstance(file, Unknown) or pacemaker.partial:
         return subject
-    own = os.path.basename(subject.input.path)
+    script = os.path.basename(subject.input.path)
     try:
-        names = sorted(n for n in os.listdir(folder or ".") if n.endswith(_SCRIPTS) and n != own)
+        names = sorted(n for n in os.listdir(folder or ".") if n.endswith(_SCRIPTS) and n != script)
     except OSError:
         return subject
     paths = (os.path.join(folder, name) for name in names[:_MOST_SCRIPTS])
@@ -306,12 +310,12 @@ def _pcs_remarks(commands: Iterable[Invocation]) -> Iterator[Remark]:
 
 
 def from_output(source: Source, targets: Targets) -> Read:
-    loaded = load_output_load(source, targets)
+    loaded = load_pcs_output(source, targets)
     targets = for_cib(None, loaded.configuration, targets)
     # Pacemaker has accepted this configuration. So nothing is rejected, and what a constraint names
     # exists, even if the text does not show it.
     refusals = validate(loaded.configuration, number_of(newest(targets.pacemaker)))
-    elsewhere = tuple(one.at for one in islice(refusals, MOST_REFUSALS) if one.missing)
+    elsewhere = tuple(refusal.at for refusal in islice(refusals, MOST_REFUSALS) if refusal.missing)
     hidden = loaded.hidden | Hidden.STATEMENTS if elsewhere else loaded.hidden
     file = PacemakerFile(
         source,

@@ -1,8 +1,7 @@
 """Undoes what editors, terminals, browsers and mail programs do to a text.
 
-Every line keeps its number, so that findings in the restored text point at the right line of the
-file. Texts have one character per byte, as everywhere.
-"""
+Every line keeps its number, so that findings in the restored text point at the right line of the file.
+Texts are decoded as Latin-1, with one character per byte."""
 
 from __future__ import annotations
 
@@ -17,7 +16,7 @@ from hadoctor.syntax.derived import Piece
 
 
 class Alteration(Enum):
-    """The value names the cause."""
+    """A way in which a text was altered. The value describes it to the user."""
 
     UTF16 = "the file is saved as UTF-16"
     UTF32 = "the file is saved as UTF-32"
@@ -42,17 +41,20 @@ class Alteration(Enum):
     SPACES = "no-break spaces instead of spaces"
 
     def harms(self, kind: str) -> bool:
-        """False if the real program reads such a text without complaint."""
+        """Returns False if the real program reads a text of this `kind` despite the alteration."""
         if self is Alteration.CR:
             return kind == "corosync.conf"
         return kind != "cib" or self not in (Alteration.UTF16, Alteration.INDENTATION)
 
 
 class Restored(NamedTuple):
+    """A text, and the alterations that were undone to get it."""
+
     text: str
     alterations: tuple[Alteration, ...] = ()
 
     def then(self, alteration: Alteration, text: str) -> Restored:
+        """Returns `text` as the new result, and records `alteration` if the text has changed."""
         return self if text == self.text else Restored(text, (*self.alterations, alteration))
 
 
@@ -90,51 +92,51 @@ _PREFIXES = (
 
 
 def as_displayed(data: bytes) -> Restored:
-    """The characters that a terminal or an editor shows."""
-    found = _decoded(data)
-    found = found.then(Alteration.COLOURS, replaced(_ESCAPES, "", found.text))
-    found = found.then(Alteration.PAGER, replaced(_PAGER, "", found.text))
-    if "\n" not in found.text.rstrip("\n"):
-        found = found.then(Alteration.CR, replaced(r"\r(?!\n)", "\n", found.text))
-    if "\n" not in found.text.rstrip("\n") and _has_separators(found.text):
-        found = found.then(Alteration.SEPARATORS, replaced(_SEPARATOR, "\n", found.text))
-    return found
+    """Returns the characters that a terminal or an editor shows for these bytes."""
+    restored = _decoded(data)
+    restored = restored.then(Alteration.COLOURS, replaced(_ESCAPES, "", restored.text))
+    restored = restored.then(Alteration.PAGER, replaced(_PAGER, "", restored.text))
+    if "\n" not in restored.text.rstrip("\n"):
+        restored = restored.then(Alteration.CR, replaced(r"\r(?!\n)", "\n", restored.text))
+    if "\n" not in restored.text.rstrip("\n") and _has_separators(restored.text):
+        restored = restored.then(Alteration.SEPARATORS, replaced(_SEPARATOR, "\n", restored.text))
+    return restored
 
 
 def restore(data: bytes) -> Restored:
     """Undoes the alterations that look the same in every language."""
-    found = _without_hosts(as_displayed(data))
-    if saved := re.search(r'(?m)^\{\s*"format": ?"hadoctor-facts', found.text[:_HEAD]):
+    restored = _without_hosts(as_displayed(data))
+    if saved := re.search(r'(?m)^\{\s*"format": ?"hadoctor-facts', restored.text[:_HEAD]):
         # ssh and sudo add their warnings, and a login its banner.
-        end = found.text.rfind("}") + 1
-        if found.text[: saved.start()].strip() or found.text[end:].strip():
-            return found.then(Alteration.SURROUNDED, _only(found.text, saved.start(), end))
-        return found
+        end = restored.text.rfind("}") + 1
+        if restored.text[: saved.start()].strip() or restored.text[end:].strip():
+            return restored.then(Alteration.SURROUNDED, _only(restored.text, saved.start(), end))
+        return restored
     # In a whole CIB, what looks like a prompt or a code fence is part of a comment or a value.
-    if re.match(r"\s*<(?:\?xml|cib\b)", found.text) and found.text[-99:].rstrip().endswith(
+    if re.match(r"\s*<(?:\?xml|cib\b)", restored.text) and restored.text[-99:].rstrip().endswith(
         "</cib>"
     ):
-        return _xml(found)
-    found = found.then(Alteration.HTML, _from_html(found.text))
+        return _xml(restored)
+    restored = restored.then(Alteration.HTML, _from_html(restored.text))
     # The commands of a session are needed, in whichever block they are.
-    if not re.search(_SESSION, found.text[:_HEAD]):
-        found = found.then(Alteration.FENCE, _unfenced(found.text))
+    if not re.search(_SESSION, restored.text[:_HEAD]):
+        restored = restored.then(Alteration.FENCE, _unfenced(restored.text))
         # A command tells where its output begins, and what that is.
-        shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", found.text[:_HEAD])
-        if not shown and not is_pcs_output(found.text):
-            found = found.then(Alteration.PROMPT, replaced(_PROMPT, "", found.text))
-    if _on_every_line(r"[^\n]*\$\r?$", found.text):
-        ends = replaced(r"(?m)\$(?=\r?$)", "", found.text).replace("^M\n", "\r\n")
-        found = found.then(Alteration.VISIBLE_ENDS, ends.replace("^I", "\t"))
-    found = found.then(Alteration.QUOTED, _without_reply(found.text))
+        shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", restored.text[:_HEAD])
+        if not shown and not is_pcs_output(restored.text):
+            restored = restored.then(Alteration.PROMPT, replaced(_PROMPT, "", restored.text))
+    if _on_every_line(r"[^\n]*\$\r?$", restored.text):
+        ends = replaced(r"(?m)\$(?=\r?$)", "", restored.text).replace("^M\n", "\r\n")
+        restored = restored.then(Alteration.VISIBLE_ENDS, ends.replace("^I", "\t"))
+    restored = restored.then(Alteration.QUOTED, _without_reply(restored.text))
     for alteration, prefix in _PREFIXES:
-        if _on_every_line(prefix, found.text):
-            found = found.then(alteration, replaced(f"(?m)^{prefix}", "", found.text))
-    return _xml(found)
+        if _on_every_line(prefix, restored.text):
+            restored = restored.then(alteration, replaced(f"(?m)^{prefix}", "", restored.text))
+    return _xml(restored)
 
 
 def replaced(pattern: str, new: str | Callable[[re.Match[str]], str], text: str) -> str:
-    """Like `re.sub`, which would keep millions of pieces in memory at once."""
+    """Returns the same as `re.sub`, which would keep millions of pieces in memory at once."""
     result, at = bytearray(), 0
     for match in re.finditer(pattern, text):
         piece = text[at : match.start()] + (new if isinstance(new, str) else new(match))
@@ -156,7 +158,8 @@ def _decoded(data: bytes) -> Restored:
 
 
 def _has_separators(text: str) -> bool:
-    """Between quotes, a separator is part of a value."""
+    """Returns whether a text has Unicode line separators outside quotes. Between quotes, one is part of a
+    value."""
     return bool(re.search(_SEPARATOR, re.sub(r"\"[^\"]*\"|'[^']*'", "", text[:_HEAD])))
 
 
@@ -165,14 +168,17 @@ def _on_every_line(pattern: str, text: str) -> bool:
 
 
 def _only(text: str, start: int, end: int) -> str:
-    """A part of the text, on the lines where it is."""
+    """Returns a part of the text, padded with line ends so that its lines keep their numbers."""
     return "\n" * text.count("\n", 0, start) + text[start:end]
 
 
 def _without_reply(text: str) -> str:
-    """Only the quotation of a mail: it follows a line like "… wrote:", or is most of the text."""
+    """Returns only the quoted lines if the text is a mail: they follow a line like "… wrote:", or are most
+    of the text."""
     head = text[:_HEAD]
-    quoted, others = (len(re.findall(one, head)) for one in (r"(?m)^>(?!>{6})", r"(?m)^[^>\r\n]"))
+    quoted, others = (
+        len(re.findall(pattern, head)) for pattern in (r"(?m)^>(?!>{6})", r"(?m)^[^>\r\n]")
+    )
     # The shell also shows '>' while it reads a command of several lines.
     typed = re.search(r"(?m)^[^>\n].{0,200}(?:\b(?:crm|pcs)[ (]|\\\r?$)", head)
     introduced = re.search(r":\s*\n>.*\n>", head[:4096])
@@ -183,28 +189,30 @@ def _without_reply(text: str) -> str:
     return replaced(r"(?m)^[^>\r\n][^\r\n]*", "", text)
 
 
-def _without_hosts(found: Restored) -> Restored:
-    """What the first host has printed, from the output of a parallel shell."""
+def _without_hosts(restored: Restored) -> Restored:
+    """Returns what the first host has printed, if the text is the output of a parallel shell."""
     prefix = r"([\w.-]{1,255}):(?: |(?=\r?$))"
-    if not _on_every_line(prefix, found.text):
-        return found
-    hosts = re.findall(f"(?m)^{prefix}", found.text[:_HEAD])
+    if not _on_every_line(prefix, restored.text):
+        return restored
+    hosts = re.findall(f"(?m)^{prefix}", restored.text[:_HEAD])
     # Lines of the form 'key: value' begin with different words.
     if len(hosts) < 3 * len(set(hosts)) or not hosts or hosts[0].isdigit():
-        return found
-    text = replaced(f"(?m)^{prefix}([^\r\n]*)", lambda m: m[2] * (m[1] == hosts[0]), found.text)
-    return found.then(Alteration.HOSTS if len(set(hosts)) > 1 else Alteration.HOST, text)
+        return restored
+    text = replaced(
+        f"(?m)^{prefix}([^\r\n]*)", lambda line: line[2] * (line[1] == hosts[0]), restored.text
+    )
+    return restored.then(Alteration.HOSTS if len(set(hosts)) > 1 else Alteration.HOST, text)
 
 
 def _unfenced(text: str) -> str:
-    """The content of the only code block."""
+    """Returns the content of the code block if the text has exactly one; otherwise the text."""
     fences = re.finditer(r"(?m)^(?:```|~~~|\{code\b|\{noformat\}|\[/?(?i:code)\])[^\n]*", text)
     first, second, third = (next(fences, None) for _ in range(3))
     return _only(text, first.end(), second.start()) if first and second and not third else text
 
 
 def _from_html(text: str) -> str:
-    """The first block of preformatted text."""
+    """Returns the first block of preformatted text without its markup, if the text is HTML."""
     from html import unescape
 
     block = re.search(r"<(pre|code)\b[^<>]*>", text) if re.match(r"\s*<", text) else None
@@ -215,38 +223,39 @@ def _from_html(text: str) -> str:
         return text
     text = replaced(r"<br ?/?>\r?\n?", "\n", text).replace("&nbsp;", " ")
     text = replaced(r"</?(?:span|code|b|i|em|strong|a|p|div)\b[^<>\n]*>", "", text)
-    return replaced(r"&#?\w{2,8};", lambda m: unescape(m[0]).encode().decode("latin-1"), text)
+    return replaced(
+        r"&#?\w{2,8};", lambda entity: unescape(entity[0]).encode().decode("latin-1"), text
+    )
 
 
-def _xml(found: Restored) -> Restored:
-    text = found.text
+def _xml(restored: Restored) -> Restored:
+    text = restored.text
     root = re.search(rf"(?m)^(?:{BOM})?[ \t]*<(cib|configuration)[\s>\xc2]", text)
     if root is None:
-        return found
+        return restored
     closing = f"</{root[1]}>"
     end = text.rfind(closing) + len(closing) if closing in text else len(text)
     outside = (text[: root.start()].removeprefix(BOM).strip(), text[end:].strip())
     if any(part and not part.startswith("<") for part in outside):
-        found = found.then(Alteration.SURROUNDED, _only(text, root.start(), end) + "\n")
-    if "\xc2\xa0" in found.text:
-        plain = replaced(r"(?m)^[ \t\xc2\xa0]+(?=<)", _spaces, found.text)
-        found = found.then(Alteration.INDENTATION, plain)
-        found = found.then(Alteration.SPACES, replaced(r"\xc2\xa0(?=[\w-]+=\")", " ", plain))
-    if found.alterations in ((), (Alteration.INDENTATION,)):
-        return found
+        restored = restored.then(Alteration.SURROUNDED, _only(text, root.start(), end) + "\n")
+    if "\xc2\xa0" in restored.text:
+        plain = replaced(r"(?m)^[ \t\xc2\xa0]+(?=<)", _spaces, restored.text)
+        restored = restored.then(Alteration.INDENTATION, plain)
+        restored = restored.then(Alteration.SPACES, replaced(r"\xc2\xa0(?=[\w-]+=\")", " ", plain))
+    if restored.alterations in ((), (Alteration.INDENTATION,)):
+        return restored
     # A declaration must be on the first line, and name the right encoding.
     misplaced = r"\A(\s+)<\?xml[^>\n]*>|\A<\?xml[^>\n]*(?i:utf-?(?:16|32))[^>\n]*>"
-    return found._replace(text=re.sub(misplaced, r"\1", found.text))
+    return restored._replace(text=re.sub(misplaced, r"\1", restored.text))
 
 
 def _spaces(match: re.Match[str]) -> str:
     return match[0].replace("\xc2\xa0", " ")
 
 
-# Undoes typesetting: the quotes, dashes, spaces and ligatures of word processors, web pages and PDFs.
-#
-# Only the syntax is restored. Comments and the inside of quoted values stay as they are, since they
-# may be meant that way. Texts have one character per byte, as everywhere.
+# Undoes typesetting: the quotes, dashes, spaces and ligatures of word processors, web pages and
+# PDFs.\n\nOnly the syntax is restored. Comments and the inside of quoted values stay as they are, since
+# they may be meant that way.
 
 SOFT_HYPHEN = "\xc2\xad"
 _CHARACTER = r"\xc2[\x80-\xbf]|[\xe2\xe3\xef][\x80-\xbf]{2}"
@@ -258,7 +267,8 @@ _SINGLE = r"\xe2\x80[\x98-\x9a\xb2]"
 
 
 class Typeset:
-    """Replaces look-alikes, and keeps their names. `soft_hyphen`: what to read for one."""
+    """Replaces look-alikes of ASCII characters, and records their names. `soft_hyphen` is the replacement
+    for a soft hyphen."""
 
     def __init__(self, soft_hyphen: str = "-") -> None:
         self._soft_hyphen = soft_hyphen
@@ -266,11 +276,11 @@ class Typeset:
 
     @property
     def cause(self) -> str:
-        """What was replaced, for a message; empty if nothing."""
+        """Returns what was replaced, for a message; empty if nothing."""
         return f"{' and '.join(self._names)} in the text" if self._names else ""
 
     def crm(self, text: str) -> str:
-        return self._outside(r"^[ \t]*#.*", r"\s|\Z|" + _SPACE, text)
+        return self._replace_outside_values(r"^[ \t]*#.*", r"\s|\Z|" + _SPACE, text)
 
     def xml(self, text: str) -> str:
         # Word processors make one dash of the two hyphens that begin and end a comment.
@@ -278,24 +288,36 @@ class Typeset:
         plain = re.sub(rf"<!(?:--|{dashes})([^<>]*?)(?:--|{dashes})>", r"<!--\1-->", text)
         if plain != text:
             self._names["a typographic dash"] = None
-        return self._outside(r"\A\xef\xbb\xbf|<!--[\s\S]*?(?:-->|\Z)", r"[\s/>?]|" + _SPACE, plain)
+        return self._replace_outside_values(
+            r"\A\xef\xbb\xbf|<!--[\s\S]*?(?:-->|\Z)", r"[\s/>?]|" + _SPACE, plain
+        )
 
     def corosync(self, text: str) -> str:
-        """Only what spoils whole lines. COR019 names each of the other characters in its place."""
+        """Replaces only the look-alikes that break whole lines. COR019 reports each of the others in its
+        place."""
         if re.search(rf"(?m)^[ \t]*{_SPACE}", text):
             blanks = rf"(?:[ \t]|{_SPACE})"
             layout = rf"(?m)^({blanks}*)(?:(#.*)|([\w.]+:?)({blanks}+))?"
             text = re.sub(
                 layout,
-                lambda m: self._all(m[1]) + (m[2] or m[3] or "") + self._all(m[4] or ""),
+                lambda line: (
+                    self._replace_all(line[1])
+                    + (line[2] or line[3] or "")
+                    + self._replace_all(line[4] or "")
+                ),
                 text,
             )
         if re.search(rf"(?m)^[ \t]*\w*{_LIGATURE}", text):
-            text = re.sub(rf"(?m)^[ \t]*#.*|{_LIGATURE}", lambda m: self._one(m[0]), text)
+            text = re.sub(
+                rf"(?m)^[ \t]*#.*|{_LIGATURE}",
+                lambda match: self._replace_character(match[0]),
+                text,
+            )
         return text
 
-    def _outside(self, comment: str, after_value: str, text: str) -> str:
-        """The text with plain quotes around values, and plain characters between them."""
+    def _replace_outside_values(self, comment: str, after_value: str, text: str) -> str:
+        """Returns the text with ASCII quotes around values, and ASCII characters between the values. Text
+        that matches `comment` stays as it is."""
         forms = [comment, rf"\"[^\"\n]*\"(?={after_value})"]
         forms += (
             rf"({plain}|{odd})((?:(?!{plain}|{odd}).)*)({plain}|{odd})(?={after_value})"
@@ -307,23 +329,25 @@ class Typeset:
 
         def inside(value: str) -> str:
             return (
-                re.sub(rf"(?<=\w)(?:{_DASH})", lambda m: self._one(m[0]), value)
+                re.sub(rf"(?<=\w)(?:{_DASH})", lambda dash: self._replace_character(dash[0]), value)
                 if hyphens
                 else value
             )
 
         def piece(match: re.Match[str]) -> str:
             if match.lastindex is None:
-                return inside(match[0]) if match[0][0] in "\"'" else self._one(match[0])
+                return (
+                    inside(match[0]) if match[0][0] in "\"'" else self._replace_character(match[0])
+                )
             first, value, last = match.groups()[match.lastindex - 3 : match.lastindex]
-            return self._one(first) + inside(value) + self._one(last)
+            return self._replace_character(first) + inside(value) + self._replace_character(last)
 
         return replaced("(?m)" + "|".join(forms), piece, text)
 
-    def _all(self, text: str) -> str:
-        return re.sub(_CHARACTER, lambda match: self._one(match[0]), text)
+    def _replace_all(self, text: str) -> str:
+        return re.sub(_CHARACTER, lambda match: self._replace_character(match[0]), text)
 
-    def _one(self, character: str) -> str:
+    def _replace_character(self, character: str) -> str:
         if character not in _known():
             return character
         meant, name = _known()[character]
@@ -332,30 +356,31 @@ class Typeset:
 
 
 def plain_pieces(command: Piece) -> Iterator[Piece]:
-    """A command line with plain characters outside its quoted values."""
-    text, done = command.text, 0
-    for found in re.finditer(rf"""\"[^"\n\xe2]*"|'[^'\n\xe2]*'|({_CHARACTER})""", text):
-        if found[1] in _known():
-            start, end = found.span()
+    """Yields a command line with ASCII characters outside its quoted values."""
+    text, position = command.text, 0
+    for match in re.finditer(rf"""\"[^"\n\xe2]*"|'[^'\n\xe2]*'|({_CHARACTER})""", text):
+        if match[1] in _known():
+            start, end = match.span()
             # Word processors make one dash of the two hyphens of a long option.
             long = re.match(rf"\s(?:{_DASH})(?!inf)[a-z]{{2}}", text[start - 1 : end + 3])
-            yield Piece(text[done:start], command.start + done, command.start + start)
+            yield Piece(text[position:start], command.start + position, command.start + start)
             yield Piece(
-                "--" if long else _known()[found[1]][0], command.start + start, command.start + end
+                "--" if long else _known()[match[1]][0], command.start + start, command.start + end
             )
-            done = end
-    yield Piece(text[done:], command.start + done, command.end)
+            position = end
+    yield Piece(text[position:], command.start + position, command.end)
 
 
 def invisible_in_value(text: str) -> bool:
     """Returns whether a quoted value has an odd space, or a character without width."""
     invisible = rf"{_SPACE}|{SOFT_HYPHEN}|\xe2\x80[\x8b-\x8d]|\xe2\x81\xa0"
     values = re.finditer(r"""(?m)^[ \t]*#.*|("[^"\n]*"|'[^'\n]*')""", text)
-    return any(one[1] and re.search(invisible, one[1]) for one in values)
+    return any(value[1] and re.search(invisible, value[1]) for value in values)
 
 
 @cache
 def _known() -> dict[str, tuple[str, str]]:
+    """Returns the ASCII replacement and the name of each look-alike, by its UTF-8 bytes read as Latin-1."""
     return {
         character.encode().decode("latin-1"): meant
         for character, meant in look_alikes().items()
@@ -370,7 +395,8 @@ _CHANGE = (
     r"|pcs .{0,80} (?:create|set|setup|add|update|then|with|prefers|avoids) )"
 )
 _WHOLE = ("Pacemaker Nodes:", r"Cluster Name:.*\n\s{0,999}Corosync Nodes:")
-"""A text that is faster to search for, and the beginning of a line."""
+"""The sign of a complete output: a substring that is fast to search for, and a pattern for the beginning of
+a line."""
 _PARTS = (
     ("(class=", r"Resource: \S{1,999}\s{1,999}\(class="),
     (" Constraints:", r"(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:"),
@@ -392,7 +418,8 @@ _PARTS = (
 
 
 def is_pcs_output(text: str) -> bool:
-    """Among commands that change the cluster, only a whole output says more than they do."""
+    """Returns whether a text is the output of `pcs config` or one of its parts. If the text also has
+    commands that change the cluster, only a complete output counts."""
     head = text[:_HEAD].replace("\xc2\xa0", " ")
 
     def has(hint: str, sign: str) -> bool:

@@ -46,8 +46,8 @@ class Text(NamedTuple):
 
 
 class NodeSnapshot(NamedTuple):
-    """A node at one moment. `texts` has the names above; Unknown says why a text is missing. SBD is only
-    included if the node has such a file."""
+    """A node at one moment. The keys of `texts` are the names above; Unknown says why a text is missing.
+    SBD is only included if the node has such a file."""
 
     name: str
     taken: float
@@ -56,27 +56,28 @@ class NodeSnapshot(NamedTuple):
     facts: Mapping[type, Any]
     """The results of the probes, by kind; Unknown says why a fact is missing."""
     written: bytes = b""
-    """The file that it was loaded from, which shows the fields that an older release did not save."""
+    """The content of the file that it was loaded from, which shows the fields that an older release did not
+    save."""
 
 
 Readers = Mapping[str, Callable[[Source, Targets], Subject | Input]]
-"""By the name of a text: how to read it, if it is not in the form that a node stores."""
+"""The readers for texts that are not in the form that a node stores, by the name of the text."""
 
 
 def subjects(
     node: NodeSnapshot, targets: Targets, saved: str = "", readers: Readers | None = None
 ) -> Iterator[Subject | Input]:
-    """The node's corosync.conf, its CIB, and the node itself. `saved`: the file with its saved facts, which
-    becomes a part of all paths."""
-    for one in _subjects(node, targets, f"{saved}:" if saved else "", readers or {}):
-        if isinstance(one, Subject):
-            one = one._replace(saved=saved, targets=one.targets or targets)
-            one = one._replace(facts=one.facts.without(*_not_there(node)))
-        yield one
+    """Yields the node's corosync.conf, its CIB, and the node itself. `saved` is the file with its saved
+    facts, which becomes a part of all paths."""
+    for subject in _subjects(node, targets, f"{saved}:" if saved else "", readers or {}):
+        if isinstance(subject, Subject):
+            subject = subject._replace(saved=saved, targets=subject.targets or targets)
+            subject = subject._replace(facts=subject.facts.without(*_not_there(node)))
+        yield subject
 
 
 def _not_there(node: NodeSnapshot) -> Iterator[type]:
-    """The kinds of files that this node certainly does not have."""
+    """Yields the kinds of files that this node certainly does not have."""
     if SBD not in node.texts:
         yield SbdFile
     defaults = node.texts.get(SNAPSHOT_DEFAULTS)
@@ -126,36 +127,37 @@ def _configuration(
 
         return corosync.subject(source, targets.corosync)
     if read := readers.get(name):
-        found = read(Source(*text), targets)
+        subject = read(Source(*text), targets)
     else:
-        found = _cib(text.origin, text.data, targets)
-    if isinstance(found, Input):
-        return found._replace(path=source.name)
-    if found.source and found.source.file is not found.source:
+        subject = _cib(text.origin, text.data, targets)
+    if isinstance(subject, Input):
+        return subject._replace(path=source.name)
+    if subject.source and subject.source.file is not subject.source:
         # Pasted commands become a derived text, which leads back to their lines.
-        source = found.source.renamed(source.name)
-    return found._replace(input=found.input._replace(path=source.name), source=source)
+        source = subject.source.renamed(source.name)
+    return subject._replace(input=subject.input._replace(path=source.name), source=source)
 
 
 def pacemaker_of(cib: Text, targets: Targets) -> Pacemaker | None:
-    """None if the CIB cannot be read."""
+    """Returns the Pacemaker configuration in a CIB; None if it cannot be read."""
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
     read = _cib(cib.origin, cib.data, targets)
-    found = read.facts.get(Pacemaker) if isinstance(read, Subject) else None
-    return found if isinstance(found, Pacemaker) else None
+    pacemaker = read.facts.get(Pacemaker) if isinstance(read, Subject) else None
+    return pacemaker if isinstance(pacemaker, Pacemaker) else None
 
 
 @lru_cache(maxsize=4)
 def _cib(origin: str, data: bytes, targets: Targets) -> Subject | Input:
-    """All nodes of a cluster have the same CIB, so it is read once. Its places do not name the file that a
-    node was saved in; the engine adds it."""
+    """Reads a CIB, with a cache because all nodes of a cluster have the same one. Its places do not name
+    the file that a node was saved in; the engine adds that."""
     from hadoctor.collect.inputs import pacemaker
 
     return pacemaker.subject(Source(origin, data), "cib", targets)
 
 
 def _beside(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[type, Any]:
+    """Returns the facts of the files that belong to the node's corosync.conf, by type."""
     known: dict[type, Any] = {}
 
     def source(name: str) -> Source | Unknown:
@@ -196,7 +198,7 @@ def _beside(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[type, Any
 
 
 def dump(node: NodeSnapshot) -> str:
-    """The facts as JSON text, without passwords and keys."""
+    """Returns the facts as JSON text, without passwords and keys."""
     from hadoctor.facts.logs.catalogue import vocabulary
 
     cib = node.texts.get(CIB)
@@ -215,8 +217,8 @@ def dump(node: NodeSnapshot) -> str:
             "texts": texts,
             "facts": dict(
                 sorted(
-                    (k.__name__, _masked(serialize.dump(fact), masks))
-                    for k, fact in node.facts.items()
+                    (kind.__name__, _masked(serialize.dump(fact), masks))
+                    for kind, fact in node.facts.items()
                 )
             ),
         },
@@ -226,11 +228,12 @@ def dump(node: NodeSnapshot) -> str:
 
 
 def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
-    """Facts quote logs and error messages, in which an agent may have repeated its password."""
+    """Returns a serialised fact with its secrets masked. Facts quote logs and error messages, in which an
+    agent may have repeated its password."""
     if isinstance(fact, dict):
-        return {name: _masked(one, masks, name) for name, one in fact.items()}
+        return {name: _masked(value, masks, name) for name, value in fact.items()}
     if isinstance(fact, list):
-        return [_masked(one, masks) for one in fact]
+        return [_masked(item, masks) for item in fact]
     if not isinstance(fact, str):
         return fact
     data = fact.encode("utf-8", "replace")
@@ -240,32 +243,32 @@ def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
 
 
 def load(data: bytes) -> NodeSnapshot:
-    """Raises LoadError if the data is not from `dump`."""
+    """Loads saved facts. Raises LoadError if the data is not from `dump`."""
     try:
-        found = json.loads(data)
+        saved = json.loads(data)
     except (ValueError, RecursionError) as error:
         raise LoadError(f"is not JSON: {error}", "the file") from error
-    mark = found.get("format") if isinstance(found, dict) else None
+    mark = saved.get("format") if isinstance(saved, dict) else None
     if why := FACTS.refusal(mark):
         raise LoadError(f"was {why}", "the file")
     if mark != FACTS.mark:
         raise LoadError(f"is not '{FACTS.mark}'", "'format'")
     texts = {
-        name: _text(name, one) for name, one in _object(found.get("texts", {}), "texts").items()
+        name: _text(name, entry) for name, entry in _object(saved.get("texts", {}), "texts").items()
     }
     kinds = {kind.__name__: kind for kind in _kinds()}
     facts: dict[type, Any] = {}
-    for name, one in _object(found.get("facts", {}), "facts").items():
+    for name, entry in _object(saved.get("facts", {}), "facts").items():
         # A newer hadoctor may know more kinds.
         if name in kinds:
-            facts[kinds[name]] = _fact(kinds[name], one)
-    taken = serialize.load(float, found.get("taken", 0), "taken")
-    name = serialize.load(str, found.get("node", "?"), "node")
+            facts[kinds[name]] = _fact(kinds[name], entry)
+    taken = serialize.load(float, saved.get("taken", 0), "taken")
+    name = serialize.load(str, saved.get("node", "?"), "node")
     return NodeSnapshot(name, taken, texts, facts, data)
 
 
 def _fact(kind: type, data: Any) -> Any:
-    """The path of an invalid value begins with the name of the fact."""
+    """Loads one fact. Raises LoadError with a path that begins with the name of the fact."""
     try:
         return _shared(kind, marshal.dumps(data, 2))
     except UnknownValueError as error:
@@ -278,20 +281,20 @@ def _fact(kind: type, data: Any) -> Any:
 
 @lru_cache(maxsize=128)
 def _shared(kind: type, packed: bytes) -> Any:
-    """The nodes of a cluster have many facts in common: equal ones are shared, and so are the
-    results of the rules. `packed`: in version 2 of marshal, which is fast and gives equal bytes for
-    equal data."""
+    """Loads a fact with a cache, so that nodes share equal facts, and with them the results of the rules.
+
+    `packed` is in version 2 of marshal, which is fast and gives equal bytes for equal data."""
     return serialize.load(kind, marshal.loads(packed))
 
 
-def _text(name: str, one: Any) -> Text | Unknown:
-    if (unknown := load_unknown(one)) is not None:
+def _text(name: str, entry: Any) -> Text | Unknown:
+    if (unknown := load_unknown(entry)) is not None:
         return unknown
-    if not isinstance(one, dict) or not all(
-        isinstance(one.get(k), str) for k in ("origin", "text")
+    if not isinstance(entry, dict) or not all(
+        isinstance(entry.get(key), str) for key in ("origin", "text")
     ):
         raise LoadError("has no origin and text", f"texts.{name}")
-    return Text(one["origin"], one["text"].encode("utf-8", "replace"))
+    return Text(entry["origin"], entry["text"].encode("utf-8", "replace"))
 
 
 def _object(value: Any, at: str) -> dict[str, Any]:
@@ -309,15 +312,17 @@ def _kinds() -> tuple[type, ...]:
 # The releases installed on a node, as the targets to check it against.
 
 
-def installed(node: NodeSnapshot, given: Targets = DEFAULTS) -> Targets:
-    """The releases of the node, except where the user has chosen one in `given`."""
+def installed(node: NodeSnapshot, requested: Targets = DEFAULTS) -> Targets:
+    """Returns the releases installed on the node, except where the user has chosen one in `requested`."""
     from hadoctor.facts.node.identity import Identity
 
     # What is installed on the machine that reads saved facts says nothing about the node.
-    chosen = Targets(**{name: one for name, one in given._asdict().items() if not one.assumed})
+    chosen = Targets(
+        **{name: target for name, target in requested._asdict().items() if not target.assumed}
+    )
     chosen = chosen.until_upgrade(DEFAULTS)
     identity = node.facts.get(Identity, Unknown("not asked"))
     if isinstance(identity, Unknown):
         return chosen
-    found = {name: getattr(identity, name) for name in ("corosync", "pacemaker", "crmsh")}
-    return chosen.with_found(found, "node")
+    versions = {name: getattr(identity, name) for name in ("corosync", "pacemaker", "crmsh")}
+    return chosen.with_found(versions, "node")

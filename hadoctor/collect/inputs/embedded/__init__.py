@@ -1,8 +1,11 @@
 """Configurations within other files: scripts, documents and playbooks.
 
-Each reader takes the configurations out of its kind of file, as texts in a plain notation that know
-their places in that file (`syntax/derived.py`). Nothing is ever executed.
-"""
+Each reader extracts the configurations from its kind of file, as plain texts whose positions map back to
+that file (`syntax/derived.py`). Nothing is ever executed.
+
+* `script`, `document` and `playbook` are the readers.
+* `flow` works out which commands a shell text would run.
+* `commands` lists all commands of a file, for `hadoctor plan`."""
 
 from __future__ import annotations
 
@@ -33,48 +36,50 @@ class Part(NamedTuple):
 
     source: Source
     kind: str
-    """Its row in `NOTATIONS`."""
+    """Its notation: a key of `NOTATIONS`."""
     remarks: tuple[Remark, ...] = ()
-    """Comments for hadoctor in the text around it."""
+    """The `hadoctor:` comments in the text around it."""
     keeps: Callable[[str, Finding], bool] | None = None
     example: str = ""
-    """These two are explained in `Subject`."""
+    """`keeps` and `example` become the fields of the same names in `Subject`."""
 
 
 class Container(NamedTuple):
     """A kind of file that may have configurations in it."""
 
     detect: Callable[[Source], object]
-    """A quick look at the name and the content: every input goes through it."""
+    """A quick test of the name and the content, which is run on every input."""
     reader: str
     """A module of this package with a function `parts(source)`, imported on first use."""
 
 
 def container(source: Source) -> str:
-    """The row of `CONTAINERS` that a file may be, if any."""
-    return next((name for name, one in CONTAINERS.items() if one.detect(source)), "")
+    """Returns the key in `CONTAINERS` for the kind of this file; empty if there is none."""
+    return next((name for name, candidate in CONTAINERS.items() if candidate.detect(source)), "")
 
 
 def parts(source: Source) -> list[Part]:
-    """The configurations in a file; none if it is a plain one, or something else."""
+    """Returns the configurations embedded in a file; none if it is not a script, document or playbook."""
     if not (name := container(source)):
         return []
-    found: list[Part] = import_module(f"{__name__}.{CONTAINERS[name].reader}").parts(source)
-    return found
+    embedded: list[Part] = import_module(f"{__name__}.{CONTAINERS[name].reader}").parts(source)
+    return embedded
 
 
 def parts_or_whole(source: Source, kind: str) -> list[Part]:
-    """The configurations in a file, or else the file as one of this `kind`. Raises TooLargeError."""
-    found = parts(source) or [Part(source, kind)]
-    if len(found) > MOST_PARTS:
+    """Returns the configurations embedded in a file, or else the whole file in the notation `kind`. Raises
+    TooLargeError."""
+    embedded = parts(source) or [Part(source, kind)]
+    if len(embedded) > MOST_PARTS:
         raise TooLargeError(
-            f"too large: {len(found):,} configurations in one file; the limit is {MOST_PARTS}"
+            f"too large: {len(embedded):,} configurations in one file; the limit is {MOST_PARTS}"
         )
-    return found
+    return embedded
 
 
 def has_markup(source: Source) -> bool:
-    """Returns whether it is a document or a playbook, of which only the reader knows what to check."""
+    """Returns whether a file is a document or a playbook, in which only its reader can tell code from other
+    text."""
     return bool(_is_document(source) or _is_playbook(source))
 
 
@@ -117,6 +122,6 @@ def _has_commands(source: Source) -> object:
 CONTAINERS = {
     "document": Container(_is_document, "document"),
     "playbook": Container(_is_playbook, "playbook"),
-    # The first row that fits is taken, so this one, which looks least at the name, comes last.
+    # The first match is used, so this entry, which depends least on the file name, comes last.
     "script": Container(_has_commands, "script"),
 }

@@ -1,7 +1,6 @@
-"""All commands of a script, a document or a playbook in their order, for `plan`.
+"""Lists all commands of a script, a document or a playbook in order, for `hadoctor plan`.
 
-The parts that `check` reads have only those that build a configuration.
-"""
+`hadoctor check`, in contrast, reads only the commands that build a configuration."""
 
 from __future__ import annotations
 
@@ -26,7 +25,8 @@ class Commands(NamedTuple):
 
 
 def commands(source: Source, *, any_script: bool = False) -> Commands | None:
-    """None if the text runs none of the cluster's programs. `any_script`: unless it is a shell script."""
+    """Returns the commands of a text; None if it runs none of the cluster's programs. With `any_script`,
+    the commands of a shell script are returned in any case."""
     anyway = any_script and is_script(source)
     kind, blocks = container(source), None
     unread: list[Span] = []
@@ -38,18 +38,18 @@ def commands(source: Source, *, any_script: bool = False) -> Commands | None:
     if blocks == [] or not (kind or anyway or re.search(_UNDETECTED, source.data)):
         return None
     flow = script.followed(source, blocks or ())
-    every = flow.finish()
+    all_steps = flow.finish()
     if flow.budget <= 0:
         unread.append(source.file.span(0, 0))
 
     def is_followed(call: Call) -> bool:
-        """Returns whether its own commands are in the list."""
+        """Returns whether a call is of a shell or a function whose commands are already in the list."""
         name, arguments, _ = call.program
         if name == SHELL:
             return bool(arguments or call.input)
         return name in flow.functions and name not in ("crm", "pcs")
 
-    found = [one for one in every if isinstance(one, Other) or not is_followed(one)]
-    names = {one.kind if isinstance(one, Other) else one.program.name for one in found}
+    kept = [step for step in all_steps if isinstance(step, Other) or not is_followed(step)]
+    names = {step.kind if isinstance(step, Other) else step.program.name for step in kept}
     wanted = anyway or names & _PROGRAMS
-    return Commands(flow.source, tuple(found), tuple(unread)) if wanted else None
+    return Commands(flow.source, tuple(kept), tuple(unread)) if wanted else None

@@ -1,7 +1,6 @@
-"""The configurations in the code blocks of a document.
+"""Extracts the configurations from the code blocks of a document.
 
-All commands are one script. Each other configuration is an example on its own.
-"""
+All commands together form one script. Every other configuration is a separate example."""
 
 from __future__ import annotations
 
@@ -21,10 +20,10 @@ from hadoctor.source import Source, Span
 from hadoctor.syntax.derived import Derived, Piece, Remark, added, copy
 
 Line = tuple[int, int]
-"""The offsets of a line, with those that continue it."""
+"""The start and end offsets of a line, including its continuation lines."""
 
 OF_A_MOMENT = frozenset({"CON002", "PCM004", "PCM005", "RES007", "RES022"})
-"""The rules about what was left behind or not finished. A guide shows such steps on purpose."""
+"""The rules about leftovers and unfinished work. A guide shows such intermediate states on purpose."""
 
 _TOOL = r"(?:sudo(?: +-\S+)* +)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t]"
 _PROMPT = re.compile(
@@ -51,7 +50,7 @@ _TO_REPLACE = re.compile(
     r"(?i)(?=.*[a-z])(?:(?:\d{1,3}|([a-z])\1{0,2})\.){3}(?:\d{1,3}|([a-z])\2{0,2})(?:/\w+)?"
     r"|your[\w.-]+|(?-i:(?:[A-Z\d]+_)*(?:V?IP|ADDRESS)(?:_[A-Z\d]+)*)"
 )
-"""A value for which readers put in their own: `10.0.x.x`, `your_ip`, `VIRTUAL_IP`."""
+"""A value that readers are meant to replace: `10.0.x.x`, `your_ip`, `VIRTUAL_IP`."""
 _OTHER_LANGUAGES = "diff patch json yaml yml python py ruby puppet go c perl mermaid".split()
 
 
@@ -60,20 +59,22 @@ def parts(source: Source) -> list[Part]:
 
 
 def commands(source: Source) -> tuple[Source, list[Step]]:
-    """The code of a document, and the commands in each of its blocks."""
+    """Returns the code of a document, and the commands in each of its blocks."""
     code, steps, _ = _code(source, _marked(source) or list(_unmarked(source)))
-    return code, [(own, False) for own, _ in steps]
+    return code, [(pieces, False) for pieces, _ in steps]
 
 
 def _marked(source: Source) -> list[Block]:
+    """Returns the code blocks of a document, using the markup language that its name indicates."""
     name, text = source.name.lower(), lines(source)
     find = restructured if name.endswith(".rst") else markdown
-    found = (asciidoc if name.endswith((".adoc", ".asciidoc")) else find)(text)
-    return [one for one in found if one.pieces]
+    blocks = (asciidoc if name.endswith((".adoc", ".asciidoc")) else find)(text)
+    return [block for block in blocks if block.pieces]
 
 
 def _code(source: Source, blocks: Sequence[Block]) -> tuple[Source, list[Step], list[Part]]:
-    """The blocks as one text, with their commands and their examples."""
+    """Returns the blocks joined into one text, the commands of each block, and the example
+    configurations."""
     pieces: list[Piece] = []
     ranges, size = [], 0
     for block in blocks:
@@ -100,15 +101,17 @@ def _of_blocks(source: Source, blocks: Sequence[Block]) -> list[Part]:
         made_up = _TO_REPLACE.fullmatch(finding.at.text[:200].rpartition("=")[2].strip("\"'"))
         return code not in OF_A_MOMENT and not made_up and fits(code, finding)
 
-    found = [one._replace(keeps=keeps, example=source.name) for one in as_script(code, steps)]
-    for number, one in enumerate(examples):
-        found.append(one._replace(keeps=one.keeps or keeps, example=f"{source.name} {number}"))
+    extracted = [part._replace(keeps=keeps, example=source.name) for part in as_script(code, steps)]
+    for number, example in enumerate(examples):
+        extracted.append(
+            example._replace(keeps=example.keeps or keeps, example=f"{source.name} {number}")
+        )
     remarks = tuple(_remarks(source, places))
-    return [one._replace(remarks=remarks) for one in found[:1]] + found[1:]
+    return [part._replace(remarks=remarks) for part in extracted[:1]] + extracted[1:]
 
 
 def _in_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Part]]:
-    """The commands in a block, without their prompts and output, and the examples."""
+    """Returns the commands in a block, without prompts and output, and the example configurations in it."""
 
     def text(line: Line) -> str:
         return copy(code, *line).text
@@ -128,7 +131,7 @@ def _in_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Part
         command = lines[number][0] + prompts[number], lines[number][1]
         typed, output = text(command), lines[number + 1 : following]
         commands += [] if _is_synopsis(typed) else [command]
-        commands += (one for one in output if "<<" in typed or _NO_OUTPUT.match(text(one)))
+        commands += (line for line in output if "<<" in typed or _NO_OUTPUT.match(text(line)))
         if "<<" not in typed and _SHOWS.search(typed):
             examples.append(_example(code, output, cut=bool(_CUTS.search(typed))))
     return commands, [example for example in examples if example]
@@ -136,20 +139,20 @@ def _in_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Part
 
 def _logical_lines(source: Source, start: int, end: int) -> Iterator[Line]:
     line = re.compile(rb"(?:\\[ \t\r]*\n(?![ \t\r]*\n)|.)+\n?|\n")
-    return (one.span() for one in line.finditer(source.data, start, end))
+    return (match.span() for match in line.finditer(source.data, start, end))
 
 
 def _prompts(lines: Sequence[str]) -> list[int]:
-    """For each line, the length of its prompt; 0 if it has none."""
+    """Returns the length of the prompt of each line; 0 if it has none."""
     # A `#` alone begins a comment, unless it is in front of all the commands.
     comments = any(re.match(rf"#!|[ \t]*(?:\$ |{_TOOL})", line) for line in lines)
 
     def length(line: str) -> int:
-        found = _PROMPT.match(line)
-        if found is None or (comments and found[0].strip() == "#"):
+        prompt = _PROMPT.match(line)
+        if prompt is None or (comments and prompt[0].strip() == "#"):
             return 0
-        doubtful = re.fullmatch(r"[\w.~/ \t-]*[#$][ \t]*", found[0]) and found[0].strip() != "$"
-        return found.end() if not doubtful or _TYPED.match(line, found.end()) else 0
+        ambiguous = re.fullmatch(r"[\w.~/ \t-]*[#$][ \t]*", prompt[0]) and prompt[0].strip() != "$"
+        return prompt.end() if not ambiguous or _TYPED.match(line, prompt.end()) else 0
 
     return list(map(length, lines))
 
@@ -168,7 +171,8 @@ def _joined(code: Source, lines: Sequence[Line]) -> Source:
 
 
 def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> Part | None:
-    """The configuration that these lines are, if any. `cut`: whether some are known to be missing."""
+    """Returns the configuration that these lines show, if any. `cut` says that lines are known to be
+    missing."""
     kept = [line for line in lines if not _GAP.match(copy(code, *line).text)]
     source = _joined(code, kept)
     text = source.data.decode("latin-1")
@@ -200,20 +204,20 @@ def _closes(xml: str) -> bool:
 
 
 def _unmarked(source: Source) -> Iterator[Block]:
-    """In notes without code blocks: the paragraphs that consist of commands."""
-    first = True
+    """Yields the commands at the beginning of paragraphs, for notes that have no code blocks."""
+    may_start = True
     for start, end in _logical_lines(source, 0, len(source.data)):
         line = copy(source, start, end).text
         prompt = _PROMPT.match(line)
         is_command = re.match(rf"[ \t]*{_TOOL}", line[prompt.end() if prompt else 0 :])
-        if first and is_command and not _PROSE.search(re.sub(_QUOTED, "x", line)):
+        if may_start and is_command and not _PROSE.search(re.sub(_QUOTED, "x", line)):
             yield Block([copy(source, start, end)])
         else:
-            first = line.rstrip()[-1:] in ":." or line.startswith(("#", "===", "---"))
+            may_start = line.rstrip()[-1:] in ":." or line.startswith(("#", "===", "---"))
 
 
 def _remarks(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Remark]:
-    """A comment applies to the next block."""
+    """Yields the `hadoctor:` comments outside the code blocks. Each applies to the next block."""
     for text, at in comments(source):
         number = bisect_left(blocks, (at.start, 0))
         if number == 0 or blocks[number - 1][1] <= at.start:
@@ -241,20 +245,21 @@ class Block(NamedTuple):
 
 def lines(source: Source) -> list[Piece]:
     start = 3 if source.data.startswith(b"\xef\xbb\xbf") else 0
-    found = re.compile(rb"[^\n]*\n|[^\n]+").finditer(source.data, start)
-    return [copy(source, *line.span()) for line in found]
+    matches = re.compile(rb"[^\n]*\n|[^\n]+").finditer(source.data, start)
+    return [copy(source, *line.span()) for line in matches]
 
 
 def after(line: Piece, width: int) -> Piece:
+    """Returns a line without its first `width` characters."""
     return Piece(line.text[width:], line.start + width, line.end)
 
 
 def comments(source: Source) -> Iterator[tuple[str, Span]]:
-    """The comments for hadoctor, in any of the three languages."""
+    """Yields the text and the place of each `hadoctor:` comment, in any of the three markup languages."""
     for line in lines(source) if b"hadoctor:" in source.data else ():
-        if found := _REMARK.match(line.text):
-            at = source.span(line.start + found.start(1), line.start + len(line.text.rstrip()))
-            yield found[1].partition("-->")[0].strip(), at
+        if match := _REMARK.match(line.text):
+            at = source.span(line.start + match.start(1), line.start + len(line.text.rstrip()))
+            yield match[1].partition("-->")[0].strip(), at
 
 
 def markdown(text: Sequence[Piece]) -> Iterator[Block]:
@@ -271,7 +276,7 @@ def markdown(text: Sequence[Piece]) -> Iterator[Block]:
         elif line.strip() and not was_paragraph and indent >= margins[-1] + 4:
             while end < len(text) and _within(_unquoted(text[end]).text, margins[-1] + 4):
                 end += 1
-            yield Block(_dedented([_unquoted(one) for one in text[number:end]]))
+            yield Block(_dedented([_unquoted(body_line) for body_line in text[number:end]]))
         elif line.lstrip().startswith("<!--"):
             end = _next(text, number, "-->") + 1
         elif pre := re.match(r"[ \t]*(?:<\w[^<>]*>)*?<pre[ >]", line):
@@ -326,14 +331,18 @@ def restructured(text: Sequence[Piece]) -> Iterator[Block]:
             margin = (item.end() if item else _indent(line)) + 1
             while end < len(text) and _within(text[end].text, margin):
                 end += 1
-            body = [one for one in text[number + 1 : end] if not re.match(r"\s+:[\w-]+:", one.text)]
+            body = [
+                piece
+                for piece in text[number + 1 : end]
+                if not re.match(r"\s+:[\w-]+:", piece.text)
+            ]
             if not comment:
                 yield Block(_dedented(body), directive[1] if directive else "")
         number = end
 
 
 def _fenced(text: Sequence[Piece], number: int, fence: re.Match[str]) -> tuple[Block, int]:
-    """The block, and the number of the line after it."""
+    """Returns the fenced block that begins at line `number`, and the number of the line after it."""
     depth, marks = fence[1].count(">"), fence[2]
     quote = re.compile(rf"(?:[ \t]*> ?){{{depth}}}")
     body, end = [], number + 1
@@ -351,6 +360,7 @@ def _fenced(text: Sequence[Piece], number: int, fence: re.Match[str]) -> tuple[B
 
 
 def _next(text: Sequence[Piece], number: int, mark: str) -> int:
+    """Returns the number of the first line from `number` on that contains `mark`."""
     return next((n for n in range(number, len(text)) if mark in text[n].text), len(text))
 
 
@@ -368,15 +378,17 @@ def _within(line: str, margin: int) -> bool:
 
 
 def _dedented(text: Sequence[Piece]) -> list[Piece]:
-    widths = [len(one.text) - len(one.text.lstrip(" \t")) for one in text]
-    least = min((n for n, one in zip(widths, text, strict=True) if one.text.strip()), default=0)
-    return [after(one, min(least, width)) for one, width in zip(text, widths, strict=True)]
+    widths = [len(line.text) - len(line.text.lstrip(" \t")) for line in text]
+    least = min(
+        (width for width, line in zip(widths, text, strict=True) if line.text.strip()), default=0
+    )
+    return [after(line, min(least, width)) for line, width in zip(text, widths, strict=True)]
 
 
 def _without_callouts(text: Sequence[Piece]) -> Iterator[Piece]:
     for line in text:
-        if found := _CALLOUT.search(line.text[-200:]):
-            length = max(0, len(line.text) - 200) + found.start()
+        if callout := _CALLOUT.search(line.text[-200:]):
+            length = max(0, len(line.text) - 200) + callout.start()
             yield Piece(line.text[:length], line.start, line.start + length)
             yield Piece("\n", line.start + length, line.end)
         else:
@@ -385,13 +397,13 @@ def _without_callouts(text: Sequence[Piece]) -> Iterator[Piece]:
 
 def _without_html(text: Sequence[Piece]) -> Iterator[Piece]:
     for line in text:
-        done = 0
-        for found in _HTML.finditer(line.text):
-            start, end = line.start + found.start(), line.start + found.end()
-            yield Piece(line.text[done : found.start()], line.start + done, start)
-            if found[0] == "</pre>":
+        position = 0
+        for markup in _HTML.finditer(line.text):
+            start, end = line.start + markup.start(), line.start + markup.end()
+            yield Piece(line.text[position : markup.start()], line.start + position, start)
+            if markup[0] == "</pre>":
                 return
-            plain = unescape(found[0]) if found[0][0] == "&" else "\n" * ("<br" in found[0])
+            plain = unescape(markup[0]) if markup[0][0] == "&" else "\n" * ("<br" in markup[0])
             yield Piece(plain.replace("\xa0", " ").encode().decode("latin-1"), start, end)
-            done = found.end()
-        yield after(line, done)
+            position = markup.end()
+        yield after(line, position)

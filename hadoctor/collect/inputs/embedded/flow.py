@@ -1,5 +1,7 @@
-"""Follows a shell text without running it: which programs it would call, with which arguments, and
-under which conditions. Work is bounded: beyond a budget, variables stay as they are written."""
+"""Works out which programs a shell text would call, with which arguments and under which conditions,
+without running it.
+
+The work is limited: once a budget is used up, variables are no longer expanded."""
 
 from __future__ import annotations
 
@@ -23,7 +25,8 @@ _READ = ("pcs", "crm", "cat", "tee")
 
 
 class Input(NamedTuple):
-    """A here-document. `literal`: the shell expands nothing in it."""
+    """The standard input of a command: a here-document or piped text. If it is `literal`, the shell expands
+    nothing in it."""
 
     content: Argument
     literal: bool
@@ -31,9 +34,11 @@ class Input(NamedTuple):
 
 
 class Call(NamedTuple):
+    """One call of a program."""
+
     program: Program
     lead: Piece
-    """From the prompt to the end of the command."""
+    """The text of the command, from its prompt to its end."""
     comment: Piece | None
     input: Input | None
     outputs: Sequence[tuple[str, bool]]
@@ -51,9 +56,11 @@ class Other(NamedTuple):
 
 
 class Flow:
+    """Walks through parsed shell text, tracks its variables and functions, and records the calls."""
+
     def __init__(self, source: Source, verbatim: re.Pattern[str]) -> None:
         self.source, self.verbatim = source, verbatim
-        self.found: list[Call | Other] = []
+        self.recorded: list[Call | Other] = []
         self.variables: dict[str, Value | None] = {}
         self.scope = Scope(Text(source), self.variables)
         self.trail: list[tuple[str, Value | None]] = []
@@ -63,23 +70,24 @@ class Flow:
         self.called: set[str] = set()
         self.active: set[str] = set()
         self.branches: tuple[Branch, ...] = ()
-        self.choices = self.doubts = self.depth = 0
+        self.choices = self.uncertainty = self.depth = 0
         self.budget = 100_000 + 3 * len(source.data)
 
     def finish(self) -> list[Call | Other]:
-        """Functions without a call may be called by a computed name, or from another file."""
+        """Returns the recorded calls and other lines, after following the functions that were never called:
+        those may be called by a computed name, or from another file."""
         for name in list(self.functions):
             if name not in self.called:
                 with self._perhaps():
                     self._call(name, None)
-        return self.found
+        return self.recorded
 
     def follow(self, steps: Sequence[Step], piped: Input | None = None) -> None:
-        """`piped`: the standard input of the first command."""
+        """Records the calls in `steps`. `piped` is the standard input of the first command."""
         self.depth += 1
         for at, (node, after) in enumerate(steps if self.depth < _DEEPEST else ()):
             if isinstance(node, Line):
-                self.found.append(Other(node.kind, self.scope.text.piece(node.start, node.end)))
+                self.recorded.append(Other(node.kind, self.scope.text.piece(node.start, node.end)))
                 continue
             may_fail = any(step.after == "||" for step in steps[at + 1 : at + 2])
             with self._perhaps(runs=after not in ("&&", "||"), succeeds=not may_fail):
@@ -91,11 +99,12 @@ class Flow:
 
     @contextmanager
     def _perhaps(self, *, runs: bool = False, succeeds: bool = False) -> Iterator[None]:
-        """After something that may not run, the variables that it assigns are unknown."""
-        mark, doubt = len(self.trail), not (runs and succeeds)
-        self.doubts += doubt
+        """Marks the calls in the block as uncertain, unless the block always `runs` and `succeeds`. If it
+        may not run, the variables that it assigns are unknown afterwards."""
+        mark, uncertain = len(self.trail), not (runs and succeeds)
+        self.uncertainty += uncertain
         yield
-        self.doubts -= doubt
+        self.uncertainty -= uncertain
         if not runs:
             self._forget(self._undo(mark))
 
@@ -129,7 +138,7 @@ class Flow:
     def _choice(self, node: Compound) -> None:
         self.choices += 1
         outer, choice, changed = self.branches, self.choices, []
-        self.doubts += 1
+        self.uncertainty += 1
         for number in range(0, len(node.bodies), 2):
             mark = len(self.trail)
             self.follow(node.bodies[number])
@@ -137,12 +146,12 @@ class Flow:
             self.follow(node.bodies[number + 1])
             self.branches = outer
             changed += self._undo(mark)
-        self.doubts -= 1
+        self.uncertainty -= 1
         self._forget(changed)
 
     def _loop(self, node: Compound) -> None:
         items = self._arguments(node.words)
-        literal = all(one.known and not re.search(r"[*?\[]", one.text) for one in items)
+        literal = all(item.known and not re.search(r"[*?\[]", item.text) for item in items)
         if literal and 0 < len(items) <= MOST_ITEMS and self.budget > 0:
             for item in items:
                 self._assign(node.name, Value(item.text))
@@ -160,26 +169,27 @@ class Flow:
         return self.scope if self.budget > 0 else Scope(self.scope.text, {})
 
     def _arguments(self, words: Sequence[Word]) -> list[Argument]:
-        found: list[Argument] = []
+        arguments: list[Argument] = []
         for word in words:
-            for one in self._within_budget().arguments(word):
-                found.append(one)
-                self.budget -= len(one.text) + 1
-        return found
+            for argument in self._within_budget().arguments(word):
+                arguments.append(argument)
+                self.budget -= len(argument.text) + 1
+        return arguments
 
     def _whole(self, word: Word) -> Argument:
         # In slices, so that a word with thousands of variables cannot exceed the budget by much.
-        found = Argument([], [])
+        """Expands a word without splitting it."""
+        argument = Argument([], [])
         for at in range(0, len(word), 50):
             part = self._within_budget().whole(word[at : at + 50])
             self.budget -= len(part.text)
-            found.written.extend(part.written)
-            found.value.extend(part.value)
-            found = found._replace(known=found.known and part.known)
-        return found
+            argument.written.extend(part.written)
+            argument.value.extend(part.value)
+            argument = argument._replace(known=argument.known and part.known)
+        return argument
 
-    def _command(self, node: SimpleCommand, given: Input | None) -> Input | None:
-        """Returns what the command passes on to a pipe, if that is known."""
+    def _command(self, node: SimpleCommand, stdin: Input | None) -> Input | None:
+        """Records a simple command. Returns what it passes on to a pipe, if that is known."""
         text = self.scope.text
         for steps in (bit.steps for word in node.words for bit in word if bit.steps):
             mark = len(self.trail)
@@ -188,51 +198,52 @@ class Flow:
             self._undo(mark)
         if self._assignments(node.words):
             return None
-        found = program(self._arguments(node.words))
-        lead = text.piece(node.lead, node.end)
+        callee = program(self._arguments(node.words))
+        line = text.piece(node.lead, node.end)
         if node.document:
-            given = Input(self._whole(node.document.bits), node.document.literal, lead)
+            stdin = Input(self._whole(node.document.bits), node.document.literal, line)
         outputs = [
             (self._whole(word).text, operator == ">>")
             for operator, word in node.redirections
             if operator in (">", ">>", ">|")
         ]
-        if found.name == SHELL:
-            self._shell(found.arguments, given)
-        elif found.name in self.functions and found.name not in _READ:
-            self._call(found.name, found.arguments)
-        elif found.name in _CHANGES:
-            self._forget([argument.text.partition("=")[0] for argument in found.arguments])
-        elif found.name == "shift":
-            rest = None if found.arguments or self.doubts else self.scope.parameters
-            self.scope = self.scope._replace(parameters=rest and rest[1:])
+        if callee.name == SHELL:
+            self._shell(callee.arguments, stdin)
+        elif callee.name in self.functions and callee.name not in _READ:
+            self._call(callee.name, callee.arguments)
+        elif callee.name in _CHANGES:
+            self._forget([argument.text.partition("=")[0] for argument in callee.arguments])
+        elif callee.name == "shift":
+            parameters = None if callee.arguments or self.uncertainty else self.scope.parameters
+            self.scope = self.scope._replace(parameters=parameters and parameters[1:])
         comment = node.comment and text.piece(node.comment.start, node.comment.end)
-        self.found.append(
-            Call(found, lead, comment, given, outputs, self.branches, not self.doubts)
+        self.recorded.append(
+            Call(callee, line, comment, stdin, outputs, self.branches, not self.uncertainty)
         )
-        if found.name == "echo" and found.arguments:
+        if callee.name == "echo" and callee.arguments:
             pieces = _joined(
-                [argument for argument in found.arguments if argument.text not in ("-e", "-n")]
+                [argument for argument in callee.arguments if argument.text not in ("-e", "-n")]
             )
-            return Input(Argument(pieces, pieces), literal=True, line=lead)
-        return given if found.name in ("cat", "tee") else None
+            return Input(Argument(pieces, pieces), literal=True, line=line)
+        return stdin if callee.name in ("cat", "tee") else None
 
     def _assignments(self, words: Sequence[Word]) -> bool:
-        """Carries out a command that only assigns variables."""
+        """Carries out a command that only assigns variables. Returns whether the words are such a
+        command."""
         text = self.scope.text.text
-        first = text[words[0][0].start : words[0][-1].end] if words else ""
+        command = text[words[0][0].start : words[0][-1].end] if words else ""
         names = [ASSIGNMENT.match(text, word[0].start, word[-1].end) for word in words]
-        if not words or (first not in _DECLARES and not all(names)):
+        if not words or (command not in _DECLARES and not all(names)):
             return False
         for word, name in zip(words, names, strict=True):
             key = name[1] if name else text[word[0].start : word[-1].end]
-            if first == "local":
+            if command == "local":
                 self.locals.append((key, self.variables.get(key)))
             if name:
-                whole = self._whole(word)
-                value = Value(whole.text[len(name[0]) :], whole.known)
+                expanded = self._whole(word)
+                value = Value(expanded.text[len(name[0]) :], expanded.known)
                 self._assign(key, None if name[2] or len(value.text) > _LONGEST_VALUE else value)
-            elif first == "local":
+            elif command == "local":
                 self._assign(key, None)
         return True
 
@@ -244,7 +255,7 @@ class Flow:
         self.called.add(name)
         self.active.add(name)
         outer = self.scope, self.locals
-        if sum(len(one.text) + 1 for one in parameters or ()) > _LONGEST_VALUE:
+        if sum(len(parameter.text) + 1 for parameter in parameters or ()) > _LONGEST_VALUE:
             parameters = None
         self.scope, self.locals = Scope(text, self.scope.variables, parameters), []
         self.follow(node.bodies[0])
@@ -253,9 +264,10 @@ class Flow:
         self.scope, self.locals = outer
         self.active.remove(name)
 
-    def _shell(self, script: Sequence[Argument], given: Input | None) -> None:
-        """Another shell. What ours has left unknown stays so, as it has no variables of ours."""
-        pieces = _joined(script) if script else given.content.value if given else []
+    def _shell(self, script: Sequence[Argument], stdin: Input | None) -> None:
+        """Follows the script of a nested shell. It does not inherit the variables of the outer shell, so
+        unexpanded ones stay unknown."""
+        pieces = _joined(script) if script else stdin.content.value if stdin else []
         if not pieces or self.budget <= 0:
             return
         inner = Derived(self.source, pieces)
@@ -264,7 +276,7 @@ class Flow:
         outer = self.scope, self.variables, self.trail
         self.variables, self.trail = {}, []
         self.scope = Scope(Text(self.source, inner), self.variables)
-        self.follow(steps, given if script else None)
+        self.follow(steps, stdin if script else None)
         self.scope, self.variables, self.trail = outer
 
 
@@ -280,21 +292,21 @@ def _joined(arguments: Sequence[Argument]) -> list[Piece]:
 # Turns the words of a shell into the arguments of a program, as far as their values are known.
 
 MOST_ITEMS = 32
-"""Of a loop or a brace expansion."""
+"""The maximum number of items in a loop or a brace expansion that is expanded."""
 _VARIABLE = re.compile(r"\$\{?(\w+|[@*])(:?)", re.ASCII)
 _BRACES = re.compile(r"\{(?:(0|[1-9]\d{0,3})\.\.([1-9]\d{0,3})|([\w.-]*(?:,[\w.-]*)+))\}")
 _BEGINS_COMMAND = re.compile(r"(?:\S*/)?(?:sudo|ssh|pcs|crm|docker|podman) ")
 
 
 class Value(NamedTuple):
-    """Unless it is `known`, the text has parts that stay as they were written."""
+    """The value of a variable. Unless it is `known`, the text has unexpanded parts."""
 
     text: str
     known: bool = True
 
 
 class Argument(NamedTuple):
-    """`written` has its quotes, and `value` is what the program gets."""
+    """An argument of a command. `written` has its quotes, and `value` is what the program gets."""
 
     written: list[Piece]
     value: list[Piece]
@@ -316,68 +328,68 @@ class Text(NamedTuple):
         return (self.inner or self.source).text
 
     def piece(self, start: int, end: int) -> Piece:
-        """A part of this text, with its place in the source."""
+        """Returns a part of this text, with its place in the source."""
         place = self.inner.in_base(start, end)[1:] if self.inner else (start, end)
         return Piece(self.text[start:end], *place)
 
 
 class Scope(NamedTuple):
-    """What words are expanded with. `parameters`: those of a function, if they are known."""
+    """The context in which words are expanded. `parameters` are those of the current function, if known."""
 
     text: Text
     variables: Mapping[str, Value | None]
     parameters: Sequence[Argument] | None = None
 
     def arguments(self, word: Word) -> Iterator[Argument]:
-        """A word may become several arguments, or none."""
+        """Yields the arguments that a word expands to: one, several or none."""
         written = self.text.text[word[0].start : word[-1].end] if len(word) <= 3 else ""
         if self.parameters is not None and written in ('"$@"', '"${@}"'):
             yield from self.parameters
             return
         braces = any(map(self._opens, word))
-        for one in self._split(word):
-            yield from _with_braces(one) if braces else [one]
+        for argument in self._split(word):
+            yield from _with_braces(argument) if braces else [argument]
 
     def _opens(self, bit: Bit) -> bool:
         return bit.kind is Kind.TEXT and not bit.quoted and self.text.text[bit.start] == "{"
 
     def whole(self, word: Word) -> Argument:
-        """Without splitting, as in an assignment or a here-document."""
+        """Expands a word without splitting it, as in an assignment or a here-document."""
         return next(self._split([bit._replace(quoted=True) for bit in word]), Argument([], []))
 
     def _split(self, word: Word) -> Iterator[Argument]:
-        found = Argument([], [])
+        argument = Argument([], [])
         for bit in word:
             piece = self.text.piece(bit.start, bit.end)
             value = self._value(piece.text, bit) if bit.kind is Kind.VARIABLE else None
             if value is None:
-                found = _extended(found, bit, piece)
+                argument = _extended(argument, bit, piece)
                 continue
             texts = [value.text] if bit.quoted else re.split(r"[ \t\n]+", value.text)
             for number, text in enumerate(texts):
-                if number and found.written:
-                    yield found
-                    found = Argument([], [])
+                if number and argument.written:
+                    yield argument
+                    argument = Argument([], [])
                 if text:
                     written = _escaped(text, quoted=bit.quoted) if value.known else text
-                    found.written.append(piece._replace(text=written))
-                    found.value.append(piece._replace(text=text))
-                    found = found._replace(known=found.known and value.known)
-        if found.written:
-            yield found
+                    argument.written.append(piece._replace(text=written))
+                    argument.value.append(piece._replace(text=text))
+                    argument = argument._replace(known=argument.known and value.known)
+        if argument.written:
+            yield argument
 
     def _value(self, written: str, bit: Bit) -> Value | None:
-        found = _VARIABLE.match(written)
-        assert found is not None
-        name = found[1]
+        match = _VARIABLE.match(written)
+        assert match is not None
+        name = match[1]
         value = self.variables.get(name)
         if name.isdigit() and len(name) < 3 and 0 < int(name) <= len(self.parameters or ()):
-            given = (self.parameters or ())[int(name) - 1]
-            value = Value(given.text, given.known)
+            argument = (self.parameters or ())[int(name) - 1]
+            value = Value(argument.text, argument.known)
         elif name in "@*" and self.parameters is not None:
             known = all(parameter.known for parameter in self.parameters)
             value = Value(" ".join(parameter.text for parameter in self.parameters), known)
-        if value is None or (found[2] and not value.text):
+        if value is None or (match[2] and not value.text):
             return None
         if not bit.quoted and "IFS" in self.variables:
             return None
@@ -385,34 +397,36 @@ class Scope(NamedTuple):
         return value if value.known or _BEGINS_COMMAND.match(value.text) else None
 
 
-def _extended(found: Argument, bit: Bit, piece: Piece) -> Argument:
+def _extended(argument: Argument, bit: Bit, piece: Piece) -> Argument:
     if bit.kind is Kind.STRAY:
-        # A reader must not take it for the beginning of a quotation that ends in another command.
-        found.written.append(piece._replace(text=f"\\{piece.text}"))
+        # Escaped, so that a later parser does not treat it as a quote that ends in another command.
+        argument.written.append(piece._replace(text=f"\\{piece.text}"))
     elif bit.kind is not Kind.MARK or not piece.text.startswith("\\"):
-        found.written.append(piece)
+        argument.written.append(piece)
     if bit.kind is Kind.ESCAPE:
-        found.value.append(Piece(piece.text[1:], min(piece.start + 1, piece.end), piece.end))
+        argument.value.append(Piece(piece.text[1:], min(piece.start + 1, piece.end), piece.end))
     elif bit.kind is not Kind.MARK:
-        found.value.append(piece)
-    return found._replace(known=False) if bit.kind in (Kind.VARIABLE, Kind.UNKNOWN) else found
+        argument.value.append(piece)
+    return argument._replace(known=False) if bit.kind in (Kind.VARIABLE, Kind.UNKNOWN) else argument
 
 
 def _escaped(text: str, *, quoted: bool) -> str:
     return re.sub(r'[$`"\\]' if quoted else r"""[$`"'\\#]""", r"\\\g<0>", text)
 
 
-def _with_braces(one: Argument) -> list[Argument]:
-    """node{1..3} and node{a,b}, with one pair of braces."""
-    text = one.text
-    found = _BRACES.search(text)
-    if not found or not re.fullmatch(r"[\w.:/=-]*", text[: found.start()] + text[found.end() :]):
-        return [one]
-    items = found[3].split(",") if found[3] else range(int(found[1]), int(found[2]) + 1)
+def _with_braces(argument: Argument) -> list[Argument]:
+    """Expands one pair of braces, as in node{1..3} and node{a,b}."""
+    text = argument.text
+    braces = _BRACES.search(text)
+    if not braces or not re.fullmatch(r"[\w.:/=-]*", text[: braces.start()] + text[braces.end() :]):
+        return [argument]
+    items = braces[3].split(",") if braces[3] else range(int(braces[1]), int(braces[2]) + 1)
     if not 0 < len(items) <= MOST_ITEMS:
-        return [one._replace(known=False)]
-    texts = (f"{text[: found.start()]}{item}{text[found.end() :]}" for item in items)
-    pieces = (Piece(text, one.written[0].start, one.written[-1].end) for text in texts if text)
+        return [argument._replace(known=False)]
+    texts = (f"{text[: braces.start()]}{item}{text[braces.end() :]}" for item in items)
+    pieces = (
+        Piece(text, argument.written[0].start, argument.written[-1].end) for text in texts if text
+    )
     return [Argument([piece], [piece]) for piece in pieces]
 
 
@@ -423,10 +437,12 @@ ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)(\+|\[.{0,80}\])?=", re.ASCII)
 
 
 class _Wrapper(NamedTuple):
+    """The command-line syntax of a program that runs another one."""
+
     with_value: str = ""
     """The letters of its options that take a value."""
     operands: int = 0
-    """The arguments between its options and the command."""
+    """The number of arguments between its options and the command."""
     shell: bool = False
     """Whether a shell reads the command again."""
 
@@ -456,7 +472,8 @@ _BY_VARIABLE = re.compile(
 
 
 class Program(NamedTuple):
-    """For SHELL, the arguments are its script; without any, it reads standard input."""
+    """The program that a command runs. For SHELL, the arguments are its script; without any, it reads
+    standard input."""
 
     name: str
     arguments: Sequence[Argument]
@@ -464,7 +481,7 @@ class Program(NamedTuple):
 
 
 def program(words: Sequence[Argument]) -> Program:
-    """What a command runs in the end."""
+    """Returns the program that a command finally runs, skipping wrappers such as sudo and ssh."""
     at, wrapped = 0, False
     while at < len(words):
         word, name = words[at], _name(words[at].text)
@@ -485,8 +502,8 @@ def program(words: Sequence[Argument]) -> Program:
 
 
 def _name(text: str) -> str:
-    found = _BY_VARIABLE.fullmatch(text)
-    return (found[1] or found[2]).lower() if found else text.rpartition("/")[2]
+    match = _BY_VARIABLE.fullmatch(text)
+    return (match[1] or match[2]).lower() if match else text.rpartition("/")[2]
 
 
 def _after_options(words: Sequence[Argument], at: int, wrapper: _Wrapper) -> int:
@@ -507,7 +524,8 @@ def _after_options(words: Sequence[Argument], at: int, wrapper: _Wrapper) -> int
 
 
 def _remote(words: Sequence[Argument]) -> Sequence[Argument]:
-    """In `ssh $OPTIONS $HOST pcs …`, the first operand was not the host."""
+    """Returns the words of the remote command. Skips words that may still be options or the host, as in
+    `ssh $OPTIONS $HOST pcs …`."""
     for at, word in enumerate(words[:3]):
         if word.known and not re.fullmatch(r"[\w.-]+@[\w.-]+", word.text):
             return words[at:] if re.match(r"\s*(?:sudo|pcs|crm)\b", word.text) else words

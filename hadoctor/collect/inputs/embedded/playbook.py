@@ -1,4 +1,5 @@
-"""The commands in the tasks of an Ansible playbook or role, and in Salt states, as one script."""
+"""Joins the commands in the tasks of an Ansible playbook or role, or in Salt states, into one script. Also
+translates the variables of the role `ha_cluster` into pcs commands."""
 
 from __future__ import annotations
 
@@ -17,7 +18,7 @@ from hadoctor.syntax.yaml import Mapping, Node, Scalar, Sequence, YamlError, doc
 
 MOST_BYTES = 4 * 1024 * 1024
 MOST_USES = 20
-"""Limits for the whole script and for the item of a loop, as loops and aliases multiply a text."""
+"""Limits on the size of the script and on the uses of a loop item, as loops and aliases multiply a text."""
 
 _MODULE = re.compile(r"(?:ansible\.(?:builtin|legacy)\.)?(command|shell|raw)")
 _ALWAYS = ("pre_tasks", "tasks", "post_tasks", "block", "always")
@@ -57,20 +58,23 @@ def parts(source: Source) -> list[Part]:
         return []
     tasks = [task for root in roots for task in (*_tasks(root, conditional=False), *_states(root))]
     steps, size = [], 0
-    for pieces, task in ((own, task) for task in tasks for own in _playbook_commands(task)):
+    for pieces, task in _commands_with_tasks(tasks):
         text = _playbook_text(pieces)
         if (size := size + len(text)) > MOST_BYTES:
             return []
         # A task that deletes is usually a clean-up, which runs before the others or instead of them.
         steps.append((pieces, task.conditional or bool(_REMOVES.search(text))))
     keeps = compatible(source, [task.at[1:] for task in tasks if task.conditional])
-    found = [one._replace(keeps=keeps) for one in as_script(source, steps)]
-    found += ha_cluster_parts(source, roots)
-    return [one._replace(remarks=tuple(_remarks(source, roots))) for one in found[:1]] + found[1:]
+    extracted = [part._replace(keeps=keeps) for part in as_script(source, steps)]
+    extracted += ha_cluster_parts(source, roots)
+    return [
+        part._replace(remarks=tuple(_remarks(source, roots))) for part in extracted[:1]
+    ] + extracted[1:]
 
 
 def commands(source: Source) -> tuple[list[Step], list[Span]]:
-    """The steps as they are written, and the other tasks that may change something."""
+    """Returns the commands of the tasks as they are written, and the places of the other tasks that may
+    change something."""
     try:
         roots = documents(source)
     except YamlError:
@@ -78,15 +82,20 @@ def commands(source: Source) -> tuple[list[Step], list[Span]]:
     tasks = [task for root in roots for task in (*_tasks(root, conditional=False), *_states(root))]
     steps: list[Step] = []
     size = 0
-    for own, task in ((own, task) for task in tasks for own in _playbook_commands(task)):
-        if (size := size + len(_playbook_text(own))) > MOST_BYTES:
+    for pieces, task in _commands_with_tasks(tasks):
+        if (size := size + len(_playbook_text(pieces))) > MOST_BYTES:
             return steps, [task.at]
-        steps.append((own, task.conditional))
+        steps.append((pieces, task.conditional))
     known = {task.at for task in tasks}
     return steps, [at for root in roots for at in _acting(root) if at not in known]
 
 
+def _commands_with_tasks(tasks: list[Task]) -> Iterator[tuple[list[Piece], Task]]:
+    return ((pieces, task) for task in tasks for pieces in _playbook_commands(task))
+
+
 def _acting(node: Node | None) -> Iterator[Span]:
+    """Yields the places of the tasks and states that may change something."""
     if isinstance(node, Mapping):
         yield from (state.at for _, state in node.entries.values())
     for task in node.items if isinstance(node, Sequence) else ():
@@ -100,32 +109,39 @@ def _acting(node: Node | None) -> Iterator[Span]:
 
 
 def _tasks(node: Node | None, *, conditional: bool) -> Iterator[Task]:
-    """The tasks in a list of plays or tasks, in the order in which they run."""
+    """Yields the command tasks in a list of plays or tasks, in the order in which they run."""
     for task in node.items if isinstance(node, Sequence) else ():
         if not isinstance(task, Mapping):
             continue
-        maybe = conditional or "when" in task.entries
+        optional = conditional or "when" in task.entries
         for key in (*_ALWAYS, *_SOMETIMES):
-            yield from _tasks(task.get(key), conditional=maybe or key in _SOMETIMES)
+            yield from _tasks(task.get(key), conditional=optional or key in _SOMETIMES)
         for key, (_, value) in task.entries.items():
             if module := _MODULE.fullmatch(key):
-                arguments = (one for one in (value, task.get("args")) if isinstance(one, Mapping))
+                arguments = (
+                    candidate
+                    for candidate in (value, task.get("args"))
+                    if isinstance(candidate, Mapping)
+                )
                 named = (argument.get("cmd") or argument.get("argv") for argument in arguments)
                 loop = task.get("loop") or task.get("with_items") or task.get("with_list")
                 command = next(filter(None, named), value)
-                yield Task(task.at, command, module[1] != "command", maybe, loop, command is value)
+                yield Task(
+                    task.at, command, module[1] != "command", optional, loop, command is value
+                )
 
 
 def _states(root: Node) -> Iterator[Task]:
+    """Yields the `cmd.run` states of a Salt file as tasks."""
     for name, state in root.entries.values() if isinstance(root, Mapping) else ():
         options = state.get("cmd.run") if isinstance(state, Mapping) else None
         if isinstance(options, Sequence):
-            named = (one.get("name") for one in options.items if isinstance(one, Mapping))
+            named = (option.get("name") for option in options.items if isinstance(option, Mapping))
             yield Task(state.at, next(filter(None, named), name), shell=True, conditional=True)
 
 
 def _playbook_commands(task: Task) -> Iterator[list[Piece]]:
-    """The text for a shell that does what a task does, once for each item of its loop."""
+    """Yields the shell command that is equivalent to a task, once for each item of its loop."""
     listed = isinstance(task.command, Sequence)
     words = task.command.items if isinstance(task.command, Sequence) else (task.command,)
     scalars = [word for word in words if isinstance(word, Scalar)]
@@ -144,36 +160,39 @@ def _playbook_commands(task: Task) -> Iterator[list[Piece]]:
 
 
 def _with_item(pieces: list[Piece], item: Node | None) -> list[Piece]:
+    """Returns the text with `{{ item }}` replaced by the item of a loop."""
     changes: list[Change] = []
-    for found in islice(_ITEM.finditer(_playbook_text(pieces)), MOST_USES) if item else ():
-        value = item if not found[1] else item.get(found[1]) if isinstance(item, Mapping) else None
+    for use in islice(_ITEM.finditer(_playbook_text(pieces)), MOST_USES) if item else ():
+        value = item if not use[1] else item.get(use[1]) if isinstance(item, Mapping) else None
         if isinstance(value, Scalar):
-            changes.append((*found.span(), value.pieces))
+            changes.append((*use.span(), value.pieces))
     return _changed(pieces, changes)
 
 
 def _quoted(word: list[Piece]) -> list[Piece]:
-    """An item of `argv`."""
+    """Returns an item of `argv`, quoted for a shell."""
     text = _playbook_text(word)
-    changes: list[Change] = [(*found.span(), "'\\''") for found in re.finditer("'", text)]
+    changes: list[Change] = [(*match.span(), "'\\''") for match in re.finditer("'", text)]
     quote = "" if re.fullmatch(r"[\w.:=/,@-]+", text) else "'"
     return _changed(word, [(0, 0, quote), *changes, (len(text), len(text), f"{quote} ")])
 
 
 def _joined(pieces: list[Piece]) -> list[Piece]:
-    """Ansible drops a backslash between blanks, as a folded text has at its former line ends."""
-    lone = (found for found in _LONE_BACKSLASH.finditer(_playbook_text(pieces)) if found[1])
-    return _changed(pieces, [(*found.span(), " " * len(found[2])) for found in lone])
+    """Removes each backslash between blanks, as Ansible does. Folded YAML has those at its former line
+    ends."""
+    lone = (match for match in _LONE_BACKSLASH.finditer(_playbook_text(pieces)) if match[1])
+    return _changed(pieces, [(*match.span(), " " * len(match[2])) for match in lone])
 
 
 def _free_form(pieces: list[Piece], *, shell: bool) -> list[Piece]:
-    """Without the arguments that are meant for Ansible."""
-    text, done = _playbook_text(pieces), 0
+    """Returns a free-form command without the arguments that are meant for Ansible. Unless a `shell` reads
+    it, special characters are quoted."""
+    text, position = _playbook_text(pieces), 0
     changes: list[Change] = []
     for word in _WORD.finditer(text):
-        if not shell and "\n" in text[done : word.start()]:
-            changes.append((done, word.start(), " "))
-        done = word.end()
+        if not shell and "\n" in text[position : word.start()]:
+            changes.append((position, word.start(), " "))
+        position = word.end()
         if _OF_ANSIBLE.match(word[0]):
             changes.append((*word.span(), ""))
         elif not shell:
@@ -188,7 +207,7 @@ def _playbook_text(pieces: list[Piece]) -> str:
 
 
 def _changed(pieces: list[Piece], changes: list[Change]) -> list[Piece]:
-    """The changes are in order, and do not overlap."""
+    """Returns the pieces with the changes applied. The changes must be in order, and must not overlap."""
     if not pieces:
         return []
     starts = list(accumulate((len(piece.text) for piece in pieces), initial=0))
@@ -201,23 +220,23 @@ def _changed(pieces: list[Piece], changes: list[Change]) -> list[Piece]:
                 begins, ends = begins + first, begins + last
             yield Piece(text[first:last], begins, ends)
 
-    found: list[Piece] = []
-    done = 0
+    edited: list[Piece] = []
+    position = 0
     for start, end, new in changes:
-        found += between(done, start)
-        at = found[-1].end if found else pieces[0].start
-        found += [added(new, at)] if isinstance(new, str) else new
-        done = end
-    return [*found, *between(done, starts[-1])]
+        edited += between(position, start)
+        at = edited[-1].end if edited else pieces[0].start
+        edited += [added(new, at)] if isinstance(new, str) else new
+        position = end
+    return [*edited, *between(position, starts[-1])]
 
 
 def _remarks(source: Source, roots: list[Node]) -> Iterator[Remark]:
-    """A comment applies to the task, block or item that begins below it."""
+    """Yields the `hadoctor:` comments. Each applies to the task, block or item that begins below it."""
     if MARK not in source.data:
         return
     ends: dict[int, int] = {}
     scalars: set[int] = set()
-    todo = [one for root in roots for one in _children(root)]
+    todo = [child for root in roots for child in _children(root)]
     while todo:
         node = todo.pop()
         last = source.line_number(max(node.at.start, node.at.end - 1))
@@ -227,10 +246,12 @@ def _remarks(source: Source, roots: list[Node]) -> Iterator[Remark]:
             last -= not source.data[source.line_starts[last - 1] : node.at.end].strip()
         ends[node.at.line] = max(last, ends.get(node.at.line, 0))
         todo += _children(node)
-    firsts = sorted(ends)
-    for found in re.finditer(rb"(?m)^[ \t]*(# *hadoctor:[^\r\n]*)", source.data):
-        at = source.span(*found.span(1))
-        below = next(iter(firsts[(number := bisect_right(firsts, at.line)) : number + 1]), at.line)
+    first_lines = sorted(ends)
+    for comment in re.finditer(rb"(?m)^[ \t]*(# *hadoctor:[^\r\n]*)", source.data):
+        at = source.span(*comment.span(1))
+        below = next(
+            iter(first_lines[(number := bisect_right(first_lines, at.line)) : number + 1]), at.line
+        )
         if at.line not in scalars:  # the reader of the script finds those
             yield Remark(at.text[1:].strip(), at, below, ends.get(below, below))
 
@@ -248,13 +269,14 @@ def _children(node: Node) -> tuple[Node, ...]:
 PREFIX = "ha_cluster_"
 Word = list[Piece]
 Words = Iterable[Word | str]
-"""A text is a keyword of pcs."""
+"""The words of a pcs command. A plain string is a keyword of pcs."""
 Command = tuple[Node, Words]
 """The item that a command is for, and the words after `pcs`."""
 
 
 def ha_cluster_parts(source: Source, roots: Iterable[Node]) -> Iterator[Part]:
-    """One for each set of variables: in a file of their own, a play, a task or an inventory."""
+    """Yields a pcs script for each set of role variables: in their own file, a play, a task or an
+    inventory."""
     todo, seen = list(roots)[::-1], set()
     while todo:
         node = todo.pop()
@@ -270,16 +292,16 @@ def ha_cluster_parts(source: Source, roots: Iterable[Node]) -> Iterator[Part]:
 
 
 def _script(variables: Mapping) -> list[Piece]:
-    found: list[Piece] = []
+    script: list[Piece] = []
     for item, words in _ha_cluster_commands(variables):
         at = item.at.start
-        found.append(added("pcs", at))
+        script.append(added("pcs", at))
         for word in filter(None, words):
             pieces = [added(word, at)] if isinstance(word, str) else word
-            found += added(" ", at), *pieces
+            script += added(" ", at), *pieces
             at = pieces[-1].end
-        found.append(added("\n", at))
-    return found
+        script.append(added("\n", at))
+    return script
 
 
 def _get(node: Node | None, *path: str) -> Node | None:
@@ -289,37 +311,40 @@ def _get(node: Node | None, *path: str) -> Node | None:
 
 
 def _items(node: Node | None, *path: str) -> tuple[Node, ...]:
-    found = _get(node, *path)
-    return found.items if isinstance(found, Sequence) else ()
+    value = _get(node, *path)
+    return value.items if isinstance(value, Sequence) else ()
 
 
 def _ha_cluster_text(node: Node | None, *path: str) -> str:
-    found = _get(node, *path)
-    return found.text if isinstance(found, Scalar) else ""
+    value = _get(node, *path)
+    return value.text if isinstance(value, Scalar) else ""
 
 
 def _word(node: Node | None, *path: str, prefix: str = "") -> Word:
-    """A value as one word of a shell; empty if there is none."""
-    found = _get(node, *path)
-    if not isinstance(found, Scalar) or not found.text:
+    """Returns the value at `path` as one shell word; empty if there is none."""
+    value = _get(node, *path)
+    if not isinstance(value, Scalar) or not value.text:
         return []
-    pieces = found.pieces
+    pieces = value.pieces
     start, end = pieces[0].start, pieces[-1].end
-    if not re.fullmatch(r"[\w.:/,+-]+", found.text, re.ASCII):
+    if not re.fullmatch(r"[\w.:/,+-]+", value.text, re.ASCII):
         inner = (piece._replace(text=piece.text.replace("'", "'\\''")) for piece in pieces)
         pieces = [added("'", start), *inner, added("'", end)]
     return [added(prefix, start), *pieces]
 
 
 def _pairs(items: Iterable[Node]) -> Iterator[Word]:
-    for one in items:
-        if name := _word(one, "name"):
-            yield [*name, added("=", name[-1].end), *_word(one, "value")]
+    for item in items:
+        if name := _word(item, "name"):
+            yield [*name, added("=", name[-1].end), *_word(item, "value")]
 
 
 def _attrs(node: Node, key: str, keyword: str = "") -> Words:
-    """The role uses only the first set."""
-    pairs = [pair for one in _items(node, key)[:1] for pair in _pairs(_items(one, "attrs"))]
+    """Returns `keyword` and the name=value pairs of the first attribute set in `key`. The role ignores
+    further sets."""
+    pairs = [
+        pair for attr_set in _items(node, key)[:1] for pair in _pairs(_items(attr_set, "attrs"))
+    ]
     return (keyword, *pairs) if pairs else ()
 
 
@@ -332,90 +357,96 @@ def _ids(node: Node) -> Words:
 
 
 def _ha_cluster_commands(variables: Mapping) -> Iterator[Command]:
-    def each(name: str, *path: str) -> tuple[Node, ...]:
+    def items_of(name: str, *path: str) -> tuple[Node, ...]:
         return _items(variables, PREFIX + name, *path)
 
-    for one in each("cluster_properties")[:1]:
-        if settings := list(_pairs(_items(one, "attrs"))):
-            yield one, ("property set", *settings)
-    for one in each("node_options"):
+    for item in items_of("cluster_properties")[:1]:
+        if settings := list(_pairs(_items(item, "attrs"))):
+            yield item, ("property set", *settings)
+    for item in items_of("node_options"):
         for key, command in (("attributes", "attribute"), ("utilization", "utilization")):
-            if pairs := _attrs(one, key):
-                yield one, ("node", command, _word(one, "node_name"), *pairs)
+            if pairs := _attrs(item, key):
+                yield item, ("node", command, _word(item, "node_name"), *pairs)
     for name, command in (("", "resource"), ("_operation", "resource op")):
-        for one in each(f"resource{name}_defaults", "meta_attrs"):
-            named = (_word(one, key, prefix=f"{key}=") for key in ("id", "score"))
-            settings = list(_pairs(_items(one, "attrs")))
+        for item in items_of(f"resource{name}_defaults", "meta_attrs"):
+            named = (_word(item, key, prefix=f"{key}=") for key in ("id", "score"))
+            settings = list(_pairs(_items(item, "attrs")))
             yield (
-                one,
-                (command, "defaults set create", *named, "meta", *settings, *_rule(one, "rule")),
+                item,
+                (command, "defaults set create", *named, "meta", *settings, *_rule(item, "rule")),
             )
-    bundles = {_ha_cluster_text(one, "resource_id"): one for one in each("resource_bundles")}
-    yield from ((one, _bundle(one)) for one in each("resource_bundles"))
-    for one in each("resource_primitives"):
-        yield one, _primitive(one, bundles.get(_ha_cluster_text(one, "id")))
-        if pairs := _attrs(one, "utilization"):
-            yield one, ("resource utilization", _word(one, "id"), *pairs)
-    for one in each("resource_groups"):
-        yield one, ("resource group add", _word(one, "id"), *_ids(one))
-        if pairs := _attrs(one, "meta_attrs"):
-            yield one, ("resource meta", _word(one, "id"), *pairs)
-    for one in each("resource_clones"):
+    bundles = {
+        _ha_cluster_text(bundle, "resource_id"): bundle for bundle in items_of("resource_bundles")
+    }
+    yield from ((bundle, _bundle(bundle)) for bundle in items_of("resource_bundles"))
+    for item in items_of("resource_primitives"):
+        yield item, _primitive(item, bundles.get(_ha_cluster_text(item, "id")))
+        if pairs := _attrs(item, "utilization"):
+            yield item, ("resource utilization", _word(item, "id"), *pairs)
+    for item in items_of("resource_groups"):
+        yield item, ("resource group add", _word(item, "id"), *_ids(item))
+        if pairs := _attrs(item, "meta_attrs"):
+            yield item, ("resource meta", _word(item, "id"), *pairs)
+    for item in items_of("resource_clones"):
         kind = (
             "promotable"
-            if _ha_cluster_text(one, "promotable").lower() in ("true", "yes")
+            if _ha_cluster_text(item, "promotable").lower() in ("true", "yes")
             else "clone"
         )
-        names = _word(one, "resource_id"), _word(one, "id")
-        yield one, ("resource", kind, *names, *_attrs(one, "meta_attrs", "meta"))
-    for one in each("stonith_levels"):
-        yield one, ("stonith level add", _word(one, "level"), _target(one), *_ids(one))
-    yield from ((one, _location(one)) for one in each("constraints_location"))
+        names = _word(item, "resource_id"), _word(item, "id")
+        yield item, ("resource", kind, *names, *_attrs(item, "meta_attrs", "meta"))
+    for item in items_of("stonith_levels"):
+        yield item, ("stonith level add", _word(item, "level"), _target(item), *_ids(item))
+    yield from (
+        (constraint, _location(constraint)) for constraint in items_of("constraints_location")
+    )
     for kind in ("colocation", "order", "ticket"):
-        for one in each(f"constraints_{kind}"):
-            words = _sets(one) if _items(one, "resource_sets") else _plain(kind, one)
-            yield one, ("constraint", kind, *words)
-    for one in each("alerts"):
-        yield one, ("alert create", _word(one, "path", prefix="path="), *_alert(one))
-        for recipient in _items(one, "recipients"):
+        for item in items_of(f"constraints_{kind}"):
+            words = _sets(item) if _items(item, "resource_sets") else _plain(kind, item)
+            yield item, ("constraint", kind, *words)
+    for item in items_of("alerts"):
+        yield item, ("alert create", _word(item, "path", prefix="path="), *_alert(item))
+        for recipient in _items(item, "recipients"):
             value = _word(recipient, "value", prefix="value=")
-            yield recipient, ("alert recipient add", _word(one, "id"), value, *_alert(recipient))
+            yield recipient, ("alert recipient add", _word(item, "id"), value, *_alert(recipient))
 
 
-def _primitive(one: Node, bundle: Node | None) -> Iterator[Word | str]:
-    agent, fence = _word(one, "agent"), "stonith:"
-    if is_fence := _ha_cluster_text(one, "agent").startswith(fence):
+def _primitive(primitive: Node, bundle: Node | None) -> Iterator[Word | str]:
+    agent, fence = _word(primitive, "agent"), "stonith:"
+    if is_fence := _ha_cluster_text(primitive, "agent").startswith(fence):
         agent = [
             Piece(text[len(fence) :], start + len(fence), end)
             if text.startswith(fence)
             else Piece(text, start, end)
             for text, start, end in agent
         ]
-    yield from ("stonith" if is_fence else "resource", "create", _word(one, "id"), agent)
-    yield from (*_attrs(one, "instance_attrs"), *_attrs(one, "meta_attrs", "meta"))
-    for operation in _items(one, "operations"):
+    yield from ("stonith" if is_fence else "resource", "create", _word(primitive, "id"), agent)
+    yield from (*_attrs(primitive, "instance_attrs"), *_attrs(primitive, "meta_attrs", "meta"))
+    for operation in _items(primitive, "operations"):
         yield from ("op", _word(operation, "action"))
         yield from _pairs(_items(operation, "attrs"))
     if bundle:
         yield from ("bundle", _word(bundle, "id"))
-    if not is_fence and _ha_cluster_text(one, "copy_operations_from_agent").lower() in (
+    if not is_fence and _ha_cluster_text(primitive, "copy_operations_from_agent").lower() in (
         "false",
         "no",
     ):
         yield "--no-default-ops"
 
 
-def _bundle(one: Node) -> Iterator[Word | str]:
-    yield from ("resource bundle create", _word(one, "id"), "container")
-    yield from (_word(one, "container", "type"), *_pairs(_items(one, "container", "options")))
-    if network := _items(one, "network_options"):
+def _bundle(bundle: Node) -> Iterator[Word | str]:
+    yield from ("resource bundle create", _word(bundle, "id"), "container")
+    yield from (_word(bundle, "container", "type"), *_pairs(_items(bundle, "container", "options")))
+    if network := _items(bundle, "network_options"):
         yield "network"
-        yield from _pairs(x for x in network if _ha_cluster_text(x, "name") != "add-host")
+        yield from _pairs(
+            option for option in network if _ha_cluster_text(option, "name") != "add-host"
+        )
     for kind in ("port", "storage"):
-        for options in _items(one, f"{kind}_map"):
+        for options in _items(bundle, f"{kind}_map"):
             yield f"{kind}-map"
             yield from _pairs(_items(options))
-    yield from _attrs(one, "meta_attrs", "meta")
+    yield from _attrs(bundle, "meta_attrs", "meta")
 
 
 def _target(level: Node) -> Word:
@@ -428,9 +459,9 @@ def _rule(node: Node, keyword: str = "") -> Words:
     return (keyword, rule) if (rule := _word(node, "rule")) else ()
 
 
-def _scored(one: Node) -> tuple[Word | str, Words]:
-    """The score of a constraint, and its other options."""
-    options = _items(one, "options")
+def _scored(constraint: Node) -> tuple[Word | str, Words]:
+    """Returns the score of a constraint, and its other options."""
+    options = _items(constraint, "options")
     scores = [
         _word(option, "value") for option in options if _ha_cluster_text(option, "name") == "score"
     ]
@@ -440,42 +471,44 @@ def _scored(one: Node) -> tuple[Word | str, Words]:
     return scores[0] if scores else "INFINITY", others
 
 
-def _location(one: Node) -> Words:
-    resource = _word(one, "resource", "pattern", prefix="regexp%") or _word(one, "resource", "id")
-    if _ha_cluster_text(one, "rule"):
-        id_ = _word(one, "id", prefix="constraint-id=")
+def _location(constraint: Node) -> Words:
+    resource = _word(constraint, "resource", "pattern", prefix="regexp%") or _word(
+        constraint, "resource", "id"
+    )
+    if _ha_cluster_text(constraint, "rule"):
+        id_ = _word(constraint, "id", prefix="constraint-id=")
         options = (
             id_,
-            _word(one, "resource", "role", prefix="role="),
-            *_pairs(_items(one, "options")),
+            _word(constraint, "resource", "role", prefix="role="),
+            *_pairs(_items(constraint, "options")),
         )
-        return "constraint location", resource, "rule", *options, *_rule(one)
-    score, others = _scored(one)
-    name = _word(one, "id") or f"location-{one.at.line}"
-    return "constraint location add", name, resource, _word(one, "node"), score, *others
+        return "constraint location", resource, "rule", *options, *_rule(constraint)
+    score, others = _scored(constraint)
+    name = _word(constraint, "id") or f"location-{constraint.at.line}"
+    return "constraint location add", name, resource, _word(constraint, "node"), score, *others
 
 
-def _plain(kind: str, one: Node) -> Words:
-    def side(key: str, first: str) -> Words:
-        return _word(one, key, first), _word(one, key, "id")
+def _plain(kind: str, constraint: Node) -> Words:
+    def side(key: str, qualifier: str) -> Words:
+        return _word(constraint, key, qualifier), _word(constraint, key, "id")
 
     if kind == "ticket":
-        return "add", _word(one, "ticket"), *side("resource", "role"), *_options(one)
+        return "add", _word(constraint, "ticket"), *side("resource", "role"), *_options(constraint)
     if kind == "order":
-        first, then = side("resource_first", "action"), side("resource_then", "action")
-        return *first, "then", *then, *_options(one)
+        first, second = side("resource_first", "action"), side("resource_then", "action")
+        return *first, "then", *second, *_options(constraint)
     follower, leader = side("resource_follower", "role"), side("resource_leader", "role")
-    score, others = _scored(one)
-    return "add", *follower, "with", *leader, score, _word(one, "id", prefix="id="), *others
+    score, others = _scored(constraint)
+    return "add", *follower, "with", *leader, score, _word(constraint, "id", prefix="id="), *others
 
 
-def _sets(one: Node) -> Iterator[Word | str]:
-    for members in _items(one, "resource_sets"):
+def _sets(constraint: Node) -> Iterator[Word | str]:
+    for members in _items(constraint, "resource_sets"):
         yield from ("set", *_ids(members), *_pairs(_items(members, "options")))
-    if any(options := (_word(one, "ticket", prefix="ticket="), *_options(one))):
+    if any(options := (_word(constraint, "ticket", prefix="ticket="), *_options(constraint))):
         yield from ("setoptions", *options)
 
 
-def _alert(one: Node) -> Words:
-    settings = *_attrs(one, "instance_attrs", "options"), *_attrs(one, "meta_attrs", "meta")
-    return _word(one, "id", prefix="id="), *settings
+def _alert(alert: Node) -> Words:
+    settings = *_attrs(alert, "instance_attrs", "options"), *_attrs(alert, "meta_attrs", "meta")
+    return _word(alert, "id", prefix="id="), *settings

@@ -60,52 +60,57 @@ _DEFINES = re.compile(
 
 def parts(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> list[Part]:
     flow = followed(source, blocks)
-    found = _Found(flow.source, notes=not blocks and not is_script(source))
-    for one in flow.finish():
-        found.add(one)
-    return list(found.parts())
+    collector = _Found(flow.source, notes=not blocks and not is_script(source))
+    for step in flow.finish():
+        collector.add(step)
+    return list(collector.parts())
 
 
 def followed(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> Flow:
-    """`blocks`: the ranges of the text that have commands, if not all of it does. Variables keep their
-    values from one to the next, but a quote or here-document ends with its block."""
-    alone = not blocks
+    """Returns the result of following the commands of a shell text.
+
+    `blocks` are the ranges of the text that have commands, if not all of it does. Variables keep their
+    values from one block to the next, but a quote or here-document ends with its block."""
+    whole_file = not blocks
     blocks = blocks or [(3 * source.data.startswith(b"\xef\xbb\xbf"), len(source.data))]
     text, blocks = _retyped(_with_tags_joined(source), blocks)
     flow = Flow(text, re.compile(_IN_SCRIPT, re.MULTILINE))
-    script = alone and is_script(source)
-    comments = script or (alone and source.name.endswith(WITH_COMMENTS))
+    script = whole_file and is_script(source)
+    comments = script or (whole_file and source.name.endswith(WITH_COMMENTS))
     for start, end in blocks:
         session = not script and not text.text.startswith("#!", start)
         verbatim = re.compile(_IN_SESSION if session else _IN_SCRIPT, re.MULTILINE)
-        root = _has_root_prompts(text.text[start:end], comments=comments, alone=alone)
+        root = _has_root_prompts(text.text[start:end], comments=comments, alone=whole_file)
         flow.follow(Parser(text.text, (start, end), verbatim, session=session, root=root).steps())
     return flow
 
 
 def _with_tags_joined(source: Source) -> Source:
-    """Ansible drops the line end after a control tag, so a continued command goes on behind it. The
-    text keeps its length."""
+    """Returns the text with continued commands joined across Jinja control tags, at the same length.
+    Ansible drops the line end after such a tag."""
     if b"{%" not in source.data:
         return source
-    blanks = [one.end() - 1 for one in re.finditer(_NEEDLESS_BACKSLASH, source.text)]
+    blanks = [match.end() - 1 for match in re.finditer(_NEEDLESS_BACKSLASH, source.text)]
     for command in re.finditer(rf"(?m)^.*(?<![&|;] )\\\n(?:.*\\\n|{_TAG_LINE})*", source.text):
-        ends = [one.end() - 1 for one in re.finditer(f"(?m)^{_TAG_LINE}", command[0])]
+        ends = [match.end() - 1 for match in re.finditer(f"(?m)^{_TAG_LINE}", command[0])]
         opened, closed = (
             re.findall(rf"\{{%-? *{word}", command[0]) for word in ("(?:if|for)", "end")
         )
         blanks += (command.start() + end for end in ends if len(opened) == len(closed))
     pieces: list[Piece] = []
-    done = 0
+    position = 0
     for at in sorted(blanks):
-        pieces += copy(source, done, at), Piece(" ", at, done := at + 1)
-    return Derived(source, [*pieces, copy(source, done, len(source.data))]) if pieces else source
+        pieces += copy(source, position, at), Piece(" ", at, position := at + 1)
+    return (
+        Derived(source, [*pieces, copy(source, position, len(source.data))]) if pieces else source
+    )
 
 
 def _retyped(
     source: Source, blocks: Sequence[tuple[int, int]]
 ) -> tuple[Source, Sequence[tuple[int, int]]]:
-    """The text with plain quotes and dashes in its pcs commands. Those in crm text are a finding."""
+    """Returns the text with ASCII quotes and dashes in its pcs commands, and the new ranges of the blocks.
+    Typographic characters in crm text stay, because they are reported."""
     if source.data.isascii() or b"pcs" not in source.data:
         return source, blocks
     pieces: list[Piece] = []
@@ -113,9 +118,9 @@ def _retyped(
     for block in blocks:
         start = size
         for line in re.compile(r"(?:.*\\[ \t]*\r?\n)*.*\n?").finditer(source.text, *block):
-            whole = Piece(line[0], *line.span())
+            original = Piece(line[0], *line.span())
             retyped = "pcs" in line[0] and not line[0].isascii()
-            for piece in plain_pieces(whole) if retyped else [whole]:
+            for piece in plain_pieces(original) if retyped else [original]:
                 pieces.append(piece)
                 size += len(piece.text)
         moved.append((start, size))
@@ -123,21 +128,23 @@ def _retyped(
 
 
 def _has_root_prompts(text: str, *, comments: bool, alone: bool) -> bool:
-    """Returns whether `#` before a command is a prompt. It is a comment where other commands do without it,
-    and in a configuration. `comments`: the file's own language has such comments."""
+    """Returns whether `#` before a command is a root prompt rather than a comment.
+
+    It is a comment if other commands have no `#`, and in a configuration. `comments` says that the file's
+    own language has such comments, and `alone` that the text is the whole file."""
     marked = re.findall(rf"(?m)^[ \t]*#[ \t]+({_RUNS})", text)
     if not marked or text.startswith("#!"):
         return False
-    rest = without_comments(re.sub(r"\\[ \t]*\r?\n", " ", text))
-    if re.search(rf"(?m)^[ \t]*(?:{PROMPT.pattern})?{_RUNS}", rest):
+    code = without_comments(re.sub(r"\\[ \t]*\r?\n", " ", text))
+    if re.search(rf"(?m)^[ \t]*(?:{PROMPT.pattern})?{_RUNS}", code):
         return False
     if not alone:
         return True
-    if (comments and rest.strip()) or NOTATIONS[CONF].detect(rest) or NOTATIONS[CRM].detect(rest):
+    if (comments and code.strip()) or NOTATIONS[CONF].detect(code) or NOTATIONS[CRM].detect(code):
         return False
-    if any("pcs" in one for one in marked):
+    if any("pcs" in command for command in marked):
         return True
-    return len(marked) > 1 and not re.search(rf"(?im)^[ \t]*{_STATEMENT}", rest)
+    return len(marked) > 1 and not re.search(rf"(?im)^[ \t]*{_STATEMENT}", code)
 
 
 class _Commands:
@@ -157,7 +164,8 @@ class _Commands:
             self.texts.setdefault(part, []).extend((*pieces, added("\n", pieces[-1].end)))
 
     def place(self, call: Call, words: str) -> Branch | None:
-        """The part for a command that changes the configuration; None if it is to be left out."""
+        """Returns the part to which a command that changes the configuration belongs; None to leave it
+        out."""
         if _DELETES.match(words):
             if not call.certain:
                 self.reset = True
@@ -178,7 +186,8 @@ class _Commands:
 
 
 class _Found:
-    """`notes`: lines between the commands may be crm statements."""
+    """Collects the configurations from the calls of a script. With `notes`, lines between the commands may
+    be crm statements."""
 
     def __init__(self, source: Source, *, notes: bool) -> None:
         self.source, self.notes = source, notes
@@ -204,20 +213,20 @@ class _Found:
             if re.search(r"(?m)^[ \t]*totem\s*\{", text.text):
                 yield Part(text, CONF)
 
-    def add(self, one: Call | Other) -> None:
+    def add(self, step: Call | Other) -> None:
         crm = self.programs[CRM]
-        if isinstance(one, Call):
-            self._call(one)
-        elif one.kind == "control":
+        if isinstance(step, Call):
+            self._call(step)
+        elif step.kind == "control":
             for commands in self.programs.values():
-                commands.line([one.piece])
-        elif one.kind != "comment":
-            self.runs_crm |= one.kind == "crm"
-            self._write(CRM, _MAIN, [one.piece], changes=False)
-        elif MARK.decode() in one.piece.text:
-            self.remarks.append(one.piece)
-        elif self.notes and not one.piece.text.rstrip().endswith("\\"):
-            crm.line([one.piece])
+                commands.line([step.piece])
+        elif step.kind != "comment":
+            self.runs_crm |= step.kind == "crm"
+            self._write(CRM, _MAIN, [step.piece], changes=False)
+        elif MARK.decode() in step.piece.text:
+            self.remarks.append(step.piece)
+        elif self.notes and not step.piece.text.rstrip().endswith("\\"):
+            crm.line([step.piece])
 
     def _write(self, kind: str, part: Branch, pieces: Sequence[Piece], *, changes: bool) -> None:
         commands = self.programs[kind]
@@ -282,31 +291,32 @@ class _Found:
         elif (part := self.programs[CRM].place(call, words)) is not None:
             self._write(CRM, part, pieces, changes=True)
 
-    def _statements(self, call: Call, given: Input, command: Sequence[Piece]) -> None:
-        """A here-document for the crm shell."""
+    def _statements(self, call: Call, stdin: Input, command: Sequence[Piece]) -> None:
+        """Adds the statements of a here-document for the crm shell."""
         # An escaped `$` stays so, to tell it from the `$role` that the shell removes.
         pieces = [
-            piece._replace(text="\\$") if piece.text == "$" and not given.literal else piece
-            for piece in given.content.value
+            piece._replace(text="\\$") if piece.text == "$" and not stdin.literal else piece
+            for piece in stdin.content.value
         ]
         text = "".join(piece.text for piece in pieces)
         changes = bool(re.search(rf"(?im)^[ \t]*(?:configure[ \t]+)?{_STATEMENT}", text))
         part = self.programs[CRM].place(call, "") if changes else _MAIN
         if pieces and part is not None:
-            marker = added(" <<'EOF'\n" if given.literal else " <<EOF\n", command[-1].end)
+            marker = added(" <<'EOF'\n" if stdin.literal else " <<EOF\n", command[-1].end)
             end = added("EOF" if text.endswith("\n") else "\nEOF", pieces[-1].end)
             self._write(CRM, part, [*command, marker, *pieces, end], changes=changes)
 
     def _files(self, call: Call) -> None:
-        name, given, outputs = call.program.name, call.input, call.outputs
+        """Records what a command writes to a file."""
+        name, stdin, outputs = call.program.name, call.input, call.outputs
         if name == "tee":
             texts = [argument.text for argument in call.program.arguments]
             appends = "-a" in texts or "--append" in texts
             outputs = [(text, appends) for text in texts if not text.startswith("-")]
-        content = given.content if given and name in ("cat", "tee") else None
+        content = stdin.content if stdin and name in ("cat", "tee") else None
         for path, appends in outputs[:1]:
-            if given and content and _is_crm_file(path, content.text):
-                self._statements(call, given, [given.line._replace(text=CRM)])
+            if stdin and content and _is_crm_file(path, content.text):
+                self._statements(call, stdin, [stdin.line._replace(text=CRM)])
                 self.loaded.append((content.value[0].start, content.value[-1].end))
             elif not appends:
                 self.confs += filter(None, [self.files.get(path)])
@@ -321,6 +331,7 @@ class _Found:
                 self.files[path] = None
 
     def _line(self, name: str, call: Call, start: int) -> Iterable[Piece]:
+        """Yields the pieces of a command line, with `name` as the program."""
         assert call.program.word is not None
         end = call.program.word.written[-1].end
         yield Piece(name, min(start, end), end)
@@ -343,7 +354,8 @@ def _is_crm_file(path: str, text: str) -> bool:
 
 
 def _for_crm(piece: Piece) -> Piece:
-    """crm text is read line by line: it reports an unclosed quote, and a line end ends a statement."""
+    """Adapts a piece of a shell argument to the crm parser, which reads line by line: an unclosed quote is
+    left for it to report, and a line end, which would end the statement, becomes a blank."""
     stray = piece.end - piece.start == 1 and piece.text in ("\\'", '\\"')
     return piece._replace(text=piece.text[1:] if stray else piece.text.replace("\n", " "))
 
@@ -357,10 +369,10 @@ CONTRADICTIONS = frozenset(
 
 
 def compatible(source: Source, ranges: Sequence[tuple[int, int]]) -> Callable[[str, Finding], bool]:
-    """A filter for findings, which drops the contradictions between one of these ranges of a text and
-    any other place."""
+    """Returns a filter for findings, which drops the contradictions between one of these ranges of a text
+    and any other place."""
     borders = sorted(
-        origin(source.span(offset, offset)).start for both in ranges for offset in both
+        origin(source.span(offset, offset)).start for bounds in ranges for offset in bounds
     )
 
     def keeps(code: str, finding: Finding) -> bool:
@@ -374,29 +386,29 @@ def compatible(source: Source, ranges: Sequence[tuple[int, int]]) -> Callable[[s
     return keeps
 
 
-# Places in a file that need not apply together: the blocks of a guide, tasks with conditions.
+# Scripts made of steps that need not all run: the blocks of a guide, or tasks with conditions.
 
 Step = tuple[Sequence[Piece], bool]
 """Some commands, and whether they may be left out."""
 
 
 def as_script(source: Source, steps: Iterable[Step]) -> list[Part]:
-    """The configurations in some steps."""
+    """Returns the configurations that the commands of these steps build."""
     text, ranges = joined(source, steps)
     return parts(text, ranges) if ranges else []
 
 
 def joined(source: Source, steps: Iterable[Step]) -> tuple[Source, list[tuple[int, int]]]:
-    """One script, and the range of each step in it."""
+    """Returns the steps joined into one script, and the range of each step in it."""
     # After an empty line, a step that begins with `#!` does not decide for the others.
     pieces, ranges, size = [added("\n", 0)], [], 1
-    for own, optional in steps:
-        text = "".join(piece.text for piece in own)
+    for commands, optional in steps:
+        text = "".join(piece.text for piece in commands)
         if not text.strip():
             continue
         # In a condition, a variable would lose its known value.
         wrapped = optional and not re.search(r"(?m)\A#!|^[ \t]*(?:export )?\w+=", text)
         before, after = ("if maybe; then\n", "\n\nfi\n") if wrapped else ("", "\n\n")
-        pieces += added(before, own[0].start), *own, added(after, own[-1].end)
+        pieces += added(before, commands[0].start), *commands, added(after, commands[-1].end)
         ranges.append((size, size := size + len(before + text + after)))
     return Derived(source, pieces), ranges

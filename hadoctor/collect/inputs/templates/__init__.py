@@ -1,13 +1,10 @@
 """Templates, and texts with placeholders: what is literal is checked, the rest is unknown.
 
-No rule knows about unknown values. The text is read several times, each time with other stand-ins,
-branches and numbers of rounds; `engine/templates.py` keeps what all of these readings agree on.
+No rule knows about unknown values. The text is read several times, each time with other stand-in values,
+branches and numbers of loop iterations; `engine/templates.py` keeps what all of these readings agree on.
 Everything else that asks for the configuration is told that it is unknown.
 
-* `tags` follows the conditions and loops, `placeholders` finds the unknown words and their roles.
-* `stand_ins` chooses the values, and `readings` puts it all together.
-* `salt` tells whether a Salt state renders a file.
-"""
+`placeholders` finds the tags and placeholders, follows conditions and loops, and chooses the stand-ins."""
 
 from __future__ import annotations
 
@@ -22,7 +19,7 @@ from itertools import islice
 
 from hadoctor.collect.inputs.folders import head_of, is_own
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, is_template
-from hadoctor.collect.inputs.templates import placeholders as stand_ins
+from hadoctor.collect.inputs.templates import placeholders
 from hadoctor.collect.inputs.templates.placeholders import (
     UNKNOWN,
     Hole,
@@ -48,11 +45,9 @@ from hadoctor.syntax.derived import Derived, Piece, changes_words, copy
 from hadoctor.target import Targets
 from hadoctor.util.secrets import is_secret_name
 
-# Reads a text with placeholders several times, and says what is unknown about it.
-
 Read = Callable[[Source], Subject | Input]
 LARGEST = 512 * 1024
-"""A larger text is not read again and again."""
+"""A larger template is not checked, because it would have to be read several times."""
 NOT_FILLED = Unknown("it has placeholders, whose values are unknown")
 _NAMED = 6
 _FAR_REACHING = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-pattern|remote-node"
@@ -60,28 +55,30 @@ _FAR_REACHING = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-patte
 
 
 def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject | Input | None:
-    """None if the text has no placeholders. `read` reads a plain text."""
+    """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text."""
     if is_own(source.name) and not is_template(source.name):
         return None
     text = _Text(source, kind)
     if not text.holes and (text.finished or not text.control):
         return None
-    blocks = stand_ins.blocks(text.tags, len(source.data)) if len(source.data) <= LARGEST else None
+    blocks = (
+        placeholders.blocks(text.tags, len(source.data)) if len(source.data) <= LARGEST else None
+    )
     readings = []
-    for number, holds in enumerate(stand_ins.choices(blocks, 4) if blocks else ()):
-        values = stand_ins.StandIns(number)
-        chosen = list(stand_ins.selected(blocks or [], holds, number))
+    for number, holds in enumerate(placeholders.choices(blocks, 4) if blocks else ()):
+        values = placeholders.StandIns(number)
+        chosen = list(placeholders.selected(blocks or [], holds, number))
         filled = Derived(source, text.pieces(chosen, values))
-        found = read(filled)
-        if isinstance(found, Input):
-            return found
+        parsed = read(filled)
+        if isinstance(parsed, Input):
+            return parsed
         if any(hole.role is Role.NODES for hole in text.holes):
             from hadoctor.collect.inputs.pacemaker import as_partial
 
             # There may be more nodes, and nobody knows the corosync.conf that pcs would write.
-            found = as_partial(found)._replace(parts=())
+            parsed = as_partial(parsed)._replace(parts=())
         included = [(block.start, block.end) for block, _ in chosen]
-        readings.append(Reading(found, filled, included, values.names))
+        readings.append(Reading(parsed, filled, included, values.names))
     return _subject(text, targets, readings, read, blocks or [])
 
 
@@ -90,8 +87,8 @@ class _Text:
 
     def __init__(self, source: Source, kind: str) -> None:
         self.source, self.kind = source, kind
-        self.tags = list(stand_ins.tags(source.text))
-        bare = stand_ins.masked(source.text, self.tags)
+        self.tags = list(placeholders.tags(source.text))
+        bare = placeholders.masked(source.text, self.tags)
         self.control = [tag for tag in self.tags if tag.kind != "value"]
         self.places = find_placeholders(bare, kind, self.tags)
         self.mask = covered(bare, self.places)
@@ -102,11 +99,11 @@ class _Text:
 
     @cached_property
     def finished(self) -> bool:
-        """Returns whether it claims to be a configuration that can be used as it is."""
+        """Returns whether the text is presented as a configuration that can be used as it is."""
         source = self.source
         plain = self.kind in (CONF, CRM, CIB) and source.file is source
-        steered = any(map(self._is_statement, self.control))
-        return plain and not (steered or self.declared or source.data[:2] == b"#!")
+        has_control = any(map(self._is_statement, self.control))
+        return plain and not (has_control or self.declared or source.data[:2] == b"#!")
 
     @cached_property
     def declared(self) -> bool:
@@ -119,8 +116,9 @@ class _Text:
 
         return is_rendered(name)
 
-    def _is_statement(self, tag: stand_ins.Tag) -> bool:
-        """`{% set … %}` selects no lines, but it counts at the start of a line, where no value is."""
+    def _is_statement(self, tag: placeholders.Tag) -> bool:
+        """Returns whether a tag is a statement of a template language. `{% set … %}` selects no lines, but
+        it counts at the start of a line, where it cannot be part of a value."""
         if tag.kind != "silent":
             return True
         text = self.source.text
@@ -128,19 +126,21 @@ class _Text:
         return text.startswith("{%", tag.start) and not before.strip()
 
     def within(self, start: int, end: int) -> list[tuple[int, int]]:
+        """Returns the places of the placeholders that begin in this range."""
         return self.places[bisect_left(self.places, (start,)) : bisect_left(self.places, (end,))]
 
     def written(self, hole: Hole) -> str:
         return self.source.text[hole.start : hole.end]
 
     def _counts(self, hole: Hole) -> bool:
-        """A password may have any character."""
-        whole = self.within(hole.start, hole.end) == [(hole.start, hole.end)]
-        return not _is_secret(hole, self.kind) or whole
+        """Returns whether a hole is really one. A password may have any character, so it counts only if all
+        of it is one placeholder."""
+        fills_hole = self.within(hole.start, hole.end) == [(hole.start, hole.end)]
+        return not _is_secret(hole, self.kind) or fills_hole
 
     def _is_certain(self, hole: Hole) -> bool:
-        """Returns whether no real configuration has such a word. Agents take commands, patterns and
-        prose."""
+        """Returns whether a hole is certainly a placeholder, as no real configuration has such a word. The
+        parameters of agents can hold commands, patterns and prose."""
         text = self.written(hole)
         if _is_secret(hole, self.kind):
             return False
@@ -151,7 +151,7 @@ class _Text:
         if re.fullmatch(r"<[A-Z][A-Z\d_ -]+>", text) or re.search(r"@@\w+@@", text):
             return True
         if hole.role is Role.VALUE:
-            typed = stand_ins.values(hole.key, self.kind)
+            typed = placeholders.values(hole.key, self.kind)
             return bool(typed and "/" not in typed[0]) or (self.kind == CONF and "{" in text)
         # Notes and pasted sessions have all kinds of words.
         invalid = hole.role is Role.ID and not re.fullmatch(r"[\w.-]+", text)
@@ -162,15 +162,18 @@ class _Text:
         return b"cib-last-written=" in self.source.data
 
     def pieces(
-        self, chosen: list[tuple[stand_ins.Block, tuple[int, ...]]], values: stand_ins.StandIns
+        self,
+        chosen: list[tuple[placeholders.Block, tuple[int, ...]]],
+        values: placeholders.StandIns,
     ) -> Iterator[Piece]:
+        """Yields the text of one reading: the chosen blocks, with stand-ins for their placeholders."""
         outside = {
             self.source.text[start:end]
             for block, rounds in chosen
             for start, end in (() if rounds else self.within(block.start, block.end))
         }
         for block, rounds in chosen:
-            pattern = re.compile(f"[^{stand_ins.SILENT}]+")
+            pattern = re.compile(f"[^{placeholders.SILENT}]+")
             for run in pattern.finditer(self.mask, block.start, block.end):
                 at, end = run.span()
                 for start, stop, hole in self._gaps(at, end):
@@ -181,7 +184,7 @@ class _Text:
                 yield copy(self.source, at, end)
 
     def _gaps(self, start: int, end: int) -> Iterator[tuple[int, int, Hole]]:
-        """What to replace: each placeholder, or all of a value that has a type."""
+        """Yields the ranges to replace: each placeholder, or all of a value that has a type."""
         first = max(0, bisect_left(self._starts, start) - 1)
         for hole in self.holes[first : bisect_left(self._starts, end)]:
             begins, ends = max(start, hole.start), min(end, hole.end)
@@ -192,10 +195,10 @@ class _Text:
                 yield begins, ends, hole
 
     def _values(self, hole: Hole) -> tuple[str, ...]:
-        return tuple(stand_ins.values(hole.key, self.kind)) if hole.role is Role.VALUE else ()
+        return tuple(placeholders.values(hole.key, self.kind)) if hole.role is Role.VALUE else ()
 
     def _stand_in(
-        self, hole: Hole, text: str, rounds: tuple[int, ...], values: stand_ins.StandIns
+        self, hole: Hole, text: str, rounds: tuple[int, ...], values: placeholders.StandIns
     ) -> str:
         if hole.role is Role.LINES:
             return ""
@@ -231,12 +234,12 @@ class _Text:
 
 
 def _is_secret(hole: Hole, kind: str) -> bool:
-    """In a corosync.conf, `token` is a timeout."""
+    """Returns whether a hole is the value of a secret. In a corosync.conf, `token` is a timeout."""
     return hole.key == "key" or (kind != CONF and is_secret_name(hole.key.encode("latin-1")))
 
 
 def _plain(text: str) -> str:
-    """The same for different spellings of one placeholder."""
+    """Returns a placeholder in a normal form, so that its different spellings are equal."""
     text = re.sub(r"\$\{(\w+)\}", r"$\1", " ".join(text.split()))
     return re.sub(r" ?\}\}", " }}", re.sub(r"\{\{ ?", "{{ ", text))
 
@@ -246,20 +249,20 @@ def _subject(
     targets: Targets,
     readings: list[Reading],
     read: Read,
-    blocks: list[stand_ins.Block],
+    blocks: list[placeholders.Block],
 ) -> Subject:
     source, kind = text.source, text.kind
     tagged = [tag for tag in text.tags if tag.kind == "value" and text.mask[tag.start] == UNKNOWN]
     answer = _answer(text, complete=bool(readings))
-    # Tags were reported by other rules before those for placeholders existed.
-    older = _as_before(answer, text, targets) if isinstance(answer, Finding) and tagged else None
-    raw = read(source) if text.finished and not older else None
+    # Baselines record template tags under the rules for altered texts, so those rules report them.
+    legacy = _as_before(answer, text, targets) if isinstance(answer, Finding) and tagged else None
+    raw = read(source) if text.finished and not legacy else None
     undefined, incomplete = _doubts(text, readings)
     template = Template(
-        None if older else answer,
+        None if legacy else answer,
         tuple(readings),
         raw if isinstance(raw, Subject) else None,
-        [(one.start, one.needs) for one in stand_ins.flat(blocks)],
+        [(block.start, block.needs) for block in placeholders.flat(blocks)],
         [*((hole.start, hole.end) for hole in text.holes), *undefined],
         [hole.around for hole in text.holes if not text.is_defined(hole)],
         incomplete,
@@ -270,14 +273,14 @@ def _subject(
         from hadoctor.model.corosync import Corosync, CorosyncFile
 
         known |= {Corosync: NOT_FILLED, CorosyncFile: NOT_FILLED}
-        known |= {AlteredConf: AlteredConf("template", older)} if older else {}
+        known |= {AlteredConf: AlteredConf("template", legacy)} if legacy else {}
     else:
         from hadoctor.facts.kinds import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-        file = PacemakerFile(source, kind, (), targets, accepted=False, altered=older)
+        file = PacemakerFile(source, kind, (), targets, accepted=False, altered=legacy)
         known |= {PacemakerFile: file, Pacemaker: NOT_FILLED}
-    parts = [one for reading in readings for one in with_parts([reading.subject])]
+    parts = [part for reading in readings for part in with_parts([reading.subject])]
     return Subject(
         Input(source.name, kind),
         Facts(known),
@@ -292,13 +295,13 @@ def _subject(
 
 
 def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]], bool]:
-    """The undefined names that a placeholder may define, and whether the text may have more in it
-    than the readings show."""
+    """Returns the places of the undefined names that a placeholder may define, and whether the text may
+    have more in it than the readings show."""
     more = any(hole.role is Role.LINES for hole in text.holes)
     more |= any(tag.kind == "include" for tag in text.control)
-    strangers = any(_reaches_out(hole, text) for hole in text.holes)
+    affects_others = any(_reaches_out(hole, text) for hole in text.holes)
     if text.kind == CONF:
-        return [], more or strangers
+        return [], more or affects_others
     from hadoctor.facts.kinds import PacemakerFile
 
     undefined: list[Span] = []
@@ -307,14 +310,16 @@ def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]]
         if isinstance(file, Unknown):
             continue
         lost = [refusal.at for refusal in file.refusals if not refusal.missing]
-        for at in filter(None, map(reading.place, (*lost, *(x.at for x in file.not_understood)))):
-            # A stand-in that does not fit costs its statement, and what that defines.
+        for at in filter(
+            None, map(reading.place, (*lost, *(item.at for item in file.not_understood)))
+        ):
+            # A stand-in that does not fit makes its statement fail, so what that defines is missing.
             more |= UNKNOWN in text.mask[at.start : min(at.end, at.start + 1000)]
         names = (*file.elsewhere, *(refusal.at for refusal in file.refusals if refusal.missing))
         undefined += filter(None, map(reading.place, names))
     may_define = text.may_define()
-    doubtful = [(at.start, at.end) for at in undefined if more or may_define(at.text)]
-    return doubtful, more or strangers or bool(doubtful)
+    uncertain = [(at.start, at.end) for at in undefined if more or may_define(at.text)]
+    return uncertain, more or affects_others or bool(uncertain)
 
 
 def _reaches_out(hole: Hole, text: _Text) -> bool:
@@ -322,27 +327,28 @@ def _reaches_out(hole: Hole, text: _Text) -> bool:
     if hole.role is Role.WORD:
         return not text.is_defined(hole)
     if hole.role is Role.PAIRS:
-        start = text.mask[hole.around[0] : hole.around[0] + 80].lstrip(stand_ins.SILENT)
+        start = text.mask[hole.around[0] : hole.around[0] + 80].lstrip(placeholders.SILENT)
         return bool(re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", start))
     return text.kind != CONF and bool(re.fullmatch(_FAR_REACHING, hole.key))
 
 
 def _answer(text: _Text, *, complete: bool) -> Finding | Unchecked:
+    """Returns a finding for the placeholders in a finished configuration, or else what was not checked."""
     source = text.source
     public = (hole for hole in text.holes if not _is_secret(hole, text.kind))
-    first: dict[str, Span] = {}
-    for start, end in (place for one in public for place in text.within(one.start, one.end)):
+    first_uses: dict[str, Span] = {}
+    for start, end in (place for hole in public for place in text.within(hole.start, hole.end)):
         name = " ".join(shown(source.masked(start, min(end, start + 200))).split())
-        first.setdefault(name if len(name) <= 40 else f"{name[:39]}…", source.span(start, end))
-    some: Hole | stand_ins.Tag = text.holes[0] if text.holes else text.control[0]
-    at, *others = first.values() or [source.span(some.start, some.start)]
-    listed = ", ".join(f"'{name}'" for name in islice(first, _NAMED))
-    listed += f" and {len(first) - _NAMED} more" if len(first) > _NAMED else ""
+        first_uses.setdefault(name if len(name) <= 40 else f"{name[:39]}…", source.span(start, end))
+    fallback: Hole | placeholders.Tag = text.holes[0] if text.holes else text.control[0]
+    at, *others = first_uses.values() or [source.span(fallback.start, fallback.start)]
+    listed = ", ".join(f"'{name}'" for name in islice(first_uses, _NAMED))
+    listed += f" and {len(first_uses) - _NAMED} more" if len(first_uses) > _NAMED else ""
     if text.finished:
         return Finding(
             f"{'placeholders are' if others else 'a placeholder is'} not filled in: {listed}",
             at,
-            tuple(Note(one, "another one") for one in others[: _NAMED - 1]),
+            tuple(Note(other, "another one") for other in others[: _NAMED - 1]),
             why="nothing replaces them when the file is loaded",
             fix=guided("replace them with the real values"),
         )
@@ -352,7 +358,7 @@ def _answer(text: _Text, *, complete: bool) -> Finding | Unchecked:
 
 
 def _as_before(finding: Finding, text: _Text, targets: Targets) -> Finding:
-    """With the place and `blocks` that baselines have recorded."""
+    """Returns the finding with the place and `blocks` that baselines have recorded."""
     from hadoctor.collect.inputs.altered import rejected
 
     source, start = text.source, finding.at.start

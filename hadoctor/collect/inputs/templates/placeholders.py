@@ -1,4 +1,5 @@
-"""Finds the placeholders in a text, and what each of them represents."""
+"""Finds the placeholders and control tags in a template, and chooses the branches and stand-in values for
+each reading (one way to fill it in)."""
 
 from __future__ import annotations
 
@@ -44,6 +45,8 @@ _REFERS = "rsc with-rsc first then id-ref template type class provider name unam
 
 
 class Role(Enum):
+    """What a placeholder represents."""
+
     VALUE = "the value of an option or parameter"
     ID = "the id of something that is defined here"
     WORD = "a keyword, an agent, or a reference"
@@ -59,35 +62,36 @@ class Hole(NamedTuple):
     end: int
     role: Role
     around: tuple[int, int]
-    """The option with its value, or else the statement."""
+    """The range of the option with its value, or else of the statement."""
     key: str = ""
 
 
-def find_placeholders(text: str, kind: str, found: list[Tag]) -> list[tuple[int, int]]:
-    """Those outside comments, in order."""
-    places = [(tag.start, tag.end) for tag in found if tag.kind == "value"]
+def find_placeholders(text: str, kind: str, all_tags: list[Tag]) -> list[tuple[int, int]]:
+    """Returns the places of the placeholders outside comments, in order."""
+    places = [(tag.start, tag.end) for tag in all_tags if tag.kind == "value"]
     comment = _COMMENTS.get(kind, rf"^[ \t{SILENT}]*#.*")
     styles = _STYLES.get(kind, rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}")
     plain = covered(text, places)
     plain = _QUOTES.sub(_unexpanded, plain) if kind == PCS else plain
     places, starts = [], dict(places)
-    for one in re.finditer(rf"(?m)(?P<comment>{comment})|{UNKNOWN}+|{styles}", plain):
-        start, end = one.span()
+    for match in re.finditer(rf"(?m)(?P<comment>{comment})|{UNKNOWN}+|{styles}", plain):
+        start, end = match.span()
         if start in starts:
             while start < end and start in starts:
                 places.append((start, starts[start]))
                 start = starts[start]
-        elif not one["comment"] and not re.match(f"{_OF_AGENTS}|{UNKNOWN}", one[0]):
+        elif not match["comment"] and not re.match(f"{_OF_AGENTS}|{UNKNOWN}", match[0]):
             places.append((start, end))
     return places
 
 
 def _unexpanded(quoted: re.Match[str]) -> str:
-    """The shell expands nothing in single quotes."""
+    """Blanks out `$` and backticks in single quotes, where the shell expands nothing."""
     return re.sub("[$`]", " ", quoted[0]) if quoted[1] else quoted[0]
 
 
 def covered(text: str, places: list[tuple[int, int]]) -> str:
+    """Returns the text with these places overwritten by UNKNOWN."""
     parts: list[str] = []
     at = 0
     for start, end in places:
@@ -97,11 +101,14 @@ def covered(text: str, places: list[tuple[int, int]]) -> str:
 
 
 def holes(mask: str, kind: str) -> list[Hole]:
-    """`mask`: the text with its tags and placeholders covered."""
-    found = (
+    """Returns the words and values with placeholders, in order. `mask` is the text with its tags and
+    placeholders covered."""
+    candidates = (
         _in_conf(mask) if kind == CONF else _in_xml(mask) if kind == CIB else _in_words(mask, kind)
     )
-    trimmed = (_trimmed(one, mask) for one in found if UNKNOWN in mask[one.start : one.end])
+    trimmed = (
+        _trimmed(hole, mask) for hole in candidates if UNKNOWN in mask[hole.start : hole.end]
+    )
     return sorted(trimmed, key=lambda hole: hole.start)
 
 
@@ -127,8 +134,8 @@ def _in_conf(mask: str) -> Iterator[Hole]:
             yield Hole(start, start + key.index("{"), Role.WORD, around)
             yield Hole(start + key.index("{") + 1, end, Role.LINES, around)
         else:
-            for one in re.finditer(r"[^}]+", key):
-                yield Hole(start + one.start(), start + one.end(), Role.LINES, around)
+            for run in re.finditer(r"[^}]+", key):
+                yield Hole(start + run.start(), start + run.end(), Role.LINES, around)
 
 
 def _in_xml(mask: str) -> Iterator[Hole]:
@@ -156,24 +163,25 @@ def _in_xml(mask: str) -> Iterator[Hole]:
             if role is Role.WORD and resource:
                 around = start, resource
             yield Hole(start + attribute.start(2), start + attribute.end(2), role, around, key)
-        rest = re.sub(_ATTRIBUTE, lambda one: " " * len(one[0]), tag[0])
-        for one in re.finditer(f"{UNKNOWN}+", rest):
-            yield Hole(start + one.start(), start + one.end(), Role.LINES, tag.span())
+        outside = re.sub(_ATTRIBUTE, lambda match: " " * len(match[0]), tag[0])
+        for run in re.finditer(f"{UNKNOWN}+", outside):
+            yield Hole(start + run.start(), start + run.end(), Role.LINES, tag.span())
 
 
 def _end_of_resource(mask: str, tag: re.Match[str]) -> int:
-    """All of its parameters and operations depend on its agent."""
-    found = _NEXT_RESOURCE.search(mask, tag.end())
-    return tag.end() if tag[0].endswith("/>") or not found else found.start()
+    """Returns where the resource that begins with `tag` ends. All of its parameters and operations depend
+    on its agent."""
+    following = _NEXT_RESOURCE.search(mask, tag.end())
+    return tag.end() if tag[0].endswith("/>") or not following else following.start()
 
 
 def _in_words(mask: str, kind: str) -> Iterator[Hole]:
     words: list[re.Match[str]] = []
-    for found in _WORDS.finditer(mask + "\n\n"):
-        if found["word"] and found[0].strip(SILENT):
-            words.append(found)
-        elif found["end"] and words:
-            comment = (n for n, one in enumerate(words) if n and kind == PCS and one[0][0] == "#")
+    for token in _WORDS.finditer(mask + "\n\n"):
+        if token["word"] and token[0].strip(SILENT):
+            words.append(token)
+        elif token["end"] and words:
+            comment = (n for n, word in enumerate(words) if n and kind == PCS and word[0][0] == "#")
             yield from _in_statement(words[: next(comment, None)], kind)
             words = []
 
@@ -255,25 +263,27 @@ class Tag(NamedTuple):
     start: int
     end: int
     kind: str
-    """`value`, `silent`, or one of `_KINDS`."""
+    """`value`, `silent`, or a kind from `_TAG_KINDS`."""
     condition: str = ""
 
 
 def tags(text: str) -> Iterator[Tag]:
     at, last = 0, text.rfind("%>")
-    while found := _OPENS.search(text, at):
-        start, at = found.span()
+    while opening := _OPENS.search(text, at):
+        start, at = opening.span()
         # An ERB tag may hold a whole program.
-        close = text.find(_CLOSES[found[0]], at, last + 2 if found[0] == "<%" else at + _LONGEST)
+        close = text.find(
+            _CLOSES[opening[0]], at, last + 2 if opening[0] == "<%" else at + _LONGEST
+        )
         body = text[at:close] if close > 0 else ""
-        # `totem {{` is a slip, and `node {# first` a comment.
-        if not body or (found[0] != "{%" and start and _is_head(text, start, body)):
+        # `totem {{` is a typo, and `node {# first` has a comment.
+        if not body or (opening[0] != "{%" and start and _is_head(text, start, body)):
             continue
         at = close + 2
         code = " ".join(body.strip("-+~").split())
-        if found[0] == "{#" or body[0] == "#":
+        if opening[0] == "{#" or body[0] == "#":
             yield Tag(start, at, "silent")
-        elif body[0] == "=" or (found[0] == "{{" and not re.fullmatch(_GO, code)):
+        elif body[0] == "=" or (opening[0] == "{{" and not re.fullmatch(_GO, code)):
             comment = re.match(r"\S*(?:managed|header|banner)\w*(?:$| ?\|)|.*\| ?comment\b", code)
             alone = not text[max(0, start - 80) : start].rpartition("\n")[2]
             yield Tag(start, at, "silent" if comment and alone else "value")
@@ -282,6 +292,7 @@ def tags(text: str) -> Iterator[Tag]:
 
 
 def _is_head(text: str, start: int, body: str) -> bool:
+    """Returns whether the brace at `start` opens a section of a corosync.conf rather than a tag."""
     line = text[max(0, start - 40) : start].rpartition("\n")[2]
     return "\n" in body and text[start] == "{" and bool(re.fullmatch(r"\s*[a-z_]+ ?", line))
 
@@ -292,17 +303,17 @@ def _kind(code: str) -> tuple[str, str]:
     if re.search(r"[ ;]end$", code) and not code.startswith("end"):
         return "silent", ""
     for kind, pattern in _KINDS:
-        if found := re.match(pattern, code):
-            return kind, found[1].strip(" {:")
+        if match := re.match(pattern, code):
+            return kind, match[1].strip(" {:")
     return "silent", ""
 
 
-def masked(text: str, found: list[Tag]) -> str:
-    """The text without its silent tags, at the same length. A line that has only such tags goes
-    with them."""
+def masked(text: str, all_tags: list[Tag]) -> str:
+    """Returns the text with the tags that print nothing overwritten by SILENT. A line that has only such
+    tags is overwritten completely."""
     parts: list[str] = []
     at = 0
-    for tag in found:
+    for tag in all_tags:
         if tag.kind != "value":
             parts += text[at : tag.start], SILENT * (tag.end - tag.start)
             at = tag.end
@@ -325,18 +336,20 @@ class Block(NamedTuple):
 
 
 class _Open(NamedTuple):
+    """A condition, loop or other block whose end tag has not been reached yet."""
+
     kind: str
     needs: Needs
-    """For the text that follows."""
+    """The conditions for the text that follows."""
     otherwise: Needs
-    """For the next branch."""
+    """The conditions for the next branch."""
     blocks: list[Block]
 
 
-def blocks(found: list[Tag], size: int) -> list[Block] | None:
-    """None if the tags do not fit together."""
+def blocks(all_tags: list[Tag], size: int) -> list[Block] | None:
+    """Returns the blocks of a text of length `size`; None if the tags do not fit together."""
     stack, at = [_Open("", {}, {}, [])], 0
-    for start, end, kind, condition in found:
+    for start, end, kind, condition in all_tags:
         if kind in ("value", "silent", "include"):
             continue
         top = stack[-1]
@@ -365,42 +378,46 @@ def blocks(found: list[Tag], size: int) -> list[Block] | None:
     return stack[0].blocks if len(stack) == 1 else None
 
 
-def flat(found: list[Block]) -> Iterator[Block]:
-    for block in found:
+def flat(tree: list[Block]) -> Iterator[Block]:
+    for block in tree:
         yield from [block] if block.body is None else flat(block.body)
 
 
-def choices(found: list[Block], least: int) -> list[Needs]:
-    """Which conditions hold in each reading. The first ones hold all, none and every other; further
-    ones are added in pairs that differ in all they can, until each branch is in two."""
-    branches = list({tuple(one.needs.items()): one.needs for one in flat(found)}.values())
+def choices(tree: list[Block], minimum: int) -> list[Needs]:
+    """Returns which conditions hold in each reading.
+
+    In the first readings all, none and alternating conditions hold. Further readings are added in pairs
+    that differ as much as possible, until each branch is in two of them."""
+    branches = list({tuple(block.needs.items()): block.needs for block in flat(tree)}.values())
     names = list(dict.fromkeys(name for needs in branches for name in needs))
-    least = max(least, min(8, 2 + 2 * max(0, len(names) - 1).bit_length()))
+    minimum = max(minimum, min(8, 2 + 2 * max(0, len(names) - 1).bit_length()))
     chosen: list[Needs] = []
     seen: Counter[int] = Counter()
     wanted: Needs = {}
     for number in range(MOST_READINGS):
-        if number >= least and number % 2 == 0:
+        if number >= minimum and number % 2 == 0:
             wanted = {}
-            for needs in (one for n, one in enumerate(branches) if seen[n] < 2):
+            for needs in (branch for n, branch in enumerate(branches) if seen[n] < 2):
                 if all(wanted.get(name, holds) == holds for name, holds in needs.items()):
                     wanted |= needs
             if not wanted:
                 break
-        bit = number // 2 - 1 if number < least else -1
-        holds = {x: ((n >> bit if bit >= 0 else 0) + number) % 2 == 0 for n, x in enumerate(names)}
+        bit = number // 2 - 1 if number < minimum else -1
+        holds = {
+            name: ((n >> bit if bit >= 0 else 0) + number) % 2 == 0 for n, name in enumerate(names)
+        }
         chosen.append(holds | wanted)
-        seen.update(n for n, one in enumerate(branches) if one.items() <= chosen[-1].items())
+        seen.update(n for n, branch in enumerate(branches) if branch.items() <= chosen[-1].items())
     return chosen
 
 
 def selected(
-    found: list[Block], holds: Needs, reading: int, rounds: tuple[int, ...] = ()
+    tree: list[Block], holds: Needs, reading: int, rounds: tuple[int, ...] = ()
 ) -> Iterator[tuple[Block, tuple[int, ...]]]:
-    """The text of one reading, with the round of each loop around it."""
+    """Yields the blocks of one reading, each with the iteration numbers of the loops around it."""
     count = _count(reading, len(rounds) - 1)
     known = {"loop.first": rounds[-1] == 0, "loop.last": rounds[-1] == count - 1} if rounds else {}
-    for block in found:
+    for block in tree:
         if any(known.get(name, holds.get(name)) != value for name, value in block.needs.items()):
             continue
         if block.body is None:
@@ -416,7 +433,7 @@ def _count(reading: int, depth: int) -> int:
     return 1 + reading % 2 if depth == 1 else 1
 
 
-# Values to put in the place of placeholders: plausible for their option, and others in each reading.
+# Values to put in the place of placeholders: plausible for their option, and different in each reading.
 
 _BY_NAME = (
     (r"ring|ringnumber|linknumber", ("{link}",)),
@@ -452,8 +469,8 @@ _BY_TYPE = {
 
 @lru_cache(maxsize=1024)
 def values(key: str, kind: str) -> Sequence[str]:
-    """Empty if the option takes any text."""
-    named = next((found for name, found in _BY_NAME if re.fullmatch(name, key)), ())
+    """Returns plausible values for an option; none if it takes any text."""
+    named = next((samples for name, samples in _BY_NAME if re.fullmatch(name, key)), ())
     return named or (_of_corosync(key) if kind == CONF else _of_pacemaker(key))
 
 
@@ -482,7 +499,7 @@ def _of_pacemaker(key: str) -> Sequence[str]:
 
 
 class StandIns:
-    """Those of one reading. The same placeholder always gets the same."""
+    """The stand-in values of one reading. The same placeholder always gets the same value."""
 
     def __init__(self, reading: int) -> None:
         self.reading = reading
@@ -502,7 +519,8 @@ class StandIns:
         return chosen.format(n=number, reading=self.reading + 201, link=link)
 
     def word(self, text: str, rounds: tuple[int, ...], *, name: bool) -> str:
-        """`name`: it only names something, so a message may quote the placeholder instead."""
+        """Returns a made-up word for a placeholder. With `name`, the word only names something, so a
+        message may quote the placeholder instead."""
         word = f"z{'qv'[not name]}{chr(ord('a') + self.reading)}{self._number(text, rounds)}z"
         if name:
             self.names[word] = text
