@@ -1,6 +1,8 @@
-"""Turns what the user names into facts, without judging them.
+"""Turns the inputs that the user names into facts, without judging them.
 
-* `inputs`: files, folders and standard input. `pasted`: text from a terminal. `bundle`: support bundles.
-* `probe`: questions to a node. `remote`: the same over ssh. `logs`: the logs for `hadoctor history`.
-* `snapshots`: the nodes that a diagnosis starts from.
-"""
+* `inputs` reads files, folders and standard input.
+* `pasted` reads text that was copied from a terminal.
+* `bundle` reads support bundles.
+* `probe` collects the facts of a running node, and `remote` does that over ssh.
+* `logs` reads the logs for `hadoctor history`.
+* `snapshots` holds the nodes that a diagnosis starts from."""

@@ -26,14 +26,14 @@ class Member(NamedTuple):
 
     name: str
     inputs: tuple[Subject | Input, ...]
-    """Its configurations, then the node itself."""
+    """The configurations of the node, followed by the node itself."""
     targets: Targets
     undecided: Mapping[str, str] = {}
-    """Codes and layers of rules whose silence proves nothing with these facts, with the reason."""
+    """The codes and layers of rules that lack the facts to find anything here, each with the reason."""
 
     @property
     def subject(self) -> Subject:
-        return [one for one in self.inputs if isinstance(one, Subject)][-1]
+        return [subject for subject in self.inputs if isinstance(subject, Subject)][-1]
 
     @property
     def facts(self) -> Facts:
@@ -41,12 +41,12 @@ class Member(NamedTuple):
 
 
 def member(name: str, node: NodeSnapshot, targets: Targets) -> Member:
-    """All places on the node begin with `name:`."""
+    """Returns a snapshot as a member. The names of all its sources begin with `name:`."""
     return Member(name, tuple(subjects(node, targets, name)), targets)
 
 
 class Origin(NamedTuple):
-    """One node in one bundle."""
+    """The support bundle that the facts of a node come from."""
 
     path: str
     tool: str
@@ -58,11 +58,11 @@ class Origin(NamedTuple):
 
 
 class Shown(NamedTuple):
-    """A kind of part in pasted text."""
+    """A kind of output that was recognised in pasted text."""
 
     what: str
     node: str
-    """Empty if the text does not say."""
+    """The node that the output is about; empty if the text does not say."""
 
 
 class Wanted(NamedTuple):
@@ -70,10 +70,12 @@ class Wanted(NamedTuple):
 
     command: str
     node: str
-    """Empty for any node."""
+    """The node to run the command on; empty for any node."""
 
 
 class Pasted(NamedTuple):
+    """What a pasted text contains, and which further output would help."""
+
     recognised: tuple[Shown, ...]
     wanted: tuple[Wanted, ...] = ()
 
@@ -84,7 +86,7 @@ class Snapshots(NamedTuple):
     members: tuple[Member, ...]
     unreachable: tuple[Unreachable, ...] = ()
     asked_from: str = ""
-    """The member from which the others were asked, if it was one."""
+    """The member from which the others were reached, if hadoctor ran on a member."""
     seconds: float = 0.0
     """How long live nodes took to answer."""
     visits: Sequence[Visit] = ()
@@ -95,7 +97,7 @@ class Snapshots(NamedTuple):
     unreadable: tuple[Input, ...] = ()
     pasted: Pasted | None = None
     paths: tuple[str, ...] = ()
-    """Of pasted text: the files with a CIB."""
+    """For pasted text: the files that contain a CIB."""
 
     @property
     def live(self) -> bool:
@@ -108,12 +110,14 @@ class Snapshots(NamedTuple):
 
 
 def this_node(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) -> Snapshots:
-    """Its places have no prefix, and its findings do not say where they are."""
+    """Returns the local node alone. The names of its sources have no prefix, and its findings name no
+    node."""
     return Snapshots((Member(node.name, tuple(subjects(node, targets)), targets),), seconds=seconds)
 
 
 class Roster:
-    """Maps places, host names and names in the nodelist to the names of the diagnosis."""
+    """Maps source locations, host names and names in the nodelist to the node names that the diagnosis
+    uses."""
 
     def __init__(self, members: Sequence[Member], unreachable: Sequence[str] = ()) -> None:
         self.asked = tuple(member.name for member in members)
@@ -123,47 +127,51 @@ class Roster:
         }
         self.aliases = {
             peer.name: self._files[peer.file]
-            for one in (
+            for cluster in (
                 gather(member.subject for member in members).clusters if members[1:] else ()
             )
-            for peer in (*one.members, *one.unconfigured)
+            for peer in (*cluster.members, *cluster.unconfigured)
         }
-        for one in members:
-            running = one.facts.get(RunningMap)
+        for member in members:
+            running = member.facts.get(RunningMap)
             if isinstance(running, RunningMap) and running.own:
-                self.aliases.setdefault(running.own.name, one.name)
+                self.aliases.setdefault(running.own.name, member.name)
         self.aliases.update({name: name for name in self.names})
 
     def owner(self, at: Span) -> str:
-        """The node that a place is on."""
+        """Returns the node that a span is on."""
         return self._files.get(saved_in(at, self._files), self.asked[0])
 
     def paths(self, reported: Reported) -> Paths | None:
-        """The failing paths that a finding is about."""
+        """Returns the failing network paths that a finding is about, with node names instead of files."""
         data = reported.finding.data
         if not isinstance(data, Paths):
             return None
         pairs, separated = (
-            frozenset(frozenset(self._files.get(file, file) for file in pair) for pair in some)
-            for some in (data.pairs, data.separated)
+            frozenset(
+                frozenset(self._files.get(file, file) for file in pair) for pair in file_pairs
+            )
+            for file_pairs in (data.pairs, data.separated)
         )
         return Paths(pairs, data.exact, separated)
 
     def named(self, reported: Reported) -> frozenset[str]:
-        """The nodes that a finding is about; unknown names stay as they are."""
+        """Returns the nodes that a finding is about. Unknown names stay as they are."""
         names = [thing.name for thing in reported.finding.about if thing.kind is Kind.NODE]
         if isinstance(reported.finding.data, FailedOn):
             names += reported.finding.data.nodes
         return frozenset(self.aliases.get(name, name) for name in names)
 
     def ordered(self, names: frozenset[str]) -> tuple[str, ...]:
+        """Returns the names in the order of the roster, unknown ones last; empty if only the local node was
+        asked."""
         if not self._files:
             return ()
         return (*(name for name in self.names if name in names), *sorted(names - set(self.names)))
 
 
 def saved_in(at: Span, files: Container[str]) -> str:
-    """Which of these files of saved nodes a place is in; nothing if it is in none."""
+    """Returns the file of saved facts, among `files`, that contains a span; empty if none does."""
     name = at.source.name
     while (name := name.rpartition(":")[0]) and name not in files:
         pass

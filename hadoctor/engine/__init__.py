@@ -1,18 +1,15 @@
-"""Runs the rules, and collects their findings in a `Report`.
+"""Runs the rules, and collects their findings in a `Report`. This file defines the results and the
+suppressions.
 
-* `registry` finds and loads the rules; `page` reads their pages.
-* `run` goes through the groups of inputs, and `judge` applies the rules to one of them.
-* `stopped` adds the scheduler's reasons for stopped resources to the facts of a node.
-* `apply` runs one rule, `cache` runs it once for nodes with the same facts, `dedupe` orders the findings,
-  and `outcome` is the result.
-* `settings`, `profiles`, `suppress` and `baseline` (with `fingerprint`) are the user's ways to change it.
-* `templates` judges each reading of a text with placeholders, and `readings` keeps what they agree on.
+* `registry` finds and loads the rules, and parses their pages. `site_rules` loads a team's own rules.
+* `run` goes through the groups of inputs. `judge` applies the rules to one group, and merges duplicates.
+* `config` reads hadoctor.toml. `settings` and `baseline` change which findings are reported, and how.
+* `templates` checks texts with placeholders.
 * `corosync_2` recognises a file for that release, and adds what corosync 3 says about it.
-* `upgrade` compares the findings for today's releases with those for a distribution's next one.
-* `certainty` weighs the findings that rest on a guess about a file in a folder.
-* `uncounted` checks the files whose findings do not affect the exit code.
+* `upgrade` compares the findings for the current releases with those for a distribution's next one.
 * `fix` applies the fixes of `check --fix`.
-"""
+* `buffer` checks an editor's unsaved text.
+* `examples` reads and runs the examples on the pages of rules."""
 
 from __future__ import annotations
 
@@ -86,9 +83,9 @@ class Cause(NamedTuple):
 
     finding: Reported
     follows: tuple[Reported, ...] = ()
-    """Its consequences, the most severe first."""
+    """The consequences of the finding, the most severe first."""
     leads: tuple[Lead, ...] = ()
-    """The most telling first."""
+    """Hints at what is behind the finding, the most informative first."""
 
     @property
     def findings(self) -> tuple[Reported, ...]:
@@ -100,18 +97,18 @@ class Change(NamedTuple):
 
     reported: Reported
     before: bool
-    """Whether it can be fixed while today's release runs."""
+    """Whether it can be fixed before the upgrade."""
 
 
 class Upgrade(NamedTuple):
-    """What stands between the inputs and a release of a distribution."""
+    """What must change in the inputs before an upgrade to a release of a distribution."""
 
     distribution: str
     changes: tuple[Change, ...]
     missing: tuple[str, ...]
-    """Inputs without which there is no answer."""
+    """The missing inputs without which it is unknown whether the upgrade is possible."""
     unchecked: tuple[str, ...]
-    """The limits of the answer."""
+    """What was not checked."""
     needs_stop: bool
     """Whether old and new nodes cannot be in one cluster."""
     other_errors: int
@@ -119,28 +116,35 @@ class Upgrade(NamedTuple):
 
     @property
     def blockers(self) -> tuple[Reported, ...]:
-        every = (change.reported for change in self.changes)
-        return tuple(one for one in every if one.severity is Severity.ERROR or one.finding.blocks)
+        """Returns the findings that prevent the upgrade."""
+        findings = (change.reported for change in self.changes)
+        return tuple(
+            reported
+            for reported in findings
+            if reported.severity is Severity.ERROR or reported.finding.blocks
+        )
 
     @property
     def preparations(self) -> tuple[Reported, ...]:
-        """The findings whose edits can be made today, and need no decision."""
+        """Returns the findings whose edits can be made before the upgrade, and need no decision."""
         early = (change.reported for change in self.changes if change.before)
         return tuple(
-            one
-            for one in early
-            if (fix := one.finding.fix)
+            reported
+            for reported in early
+            if (fix := reported.finding.fix)
             and fix.edits
             and fix.applicability is not Applicability.GUIDED
         )
 
     @property
     def ready(self) -> bool | None:
+        """Returns whether the upgrade is possible; None if inputs are missing."""
         return False if self.blockers else None if self.missing else True
 
 
 def located(reported: Reported) -> tuple[str, str, int]:
-    """Its code, file and offset: the same for all targets, whatever the message says."""
+    """Returns the code, file and offset of a finding. Unlike its message, they are the same for all
+    targets."""
     return reported.code, reported.finding.at.source.name, reported.finding.at.start
 
 
@@ -168,13 +172,14 @@ class Report(NamedTuple):
     unread: tuple[Unread, ...] = ()
     """Files in the given folders that look like configurations but were not read."""
     unseen: tuple[Unseen, ...] = ()
-    """Important facts about the nodes that are unknown. Without them, nobody can say that a cluster
-    is healthy."""
+    """Important facts about the nodes that are unknown. Without them, a cluster cannot be called
+    healthy."""
     releases: tuple[tuple[str, Target], ...] = ()
     """Each program and release that an input was checked against. `targets` has one per program."""
     baseline: Baselined | None = None
     failed_actions: tuple[tuple[str, Failure], ...] = ()
-    """Those in the status section of a CIB file, with its path. `check` only mentions them."""
+    """The failed actions in the status section of each CIB file, with the file's path. `check` only
+    mentions them."""
     subjects: tuple[Subject, ...] = ()
     """The inputs with their facts, from which the HTML page draws the clusters."""
     causes: tuple[Cause, ...] = ()
@@ -187,16 +192,20 @@ class Report(NamedTuple):
     comparisons: tuple[Comparison, ...] = ()
     """With `diagnose --compare`: one for each node."""
     upgrade: Upgrade | None = None
-    """If the target is a distribution."""
+    """The result of the upgrade check, if the target is a distribution."""
 
     def with_changes(self) -> Report:
-        """With the upgrade's findings among the others. Those of a node are kept apart until the
-        report is written, so that no repair is planned for them."""
+        """Returns this report with the upgrade's findings added to the others.
+
+        The upgrade findings of a node are kept apart until the report is written, so that no repair is
+        planned for them."""
         if self.upgrade is None:
             return self
         known = {(located(reported), reported.severity) for reported in self.findings}
-        every = (change.reported for change in self.upgrade.changes)
-        new = (one for one in every if (located(one), one.severity) not in known)
+        changed = (change.reported for change in self.upgrade.changes)
+        new = (
+            reported for reported in changed if (located(reported), reported.severity) not in known
+        )
         return self._replace(findings=(*self.findings, *new))
 
     @property
@@ -212,11 +221,11 @@ class Report(NamedTuple):
 
     @property
     def unreadable(self) -> tuple[Input, ...]:
-        return tuple(i for i in self.inputs if i.error)
+        return tuple(item for item in self.inputs if item.error)
 
     @property
     def cut_off(self) -> tuple[Skipped, ...]:
-        return tuple(one for one in self.skipped if one.cut_off is not None)
+        return tuple(skipped for skipped in self.skipped if skipped.cut_off is not None)
 
     def count(self, severity: Severity) -> int:
         return sum(reported.severity is severity for reported in self.findings)
@@ -244,6 +253,8 @@ R = TypeVar("R", bound="Reported")
 
 
 class Suppression(NamedTuple):
+    """A comment that tells hadoctor to ignore findings."""
+
     codes: tuple[str, ...]
     first: int
     """The first line that it applies to; 0 for the whole file."""
@@ -252,7 +263,7 @@ class Suppression(NamedTuple):
     until: str
     """The last day on which it applies, as ISO date; empty if it does not expire."""
     fault: str = ""
-    """Why it is not applied."""
+    """Why the suppression is not applied; empty if it is well-formed."""
 
 
 class Unused(NamedTuple):
@@ -261,7 +272,7 @@ class Unused(NamedTuple):
     at: Span
     why: str
     codes: tuple[str, ...] = ()
-    """Its codes, unless it is malformed or expired."""
+    """The codes of the suppression, unless it is malformed or expired."""
 
 
 def find(remarks: Iterable[Remark]) -> list[Suppression]:
@@ -287,10 +298,10 @@ def _find(remarks: Iterable[Remark]) -> Iterator[Suppression]:
 
 def _is_meant(text: str) -> bool:
     """Returns whether a comment looks like a malformed suppression."""
-    found = re.match(r"(?i)hadoctor:\s*([a-z-]+)", text)
-    if found is None:
+    match = re.match(r"(?i)hadoctor:\s*([a-z-]+)", text)
+    if match is None:
         return False
-    word = found[1].lower()
+    word = match[1].lower()
     return word.startswith(("ignore", *_ALIKE)) or suggest(word, _WORDS) is not None
 
 
@@ -306,10 +317,9 @@ def _is_date(text: str) -> bool:
 def apply(
     reported: Iterable[R], suppressions: list[Suppression], today: date | None
 ) -> tuple[list[R], int, list[Unused]]:
-    """The remaining findings, the number of suppressed ones, and the unused suppressions.
+    """Returns the remaining findings, the number of suppressed ones, and the unused suppressions.
 
-    A finding about several files can be suppressed in each of them.
-    """
+    A finding about several files can be suppressed in each of them."""
     if not suppressions:
         return list(reported), 0, []
     kept: list[R] = []
@@ -321,25 +331,29 @@ def apply(
         if not suppression.fault and not _expired(suppression, today)
     ]
     lookup: dict[tuple[str, int, str], list[Suppression]] = {}
-    for one in valid:
-        for code in one.codes:
-            for line in range(one.first, one.last + 1):
-                lookup.setdefault((one.at.source.name, line, code), []).append(one)
-    commented = {s.at.source.name for s in valid}
+    for suppression in valid:
+        for code in suppression.codes:
+            for line in range(suppression.first, suppression.last + 1):
+                lookup.setdefault((suppression.at.source.name, line, code), []).append(suppression)
+    commented = {suppression.at.source.name for suppression in valid}
     for item in reported:
-        by = [
-            s
+        matching = [
+            suppression
             for at in _places(item.finding)
             if at.source.name in commented
             for line in (0, at.line)
             for code in (item.code, item.group)
-            for s in lookup.get((at.source.name, line, code), ())
+            for suppression in lookup.get((at.source.name, line, code), ())
         ]
-        used.update(by)
-        suppressed += bool(by)
-        if not by:
+        used.update(matching)
+        suppressed += bool(matching)
+        if not matching:
             kept.append(item)
-    unused = [Unused(s.at, "unused suppression", s.codes) for s in valid if s not in used]
+    unused = [
+        Unused(suppression.at, "unused suppression", suppression.codes)
+        for suppression in valid
+        if suppression not in used
+    ]
     unused += [
         Unused(suppression.at, suppression.fault)
         for suppression in suppressions
@@ -354,12 +368,12 @@ def apply(
 
 
 def _places(finding: Finding) -> list[Span]:
-    """The places above which a comment can be: the finding's own, and the first one in each other
+    """Returns the spans at which a finding can be suppressed: its own, and the first one in each other
     file."""
-    first = {finding.at.source.name: finding.at}
+    by_file = {finding.at.source.name: finding.at}
     for note in finding.notes:
-        first.setdefault(note.at.source.name, note.at)
-    return list(first.values())
+        by_file.setdefault(note.at.source.name, note.at)
+    return list(by_file.values())
 
 
 def _expired(suppression: Suppression, today: date | None) -> bool:

@@ -24,24 +24,28 @@ class BaselineError(ValueError):
 
 
 class DamagedError(BaselineError):
-    """It was a baseline, so it may be written again."""
+    """The file is a damaged baseline, so `--write-baseline` may overwrite it."""
 
 
 class Entry(NamedTuple):
+    """One accepted finding, as the baseline stores it."""
+
     path: str
-    """Relative to the baseline, so that it works in every checkout and from every folder."""
+    """The file, relative to the baseline, so that the entry works in every checkout and from every
+    folder."""
     code: str
     message: str
-    """Only for people who read the file."""
+    """The message, which is only for people who read the file."""
     about: list[str]
     places: int
-    """A finding that has spread to more places is new."""
+    """The number of places that the finding points to. A finding that has spread to more places is new."""
     fingerprint: str
     surroundings: str
 
 
 def dump(entries: Iterable[Entry]) -> bytes:
-    """Sorted, with a line for each finding, so that a change is easy to review."""
+    """Returns the text of a baseline: sorted, with one line for each finding, so that a change is easy to
+    review."""
     lines = ",\n".join(json.dumps(entry._asdict()) for entry in sorted(entries))
     return f'{{"format": "{BASELINE.mark}", "findings": [\n{lines}\n]}}\n'.encode()
 
@@ -60,7 +64,7 @@ def load(path: str) -> list[Entry]:
     try:
         document = json.loads(text)
         if document["format"] == BASELINE.mark:
-            return [_entry(one) for one in document["findings"]]
+            return [_entry(fields) for fields in document["findings"]]
     except json.JSONDecodeError as error:
         conflict = re.search(r"(?m)^(<<<<<<<|=======|>>>>>>>)", text)
         line = text.count("\n", 0, conflict.start()) + 1 if conflict else error.lineno
@@ -90,7 +94,7 @@ def _entry(fields: Mapping[str, Any]) -> Entry:
 
 
 def entries_of(report: Report, path: str) -> list[Entry]:
-    """The findings of a report, in its order, for the baseline at `path`."""
+    """Returns an entry for each finding of a report, in the same order, for the baseline at `path`."""
     relative = _relative_to(path)
     return [
         Entry(
@@ -107,26 +111,27 @@ def entries_of(report: Report, path: str) -> list[Entry]:
 
 
 def without_known(
-    report: Report, known: Sequence[Entry], path: str, given: Iterable[str]
+    report: Report, known: Sequence[Entry], path: str, checked_paths: Iterable[str]
 ) -> Report:
-    """The report with only its new findings. `given`: the files and folders that were checked."""
+    """Returns the report with only its new findings. `checked_paths` are the files and folders that were
+    checked."""
     current = entries_of(report, path)
     renamed = _renamed(known, current, os.path.dirname(path))
-    left = [entry._replace(path=renamed.get(entry.path, entry.path)) for entry in known]
+    unmatched = [entry._replace(path=renamed.get(entry.path, entry.path)) for entry in known]
     new = dict(enumerate(current))
     for key, fits in _PASSES:
         candidates = defaultdict(list)
-        for entry in left:
+        for entry in unmatched:
             candidates[key(entry)].append(entry)
         for number, entry in list(new.items()):
             alike = candidates[key(entry)]
             if match := next((old for old in alike if fits(entry, old)), None):
                 alike.remove(match)
                 del new[number]
-        left = [entry for alike in candidates.values() for entry in alike]
+        unmatched = [entry for alike in candidates.values() for entry in alike]
     spread = {(entry.path, entry.fingerprint) for entry in new.values()}
-    missing = (entry for entry in left if (entry.path, entry.fingerprint) not in spread)
-    gone = _looked_for(missing, report, _relative_to(path), given)
+    missing = (entry for entry in unmatched if (entry.path, entry.fingerprint) not in spread)
+    gone = _looked_for(missing, report, _relative_to(path), checked_paths)
     return report._replace(
         findings=tuple(report.findings[number] for number in new),
         baseline=Baselined(path, len(current) - len(new), gone),
@@ -138,7 +143,9 @@ def _no_larger(new: Entry, old: Entry) -> bool:
 
 
 def _partly_fixed(new: Entry, old: Entry) -> bool:
-    """One finding can list several resources. Fixing one of them must not fail the build."""
+    """Returns whether `new` is about only some of the objects of `old`.
+
+    One finding can list several resources. Fixing one of them must not fail the build."""
     return bool(new.about) and set(new.about) < set(old.about) and _no_larger(new, old)
 
 
@@ -147,7 +154,8 @@ _PASSES: tuple[tuple[Callable[[Entry], object], Callable[[Entry, Entry], bool]],
     (lambda entry: (entry.path, entry.fingerprint), _no_larger),
     (lambda entry: (entry.path, entry.code), _partly_fixed),
 )
-"""From the closest match to the loosest. Each entry hides one finding."""
+"""The ways to match a finding with an entry, from the closest to the loosest. Each entry hides one
+finding."""
 
 
 def _relative_to(baseline: str) -> Callable[[str], str]:
@@ -161,19 +169,21 @@ def _relative_to(baseline: str) -> Callable[[str], str]:
 
 
 def _renamed(known: Sequence[Entry], current: Sequence[Entry], folder: str) -> dict[str, str]:
-    """For each file that no longer exists, the new file that shares most of its findings."""
-    before, now = {entry.path for entry in known}, {entry.path for entry in current}
+    """Maps each file that no longer exists to the new file that shares most of its findings."""
+    old_paths, new_paths = {entry.path for entry in known}, {entry.path for entry in current}
     vanished = {
         path
-        for path in before - now
+        for path in old_paths - new_paths
         # The places in saved facts are called FILE:ORIGIN.
-        if not any(os.path.exists(os.path.join(folder, p)) for p in (path, path.partition(":")[0]))
+        if not any(
+            os.path.exists(os.path.join(folder, name)) for name in (path, path.partition(":")[0])
+        )
     }
     owners = defaultdict(set)
     for entry in known:
         if entry.path in vanished:
             owners[entry.fingerprint].add(entry.path)
-    fresh = {(entry.path, entry.fingerprint) for entry in current if entry.path not in before}
+    fresh = {(entry.path, entry.fingerprint) for entry in current if entry.path not in old_paths}
     shared = Counter((old, new) for new, mark in fresh for old in owners[mark])
     sizes = Counter(entry.path for entry in (*known, *current))
 
@@ -190,14 +200,19 @@ def _renamed(known: Sequence[Entry], current: Sequence[Entry], folder: str) -> d
 
 
 def _looked_for(
-    entries: Iterable[Entry], report: Report, relative: Callable[[str], str], given: Iterable[str]
+    entries: Iterable[Entry],
+    report: Report,
+    relative: Callable[[str], str],
+    checked_paths: Iterable[str],
 ) -> tuple[tuple[str, str, str], ...]:
-    """A finding is not gone just because its file or rule was not a part of this run."""
-    roots = tuple(f"{relative(path)}{end}" for path in given for end in "/:")
-    aside = report.uncounted.inputs if report.uncounted else ()
-    unread = {relative(one.path) for one in (*report.unreadable, *aside)}
-    unread |= {relative(one.path) for one in report.unread}
-    skipped = {(relative(one.input), one.code) for one in report.skipped}
+    """Returns the path, code and message of those entries that this run could have found.
+
+    A finding is not gone just because its file or rule was not part of this run."""
+    roots = tuple(f"{relative(path)}{end}" for path in checked_paths for end in "/:")
+    uncounted = report.uncounted.inputs if report.uncounted else ()
+    unread = {relative(item.path) for item in (*report.unreadable, *uncounted)}
+    unread |= {relative(item.path) for item in report.unread}
+    skipped = {(relative(skip.input), skip.code) for skip in report.skipped}
     return tuple(
         (entry.path, entry.code, entry.message)
         for entry in sorted(entries)
@@ -241,25 +256,29 @@ change when more secrets are added to `util.secret`."""
 
 
 def fingerprint(reported: Reported) -> str:
-    found = reported.finding
-    weight = f"{found.severity and found.severity.word} {found.blocks and found.blocks.value}"
-    return digest(reported.code, weight, _marked(found.at), *subjects(found))
+    finding = reported.finding
+    weight = (
+        f"{finding.severity and finding.severity.word} {finding.blocks and finding.blocks.value}"
+    )
+    return digest(reported.code, weight, _marked(finding.at), *subjects(finding))
 
 
 def subjects(finding: Finding) -> list[str]:
-    """What a finding is about, apart from the files that it points to."""
-    own = {at.source.name for at in (finding.at, *(note.at for note in finding.notes))}
+    """Returns what a finding is about, apart from the files that it points to."""
+    own_files = {at.source.name for at in (finding.at, *(note.at for note in finding.notes))}
     return sorted(
         {
             f"{kind.value} {os.path.basename(name) if kind is Kind.FILE else name}"
             for kind, name in finding.about
-            if kind is not Kind.FILE or name not in own
+            if kind is not Kind.FILE or name not in own_files
         }
     )
 
 
 def surroundings(at: Span) -> str:
-    """Tells findings with the same fingerprint apart, as long as the lines next to them stay."""
+    """Returns a hash of the lines around a span.
+
+    It distinguishes findings with the same fingerprint, as long as those lines do not change."""
     text, start = _window(at)
     before, after = text[:start].split(b"\n")[-2:], text[start:].split(b"\n")[:2]
     return digest(*map(_plain, before + after))[:8]
@@ -270,7 +289,8 @@ def digest(*parts: str) -> str:
 
 
 def _marked(at: Span) -> str:
-    """The first line of the marked text. The output of a command differs from run to run."""
+    """Returns the first line of a span. Returns nothing for command output, which differs from run to
+    run."""
     if isinstance(at.source, Evidence):
         return ""
     text, start = _window(at)
@@ -278,14 +298,17 @@ def _marked(at: Span) -> str:
 
 
 def _window(at: Span) -> tuple[bytes, int]:
-    """The text around a place, and its offset there. A password could be guessed from its hash."""
-    first = max(0, at.start - REACH)
-    text = at.source.data[first : at.start + REACH]
+    """Returns the text around a span, and the span's offset in it.
+
+    Secrets are masked, because a password could be guessed from its hash."""
+    start = max(0, at.start - REACH)
+    text = at.source.data[start : at.start + REACH]
     if re.search(rb"(?i)key|pass|secret|credential", text):
         for form in _LEFT_OUT:
-            text = re.sub(form, lambda one: one["before"] + b"*" * len(one["value"]), text)
-    return text, at.start - first
+            text = re.sub(form, lambda match: match["before"] + b"*" * len(match["value"]), text)
+    return text, at.start - start
 
 
 def _plain(text: bytes) -> str:
+    """Returns the text without blanks, masks, backslashes and the counters of a CIB."""
     return re.sub(rb"[\s*\\]+|" + _COUNTERS, b"", text).decode("latin-1")

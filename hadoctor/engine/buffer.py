@@ -21,6 +21,8 @@ from hadoctor.target import Targets
 
 
 class Setup(NamedTuple):
+    """The rules, targets and settings with which a text is checked."""
+
     rules: RuleSet
     targets: Targets
     settings: Settings
@@ -31,7 +33,8 @@ class Setup(NamedTuple):
 
 
 def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
-    """The user's settings for a file, or for a text without one. Raises ValueError if they are invalid."""
+    """Returns the user's settings for a file, or for a text without one. Raises ValueError if they are
+    invalid."""
     config = Config() if defaults else discover([path] if path else [])
     # Site rules never run here. That is not an error, and settings may still name their codes.
     site = [Input(folder, "rule") for folder in config.rules]
@@ -46,12 +49,13 @@ def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
 
 @cache
 def _with_installed(targets: Targets) -> Targets:
-    """Asking the package manager takes too long to repeat it for every keystroke."""
+    """Caches `with_installed`: asking the package manager takes too long to repeat it for every
+    keystroke."""
     return with_installed(targets)
 
 
 def check(name: str, data: bytes, setup: Setup) -> Report:
     if len(data) > SIZE_MAX:
         return run([Input(name, "unknown", too_many_bytes(data))], setup.rules, setup.targets)
-    found = at_path(name, data, setup.targets) if setup.local else given(name, data, setup.targets)
-    return run(found, setup.rules, setup.targets, setup.settings)
+    inputs = at_path(name, data, setup.targets) if setup.local else given(name, data, setup.targets)
+    return run(inputs, setup.rules, setup.targets, setup.settings)

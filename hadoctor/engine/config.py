@@ -51,6 +51,8 @@ class ConfigError(ValueError):
 
 
 class Config(NamedTuple):
+    """The contents of a settings file, and how it was found."""
+
     path: str = ""
     select: tuple[str, ...] = ()
     ignore: tuple[str, ...] = ()
@@ -76,36 +78,43 @@ class Config(NamedTuple):
     """The further kinds of files in a folder whose findings count."""
 
     def settings(self, *, fixes: bool = False) -> Settings:
-        """`fixes`: also limit the fixes. Repairs are planned from fixes, and have their own limits."""
-        found = Settings(
+        """Returns the settings for a run.
+
+        With `fixes`, they include `fixable` and `unfixable`. Repairs leave these out: they are planned from
+        fixes, but have their own limits."""
+        settings = Settings(
             self.severity,
             self.per_file_ignores,
             per_object_ignores=self.per_object_ignores,
             platform=self.platform,
             profile=self.profile,
         )
-        return found._replace(fixable=self.fixable, unfixable=self.unfixable) if fixes else found
+        return (
+            settings._replace(fixable=self.fixable, unfixable=self.unfixable) if fixes else settings
+        )
 
 
 def discover(paths: Sequence[str]) -> Config:
-    """The nearest settings above the working directory, otherwise above the folder that holds all
-    `paths`. The working directory comes first because inputs may be a stranger's."""
+    """Loads the nearest settings above the working directory, otherwise above the folder that holds all
+    `paths`.
+
+    The working directory comes first, because the inputs may be untrusted."""
     try:
         used, origin = find(os.getcwd()), ABOVE_CWD
-        whole = [os.path.abspath(path) for path in paths]
+        absolute = [os.path.abspath(path) for path in paths]
     except FileNotFoundError:  # somebody has removed the folder that we are in
         return Config()
-    folders = {path if os.path.isdir(path) else os.path.dirname(path) for path in whole}
-    others = dict.fromkeys(sorted(filter(None, map(_above_input, folders))), "")
-    if others and not used and (shared := _above_input(os.path.commonpath(list(folders)))):
+    folders = {path if os.path.isdir(path) else os.path.dirname(path) for path in absolute}
+    candidates = dict.fromkeys(sorted(filter(None, map(_above_input, folders))), "")
+    if candidates and not used and (shared := _above_input(os.path.commonpath(list(folders)))):
         from hadoctor.util.files import exposure
 
-        others[shared] = exposure(shared)
-        used, origin = None if others[shared] else shared, ABOVE_INPUT
-    otherwise = f"{used} takes precedence" if used else "it is not above all inputs"
+        candidates[shared] = exposure(shared)
+        used, origin = None if candidates[shared] else shared, ABOVE_INPUT
+    default_reason = f"{used} takes precedence" if used else "it is not above all inputs"
     passed_over = tuple(
-        (path, why or otherwise)
-        for path, why in others.items()
+        (path, why or default_reason)
+        for path, why in candidates.items()
         if not (used and os.path.samefile(path, used))
     )
     return (load(used) if used else Config())._replace(origin=origin, passed_over=passed_over)
@@ -119,8 +128,8 @@ def _above_input(folder: str) -> str | None:
 
 
 def find(folder: str) -> str | None:
-    """The settings file for a folder: its own, or the nearest one above. Raises ConfigError if it
-    cannot be read."""
+    """Returns the settings file in a folder, or the nearest one above it. Raises ConfigError if it cannot
+    be read."""
     while True:
         for name in NAMES:
             path = os.path.join(folder, name)
@@ -170,11 +179,11 @@ def _read(path: str) -> bytes:
 
 
 def config_of(path: str, data: Mapping[str, Any]) -> Config:
-    """The settings in a table; `path` is its name in errors. Raises ConfigError."""
+    """Validates the settings in a table; `path` is its name in error messages. Raises ConfigError."""
     for key in data:
         if key not in KEYS:
-            near = suggest(key, KEYS)
-            hint = did_you_mean(near) or f"; known settings: {', '.join(KEYS)}"
+            suggestion = suggest(key, KEYS)
+            hint = did_you_mean(suggestion) or f"; known settings: {', '.join(KEYS)}"
             raise ConfigError(f"{path}: unknown setting {key!r}{hint}")
     return Config(
         path,
@@ -202,13 +211,14 @@ def config_of(path: str, data: Mapping[str, Any]) -> Config:
 
 
 def counted_of(place: str, value: object) -> tuple[str, ...]:
+    """Validates the setting `count`. `place` is its name in error messages."""
     if value in ([], ()):
         return ()
     from hadoctor.collect.inputs.folders import KINDS
 
     if not isinstance(value, list | tuple):
         raise ConfigError(f'{place} must be a list, such as ["all"]')
-    words = [word.strip() for one in value for word in str(one).split(",")]
+    words = [word.strip() for item in value for word in str(item).split(",")]
     for word in words:
         if word not in (*KINDS, "all"):
             raise ConfigError(f"{place} takes {either((*KINDS, 'all'))}, not {word!r}")
@@ -238,7 +248,7 @@ def _folders(path: str, value: object) -> tuple[str, ...]:
 
 
 def _path(path: str, key: str, value: object) -> str:
-    """Paths are relative to the settings file."""
+    """Validates a path, and resolves it relative to the settings file."""
     if not isinstance(value, str) or "\0" in value:
         raise ConfigError(f"{path}: {key} must be a path")
     return value and os.path.normpath(os.path.join(os.path.dirname(path), value))
@@ -277,10 +287,10 @@ def _codes(path: str, key: str, value: object) -> tuple[str, ...]:
 def _severities(path: str, value: object) -> dict[str, Severity]:
     if not isinstance(value, dict):
         raise ConfigError(f"{path}: severity must be a table of codes and severities")
-    found = {}
+    severities = {}
     for code, word in value.items():
         if not isinstance(word, str) or word.upper() not in Severity.__members__:
-            words = ", ".join(s.word for s in Severity)
+            words = ", ".join(severity.word for severity in Severity)
             raise ConfigError(f"{path}: severity.{code} must be {words}, not {word!r}")
-        found[code.upper()] = Severity[word.upper()]
-    return found
+        severities[code.upper()] = Severity[word.upper()]
+    return severities

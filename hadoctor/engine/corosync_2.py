@@ -1,8 +1,7 @@
-"""A corosync.conf that was written for corosync 2 is judged for it, if no target is known.
+"""Checks a corosync.conf that was written for corosync 2 against that release, if no target is known.
 
-What the assumed release says about the file stays in the report: the file may be about to move to a
-newer system, and scripts, baselines and suppressions rely on those findings.
-"""
+The findings for the assumed release, corosync 3, stay in the report: the file may be about to move to a
+newer system, and scripts, baselines and suppressions rely on those findings."""
 
 from __future__ import annotations
 
@@ -24,15 +23,17 @@ if TYPE_CHECKING:
 
 
 def for_its_release(subject: Subject, targets: Targets = DEFAULTS) -> Subject:
-    """A file for corosync 2 is read as one, unless it comes from a node, whose release counts."""
+    """Returns the subject, read for corosync 2 if it was written for it. A file from a node keeps the
+    node's release."""
     if subject.saved or subject.input.kind != CONF:
         return subject
     return as_corosync_2(subject, targets) or subject
 
 
 def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
-    """The file as corosync 2 reads it, if only that release can run it, and a single mistake in a
-    file for corosync 3 does not explain that."""
+    """Returns the file as corosync 2 reads it, if only that release can run it; otherwise None.
+
+    A single mistake in a file for corosync 3 is not enough: the file must show two signs of corosync 2."""
     from hadoctor.collect.inputs import corosync
     from hadoctor.model.corosync import Corosync
 
@@ -57,13 +58,14 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
 
 
 def _keys(text: str) -> set[str]:
-    """The names of options and sections. Every check comes here, and a regex would cost more."""
+    """Returns the names of all options and sections. This runs in every check, and a regex would be
+    slower."""
     lines = (line.partition(":") for line in text.replace("{", ":").split("\n"))
     return {key.strip(" \t") for key, colon, _ in lines if colon}
 
 
 def _signs(conf: Corosync, keys: set[str]) -> Iterator[bool]:
-    """Habits of corosync 2 that do not follow from each other."""
+    """Yields, for each independent sign of corosync 2, whether the file shows it."""
     yield "rrp_mode" in keys
     yield "ringnumber" in keys or ("bindnetaddr" in keys and conf.transport == "knet")
     yield not keys.isdisjoint(("service", "amf", "member"))
@@ -75,7 +77,7 @@ def _signs(conf: Corosync, keys: set[str]) -> Iterator[bool]:
 
 
 def _is_newer(conf: Corosync, keys: set[str]) -> bool:
-    """Returns whether it has something that came with corosync 3."""
+    """Returns whether the file uses something that corosync 3 introduced."""
     from hadoctor.model.schema import schema
 
     old = schema(COROSYNC_2)
@@ -84,7 +86,9 @@ def _is_newer(conf: Corosync, keys: set[str]) -> bool:
 
 
 def _rejected(facts: Facts) -> bool:
-    """By all built-in rules, so that selecting some does not change the target."""
+    """Returns whether corosync would reject the file.
+
+    All built-in rules run, so that selecting some of them does not change the target."""
     return any(
         isinstance(answer, Finding) and answer.blocks
         for rule in chosen((), ()).of(COROSYNC)
@@ -93,33 +97,36 @@ def _rejected(facts: Facts) -> bool:
     )
 
 
-def with_upgrade(judge: Judge, group: Group, own: Results) -> Results:
-    """The results for a group. If it is a file for corosync 2, adds what corosync 3 says about it."""
+def with_upgrade(judge: Judge, group: Group, results: Results) -> Results:
+    """Returns the results for a group. If it is a file for corosync 2, adds what corosync 3 says about
+    it."""
     if group.scope != COROSYNC or not isinstance(group.facts, Facts):
-        return own
+        return results
     if isinstance(as_newer := group.facts.get(AsCorosync3), AsCorosync3):
         newer = judge.results(group._replace(facts=as_newer.facts))
-        own.found = list(_combined(own.found, newer.found))
-        own.skipped += (one for one in newer.skipped if one.cut_off)
-        own.broken += newer.broken
-        own.checked |= newer.checked
-    return own
+        results.found = list(_combined(results.found, newer.found))
+        results.skipped += (skipped for skipped in newer.skipped if skipped.cut_off)
+        results.broken += newer.broken
+        results.checked |= newer.checked
+    return results
 
 
-def _combined(own: Sequence[Reported], newer: Sequence[Reported]) -> Iterator[Reported]:
-    """The findings for both releases. A fix is only applied if both have it, since it is not certain
-    which of them will read the file."""
-    others = {identity(one): one for one in newer}
-    for one in own:
-        other = others.get(identity(one))
+def _combined(older: Sequence[Reported], newer: Sequence[Reported]) -> Iterator[Reported]:
+    """Yields the findings for both releases.
+
+    A fix is only applied if both have it, since it is not certain which of them will read the file."""
+    newer_only = {identity(reported): reported for reported in newer}
+    for reported in older:
+        other = newer_only.get(identity(reported))
         if other and not other.finding.blocks:
-            del others[identity(one)]
-            yield one if one.finding.fix == other.finding.fix else _by_hand(one)
+            del newer_only[identity(reported)]
+            yield reported if reported.finding.fix == other.finding.fix else _by_hand(reported)
         elif not other:
-            yield _by_hand(one)
-    yield from (_by_hand(one)._replace(upgrade=True) for one in others.values())
+            yield _by_hand(reported)
+    yield from (_by_hand(reported)._replace(upgrade=True) for reported in newer_only.values())
 
 
-def _by_hand(one: Reported) -> Reported:
-    fix = one.finding.fix
-    return one._replace(finding=one.finding._replace(fix=fix and guided(fix.title)))
+def _by_hand(reported: Reported) -> Reported:
+    """Returns the finding with its fix reduced to advice."""
+    fix = reported.finding.fix
+    return reported._replace(finding=reported.finding._replace(fix=fix and guided(fix.title)))

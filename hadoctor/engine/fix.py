@@ -26,9 +26,10 @@ from hadoctor.source import Source, shown
 from hadoctor.target import Targets
 
 PASSES = 50
-"""More passes than any file has needed; stops pairs of fixes that undo each other."""
+"""The maximum number of passes. It is more than any file has needed, and stops fixes that undo each
+other."""
 PASSES_ASKED = 5000
-"""The same if the user confirms each fix, which then has a pass of its own."""
+"""The maximum number of passes if the user confirms each fix, which then has a pass of its own."""
 DAMAGE = ("COR001", "COR002", "COR003", "COR004", "COR019", "COR020", "COR038")
 """The rules about lines that corosync cannot read."""
 
@@ -46,20 +47,24 @@ def checker(
     uncounted: frozenset[str] = frozenset(),
     guesses: tuple[Guess, ...] = (),
 ) -> Check:
-    """Returns a function that checks a text as if it were at `path`. `beside`: the folder with the
-    other files that belong to it; `kind`: its language, which no fix changes; `settings`: ignored
-    findings are not fixed, nor are the notations in `uncounted`, or what rests on a refuted guess."""
-    refuted = tuple(guess for guess in guesses if guess.refuted)
+    """Returns a function that checks a text as if it were at `path`.
+
+    `beside` is the folder with the other files that belong to the text. `kind` is its language, which no
+    fix changes. The report leaves out what must not be fixed: findings that `settings` ignores, findings in
+    the notations in `uncounted`, and findings that depend on a refuted assumption in `guesses`."""
+    refuted = tuple(assumption for assumption in guesses if assumption.refuted)
 
     def check(text: bytes) -> Report:
-        found = from_bytes(path, text, targets, beside, kind)
-        found = with_guesses(found, refuted) if isinstance(found, Subject) else found
-        return run(counted([not_counting(found, uncounted)], []), rules, targets, settings)
+        subject = from_bytes(path, text, targets, beside, kind)
+        subject = with_guesses(subject, refuted) if isinstance(subject, Subject) else subject
+        return run(counted([not_counting(subject, uncounted)], []), rules, targets, settings)
 
     return check
 
 
 class Fixed(NamedTuple):
+    """The result of fixing a text."""
+
     data: bytes
     """The text with the fixes applied."""
     applied: tuple[Reported, ...]
@@ -75,18 +80,22 @@ def fix(
     classes: frozenset[Applicability],
     choose: Choice | None = None,
 ) -> Fixed:
-    """`check` returns the report on a text; `choose` is called for each fix, with the text before
-    and after it."""
+    """Applies the fixes of the given `classes` to a text.
+
+    `check` returns the report on a text. `choose` confirms each fix, and gets the text before and after
+    it."""
     report = check(data)
     applied: list[Reported] = []
     refused: set[tuple[object, ...]] = set()
     dropped: list[Reported] = []
     for _ in range(PASSES if choose is None else PASSES_ASKED):
-        waiting = [r for r in usable(report, classes) if r.identity not in refused]
+        waiting = [
+            reported for reported in usable(report, classes) if reported.identity not in refused
+        ]
         if _is_misread(report):
             # A line may only seem useless because another one cannot be read.
-            keeping = [r for r in waiting if not _removes_lines(r)]
-            waiting = keeping or (waiting if Applicability.UNSAFE in classes else [])
+            harmless = [reported for reported in waiting if not _removes_lines(reported)]
+            waiting = harmless or (waiting if Applicability.UNSAFE in classes else [])
         batch = apart(waiting)
         if not batch:
             break
@@ -98,15 +107,17 @@ def fix(
                 continue
         good, bad = _sift(batch, data, report, check)
         dropped += bad
-        refused.update(one.identity for one in bad)
+        refused.update(reported.identity for reported in bad)
         # If some fixes were dropped, try the others together once more. If none were, but there is
         # still more than one group, they only fail together: apply the first one.
         if good and (len(good) == 1 or not bad):
             applied += good[0].fixes
             data, report = good[0].data, good[0].report
     else:
-        left = (r for r in usable(report, classes) if r.identity not in refused)
-        dropped += left
+        remaining = (
+            reported for reported in usable(report, classes) if reported.identity not in refused
+        )
+        dropped += remaining
     return Fixed(data, tuple(applied), tuple(dropped), report)
 
 
@@ -116,37 +127,44 @@ def _is_misread(report: Report) -> bool:
 
 
 def _removes_lines(reported: Reported) -> bool:
-    removed = (e for e in _edits([reported]) if e.span.text.count("\n") > e.text.count("\n"))
+    removed = (
+        edit for edit in _edits([reported]) if edit.span.text.count("\n") > edit.text.count("\n")
+    )
     return reported.code not in DAMAGE and any(removed)
 
 
 def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:
-    """Removes the comments that suppress nothing, if their rules had all that they can use."""
+    """Removes the comments that suppress nothing, if their rules ran with all the facts that they can
+    use."""
     report = fixed.report
     complete = (
-        report.checked - {one.code for one in report.skipped} - {b.code for b in report.broken}
+        report.checked
+        - {skipped.code for skipped in report.skipped}
+        - {broken.code for broken in report.broken}
     )
 
-    def conclusive(code: str) -> bool:
+    def is_conclusive(code: str) -> bool:
         return code in complete and (rule := rule_of(code)) is not None and not rule.optional
 
     lines = {
-        one.at.line
-        for one in report.unused
-        if one.codes
-        and all(map(conclusive, one.codes))
-        and one.at.source.data == fixed.data
-        and shown(one.at.source.line_bytes(one.at.line)).strip() == one.at.text.strip()
+        unused.at.line
+        for unused in report.unused
+        if unused.codes
+        and all(map(is_conclusive, unused.codes))
+        and unused.at.source.data == fixed.data
+        and shown(unused.at.source.line_bytes(unused.at.line)).strip() == unused.at.text.strip()
     }
     if not lines:
         return fixed
-    data = b"\n".join(line for n, line in enumerate(fixed.data.split(b"\n"), 1) if n not in lines)
+    data = b"\n".join(
+        line for number, line in enumerate(fixed.data.split(b"\n"), 1) if number not in lines
+    )
     after = check(data)
     return fixed if new_errors(report, after) else fixed._replace(data=data, report=after)
 
 
 def difference(before: bytes, after: bytes, old: str, new: str, context: int = 3) -> list[str]:
-    """A unified diff without secrets; `old` and `new` are the names of the texts."""
+    """Returns a unified diff without secrets. `old` and `new` are the names of the texts."""
     from hadoctor.syntax.diff import unified
 
     hunks = list(unified(*_lines_to_show(before, after), context))
@@ -155,24 +173,25 @@ def difference(before: bytes, after: bytes, old: str, new: str, context: int = 3
 
 
 def _lines_to_show(before: bytes, after: bytes) -> tuple[list[str], list[str]]:
-    """The lines of both texts. A secret in one is hidden in the other too, where its name may be
-    damaged, or not yet restored."""
+    """Returns the lines of both texts, with secrets masked.
+
+    A secret in one text is masked in the other too, where its name may be damaged or not yet restored."""
     # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
     old, new = (
         Source("", re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
     )
-    near = [Nearby((one.whole,)) for one in (old, new)]
-    masked = [shown(one.masked(0, len(one.data))).split("\n") for one in (old, new)]
+    near = [Nearby((source.whole,)) for source in (old, new)]
+    masked = [shown(source.masked(0, len(source.data))).split("\n") for source in (old, new)]
     unchanged = set(masked[0]).intersection(masked[1])
 
     def lines(data: bytes, plain: Source, safe: list[str]) -> list[str]:
-        found = []
+        result = []
         for raw, bare, hidden in zip(
             shown(data).split("\n"), shown(plain.data).split("\n"), safe, strict=True
         ):
             line = hidden if hidden in unchanged else near[0].copied(near[1].copied(hidden))
-            found.append(raw if line == bare else line)
-        *ended, last = found
+            result.append(raw if line == bare else line)
+        *ended, last = result
         return [*ended, f"{last}\n\\ No newline at end of file"] if last else ended
 
     return lines(before, old, masked[0]), lines(after, new, masked[1])
@@ -204,7 +223,7 @@ def _sift(
 
 
 def usable(report: Report, classes: frozenset[Applicability]) -> list[Reported]:
-    """The findings with a fix of these classes that applies to exactly this text."""
+    """Returns the findings with a fix of these classes that edits only the finding's own file."""
     return [reported for reported in report.findings if _wanted(reported, classes)]
 
 
@@ -216,11 +235,11 @@ def _wanted(reported: Reported, classes: frozenset[Applicability]) -> bool:
 
 
 def apart(waiting: list[Reported]) -> list[Reported]:
-    """As many fixes as possible that do not touch each other, from top to bottom."""
+    """Returns as many fixes as possible that do not touch each other, from top to bottom."""
     chosen: list[Reported] = []
     taken = bytearray(max((edit.span.end for edit in _edits(waiting)), default=0) + 1)
     for reported in waiting:
-        spans = [(e.span.start, e.span.end) for e in _edits([reported])]
+        spans = [(edit.span.start, edit.span.end) for edit in _edits([reported])]
         if all(taken.find(1, start, end + 1) < 0 for start, end in spans):
             chosen.append(reported)
             for start, end in spans:
@@ -228,22 +247,23 @@ def apart(waiting: list[Reported]) -> list[Reported]:
     return chosen
 
 
-def _cause(one: Reported, waiting: list[Reported]) -> Reported:
-    """The finding that covers this one, if it also has a fix: a misspelt option before a missing one."""
+def _cause(reported: Reported, waiting: list[Reported]) -> Reported:
+    """Returns a waiting finding that covers this one, or else this one: a misspelt option comes before a
+    missing one."""
     for other in waiting:
         rule = rule_of(other.code)
-        if rule is not None and other.code != one.code and one.within(rule.covers):
+        if rule is not None and other.code != reported.code and reported.within(rule.covers):
             return other
-    return one
+    return reported
 
 
 def _edits(reported: list[Reported]) -> list[Edit]:
-    fixes: list[Fix] = [r.finding.fix for r in reported if r.finding.fix]
+    fixes: list[Fix] = [item.finding.fix for item in reported if item.finding.fix]
     return [edit for fix in fixes for edit in fix.edits]
 
 
 def new_errors(before: Report, after: Report) -> set[str]:
-    """The codes of new errors, and of findings that did not block before."""
+    """Returns the codes of new errors, and of findings that did not block before."""
 
     def errors(report: Report) -> Counter[str]:
         return Counter(
@@ -254,7 +274,7 @@ def new_errors(before: Report, after: Report) -> set[str]:
     blocks = {reported.code for reported in after.findings if reported.finding.blocks}
     grown = errors(after) - errors(before)
     # If a syntax error prevented rules from running, they may find more once it is fixed.
-    newly_checked = {s.code for s in before.skipped if s.at is None}
+    newly_checked = {skipped.code for skipped in before.skipped if skipped.at is None}
     return {code for code in grown if code not in newly_checked} | (
         blocks - blocked - newly_checked
     )
@@ -267,8 +287,12 @@ def _gone(batch: list[Reported], before: Report, after: Report) -> bool:
     def counted(report: Report) -> Counter[tuple[object, ...]]:
         return Counter(reported.identity for reported in report.findings)
 
-    was, now = counted(before), counted(after)
+    old_counts, new_counts = counted(before), counted(after)
     # If there are very many findings, not all are listed, so others take the place of the fixed
     # ones.
     codes = Counter(reported.code for reported in after.findings)
-    return all(now[one.identity] < was[one.identity] or codes[one.code] >= MOST for one in batch)
+    return all(
+        new_counts[reported.identity] < old_counts[reported.identity]
+        or codes[reported.code] >= MOST
+        for reported in batch
+    )

@@ -1,4 +1,5 @@
-"""Applies the rules to one group of inputs, and puts each finding in the user's file."""
+"""Applies the rules to one group of inputs, locates each finding in the user's file, and merges
+duplicates."""
 
 from __future__ import annotations
 
@@ -44,7 +45,10 @@ class Results:
 
 
 class Judge:
-    """Findings are moved to the files of `subjects`. Without any, they stay in the derived texts."""
+    """Applies rules to groups of inputs.
+
+    A finding in a derived text, such as a rendered template, is moved to its place in the file of one of
+    `subjects`. Without subjects, findings stay in the derived texts."""
 
     def __init__(self, rules: RuleSet, settings: Settings, subjects: Sequence[Subject]) -> None:
         self.rules = rules
@@ -59,7 +63,7 @@ class Judge:
 
     @cached_property
     def nodes(self) -> SharedAnswers:
-        """The shared results for saved nodes."""
+        """Returns the cache of rule results that saved nodes share."""
 
         return SharedAnswers()
 
@@ -78,20 +82,25 @@ class Judge:
             answers = self.nodes.ask(rule, facts, prefix) if prefix else apply(rule, facts)
             self._record(rule, answers, name, gaps, results)
         # The input itself comes before the files next to it.
-        results.found.sort(key=lambda r: (r.finding.at.source.name != name, *place(r)))
+        results.found.sort(
+            key=lambda reported: (reported.finding.at.source.name != name, *place(reported))
+        )
         return results
 
     def _applicable(self, scope: str, facts: Facts) -> tuple[Rule, ...]:
-        """The rules are the same for all inputs of one kind."""
+        """Returns the rules that apply to these facts. They are the same for all inputs of one kind."""
         kind = scope, facts.foreign
         if kind not in self._by_input:
-            self._by_input[kind] = tuple(one for one in self.rules.of(scope) if applies(one, facts))
+            self._by_input[kind] = tuple(
+                rule for rule in self.rules.of(scope) if applies(rule, facts)
+            )
         return self._by_input[kind]
 
     def _record(
         self, rule: Rule, answers: Iterator[Answer], name: str, gaps: Gaps | Unknown, into: Results
     ) -> None:
-        before, looked = len(into.found), True
+        """Adds the answers of one rule to the results `into`."""
+        old_count, completed = len(into.found), True
         gap = None if isinstance(gaps, Unknown) else gaps.of(rule.needs.values())
         for answer in answers:
             if isinstance(answer, Finding):
@@ -100,20 +109,22 @@ class Judge:
                 why = Nearby((answer.at,)).sentence(answer.why)
                 into.skipped.append(Skipped(rule.code, rule.name, why, name, _in_file(answer)))
             elif isinstance(answer, Unknown):
-                cut = _worst(into.found[before:], rule) if answer == CUT_OFF else None
+                cut_off = _worst(into.found[old_count:], rule) if answer == CUT_OFF else None
                 if answer != gap:
-                    into.skipped.append(Skipped(rule.code, rule.name, answer.why, name, None, cut))
-                looked = False
+                    into.skipped.append(
+                        Skipped(rule.code, rule.name, answer.why, name, None, cut_off)
+                    )
+                completed = False
             elif site := self.rules.site.get(rule.code):
                 why = f"site rule failed on {name}: {answer.error}"
                 into.failed.setdefault(rule.code, Input(site.path, "rule", why))
-                looked = False
+                completed = False
             else:
                 into.broken.append(Broken(rule.code, rule.name, answer.error, name))
         if gap:
             into.skipped.append(Skipped(rule.code, rule.name, gap.why, name, gap=gap.kind))
-        into.passed += len(into.found) == before
-        if looked:
+        into.passed += len(into.found) == old_count
+        if completed:
             into.checked.add(rule.code)
 
     def _reported(self, rule: Rule, finding: Finding) -> Reported:
@@ -124,7 +135,8 @@ class Judge:
         )
 
     def placed(self, finding: Finding, *, derived: bool) -> Finding:
-        """The finding in the user's file, without secrets and without edits that could damage it."""
+        """Returns the finding at its place in the user's file, without secrets and without edits that could
+        damage the file."""
         if derived:
             from hadoctor.syntax.derived import relocated
 
@@ -137,15 +149,16 @@ class Judge:
             finding = finding._replace(mirror=discreet(finding.mirror))
         return discreet(finding)
 
-    def kept(self, found: list[Reported], group: Group) -> list[Reported]:
-        """Without the findings that the settings ignore, or that do not hold for such an input."""
+    def kept(self, findings: list[Reported], group: Group) -> list[Reported]:
+        """Returns the findings without those that the settings ignore, or that do not hold for such an
+        input."""
         for keeps in filter(None, (member.keeps for member in group.members)):
-            found = [one for one in found if keeps(one.code, one.finding)]
-        return [one for one in found if not self.settings.ignores(one)]
+            findings = [reported for reported in findings if keeps(reported.code, reported.finding)]
+        return [reported for reported in findings if not self.settings.ignores(reported)]
 
 
-def _worst(found: Sequence[Reported], rule: Rule) -> Severity:
-    return max((one.severity for one in found), default=rule.severity)
+def _worst(findings: Sequence[Reported], rule: Rule) -> Severity:
+    return max((reported.severity for reported in findings), default=rule.severity)
 
 
 def _in_file(unchecked: Unchecked) -> Span:
@@ -181,12 +194,14 @@ def applies(rule: Rule, facts: Facts) -> bool:
     if not foreign:
         return True
     # Facts that only a node can supply do not count.
-    own = {n for n, kind in rule.needs.items() if not kind.__module__.startswith(OF_NODES)}
-    return foreign <= rule.optional and (not own or not own <= foreign)
+    from_files = {
+        name for name, kind in rule.needs.items() if not kind.__module__.startswith(OF_NODES)
+    }
+    return foreign <= rule.optional and (not from_files or not from_files <= foreign)
 
 
 def apply(rule: Rule, facts: Facts) -> Iterator[Answer]:
-    """The results of one rule. Unknown: it could not check, or not everything."""
+    """Yields the answers of one rule. An `Unknown` means that it could not check everything."""
     arguments: dict[str, Any] = {}
     missing = []
     for parameter, kind in rule.needs.items():
@@ -217,7 +232,7 @@ def apply(rule: Rule, facts: Facts) -> Iterator[Answer]:
 
 
 def _bounded(finding: Finding) -> Finding:
-    """A value can have megabytes, and a defect thousands of places."""
+    """Shortens a finding: a value can have megabytes, and a defect thousands of places."""
     if len(finding.notes) > MOST_NOTES:
         finding = finding._replace(notes=finding.notes[:MOST_NOTES])
     return finding._replace(message=_shortened(finding.message), why=_shortened(finding.why))
@@ -234,8 +249,8 @@ def _advised(finding: Finding, rule: Rule) -> Finding:
 
 
 def _named(finding: Finding, arguments: dict[str, Any]) -> Finding:
-    """A finding that does not say what it is about is about the things at its place, if a fact
-    knows them (`things_at`)."""
+    """Fills in what a finding is about, if it does not say: the things at its place, if a fact has
+    `things_at`."""
     if finding.about:
         return finding
     known = (
@@ -246,8 +261,8 @@ def _named(finding: Finding, arguments: dict[str, Any]) -> Finding:
 
 
 def _passes_sample(rule: Rule, arguments: dict[str, Any]) -> bool:
-    """Returns whether the rule has nothing to say about the samples. False if the samples are all there
-    is."""
+    """Returns whether the rule finds nothing in samples of its facts. Returns False if the samples are the
+    whole facts."""
     samples = {parameter: sample(arguments[parameter]) for parameter, sample in rule.samples}
     if all(arguments[parameter] is sample for parameter, sample in samples.items()):
         return False
@@ -255,7 +270,7 @@ def _passes_sample(rule: Rule, arguments: dict[str, Any]) -> bool:
 
 
 def describe(error: Exception) -> str:
-    """One line: the exception, and where in our code it was raised."""
+    """Returns one line with the exception and the place where it was raised."""
     place = ""
     trace = error.__traceback__
     while trace is not None:
@@ -270,29 +285,30 @@ def describe(error: Exception) -> str:
 
 
 class SharedAnswers:
-    """The results of rules, by the facts that they used."""
+    """A cache of the answers of rules, keyed by the facts that they used."""
 
     def __init__(self) -> None:
         self._known: dict[tuple[object, ...], tuple[Facts, str, tuple[Answer, ...]]] = {}
         self._sources: dict[tuple[str, Source], Source] = {}
 
     def ask(self, rule: Rule, facts: Facts, prefix: str) -> Iterator[Answer]:
-        """The results of a rule for a node. `prefix`: the beginning of the names of its places."""
+        """Yields the answers of a rule for a node. The names of the node's sources begin with `prefix`."""
         key = (rule.code, *(_same(facts.get(kind)) for kind in rule.needs.values()))
         if key not in self._known:
             # Keeping the facts ensures that no other fact gets the same id.
             self._known[key] = facts, prefix, tuple(apply(rule, facts))
-        _, first, answers = self._known[key]
+        _, first_prefix, answers = self._known[key]
         for answer in answers:
             if isinstance(answer, Finding):
-                yield self._finding(answer, first, prefix)
+                yield self._finding(answer, first_prefix, prefix)
             elif isinstance(answer, Unchecked):
-                yield answer._replace(at=self.named(answer.at, prefix, first))
+                yield answer._replace(at=self.named(answer.at, prefix, first_prefix))
             else:
                 yield answer
 
     def named(self, at: Span, prefix: str, first: str = "") -> Span:
-        """The place with this node's prefix in its name, instead of the first node's or none."""
+        """Returns the span with `prefix` at the start of its source's name, instead of the prefix
+        `first`."""
         source = at.source
         if source.name.startswith(prefix):
             return at
@@ -302,17 +318,19 @@ class SharedAnswers:
             self._sources[prefix, source] = known
         return Span(known, at.start, at.end)
 
-    def _finding(self, found: Finding, first: str, prefix: str) -> Finding:
-        notes = tuple(note._replace(at=self.named(note.at, prefix, first)) for note in found.notes)
-        fix = found.fix
+    def _finding(self, finding: Finding, first: str, prefix: str) -> Finding:
+        notes = tuple(
+            note._replace(at=self.named(note.at, prefix, first)) for note in finding.notes
+        )
+        fix = finding.fix
         if fix is not None and fix.edits:
             edits = (edit._replace(span=self.named(edit.span, prefix, first)) for edit in fix.edits)
             fix = fix._replace(edits=tuple(edits))
-        return found._replace(at=self.named(found.at, prefix, first), notes=notes, fix=fix)
+        return finding._replace(at=self.named(finding.at, prefix, first), notes=notes, fix=fix)
 
 
 def _same(fact: object) -> object:
-    """Equal for facts that give the same results."""
+    """Returns a key that is equal for facts that give the same results."""
     if isinstance(fact, CorosyncFile):
         return type(fact), fact.source.data, fact.target
     return fact if isinstance(fact, Unknown) else id(fact)
@@ -325,40 +343,43 @@ Key = tuple[str, str, str, str]
 
 
 def place(reported: Reported) -> tuple[str, int, str]:
-    """The sort key of a finding: file, position and code."""
+    """Returns the sort key of a finding: file, position and code."""
     at = reported.finding.at
     return at.source.name, at.start, reported.code
 
 
 def identity(reported: Reported) -> tuple[str, Span, str]:
-    """Equal for duplicates."""
+    """Returns a key that is equal for duplicate findings."""
     return reported.code, reported.finding.at, reported.finding.message
 
 
-def merged(found: Iterable[Reported], clusters: Iterable[Iterable[str]]) -> list[Reported]:
-    """All findings of a run, file by file, without duplicates. `clusters`: for each cluster, the
-    prefixes of its nodes."""
-    once: dict[tuple[str, Span, str], Reported] = {}
-    for reported in found:
-        once.setdefault(identity(reported), reported)
-    kept = list(once.values())
+def merged(findings: Iterable[Reported], clusters: Iterable[Iterable[str]]) -> list[Reported]:
+    """Returns all findings of a run, file by file, without duplicates.
+
+    `clusters` has the prefixes of the nodes of each cluster."""
+    unique: dict[tuple[str, Span, str], Reported] = {}
+    for reported in findings:
+        unique.setdefault(identity(reported), reported)
+    kept = list(unique.values())
     for nodes in clusters:
         kept = alike(kept, nodes)
     files: dict[str, int] = {}
     for reported in kept:
         files.setdefault(reported.finding.at.source.name, len(files))
-    return sorted(kept, key=lambda one: (files[place(one)[0]], *place(one)[1:]))
+    return sorted(kept, key=lambda reported: (files[place(reported)[0]], *place(reported)[1:]))
 
 
-def alike(found: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
-    """The findings, with those that several nodes of a cluster share merged into one. `nodes`: the prefix of
-    each node's places. A finding that differs from node to node has a different message."""
+def alike(findings: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
+    """Returns the findings, with those that several nodes of a cluster share merged into one.
+
+    `nodes` has the prefix of each node's sources. A finding that differs from node to node has a different
+    message."""
     prefixes = tuple(nodes)
     by_name: dict[str, str | None] = {}
-    first: dict[Key, int] = {}
-    more: dict[int, list[Reported]] = {}
+    first_index: dict[Key, int] = {}
+    duplicates: dict[int, list[Reported]] = {}
     kept: list[Reported] = []
-    for reported in found:
+    for reported in findings:
         at = reported.finding.at
         name = at.source.name
         if name not in by_name:
@@ -369,16 +390,16 @@ def alike(found: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
             continue
         message = reported.finding.common or reported.finding.message
         key = (reported.code, message, name.removeprefix(prefix), at.text)
-        number = first.setdefault(key, len(kept))
+        number = first_index.setdefault(key, len(kept))
         if number == len(kept):
             kept.append(reported)
         elif by_name[kept[number].finding.at.source.name] != prefix:
-            more.setdefault(number, []).append(reported)
+            duplicates.setdefault(number, []).append(reported)
         else:
             kept.append(reported)  # twice on one node
-    for number, others in more.items():
+    for number, others in duplicates.items():
         best = best_informed(kept[number], *others)
-        places = (one.finding.at for one in (kept[number], *others))
+        places = (reported.finding.at for reported in (kept[number], *others))
         copies = tuple(at for at in places if at is not best.finding.at)
         notes = (*best.finding.notes, *(Note(at, "the same here") for at in copies))
         kept[number] = best._replace(finding=best.finding._replace(notes=notes), copies=copies)
@@ -386,14 +407,16 @@ def alike(found: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
 
 
 def best_informed(first: Reported, *others: Reported) -> Reported:
-    """Of the same finding on several nodes, the one with the most sources: each knows that an action
-    failed, but only one has its log. It also gets the notes that only the first node was asked for."""
-    best = max((first, *others), key=lambda one: _sources(one.finding))
+    """Returns, of the same finding on several nodes, the version with the most sources.
+
+    Each node knows that an action failed, but only one has its log. The result also gets the notes that
+    only the first node was asked for."""
+    best = max((first, *others), key=lambda reported: _sources(reported.finding))
     if best is first:
         return first
-    said = {note.text for note in best.finding.notes}
-    more = (note for note in first.finding.notes if note.text not in said)
-    return best._replace(finding=best.finding._replace(notes=(*best.finding.notes, *more)))
+    known_texts = {note.text for note in best.finding.notes}
+    extra_notes = (note for note in first.finding.notes if note.text not in known_texts)
+    return best._replace(finding=best.finding._replace(notes=(*best.finding.notes, *extra_notes)))
 
 
 def _sources(finding: Finding) -> int:

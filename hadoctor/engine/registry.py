@@ -30,13 +30,15 @@ SITE = "hadoctor_site"
 
 
 class SiteRule(NamedTuple):
+    """A team's own rule, with its file and scope."""
+
     path: str
     scope: str
     rule: Rule
 
 
 class RuleGroup(NamedTuple):
-    """Several rules that used to be one. Its code and name still work for all of them."""
+    """Several related rules with a common code and name, which select all of them."""
 
     code: str
     name: str
@@ -51,6 +53,8 @@ class RuleGroup(NamedTuple):
 
 
 class RuleFile(NamedTuple):
+    """What the path of a rule's file says about the rule, without importing it."""
+
     code: str
     family: str
     stem: str
@@ -72,32 +76,33 @@ class RuleFile(NamedTuple):
 
 @cache
 def files() -> tuple[RuleFile, ...]:
-    """Every rule file, by code. Raises ValueError if a code is used twice, or if there are no
-    rules."""
+    """Returns every rule file, sorted by code. Raises ValueError if a code is used twice, or if there are
+    no rules."""
     from hadoctor import rules
 
-    found: dict[str, RuleFile] = {}
+    by_code: dict[str, RuleFile] = {}
     for folder in rules.__path__:
         for family in list_folder(folder):
-            for one in in_folder(os.path.join(folder, family)):
-                if one.code in found:
-                    raise ValueError(f"two files have the code {one.code}")
-                found[one.code] = one
-    if not found:
+            for file in in_folder(os.path.join(folder, family)):
+                if file.code in by_code:
+                    raise ValueError(f"two files have the code {file.code}")
+                by_code[file.code] = file
+    if not by_code:
         # Without rules, every input would pass.
         raise ValueError(f"there are no rules in {', '.join(rules.__path__)}")
-    return tuple(found[code] for code in sorted(found))
+    return tuple(by_code[code] for code in sorted(by_code))
 
 
 def in_folder(folder: str) -> Iterator[RuleFile]:
-    """The rules in a folder. Its `__init__.py` defines what they check: `SCOPE = "pacemaker"`."""
+    """Yields the rule files in a folder. Its `__init__.py` defines what they check: `SCOPE =
+    "pacemaker"`."""
     try:
         text = read_text(f"{folder}/__init__.py")
     except OSError:
         return
     # The line is read as text, because importing all these modules would take 2 ms at every start.
-    _, _, rest = text.partition('SCOPE = "')
-    scope = rest.partition('"')[0]
+    _, _, remainder = text.partition('SCOPE = "')
+    scope = remainder.partition('"')[0]
     if scope not in SCOPES:
         raise ValueError(f'{folder}/__init__.py needs a line SCOPE = "...": {", ".join(SCOPES)}')
     yield from _files(folder, os.path.basename(folder), scope)
@@ -106,8 +111,8 @@ def in_folder(folder: str) -> Iterator[RuleFile]:
 def _files(
     folder: str, family: str, scope: str, group: RuleGroup | None = None
 ) -> Iterator[RuleFile]:
-    """The rules in a folder and in its group folders. Files that start with `_` are helpers of the
-    rules next to them."""
+    """Yields the rule files in a folder and in its group folders. Files that start with `_` are helper
+    modules."""
     for name in list_folder(folder):
         path, stem = f"{folder}/{name}", name.removesuffix(".py")
         code = stem.partition("_")[0].upper()
@@ -116,13 +121,15 @@ def _files(
         if stem != name:
             yield RuleFile(code, family, stem, path, scope, group)
         elif group_code(name):
-            of = RuleGroup(code, stem.partition("_")[2].replace("_", "-"), f"{path}/__init__.py")
-            yield from _files(path, family, scope, of)
+            subgroup = RuleGroup(
+                code, stem.partition("_")[2].replace("_", "-"), f"{path}/__init__.py"
+            )
+            yield from _files(path, family, scope, subgroup)
 
 
 @cache
 def load(file: RuleFile) -> Rule:
-    """The rule in a file. Raises ValueError if the file does not contain the rule that it is named
+    """Returns the rule in a file. Raises ValueError if the file does not contain the rule that it is named
     after."""
     with _LOADING:
         module = _module(file)
@@ -135,7 +142,7 @@ def load(file: RuleFile) -> Rule:
 
 
 def _module(file: RuleFile) -> ModuleType:
-    """Loaded by its path, because searching for it takes longer than loading it."""
+    """Imports a rule's module by its path, because searching for it takes longer than loading it."""
     folder = "" if file.group is None else f".{os.path.basename(os.path.dirname(file.path))}"
     name = f"hadoctor.rules.{file.family}{folder}.{file.stem}"
     if zipped(file.path):
@@ -159,21 +166,24 @@ class RuleSet:
         site: Sequence[SiteRule | Input] = (),
     ) -> None:
         self._files = tuple(chosen)
-        self.site = {one.rule.code: one for one in site if isinstance(one, SiteRule)}
-        self.unloaded = tuple(one for one in site if isinstance(one, Input))
+        self.site = {entry.rule.code: entry for entry in site if isinstance(entry, SiteRule)}
+        self.unloaded = tuple(entry for entry in site if isinstance(entry, Input))
         """The site rules that could not be loaded."""
-        self._loaded = (*loaded, *((one.scope, one.rule) for one in self.site.values()))
+        self._loaded = (*loaded, *((entry.scope, entry.rule) for entry in self.site.values()))
         self._by_scope: dict[str, tuple[Rule, ...]] = {}
 
     def of(self, scope: str) -> tuple[Rule, ...]:
-        """The rules for a scope."""
+        """Returns the rules for a scope."""
         if scope not in self._by_scope:
-            files = (load(file) for file in self._files if file.scope == scope)
-            self._by_scope[scope] = (*files, *(rule for of, rule in self._loaded if of == scope))
+            built_in = (load(file) for file in self._files if file.scope == scope)
+            self._by_scope[scope] = (
+                *built_in,
+                *(rule for rule_scope, rule in self._loaded if rule_scope == scope),
+            )
         return self._by_scope[scope]
 
     def load(self, *, peers: bool) -> None:
-        """Loads the rules for a node ahead of time. `peers`: also those that compare nodes."""
+        """Loads the rules for a node ahead of time. With `peers`, also loads those that compare nodes."""
         for scope in ("corosync", "pacemaker", "pair", "node", *["peers"] * peers):
             self.of(scope)
 
@@ -181,19 +191,21 @@ class RuleSet:
         return RuleSet(self._files)
 
     def names(self, scope: str) -> tuple[tuple[str, str], ...]:
-        """Codes and names of the rules for a scope, without loading them."""
-        site = ((code, one.rule.name) for code, one in self.site.items() if one.scope == scope)
+        """Returns the codes and names of the rules for a scope, without loading them."""
+        site = (
+            (code, entry.rule.name) for code, entry in self.site.items() if entry.scope == scope
+        )
         return (*((file.code, file.name) for file in self._files if file.scope == scope), *site)
 
 
 @cache
 def all_rules() -> tuple[Rule, ...]:
-    """Every built-in rule, by code."""
+    """Returns every built-in rule, sorted by code."""
     return tuple(map(load, files()))
 
 
 def rule_of(code: str) -> Rule | None:
-    """The rule with this code; no other rule is loaded."""
+    """Returns the rule with this code, without loading any other."""
     return _built_in(code) or getattr(sys.modules.get(SITE), code, None)
 
 
@@ -204,7 +216,8 @@ def _built_in(code: str) -> Rule | None:
 
 
 def given(rules: Iterable[Rule]) -> RuleSet:
-    """A set of rules that are already loaded. Rules outside a folder check a corosync.conf."""
+    """Returns a selection of rules that are already loaded. Rules that are not built in check a
+    corosync.conf."""
     scopes = {file.code: file.scope for file in files()}
     return RuleSet((), ((scopes.get(rule.code, COROSYNC), rule) for rule in rules))
 
@@ -216,32 +229,36 @@ class UnknownCodeError(ValueError):
 def chosen(
     select: Iterable[str] = (), ignore: Iterable[str] = (), site: Sequence[SiteRule | Input] = ()
 ) -> RuleSet:
-    """The rules whose code, or that of their group, starts with one of `select` (all rules if it is
-    empty) and none of `ignore`. Raises UnknownCodeError for a prefix without rules."""
+    """Returns the rules whose code, or that of their group, starts with one of `select` and with none of
+    `ignore`.
+
+    An empty `select` means all rules. Raises UnknownCodeError for a prefix without rules."""
     wanted, unwanted = split_codes(select), split_codes(ignore)
     for prefix in wanted + unwanted:
         # A site rule that was not loaded can have any code.
-        of_site = any(isinstance(one, Input) or one.rule.within((prefix,)) for one in site)
-        if not of_site and not any(f.within((prefix,)) for f in files()):
+        in_site_rules = any(
+            isinstance(entry, Input) or entry.rule.within((prefix,)) for entry in site
+        )
+        if not in_site_rules and not any(file.within((prefix,)) for file in files()):
             raise UnknownCodeError(_unknown(prefix))
 
-    def selected(one: RuleFile | Rule) -> bool:
-        return (not wanted or one.within(wanted)) and not (unwanted and one.within(unwanted))
+    def is_selected(rule: RuleFile | Rule) -> bool:
+        return (not wanted or rule.within(wanted)) and not (unwanted and rule.within(unwanted))
 
-    kept = [one for one in site if isinstance(one, Input) or selected(one.rule)]
-    return RuleSet(filter(selected, files()), site=kept)
+    kept = [entry for entry in site if isinstance(entry, Input) or is_selected(entry.rule)]
+    return RuleSet(filter(is_selected, files()), site=kept)
 
 
 def find(text: str) -> Rule | None:
-    """A rule by code or by name."""
+    """Returns a built-in rule by its code or its name."""
     wanted = text.strip()
     return _built_in(wanted.upper()) or next(
-        (r for r in all_rules() if r.name == wanted.lower()), None
+        (rule for rule in all_rules() if rule.name == wanted.lower()), None
     )
 
 
 def find_group(text: str) -> tuple[RuleGroup, tuple[Rule, ...]] | None:
-    """A group by its code or its name, with its rules."""
+    """Returns a group by its code or its name, with its rules."""
     wanted = text.strip()
     members = [
         file
@@ -260,23 +277,23 @@ def _unknown(prefix: str) -> str:
     from hadoctor.phrase import did_you_mean
     from hadoctor.source import suggest
 
-    near = suggest(prefix, [f.code for f in files()], distance=1)
-    return f"no rule code starts with {prefix!r}{did_you_mean(near)}"
+    suggestion = suggest(prefix, [file.code for file in files()], distance=1)
+    return f"no rule code starts with {prefix!r}{did_you_mean(suggestion)}"
 
-
-# The page of a rule: its title, introduction and sections by heading.
 
 SECTIONS = ("Why", "When to ignore it", "Bad", "Good", "Sources")
 
 
 class Page(NamedTuple):
+    """The documentation of a rule: its title, its introduction (`lead`), and its sections by heading."""
+
     title: str
     lead: str
     sections: dict[str, str]
 
 
 def parse(text: str) -> Page:
-    """A page from a module's docstring."""
+    """Parses the page in the docstring of a rule's module."""
     head, *parts = re.split(r"^## ", text.strip() + "\n", flags=re.MULTILINE)
     title, _, lead = head.removeprefix("# ").partition("\n")
     sections = {}

@@ -43,34 +43,37 @@ def run(
     routes: Mapping[str, Route] | None = None,
     source: tuple[str, ...] | None = None,
 ) -> Report:
-    """Checks all inputs. `targets`: the releases for inputs that do not bring their own.
-    `per_node`: report a finding that several nodes share once for each of them. `early` gets
-    findings as soon as they are final; the report has them too. `routes` and `source` are for
-    `stopped.with_reasons`."""
+    """Checks all inputs.
+
+    `targets` are the releases for inputs that do not bring their own. With `per_node`, a finding that
+    several nodes share is reported once for each of them. `early` is called with findings as soon as they
+    are final; the report has them too. `routes` and `source` are passed to `with_reasons`."""
     from hadoctor import __version__
 
-    given = tuple(with_parts(inputs))
-    subjects = tuple(one for one in given if isinstance(one, Subject))
+    all_inputs = tuple(with_parts(inputs))
+    subjects = tuple(item for item in all_inputs if isinstance(item, Subject))
     if not any(subject.language == NODE and not subject.saved for subject in subjects):
         subjects = tuple(corosync_2.for_its_release(subject, targets) for subject in subjects)
     if any(subject.language == NODE for subject in subjects):
         subjects = with_reasons(subjects, routes or {}, source)
-    seen = list(dict.fromkeys(one.input if isinstance(one, Subject) else one for one in given))
+    seen = list(
+        dict.fromkeys(item.input if isinstance(item, Subject) else item for item in all_inputs)
+    )
     judge, total = Judge(rules, settings, subjects), Results()
     clusters: tuple[ClusterFiles, ...] = ()
     nodes: list[tuple[str, ...]] = []
-    comments = [one for subject in subjects for one in _comments(judge, subject)]
+    suppressions = [comment for subject in subjects for comment in _comments(judge, subject)]
     by_file: dict[str, list[engine.Suppression]] = {}
-    for comment in comments:
+    for comment in suppressions:
         by_file.setdefault(comment.at.source.name, []).append(comment)
-    guesses = {subject.input.path: subject.guesses for subject in subjects if subject.guesses}
+    assumptions = {subject.input.path: subject.guesses for subject in subjects if subject.guesses}
     for group in groups(subjects, settings.platform):
         if isinstance(group, Input):
             seen.append(group)
             continue
         results = _results(judge, group)
-        if guesses:
-            weigh(results, guesses, targets, settings)
+        if assumptions:
+            weigh(results, assumptions, targets, settings)
         total.add(results)
         # The findings of saved nodes may still be merged.
         if early and not any(member.saved for member in group.members):
@@ -79,14 +82,16 @@ def run(
             clusters = _clusters(group)
         elif group.scope == PEERS and not per_node:
             nodes.append(tuple(member.prefix for member in group.members))
-    kept, suppressed, unused = engine.apply(merged(total.found, nodes), comments, None)
+    kept, suppressed, unused = engine.apply(merged(total.found, nodes), suppressions, None)
     # A suppression in a template may be for the text that is rendered from it.
     templated = {
         subject.input.path
         for subject in subjects
         if isinstance(subject.facts.get(Template), Template)
     }
-    unused = [one for one in unused if not (one.codes and one.at.source.name in templated)]
+    unused = [
+        comment for comment in unused if not (comment.codes and comment.at.source.name in templated)
+    ]
     releases = tuple(sorted(set(_releases(subjects, targets))))
     return Report(
         __version__,
@@ -121,19 +126,21 @@ def _results(judge: Judge, group: Group) -> Results:
 
 
 def _comments(judge: Judge, subject: Subject) -> list[engine.Suppression]:
-    """The suppressions in an input."""
-    found, prefix = engine.find(subject.remarks), subject.prefix
+    """Returns the suppressions in an input."""
+    suppressions, prefix = engine.find(subject.remarks), subject.prefix
     if not prefix:
-        return found
-    return [one._replace(at=judge.nodes.named(one.at, prefix)) for one in found]
+        return suppressions
+    return [comment._replace(at=judge.nodes.named(comment.at, prefix)) for comment in suppressions]
 
 
 def _unsuppressed(
-    found: list[Reported], by_file: dict[str, list[engine.Suppression]]
+    findings: list[Reported], by_file: dict[str, list[engine.Suppression]]
 ) -> list[Reported]:
-    names = {one.finding.at.source.name for one in found}
-    names |= {note.at.source.name for one in found for note in one.finding.notes}
-    return engine.apply(found, [one for name in names for one in by_file.get(name, ())], None)[0]
+    names = {reported.finding.at.source.name for reported in findings}
+    names |= {note.at.source.name for reported in findings for note in reported.finding.notes}
+    return engine.apply(
+        findings, [comment for name in names for comment in by_file.get(name, ())], None
+    )[0]
 
 
 def _releases(subjects: tuple[Subject, ...], targets: Targets) -> Iterator[tuple[str, Target]]:
@@ -143,8 +150,9 @@ def _releases(subjects: tuple[Subject, ...], targets: Targets) -> Iterator[tuple
 
 
 def _common(subjects: tuple[Subject, ...], targets: Targets) -> Targets:
-    own = {subject.targets or targets for subject in subjects}
-    return own.pop() if len(own) == 1 else targets
+    """Returns the targets that all subjects share, otherwise `targets`."""
+    distinct = {subject.targets or targets for subject in subjects}
+    return distinct.pop() if len(distinct) == 1 else targets
 
 
 def _unseen(subjects: tuple[Subject, ...]) -> Iterator[Unseen]:
@@ -163,53 +171,70 @@ def _clusters(fleet: Group) -> tuple[ClusterFiles, ...]:
     return tuple(ClusterFiles(cluster.name, cluster.paths) for cluster in clusters)
 
 
-# A finding is only as certain as the reading of its files: see `collect/inputs/heuristics.py`.
+# A finding is only as certain as the assumptions about its files: see `collect/inputs/heuristics.py`.
 
 
 def weigh(
-    results: Results, guesses: Mapping[str, Sequence[Guess]], targets: Targets, settings: Settings
+    results: Results,
+    assumptions: Mapping[str, Sequence[Guess]],
+    targets: Targets,
+    settings: Settings,
 ) -> None:
-    """What rests on a guess is at most a warning that names it, and is not checked if something
-    speaks against the guess. `guesses`: those for each file."""
-    found, results.found = results.found, []
+    """Downgrades the findings that depend on an assumption. `assumptions` has those for each file.
+
+    Such a finding is at most a warning that names the assumption. If the assumption is refuted, the check
+    counts as skipped."""
+    findings, results.found = results.found, []
 
     @cache
-    def applying(file: str) -> list[Guess]:
-        return [g for g in guesses.get(file, ()) if g.shown_by is None or g.shown_by(found)]
+    def assumptions_for(file: str) -> list[Guess]:
+        return [
+            assumption
+            for assumption in assumptions.get(file, ())
+            if assumption.shown_by is None or assumption.shown_by(findings)
+        ]
 
-    for one in found:
-        at = one.finding.at
+    for reported in findings:
+        at = reported.finding.at
         files = dict.fromkeys(
-            (at.source.name, *(note.at.source.name for note in one.finding.notes))
+            (at.source.name, *(note.at.source.name for note in reported.finding.notes))
         )
-        needed = [g for file in files for g in applying(file) if g.affects(one.code, one.finding)]
-        if not _assumes_release(one, targets):
-            needed = [guess for guess in needed if not guess.of_release]
-        if refuted := next((guess for guess in needed if guess.refuted), None):
-            results.skipped.append(Skipped(one.code, one.name, refuted.words, at.source.name, at))
-        elif needed and one.severity is Severity.ERROR:
-            results.found.append(_as_warning(one, needed[0], settings))
+        needed = [
+            assumption
+            for file in files
+            for assumption in assumptions_for(file)
+            if assumption.affects(reported.code, reported.finding)
+        ]
+        if not _assumes_release(reported, targets):
+            needed = [assumption for assumption in needed if not assumption.of_release]
+        if refuted := next((assumption for assumption in needed if assumption.refuted), None):
+            results.skipped.append(
+                Skipped(reported.code, reported.name, refuted.words, at.source.name, at)
+            )
+        elif needed and reported.severity is Severity.ERROR:
+            results.found.append(_as_warning(reported, needed[0], settings))
         else:
-            results.found.append(one)
+            results.found.append(reported)
 
 
-def _assumes_release(one: Reported, targets: Targets) -> bool:
+def _assumes_release(reported: Reported, targets: Targets) -> bool:
     """Returns whether another release would accept this, and the user has not ruled that out."""
-    data = one.finding.data
+    data = reported.finding.data
     if not isinstance(data, Dated | Early):
-        return one.upgrade
+        return reported.upgrade
     deciding = (
         (targets.corosync,) if data.program == "corosync" else (targets.pacemaker, targets.pcs)
     )
     return all(target.origin != "chosen" for target in deciding)
 
 
-def _as_warning(one: Reported, guess: Guess, settings: Settings) -> Reported:
-    """A severity that the user has chosen stays."""
-    chosen = one.code in settings.severity or one.group in settings.severity
-    finding = one.finding._replace(message=f"{one.finding.message} ({guess.words})")
-    severity = one.severity if chosen else Severity.WARNING
-    return one._replace(severity=severity, finding=finding, guessed=True)
+def _as_warning(reported: Reported, assumption: Guess, settings: Settings) -> Reported:
+    """Returns the finding as a warning that names the assumption. A severity that the user has chosen
+    stays."""
+    chosen = reported.code in settings.severity or reported.group in settings.severity
+    finding = reported.finding._replace(message=f"{reported.finding.message} ({assumption.words})")
+    severity = reported.severity if chosen else Severity.WARNING
+    return reported._replace(severity=severity, finding=finding, guessed=True)
 
 
 # Findings that are reported but do not count: see `collect/inputs/folders.py`.
@@ -220,25 +245,37 @@ def _as_warning(one: Reported, guess: Guess, settings: Settings) -> Reported:
 def with_uncounted(
     report: Report, aside: Sequence[Subject], rules: RuleSet, targets: Targets, settings: Settings
 ) -> Report:
+    """Returns the report with the results for the subjects `aside`, whose findings do not affect the exit
+    code."""
     if not aside:
         return report
-    other = run(aside, rules, targets, settings)
-    failed = (Skipped(b.code, b.name, f"the rule failed: {b.error}", b.input) for b in other.broken)
+    uncounted = run(aside, rules, targets, settings)
+    failed = (
+        Skipped(broken.code, broken.name, f"the rule failed: {broken.error}", broken.input)
+        for broken in uncounted.broken
+    )
     # The parts of one file can be in both runs, with the same comments.
-    places = {(one.at.source.name, one.at.line) for one in other.unused}
-    both = {one.path for one in report.inputs} & {one.path for one in other.inputs}
+    places = {(comment.at.source.name, comment.at.line) for comment in uncounted.unused}
+    shared_paths = {item.path for item in report.inputs} & {item.path for item in uncounted.inputs}
     unused = (
         *(
-            one
-            for one in report.unused
-            if one.at.source.name not in both or (one.at.source.name, one.at.line) in places
+            comment
+            for comment in report.unused
+            if comment.at.source.name not in shared_paths
+            or (comment.at.source.name, comment.at.line) in places
         ),
-        *(one for one in other.unused if one.at.source.name not in both),
+        *(comment for comment in uncounted.unused if comment.at.source.name not in shared_paths),
     )
     return report._replace(
-        uncounted=other._replace(inputs=tuple(one for one in other.inputs if not one.error)),
-        skipped=(*report.skipped, *(one._replace(cut_off=None) for one in other.skipped), *failed),
-        suppressed=report.suppressed + other.suppressed,
+        uncounted=uncounted._replace(
+            inputs=tuple(item for item in uncounted.inputs if not item.error)
+        ),
+        skipped=(
+            *report.skipped,
+            *(skipped._replace(cut_off=None) for skipped in uncounted.skipped),
+            *failed,
+        ),
+        suppressed=report.suppressed + uncounted.suppressed,
         unused=unused,
     )
 
@@ -248,19 +285,22 @@ def with_uncounted(
 # Rules run no program, so they get the answers as a fact. If all resources run, nothing is asked or loaded.
 
 LIMIT = 15.0
-"""Seconds for all nodes together. A search usually reaches its limit on runs long before."""
+"""The timeout in seconds for all nodes together. A search usually reaches its maximum number of runs long
+before."""
 LARGE, LARGE_LIMIT = 200_000, 3.0
-"""Bytes of a CIB whose runs are slow, and the seconds for it."""
+"""The size in bytes above which the runs on a CIB are slow, and the timeout in seconds for such a CIB."""
 
 
 def with_reasons(
     subjects: Sequence[Subject], routes: Mapping[str, Route], source: tuple[str, ...] | None
 ) -> tuple[Subject, ...]:
-    """`routes`: to the nodes whose own scheduler is to be used, by `Subject.saved`. `source`: see
-    `Reasons`; None for files with saved facts."""
-    asker = _Asker()
+    """Returns the subjects with the scheduler's reasons for their stopped resources.
+
+    `routes` lead to the nodes whose own scheduler is to be used, by `Subject.saved`. `source` has the
+    arguments with which `hadoctor why` reads the same cluster, or is None for files with saved facts."""
+    finder = _Asker()
     return tuple(
-        asker.explained(
+        finder.explained(
             subject, routes.get(subject.saved), (subject.saved,) if source is None else source
         )
         for subject in subjects
@@ -268,15 +308,19 @@ def with_reasons(
 
 
 class _Asker:
+    """Asks the scheduler within one overall timeout, and only once for nodes with the same CIB."""
+
     def __init__(self) -> None:
         self._until = time.monotonic() + LIMIT
         self._known: dict[object, Reasons] = {}
 
     def explained(self, subject: Subject, route: Route | None, source: tuple[str, ...]) -> Subject:
+        """Returns the subject with a `Reasons` fact, if resources are down and the scheduler can be asked
+        why."""
         cluster = subject.facts.get(ClusterState)
         if not (isinstance(cluster, ClusterState) and free_to_start(cluster)):
             return subject
-        if not (down(cluster) or any(one.unpromoted for one in by_resource(cluster))):
+        if not (down(cluster) or any(resource.unpromoted for resource in by_resource(cluster))):
             return subject
         from hadoctor.facts.kinds import PacemakerFile
         from hadoctor.facts.reasons import Reasons
@@ -299,31 +343,40 @@ class _Asker:
         key = cib.partition(b"<configuration")[2], cluster.quorate, questions
         if key not in self._known:
             limit = LARGE_LIMIT if len(cib) > LARGE else LIMIT
-            left = round(max(0, self._until - time.monotonic()))
-            then = Situation(pacemaker, cib, taken=taken.seconds if isinstance(taken, Taken) else 0)
-            with Scheduler(min(limit, left), route) as scheduler:
-                self._known[key] = reasons(scheduler, then, questions)._replace(source=source)
+            remaining = round(max(0, self._until - time.monotonic()))
+            situation = Situation(
+                pacemaker, cib, taken=taken.seconds if isinstance(taken, Taken) else 0
+            )
+            with Scheduler(min(limit, remaining), route) as scheduler:
+                self._known[key] = reasons(scheduler, situation, questions)._replace(source=source)
         return subject._replace(facts=subject.facts.with_({Reasons: self._known[key]}))
 
 
 def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question]:
-    """The most urgent first. Of resources that wait for each other, the first one has the reason."""
+    """Yields the questions for the scheduler, the most urgent first.
+
+    Among resources that wait for each other, the first one has the reason."""
     from hadoctor.facts.reasons import Question, Waiting
 
-    stopped = {id_: one for id_, one in down(cluster).items() if id_ in pacemaker.resources}
+    stopped = {id_: state for id_, state in down(cluster).items() if id_ in pacemaker.resources}
     firsts = Waiting(pacemaker, cluster).firsts(stopped)
-    idle = [id_ for id_, one in stopped.items() if one.wanted]
-    for one in by_resource(cluster):
-        if one.unpromoted and one.wanted and one.id in pacemaker.resources:
-            yield Question(one.id, promoted=True)
-    own = [id_ for id_ in idle if firsts[id_] == id_]
-    yield from map(Question, sorted(own, key=lambda id_: bool(stopped[id_].failures)))
-    behind = {firsts[id_]: id_ for id_ in reversed(idle) if not stopped[firsts[id_]].wanted}
-    yield from map(Question, behind.values())
-    # Whoever starts one of these again should know if it is also banned.
+    idle = [id_ for id_, state in stopped.items() if state.wanted]
+    for state in by_resource(cluster):
+        if state.unpromoted and state.wanted and state.id in pacemaker.resources:
+            yield Question(state.id, promoted=True)
+    independent = [id_ for id_ in idle if firsts[id_] == id_]
+    yield from map(Question, sorted(independent, key=lambda id_: bool(stopped[id_].failures)))
+    waiting = {firsts[id_]: id_ for id_ in reversed(idle) if not stopped[firsts[id_]].wanted}
+    yield from map(Question, waiting.values())
+    # A user who starts one of these resources again should know if it is also banned.
     banning = (
         location for location in pacemaker.locations if location.rules or (location.score or 0) < 0
     )
-    named = (r for one in banning for m in one.members() for r in pacemaker.named(m.name))
-    banned = {one.id for resource in named for one in resource.walk()}
-    yield from (Question(id_) for id_, one in stopped.items() if one.stopped and id_ in banned)
+    named = (
+        resource
+        for location in banning
+        for member in location.members()
+        for resource in pacemaker.named(member.name)
+    )
+    banned = {descendant.id for resource in named for descendant in resource.walk()}
+    yield from (Question(id_) for id_, state in stopped.items() if state.stopped and id_ in banned)

@@ -1,4 +1,4 @@
-"""The user's changes to the rules."""
+"""The user's settings for the rules: ignored findings, severities, profiles and allowed fixes."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class Settings(NamedTuple):
     unfixable: tuple[str, ...] = ()
 
     def ignored(self, path: str) -> tuple[str, ...]:
-        """The codes and prefixes that are ignored for a file."""
+        """Returns the codes and prefixes that are ignored for a file."""
         if not self.per_file_ignores:
             return ()
         from fnmatch import fnmatch
@@ -39,16 +39,18 @@ class Settings(NamedTuple):
             return True
         if not self.per_file_ignores:
             return False
-        found = reported.finding
+        finding = reported.finding
         return any(
             bool(codes := self.ignored(at.source.name)) and reported.within(codes)
-            for at in (found.at, *(note.at for note in found.notes))
+            for at in (finding.at, *(note.at for note in finding.notes))
         )
 
     def _ignores_objects(self, reported: Reported) -> bool:
         from fnmatch import fnmatchcase
 
-        patterns = [p for p, codes in self.per_object_ignores.items() if reported.within(codes)]
+        patterns = [
+            pattern for pattern, codes in self.per_object_ignores.items() if reported.within(codes)
+        ]
         for kind in (Kind.RESOURCE, Kind.NODE):
             names = [thing.name for thing in reported.finding.about if thing.kind is kind]
             if names and all(
@@ -58,7 +60,7 @@ class Settings(NamedTuple):
         return False
 
     def severity_of(self, reported: Reported) -> Severity:
-        """The user's severity for the rule or its group, otherwise that of the profile."""
+        """Returns the user's severity for the rule or its group, otherwise that of the profile."""
         chosen = self.severity.get(reported.code) or self.severity.get(reported.group)
         if chosen or self.profile == "default":
             return chosen or reported.severity
@@ -66,12 +68,13 @@ class Settings(NamedTuple):
         return severity_in(self.profile, reported)
 
     def adjusted(self, reported: Reported) -> Reported:
-        """With its severity. A fix that must not be applied remains as advice."""
-        found = reported.finding
+        """Returns the finding with its configured severity. A fix that must not be applied remains as
+        advice."""
+        finding = reported.finding
         allowed = reported.within(self.fixable or ("",)) and not reported.within(self.unfixable)
-        if found.fix and not allowed:
-            found = found._replace(fix=guided(found.fix.title))
-        return reported._replace(severity=self.severity_of(reported), finding=found)
+        if finding.fix and not allowed:
+            finding = finding._replace(fix=guided(finding.fix.title))
+        return reported._replace(severity=self.severity_of(reported), finding=finding)
 
 
 # Profiles change severities to suit the purpose of a cluster. They never turn a rule off.
@@ -82,7 +85,7 @@ USUAL_IN_A_LAB = (
     *("NET017", "QUO010", "QUO016", "TOT016"),  # little hardware
     *("SYS004", "SYS005", "SYS014"),  # disposable nodes
 )
-"""Shortcuts with which a cluster still runs."""
+"""The rules about shortcuts that are usual in a lab, and with which a cluster still runs."""
 CRITICAL = ("FEN", "QUO", "SEC")
 
 

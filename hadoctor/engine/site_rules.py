@@ -1,9 +1,7 @@
 """Site rules: a team's own rules, in the folders that its settings name.
 
-* `trust` decides whether their code may run.
-* `load` imports them, so that a broken one cannot stop the others.
-* `verify` tests a rule against its page.
-"""
+This module decides whether their code may run, imports them so that a broken one cannot stop the others,
+and tests each against its page."""
 
 from __future__ import annotations
 
@@ -43,37 +41,40 @@ class _InvalidError(Exception):
 
 
 def of_config(config: Config) -> list[SiteRule | Input]:
-    """The rules that a settings file names, if they may run."""
+    """Loads the rules that a settings file names, if they may run."""
     if why := refusal(config):
         return [Input(config.path, "rule", f"site rules not loaded: {why}")]
     return in_folders(config.rules)
 
 
 def in_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
-    """The rules in the folders, and an Input with the reason for each file that cannot be used."""
+    """Loads the rules in the folders. Returns an `Input` with the reason for each file that cannot be
+    used."""
     for name in [name for name in sys.modules if name.startswith(f"{SITE}.")]:
         del sys.modules[name]
     invalidate_caches()
     by_code = vars(_package(SITE))
-    found: list[SiteRule | Input] = []
+    results: list[SiteRule | Input] = []
     for number, folder in enumerate(dict.fromkeys(folders)):
         why = unsafe(folder) if os.path.isdir(folder) else "no such folder"
         paths = [] if why else _rule_files(Path(folder))
         if not paths:
-            found.append(Input(folder, "rule", f"site rules not loaded: {why or 'no rule files'}"))
+            results.append(
+                Input(folder, "rule", f"site rules not loaded: {why or 'no rule files'}")
+            )
         package = _package(f"{SITE}.folder{number}", os.path.realpath(folder)).__name__
         for path in paths:
             module = ".".join((package, *path.relative_to(folder).with_suffix("").parts))
             try:
-                one = _load(path, module)
-                if by_code.setdefault(one.rule.code, one.rule) is not one.rule:
-                    raise _InvalidError(f"another rule has the code {one.rule.code}")
-                found.append(one)
+                loaded = _load(path, module)
+                if by_code.setdefault(loaded.rule.code, loaded.rule) is not loaded.rule:
+                    raise _InvalidError(f"another rule has the code {loaded.rule.code}")
+                results.append(loaded)
             except Exception as error:
-                plain = isinstance(error, _InvalidError | SyntaxError)
-                why = str(error) if plain else describe(error)
-                found.append(Input(str(path), "rule", f"site rule not loaded: {why}"))
-    return found
+                is_expected = isinstance(error, _InvalidError | SyntaxError)
+                why = str(error) if is_expected else describe(error)
+                results.append(Input(str(path), "rule", f"site rule not loaded: {why}"))
+    return results
 
 
 def _rule_files(folder: Path) -> list[Path]:
@@ -85,7 +86,8 @@ def _rule_files(folder: Path) -> list[Path]:
 
 
 def _package(name: str, *folders: str) -> ModuleType:
-    """The folders never get into sys.path, where their files could replace other modules."""
+    """Registers a package for the folders. They never get into sys.path, where their files could replace
+    other modules."""
     package = sys.modules[name] = ModuleType(name)
     package.__path__ = list(folders)
     return package
@@ -103,7 +105,9 @@ def _load(path: Path, name: str) -> SiteRule:
         raise _InvalidError(why)
     with _contained():
         module = import_module(name)
-    rules = [one for one in vars(module).values() if isinstance(one, Rule) and one.module == name]
+    rules = [
+        value for value in vars(module).values() if isinstance(value, Rule) and value.module == name
+    ]
     if [rule.code for rule in rules] != [code]:
         raise _InvalidError(f'the file must have exactly one @rule, with the code "{code}"')
     (rule,) = rules
@@ -111,7 +115,7 @@ def _load(path: Path, name: str) -> SiteRule:
         raise _InvalidError(f"severity must be a Severity, and layer one of {', '.join(LAYERS)}")
     if not isinstance(rule.covers, tuple) or not isinstance(rule.explains, tuple):
         raise _InvalidError("covers and explains must be tuples of codes")
-    if not all(isinstance(one, Condition) for one in (rule.shows, rule.causes, rule.may_cause)):
+    if not all(isinstance(value, Condition) for value in (rule.shows, rule.causes, rule.may_cause)):
         raise _InvalidError("shows, causes and may_cause must be a Condition; join several with |")
     scope = getattr(module, "SCOPE", None) or _scope(rule)
     if scope not in SCOPES:
@@ -122,7 +126,7 @@ def _load(path: Path, name: str) -> SiteRule:
 
 
 def _scope(rule: Rule) -> str:
-    """What a rule checks, by the facts that it needs."""
+    """Returns what a rule checks, judging by the facts that it needs."""
     needed = [kind for name, kind in rule.needs.items() if name not in rule.optional]
     names = {kind.__name__.removesuffix("File") for kind in needed}
     if names & {"Peers", "Fleet"}:
@@ -136,7 +140,9 @@ def _scope(rule: Rule) -> str:
 
 @contextmanager
 def _contained() -> Iterator[None]:
-    """A stray print() must not spoil a JSON report, nor exit() turn a build green. No bytecode is left
+    """Isolates the code of a site rule.
+
+    A stray print() must not spoil a JSON report, and exit() must not make a build pass. No bytecode is left
     in the user's repository."""
     before, sys.dont_write_bytecode = sys.dont_write_bytecode, True
     try:
@@ -149,7 +155,7 @@ def _contained() -> Iterator[None]:
 
 
 def _guarded(check: Check) -> Check:
-    """Rejects malformed findings here, as they would later break the whole report."""
+    """Wraps a check so that it rejects malformed findings, which would later break the whole report."""
 
     def guarded(**facts: object) -> Findings:
         with _contained():
@@ -175,13 +181,13 @@ def _well_formed(answer: object) -> bool:
     )
 
 
-# Whether the site rules of a settings file may run.
-#
-# Ownership alone cannot tell: a user who unpacks a stranger's archive owns the hadoctor.toml in it. So the
-# user also has to name the file, on the command line or once in the list of trusted files.
+# Whether the site rules of a settings file may run. Ownership alone does not decide it: a user who unpacks
+# somebody else's archive owns the hadoctor.toml in it. So the user also has to name the file, on the
+# command line or once in the list of trusted files.
 
 
 def trust_list() -> str:
+    """Returns the path of the list of trusted settings files."""
     folder = os.environ.get("XDG_CONFIG_HOME", "")
     folder = folder if os.path.isabs(folder) else os.path.expanduser("~/.config")
     return os.path.join(folder, "hadoctor", "trusted")
@@ -216,18 +222,22 @@ def refusal(config: Config) -> str:
 
 
 def unsafe(path: str) -> str:
-    """Returns why root must not take code from a file or folder."""
+    """Returns why root must not run code from a file or folder; empty if it may."""
     why = exposure(path, with_content=True) if os.geteuid() == 0 else ""
     return why and f"running as root, and {why}"
 
 
 def _entry(settings: str) -> bytes:
-    """A link to a trusted file is not trusted: the rules are looked up next to the link."""
+    """Returns the line for a settings file in the list of trusted files.
+
+    A link to a trusted file is not trusted, because the rules are looked up next to the link."""
     folder, name = os.path.split(settings)
     return os.fsencode(os.path.join(os.path.realpath(folder), name))
 
 
 def _too_new() -> str:
+    """Returns an error message if a newer hadoctor wrote the list of trusted files; otherwise an empty
+    string."""
     why = TRUSTED.refusal_of_text(b"\n".join(_trusted()).decode("latin-1"))
     return why and f"{trust_list()} was {why}"
 
@@ -244,6 +254,7 @@ def _trusted() -> list[bytes]:
 
 
 def failures(site: SiteRule) -> Iterator[str]:
+    """Yields each way in which a site rule and its page disagree."""
     rule, page = site.rule, parse(site.rule.page)
     if page.title != f"{rule.code} {rule.name}" or not page.lead:
         yield f"the page must start with '# {rule.code} {rule.name}' and a summary"
@@ -252,8 +263,8 @@ def failures(site: SiteRule) -> Iterator[str]:
         return
     try:
         for heading in ("Bad", "Good"):
-            for number, one in enumerate(examples(rule, heading, Path(site.path).parent), 1):
-                if why := _failure(site, one, bad=heading == "Bad"):
+            for number, example in enumerate(examples(rule, heading, Path(site.path).parent), 1):
+                if why := _failure(site, example, bad=heading == "Bad"):
                     yield f"{heading} example {number}: {why}"
     except (ValueError, LookupError, AttributeError, OSError) as error:
         yield f"cannot read an example: {error}"

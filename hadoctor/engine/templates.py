@@ -1,4 +1,7 @@
-"""Judges a text with placeholders: the text gets the finding about them, its readings all others."""
+"""Checks a template: a text with placeholders.
+
+The template itself only gets the finding about its placeholders. All other findings come from its readings:
+versions of the text with stand-in values, and with one branch of each condition."""
 
 from __future__ import annotations
 
@@ -19,18 +22,26 @@ from hadoctor.syntax.derived import origin
 def results(judge: Judge, group: Group, template: Template) -> Results:
     # Readings are compared by the places in their own texts.
     in_place = Judge(judge.rules, judge.settings, ())
-    own = _of_groups(in_place, [group])
+    template_results = _of_groups(in_place, [group])
     readings = [_of_reading(in_place, reading.subject) for reading in template.readings]
     agreement = Agreement(template)
     if template.literal:
         literal = _of_reading(in_place, template.literal).found
-        own.found = [agreement.blocking(one, literal) for one in own.found]
-    found = (*own.found, *agreement.findings([reading.found for reading in readings]))
+        template_results.found = [
+            agreement.blocking(reported, literal) for reported in template_results.found
+        ]
+    findings = (
+        *template_results.found,
+        *agreement.findings([reading.found for reading in readings]),
+    )
     total = Results()
-    for one in (own, *readings):
-        total.add(one)
-    total.found = [one._replace(finding=judge.placed(one.finding, derived=True)) for one in found]
-    total.skipped = [one for one in own.skipped if one.at]
+    for partial in (template_results, *readings):
+        total.add(partial)
+    total.found = [
+        reported._replace(finding=judge.placed(reported.finding, derived=True))
+        for reported in findings
+    ]
+    total.skipped = [skipped for skipped in template_results.skipped if skipped.at]
     total.skipped += agreement.skipped([reading.skipped for reading in readings])
     total.broken = list(dict.fromkeys(total.broken))
     total.passed = min((reading.passed for reading in readings), default=0)
@@ -42,13 +53,13 @@ def _of_reading(judge: Judge, subject: Subject) -> Results:
     return _of_groups(judge, groups(subjects, judge.settings.platform))
 
 
-def _of_groups(judge: Judge, found: Iterable[Group | Input]) -> Results:
+def _of_groups(judge: Judge, input_groups: Iterable[Group | Input]) -> Results:
     total = Results()
-    for group in found:
+    for group in input_groups:
         if isinstance(group, Group):
-            one = corosync_2.with_upgrade(judge, group, judge.results(group))
-            one.found = judge.kept(one.found, group)
-            total.add(one)
+            group_results = corosync_2.with_upgrade(judge, group, judge.results(group))
+            group_results.found = judge.kept(group_results.found, group)
+            total.add(group_results)
     return total
 
 
@@ -56,12 +67,14 @@ def _of_groups(judge: Judge, found: Iterable[Group | Input]) -> Results:
 
 
 class _Ranges:
+    """Ranges of offsets, with a fast test for overlap."""
+
     def __init__(self, ranges: Iterable[tuple[int, int]]) -> None:
         ordered = sorted(ranges)
         self._starts = [start for start, _ in ordered]
         self._ends = list(accumulate((end for _, end in ordered), max))
 
-    def touch(self, start: int, end: int) -> bool:
+    def overlaps(self, start: int, end: int) -> bool:
         number = bisect_left(self._starts, max(end, start + 1))
         return number > 0 and self._ends[number - 1] > start
 
@@ -74,70 +87,92 @@ class Agreement:
         self._unknown, self._near = _Ranges(template.unknown), _Ranges(template.near)
         self._included = [_Ranges(reading.included) for reading in template.readings]
 
-    def findings(self, found: Sequence[Iterable[Reported]]) -> Iterator[Reported]:
-        """`found`: those of each reading."""
-        same: dict[object, dict[int, Reported]] = {}
+    def findings(self, per_reading: Sequence[Iterable[Reported]]) -> Iterator[Reported]:
+        """Yields the findings that the readings agree on. `per_reading` has the findings of each
+        reading."""
+        by_key: dict[object, dict[int, Reported]] = {}
         for number, reading in enumerate(self._template.readings):
-            for one in found[number]:
-                if self._is_literal(one, reading):
-                    named = one._replace(finding=_named(one.finding, reading))
-                    key = one.code, one.severity, origin(one.finding.at), named.finding.message
-                    same.setdefault(key, {}).setdefault(number, named)
-        for versions in same.values():
+            for reported in per_reading[number]:
+                if self._is_literal(reported, reading):
+                    named = reported._replace(finding=_named(reported.finding, reading))
+                    key = (
+                        reported.code,
+                        reported.severity,
+                        origin(reported.finding.at),
+                        named.finding.message,
+                    )
+                    by_key.setdefault(key, {}).setdefault(number, named)
+        for versions in by_key.values():
             number, first = next(iter(versions.items()))
             if self._agreed(first.finding.at, number, set(versions)):
-                finding = _common([one.finding for one in versions.values()])
+                finding = _common([reported.finding for reported in versions.values()])
                 # No program reads the template itself.
                 blocks = None if self._template.rendered else finding.blocks
                 yield first._replace(finding=finding._replace(blocks=blocks))
 
     def blocking(self, reported: Reported, literal: Iterable[Reported]) -> Reported:
-        """The finding about the placeholders blocks what they block in the text as it is."""
-        found = (one.finding for one in literal)
-        blocks = {one.blocks for one in found if self._near.touch(one.at.start, one.at.end)}
+        """Returns the finding about the placeholders, marked with what they block if the text is used as it
+        is.
+
+        `literal` has the findings for the text as it is."""
+        findings = (item.finding for item in literal)
+        blocks = {
+            finding.blocks
+            for finding in findings
+            if self._near.overlaps(finding.at.start, finding.at.end)
+        }
         first = next((block for block in Blocks if block in blocks), reported.finding.blocks)
         return reported._replace(finding=reported.finding._replace(blocks=first))
 
-    def skipped(self, found: Sequence[Iterable[Skipped]]) -> list[Skipped]:
-        """What no reading could check."""
-        first, *others = [dict.fromkeys(one) for one in found] or [{}]
-        return [one for one in first if all(one in other for other in others)]
+    def skipped(self, per_reading: Sequence[Iterable[Skipped]]) -> list[Skipped]:
+        """Returns the checks that every reading has skipped."""
+        first, *others = [dict.fromkeys(skips) for skips in per_reading] or [{}]
+        return [skip for skip in first if all(skip in other for other in others)]
 
-    def _agreed(self, at: Span, number: int, given: set[int]) -> bool:
+    def _agreed(self, at: Span, number: int, reporting: set[int]) -> bool:
+        """Returns whether several readings report a finding, including all that contain its place."""
         place = self._template.readings[number].place(at)
         needed = {
             n
             for n, included in enumerate(self._included)
-            if place is None or included.touch(place.start, place.start)
+            if place is None or included.overlaps(place.start, place.start)
         }
-        return len(given) > 1 and needed <= given
+        return len(reporting) > 1 and needed <= reporting
 
-    def _is_literal(self, one: Reported, reading: Reading) -> bool:
-        reach = one.finding.reach
+    def _is_literal(self, reported: Reported, reading: Reading) -> bool:
+        """Returns whether a finding is independent of the placeholders."""
+        reach = reported.finding.reach
         if self._template.incomplete and reach > Reach.STATEMENT:
             return False
         at, notes = (
-            reading.place(one.finding.at),
-            [reading.place(note.at) for note in one.finding.notes],
+            reading.place(reported.finding.at),
+            [reading.place(note.at) for note in reported.finding.notes],
         )
         if at is None:
             return True
-        if one.upgrade and any("version" in condition for condition in self._needs(at)):
+        if reported.upgrade and any(
+            "version" in condition for condition in self._conditions_at(at)
+        ):
             return False  # The author keeps these lines for corosync 2.
         if reach is Reach.WORD:
-            return not self._unknown.touch(at.start, at.start)
-        own = self._needs(at)
-        for note, place in zip(one.finding.notes, notes, strict=True):
+            return not self._unknown.overlaps(at.start, at.start)
+        conditions = self._conditions_at(at)
+        for note, place in zip(reported.finding.notes, notes, strict=True):
             # Conditions may exclude each other, or keep a line to one round of its loop.
-            repeated = place and _has(place, at) and not _has(note.at, one.finding.at)
-            if place and (repeated or not self._needs(place).items() <= own.items()):
+            repeated = place and _has(place, at) and not _has(note.at, reported.finding.at)
+            if place and (repeated or not self._conditions_at(place).items() <= conditions.items()):
                 return False
         places = [(place.start, place.end) for place in (at, *notes) if place]
-        return not any(self._near.touch(*place) or self._unknown.touch(*place) for place in places)
+        return not any(
+            self._near.overlaps(*place) or self._unknown.overlaps(*place) for place in places
+        )
 
-    def _needs(self, at: Span) -> dict[str, bool]:
+    def _conditions_at(self, at: Span) -> dict[str, bool]:
+        """Returns the conditions under which a span is part of the text."""
         branches = self._template.branches
-        return branches[max(0, bisect_right(branches, at.start, key=lambda one: one[0]) - 1)][1]
+        return branches[max(0, bisect_right(branches, at.start, key=lambda branch: branch[0]) - 1)][
+            1
+        ]
 
 
 def _has(outer: Span, inner: Span) -> bool:
@@ -145,22 +180,23 @@ def _has(outer: Span, inner: Span) -> bool:
 
 
 def _named(finding: Finding, reading: Reading) -> Finding:
-    """With the placeholders instead of the names that stand in for them."""
+    """Returns the finding with the placeholders instead of their stand-in names."""
 
-    def named(text: str) -> str:
+    def restore(text: str) -> str:
         return re.sub(r"zq[a-z]\d+z", lambda word: reading.names.get(word[0], word[0]), text)
 
     return finding._replace(
-        message=named(finding.message),
-        why=named(finding.why),
-        notes=tuple(Note(note.at, named(note.text)) for note in finding.notes),
-        fix=finding.fix and finding.fix._replace(title=named(finding.fix.title)),
-        about=tuple(thing._replace(name=named(thing.name)) for thing in finding.about),
+        message=restore(finding.message),
+        why=restore(finding.why),
+        notes=tuple(Note(note.at, restore(note.text)) for note in finding.notes),
+        fix=finding.fix and finding.fix._replace(title=restore(finding.fix.title)),
+        about=tuple(thing._replace(name=restore(thing.name)) for thing in finding.about),
     )
 
 
 def _common(versions: list[Finding]) -> Finding:
-    """Without what differs from reading to reading, as that comes from a stand-in."""
+    """Returns the finding without what differs from reading to reading, as that comes from a stand-in
+    value."""
     first = versions[0]
 
     def alike(field: str) -> bool:
@@ -172,14 +208,18 @@ def _common(versions: list[Finding]) -> Finding:
         why=first.why if alike("why") else "",
         blocks=first.blocks if alike("blocks") else None,
         data=first.data if alike("data") else None,
-        about=tuple(x for x in first.about if all(x in version.about for version in versions)),
-        notes=tuple(note for key, note in kept.items() if all(key in some for some in notes)),
+        about=tuple(
+            thing for thing in first.about if all(thing in version.about for version in versions)
+        ),
+        notes=tuple(note for key, note in kept.items() if all(key in keys for keys in notes)),
         fix=_common_fix([version.fix for version in versions]),
     )
 
 
 def _common_fix(fixes: list[Fix | None]) -> Fix | None:
-    """Only words are corrected: where new ones belong in a template is for its author to say."""
+    """Returns the fix that all readings share, or None.
+
+    Only replacements are applied: the author must decide where new text belongs in a template."""
     first = fixes[0]
     if first is None or any(fix is None or fix.title != first.title for fix in fixes):
         return None

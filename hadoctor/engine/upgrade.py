@@ -1,8 +1,7 @@
-"""Answers "can I upgrade?": compares what the rules say for today's releases and for the target.
+"""Answers "can I upgrade?": compares the findings for the current releases with those for the target.
 
-A node's daemons and installed agents are today's, so its diagnosis and its repairs never use the
-target. Only its configurations are read again for it.
-"""
+A node runs the current daemons and agents, so its diagnosis and its repairs never use the target. Only its
+configurations are read again for the target."""
 
 from __future__ import annotations
 
@@ -28,24 +27,28 @@ from hadoctor.target import DEFAULTS, DISTRIBUTIONS, Targets
 def with_upgrade(
     report: Report, targets: Targets, rules: RuleSet, settings: Settings, limits: Sequence[str] = ()
 ) -> Report:
-    """`targets` must name a distribution. `limits`: what else was not checked."""
+    """Returns the report with its `upgrade` filled in.
+
+    `targets` must name a distribution. `limits` describes what else was not checked."""
     judge = _Judge(targets, rules, settings)
     configurations = [subject for subject in report.subjects if subject.language != NODE]
     files: list[Subject] = []
     nodes: dict[str, list[Subject]] = {}
     # The first configuration in a file brings the others with it.
-    for one in {
+    for subject in {
         configuration.input.path: configuration for configuration in reversed(configurations)
     }.values():
-        of_node = not (one.targets or targets).distribution
-        (nodes.setdefault(one.saved, []) if of_node else files).insert(0, one)
+        of_node = not (subject.targets or targets).distribution
+        (nodes.setdefault(subject.saved, []) if of_node else files).insert(0, subject)
     names = {file.input.path for file in files}
     changes = judge.changes(
         files, [reported for reported in report.findings if located(reported)[1] in names]
     )
     shared: dict[tuple[object, ...], Change] = {}
-    for own in reversed(nodes.values()):
-        for change in judge.changes(own, judge.findings(_for_target(own, targets))):
+    for node_subjects in reversed(nodes.values()):
+        for change in judge.changes(
+            node_subjects, judge.findings(_for_target(node_subjects, targets))
+        ):
             shared.setdefault((change.reported.code, change.reported.finding.message), change)
     changes += shared.values()
     listed = {located(change.reported) for change in changes}
@@ -53,7 +56,7 @@ def with_upgrade(
     unchecked = (*limits, *_unchecked(report, configurations, targets.distribution))
     upgrade = Upgrade(
         targets.distribution,
-        tuple(sorted(changes, key=lambda one: -one.reported.severity)),
+        tuple(sorted(changes, key=lambda change: -change.reported.severity)),
         tuple(_missing(report)),
         tuple(dict.fromkeys(unchecked)),
         needs_stop=judge.needs_stop,
@@ -72,43 +75,48 @@ class _Judge:
     def findings(self, subjects: Sequence[Subject]) -> Sequence[Reported]:
         return run(subjects, self.rules, DEFAULTS, self.settings).findings
 
-    def changes(self, subjects: Sequence[Subject], found: Sequence[Reported]) -> list[Change]:
-        """`found`: the findings for the target."""
-        today = {one.input.path: one for one in self._today(subjects)}
-        known = {(*located(one), one.severity) for one in self.findings(list(today.values()))}
+    def changes(self, subjects: Sequence[Subject], findings: Sequence[Reported]) -> list[Change]:
+        """Returns those `findings` for the target that matter for the upgrade."""
+        today = {subject.input.path: subject for subject in self._today(subjects)}
+        known = {
+            (*located(reported), reported.severity)
+            for reported in self.findings(list(today.values()))
+        }
         self.needs_stop |= any(map(self._leaves_corosync_2, today.values()))
         return [
-            Change(one, self._possible_today(one, today.get(located(one)[1])))
-            for one in found
-            if one.severity > Severity.INFO
+            Change(reported, self._possible_today(reported, today.get(located(reported)[1])))
+            for reported in findings
+            if reported.severity > Severity.INFO
             and (
-                (*located(one), one.severity) not in known
-                # Today's release may be a wrong guess, or the node may be half upgraded.
-                or one.finding.blocks
-                or isinstance(one.finding.data, Dated)
+                (*located(reported), reported.severity) not in known
+                # The current release may be wrongly assumed, or the node may be half upgraded.
+                or reported.finding.blocks
+                or isinstance(reported.finding.data, Dated)
             )
         ]
 
     def _today(self, subjects: Sequence[Subject]) -> Iterator[Subject]:
-        """For the node's releases. A file is for those that it names, else for the distribution's
-        previous release; without one, all its findings count."""
+        """Yields the subjects, read for the releases that run today.
+
+        These are the node's releases, or those that a file names, or else those of the distribution's
+        previous release. If there is none, the file is left out, so all its findings count."""
         earlier = DISTRIBUTIONS[self.targets.distribution].follows
-        usual = DEFAULTS.with_("distribution", earlier) if earlier else DEFAULTS
-        usual = Targets(*(one._replace(origin="default") for one in usual))
+        defaults = DEFAULTS.with_("distribution", earlier) if earlier else DEFAULTS
+        defaults = Targets(*(target._replace(origin="default") for target in defaults))
         for subject in subjects:
-            own = subject.targets or self.targets
-            if own.distribution and not earlier:
+            releases = subject.targets or self.targets
+            if releases.distribution and not earlier:
                 continue
-            own = usual if own.distribution else own
-            if new := _read_again(subject, own):
-                yield for_its_release(new, own)
+            releases = defaults if releases.distribution else releases
+            if new := _read_again(subject, releases):
+                yield for_its_release(new, releases)
 
     def _leaves_corosync_2(self, today: Subject) -> bool:
         old = today.language == COROSYNC and (today.targets or DEFAULTS).corosync.before("3")
         return old and self.targets.corosync.since("3")
 
     def _possible_today(self, reported: Reported, today: Subject | None) -> bool:
-        """Returns whether today's release accepts the fix. One without edits cannot be tried."""
+        """Returns whether the current release accepts the fix. A fix without edits cannot be tried."""
         if today is None or today.source is None or today.targets is None:
             return False
         source, fix = today.source.file, reported.finding.fix
@@ -119,18 +127,22 @@ class _Judge:
         ):
             return not self._leaves_corosync_2(today)
         # The fixed text must not pass as one for a newer release.
-        same = Targets(*(target._replace(origin="chosen") for target in today.targets))
+        pinned = Targets(*(target._replace(origin="chosen") for target in today.targets))
         fixed = today._replace(read=apply(source.data, list(fix.edits)))
-        before, after = _read_again(today, same), _read_again(fixed, same)
+        before, after = _read_again(today, pinned), _read_again(fixed, pinned)
         return bool(before and after and self._problems(after) <= self._problems(before))
 
     def _problems(self, subject: Subject) -> set[tuple[str, Severity]]:
-        found = self.findings([subject])
-        return {(one.code, one.severity) for one in found if one.severity > Severity.INFO}
+        findings = self.findings([subject])
+        return {
+            (reported.code, reported.severity)
+            for reported in findings
+            if reported.severity > Severity.INFO
+        }
 
 
 def _read_again(subject: Subject, targets: Targets) -> Subject | None:
-    """A file for other releases, with all that is known about its node or folder."""
+    """Returns a file, read for other releases, with all that is known about its node or folder."""
     if subject.source is None:
         return None
     data = subject.read or subject.source.file.data
@@ -139,23 +151,25 @@ def _read_again(subject: Subject, targets: Targets) -> Subject | None:
         return None
     if isinstance(old := subject.facts.get(Pacemaker), Pacemaker) and old.partial:
         new = as_partial(new)
-    facts, own = new.facts.merged(subject.facts), new.targets or targets
-    return subject._replace(facts=facts, targets=own, saved="", parts=new.parts)
+    facts, new_targets = new.facts.merged(subject.facts), new.targets or targets
+    return subject._replace(facts=facts, targets=new_targets, saved="", parts=new.parts)
 
 
-def _for_target(own: Sequence[Subject], targets: Targets) -> list[Subject]:
-    """The configurations of one node."""
-    return [with_names(new, *own) for one in own if (new := _read_again(one, targets))]
+def _for_target(subjects: Sequence[Subject], targets: Targets) -> list[Subject]:
+    """Returns the configurations of one node, read for the target."""
+    return [
+        with_names(new, *subjects) for subject in subjects if (new := _read_again(subject, targets))
+    ]
 
 
 def _missing(report: Report) -> Iterator[str]:
-    """What was asked for but not seen, so that there is no answer."""
-    yield from (f"{one.path} could not be read" for one in report.unreadable)
+    """Yields the missing inputs without which it is unknown whether the upgrade is possible."""
+    yield from (f"{item.path} could not be read" for item in report.unreadable)
     if not report.subjects:
         yield "there is no configuration"
     for node in (subject for subject in report.subjects if subject.language == NODE):
-        own = {subject.language for subject in report.subjects if subject.saved == node.saved}
-        if COROSYNC not in own:
+        languages = {subject.language for subject in report.subjects if subject.saved == node.saved}
+        if COROSYNC not in languages:
             name = node.saved or node.input.path
             yield f"corosync.conf {f'of {name} ' if name else ''}is not known"
     # All nodes share the CIB, so one copy is enough.
@@ -168,8 +182,8 @@ def _missing(report: Report) -> Iterator[str]:
 
 
 def _unchecked(report: Report, configurations: Sequence[Subject], name: str) -> Iterator[str]:
-    """The limits of the answer."""
-    gone, title = dropped(name), DISTRIBUTIONS[name].title
+    """Yields what the upgrade check could not cover."""
+    dropped_agents, title = dropped(name), DISTRIBUTIONS[name].title
     cibs = (configuration.facts.get(Pacemaker) for configuration in configurations)
     used = [
         primitive.agent
@@ -178,12 +192,12 @@ def _unchecked(report: Report, configurations: Sequence[Subject], name: str) -> 
         for primitive in cib.primitives
     ]
     if not any(subject.language == NODE for subject in report.subjects):
-        given = {configuration.language for configuration in configurations}
+        languages = {configuration.language for configuration in configurations}
         for language, what in ((COROSYNC, "corosync.conf"), (PACEMAKER, "the CIB")):
-            if language not in given and not (language == PACEMAKER and name.startswith("pve")):
+            if language not in languages and not (language == PACEMAKER and name.startswith("pve")):
                 yield f"{what}, which is not among the files"
-    if used and gone.unlisted:
-        yield f"whether {title} has all {gone.unlisted} in use: hadoctor has no complete list"
+    if used and dropped_agents.unlisted:
+        yield f"whether {title} has all {dropped_agents.unlisted} in use: hadoctor has no complete list"
     for agent in filter(None, used):
-        if doubt := gone.doubts.get(agent.name):
-            yield f"{agent.name}: {doubt}"
+        if caveat := dropped_agents.doubts.get(agent.name):
+            yield f"{agent.name}: {caveat}"

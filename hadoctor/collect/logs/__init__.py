@@ -1,9 +1,7 @@
-"""Where the logs come from. All sources end in the same `Logs`.
+"""Reads logs from files, folders, bundles, saved facts, standard input and running nodes.
 
-* `files` reads files, folders, bundles, saved facts and standard input; `live` asks nodes.
-* `dating` gives their lines a year and a zone, and `hosts` sorts them by node.
-* `period` is what `--since` and `--until` ask for, and `selection` finds the incidents in it.
-"""
+Every source yields a `Logs`. The module `hosts` dates the lines, sorts them by node, and parses `--since`
+and `--until`."""
 
 from __future__ import annotations
 
@@ -44,6 +42,7 @@ from hadoctor.model.distributions import settings_files
 
 
 def in_folder(folder: Path) -> list[NodeLog]:
+    """Returns the log of each node in a folder."""
     return list(in_files([str(folder)]).nodes)
 
 
@@ -60,7 +59,7 @@ _LOG = re.compile(
 _NO_LOG = re.compile(
     r"(?:analysis|events|description)\.txt|pe-\w+-\d+.*|.*\.(?:md|html|xml|png|sig)"
 )
-"""Reports that quote logs, and other files next to them."""
+"""Reports that quote logs, and other files that are stored next to logs."""
 _WITH_ZONE = re.compile(r"timedatectl.*|(?:basic-environment|ntp|systemd)\.txt")
 _OF_NODE = re.compile(r"(?:^|/)(?:etc|var|usr|sos_commands|proc|sys|run)(?:/|$)")
 _BELOW_NODE = re.compile(
@@ -75,7 +74,7 @@ def in_files(
     period: Period = ALL,
     progress: Callable[[int], None] = lambda size: None,
 ) -> Logs:
-    """`progress` is told the size of each piece that is read."""
+    """Reads the logs at `paths`. `progress` is called with the size of each chunk that is read."""
     now = time.time()
     reader = _Reader(Scanner(signs(history=True), period.to_read(now, live=False), now), progress)
     for path in dict.fromkeys(paths):
@@ -85,87 +84,96 @@ def in_files(
         Log(scan, basename(folder), [(now, reader.zones[folder])] if folder in reader.zones else ())
         for scan, (_, folder, _) in zip(scans, reader.places, strict=True)
     ]
-    found = by_node(logs, reader.names, now)
-    read = {place[0] for scan, place in zip(scans, reader.places, strict=True) if scan.text}
-    for path in (one for one in dict.fromkeys(paths) if one not in read | reader.done):
-        if read and basename(path) == "corosync.conf":
+    node_logs = by_node(logs, reader.names, now)
+    with_lines = {place[0] for scan, place in zip(scans, reader.places, strict=True) if scan.text}
+    for path in (path for path in dict.fromkeys(paths) if path not in with_lines | reader.done):
+        if with_lines and basename(path) == "corosync.conf":
             continue
-        heads = (head for given, _, head in reader.places if given == path)
+        heads = (head for input_path, _, head in reader.places if input_path == path)
         reader.gaps.append(f"{STDIN if path == '-' else path}: {_no_log(path, heads)}")
-    nodes = {one.node: one for one in (*reader.saved, *found.nodes)}
-    gaps = [*reader.gaps[:_GAPS_MAX], *found.gaps]
+    nodes = {log.node: log for log in (*reader.saved, *node_logs.nodes)}
+    gaps = [*reader.gaps[:_GAPS_MAX], *node_logs.gaps]
     if len(reader.gaps) > _GAPS_MAX:
         gaps.append(f"{len(reader.gaps) - _GAPS_MAX} more files could not be read")
-    if nodes and not any(one.events for one in nodes.values()):
+    if nodes and not any(log.events for log in nodes.values()):
         gaps.append("these logs have no known message of a cluster")
     failed = len(reader.gaps) > len(reader.saved)
-    return Logs([nodes[name] for name in sorted(nodes)], gaps, found.skipped, failed, reader.files)
+    return Logs(
+        [nodes[name] for name in sorted(nodes)], gaps, node_logs.skipped, failed, reader.files
+    )
 
 
 class _Reader:
+    """Walks through inputs, archives and folders, and passes each log to the scanner."""
+
     def __init__(self, scanner: Scanner, progress: Callable[[int], None]) -> None:
         self.scanner, self._progress = scanner, progress
         self.places: list[tuple[str, str, bytes]] = []
-        """For each log: the input that has it, the folder of its node, and how it begins."""
+        """For each log: the input that contains it, the folder of its node, and its first bytes."""
         self.names: dict[str, str] = {}
         self.zones: dict[str, int] = {}
         self.saved: list[NodeLog] = []
         self.gaps: list[str] = []
         self.files: list[str] = []
         self.done: set[str] = set()
-        """The inputs about which nothing more is to be said."""
-        self._given = ""
+        """The inputs that already have a message in `gaps`."""
+        self._input = ""
 
     def read(self, path: str, *, alone: bool) -> None:
-        self._given, name = path, STDIN if path == "-" else path
+        """Reads one input. `alone` means that it is the only one, so the names of its files need no
+        prefix."""
+        self._input, name = path, STDIN if path == "-" else path
         try:
             if os.path.isdir(path):
-                top = "" if alone else os.path.join(path, "")
-                self._entries(archive.in_folder(path), top, None, 0)
+                prefix = "" if alone else os.path.join(path, "")
+                self._entries(archive.in_folder(path), prefix, None, 0)
                 return
             # A pipe, such as <(journalctl), is read like standard input.
             with open(
                 sys.stdin.fileno() if path == "-" else path, "rb", closefd=path != "-"
             ) as file:
-                state, head = os.fstat(file.fileno()), file.read(MIB)
-                regular = stat.S_ISREG(state.st_mode)
-                if stat.S_ISCHR(state.st_mode) and path != "-":
+                status, head = os.fstat(file.fileno()), file.read(MIB)
+                regular = stat.S_ISREG(status.st_mode)
+                if stat.S_ISCHR(status.st_mode) and path != "-":
                     raise UnpackError("not a regular file")
-                budget = Budget(min(state.st_size, archive.PACKED_MAX) if regular else 100 * MIB)
+                budget = Budget(min(status.st_size, archive.PACKED_MAX) if regular else 100 * MIB)
                 content = chain(
                     chunks(BytesIO(head).read), chunks(file.read) if len(head) == MIB else ()
                 )
-                top = "" if alone else f"{name}/"
+                prefix = "" if alone else f"{name}/"
                 if regular and head.startswith(archive.ZIP):
                     file.seek(0)
-                    self._entries(archive.entries(file, budget), top, budget, 0)
+                    self._entries(archive.entries(file, budget), prefix, budget, 0)
                 elif archive.is_archive(head):
-                    self._entries(archive.tar_entries(content, budget), top, budget, 0)
+                    self._entries(archive.tar_entries(content, budget), prefix, budget, 0)
                 else:
-                    written = state.st_mtime if regular else 0
+                    written = status.st_mtime if regular else 0
                     self._file(name, content, written, budget, by_content=False)
         except (OSError, UnpackError) as error:
             self._failed(name, error)
 
-    def _entries(self, found: Iterator[Entry], top: str, budget: Budget | None, depth: int) -> None:
-        """`budget`: None in a folder, where each file has its own."""
-        for entry in found:
-            name, base = top + entry.name, basename(entry.name)
+    def _entries(
+        self, entries: Iterator[Entry], prefix: str, budget: Budget | None, depth: int
+    ) -> None:
+        """Reads the entries of an archive or folder. `budget` is None in a folder, where each file has its
+        own."""
+        for entry in entries:
+            name, base = prefix + entry.name, basename(entry.name)
             if entry.kind != "file" or not entry.size or len(name) > 1024:
                 continue
-            own = budget or Budget(min(entry.size, archive.PACKED_MAX))
-            of_node = _OF_NODE.search(dirname(entry.name))
+            file_budget = budget or Budget(min(entry.size, archive.PACKED_MAX))
+            in_node_tree = _OF_NODE.search(dirname(entry.name))
             try:
                 if base.endswith(archive.SUFFIXES):
-                    if not of_node and depth < 2:
-                        inner = archive.tar_entries(entry.content, own)
-                        self._entries(inner, f"{name}/", own, depth + 1)
+                    if not in_node_tree and depth < 2:
+                        inner = archive.tar_entries(entry.content, file_budget)
+                        self._entries(inner, f"{name}/", file_budget, depth + 1)
                 elif _LOG.fullmatch(base) and "/etc/" not in f"/{entry.name}":
-                    self._file(name, entry.content, entry.modified, own, by_content=False)
+                    self._file(name, entry.content, entry.modified, file_budget, by_content=False)
                 elif base == "corosync.conf" or _WITH_ZONE.fullmatch(base):
                     self._beside(name, b"".join(entry.content) if entry.size < _SMALL else b"")
-                elif not of_node and entry.name.count("/") < 3 and not _NO_LOG.fullmatch(base):
-                    self._file(name, entry.content, entry.modified, own, by_content=True)
+                elif not in_node_tree and entry.name.count("/") < 3 and not _NO_LOG.fullmatch(base):
+                    self._file(name, entry.content, entry.modified, file_budget, by_content=True)
             except (OSError, UnpackError) as error:
                 if budget and budget.exceeded:
                     raise
@@ -180,40 +188,46 @@ class _Reader:
         *,
         by_content: bool,
     ) -> None:
-        """`by_content`: its name does not say that it is a log."""
+        """Reads one file. `by_content` means that its name does not identify it as a log."""
         content = self._counted(packed, budget)
         head = next(content, b"")
         content = chain((head,), content)
         if head.startswith(b"\x28\xb5\x2f\xfd"):
             raise UnpackError("the compression method is not supported: unpack it first")
         if head.startswith((b"\xff\xfe", b"\xfe\xff")):
-            content = (one.encode() for one in iterdecode(content, "utf-16", "replace"))
+            content = (text.encode() for text in iterdecode(content, "utf-16", "replace"))
         if b'"hadoctor-facts' in head[:200]:
             self._saved(name, content)
         elif basename(name) == "corosync.conf":
             self._beside(name, head)
-            self.places.append((self._given, "", head[:2048]))
+            self.places.append((self._input, "", head[:2048]))
             self.scanner.add(name, ())
         elif not by_content or has_times(head):
-            self.places.append((self._given, _place(name, given=name == self._given), head[:2048]))
-            self.files += [name, os.path.join(self._given, name)]
+            self.places.append(
+                (self._input, _place(name, is_input=name == self._input), head[:2048])
+            )
+            self.files += [name, os.path.join(self._input, name)]
             self.scanner.add(name, content, written)
 
     def _counted(self, packed: Iterator[bytes], budget: Budget) -> Iterator[bytes]:
-        first = next(packed, b"")
-        for chunk in decompressed(chain((first,), packed)):
-            if is_compressed(first):
+        """Yields the decompressed chunks, and counts them against the budget and as progress."""
+        head = next(packed, b"")
+        for chunk in decompressed(chain((head,), packed)):
+            if is_compressed(head):
                 budget.admit(len(chunk))
             self._progress(len(chunk))
             yield chunk
 
     def _beside(self, name: str, data: bytes) -> None:
+        """Reads the node names from a corosync.conf, or the time zone from another file next to the
+        logs."""
         if basename(name) == "corosync.conf":
             self.names.update(node_names(data))
         elif (zone := stated_zone(data.decode("utf-8", "replace"), "")) is not None:
-            self.zones[_place(name, given=False)] = zone
+            self.zones[_place(name, is_input=False)] = zone
 
     def _saved(self, name: str, content: Iterable[bytes]) -> None:
+        """Reads the log lines in a file of saved facts."""
         from hadoctor.collect.inputs import snapshot
         from hadoctor.collect.inputs.language import SIZE_MAX
         from hadoctor.facts.node.log import Log as Fact
@@ -240,31 +254,33 @@ class _Reader:
             for event in log.events
             if event.time
         }
-        found = (
+        reparsed = (
             event
-            for record, origin in sorted(lines, key=lambda one: one[0].time)
+            for record, origin in sorted(lines, key=lambda line: line[0].time)
             for event in events(origin, [record], 0, history=True)
         )
-        self.saved.append(NodeLog(node.name.partition(".")[0], tuple(found), names=log.names))
+        self.saved.append(NodeLog(node.name.partition(".")[0], tuple(reparsed), names=log.names))
         self.gaps.append(f"{name}: saved facts have only a few kinds of log lines")
-        self.done.add(self._given)
+        self.done.add(self._input)
 
     def _failed(self, name: str, error: OSError | UnpackError) -> None:
         why = (error.strerror or str(error)).lower() if isinstance(error, OSError) else error
         self.gaps.append(f"{name}: {why}")
-        self.done.add(self._given)
+        self.done.add(self._input)
 
 
-def _place(name: str, *, given: bool) -> str:
-    """The folder of the node that a file belongs to. A file on its own may be named after its node."""
+def _place(name: str, *, is_input: bool) -> str:
+    """Returns the folder of the node that a file belongs to.
+
+    `is_input` means that the user named the file itself. Such a file may be named after its node."""
     folder, base = _BELOW_NODE.sub("", dirname(name)), basename(name)
     if name == STDIN or _LOG.fullmatch(base) or _WITH_ZONE.fullmatch(base):
         return folder or "unnamed"
-    return folder if folder and not given else base.partition(".")[0] or "unnamed"
+    return folder if folder and not is_input else base.partition(".")[0] or "unnamed"
 
 
 def _no_log(path: str, heads: Iterable[bytes]) -> str:
-    """What to do with an input that has no log line with a time."""
+    """Returns advice for an input that has no log line with a time."""
     head = next(filter(None, heads), b"")
     if os.path.isdir(path) and not head:
         return f"no log in this folder; for the files of a journal, use '{EXPORT} -D FOLDER'"
@@ -285,12 +301,14 @@ def _no_log(path: str, heads: Iterable[bytes]) -> str:
 
 
 class Answer(NamedTuple):
+    """The logs of a running node, and the node names in its corosync.conf by node ID."""
+
     logs: OldLogs | Unknown
     names: Mapping[str, str]
 
 
 def asked(period: Period, world: World) -> NodeSnapshot:
-    """A node with one fact, its `Answer`. No probe runs."""
+    """Fetches the logs of a running node, as a snapshot with `LiveLogs` as its only fact. No probe runs."""
     settings = [CONF_PATH, *settings_files("pacemaker")]
     logs = world.on_node(
         old_logs, signs(history=True), settings, *period.to_read(time.time(), live=True)
@@ -302,7 +320,7 @@ def asked(period: Period, world: World) -> NodeSnapshot:
 
 
 def of_nodes(nodes: Mapping[str, NodeSnapshot]) -> Logs:
-    """`nodes`: from `asked`, by their names."""
+    """Joins the logs of running nodes. `nodes` maps node names to the results of `fetch_logs`."""
     logs: list[Log] = []
     failures: list[str] = []
     notes: list[str] = []
@@ -319,5 +337,5 @@ def of_nodes(nodes: Mapping[str, NodeSnapshot]) -> Logs:
             notes.append(f"{name}: the journal is not persistent, so it begins with the last boot")
         if not any(scan.text for scan in answer.logs.scans):
             failures.append(f"{name}: found no log line in this period")
-    found = by_node(logs, names, time.time())
-    return found._replace(gaps=[*failures, *notes, *found.gaps], incomplete=bool(failures))
+    node_logs = by_node(logs, names, time.time())
+    return node_logs._replace(gaps=[*failures, *notes, *node_logs.gaps], incomplete=bool(failures))

@@ -1,4 +1,5 @@
-"""Sorts the lines of all logs by node, and turns them into events."""
+"""Dates the lines of logs, sorts them by node and turns them into events. Also parses `--since` and
+`--until`."""
 
 from __future__ import annotations
 
@@ -39,15 +40,17 @@ _DAEMONS = (
 
 
 class Log(NamedTuple):
+    """One scanned log, with what is known about its node."""
+
     scan: Scan
     place: str
-    """Its node, if the lines name none: that of its folder, or the live node."""
+    """The node to assume if the lines name none: the name of the log's folder, or the running node."""
     zones: Zones = ()
     live: bool = False
 
 
 class Logs(NamedTuple):
-    """What all sources end in."""
+    """The logs of all nodes, from any source."""
 
     nodes: Sequence[NodeLog]
     gaps: Sequence[str] = ()
@@ -61,44 +64,61 @@ class Logs(NamedTuple):
 
 
 def node_names(conf: bytes) -> dict[str, str]:
-    """By ID, from a corosync.conf.
+    """Returns the node names in a corosync.conf, by node ID.
 
-    Not with the parser: nearly every run needs the names, and loading it takes longer than reading
-    most logs. The names are only labels, so a node that the patterns miss keeps the name in the logs.
-    """
-    found = {}
+    This avoids the parser: nearly every run needs the names, and loading the parser takes longer than
+    reading most logs. The names are only labels, so a node that the patterns miss keeps its name from the
+    logs."""
+    names = {}
     for body in re.findall(r"\bnode\s{0,99}\{([^{}]*)", conf.decode("utf-8", "replace")):
         values = dict(re.findall(r"(?m)^[ \t]*(\w+)[ \t]*:[ \t]*([\w.-]{1,64})[ \t\r]*$", body))
         name = values.get("name") or values.get("ring0_addr", "")
         if values.get("nodeid", "").isdigit() and name.strip("0123456789."):
-            found[values["nodeid"]] = name
-    return found
+            names[values["nodeid"]] = name
+    return names
 
 
 def by_node(logs: Sequence[Log], names: Mapping[str, str], now: float) -> Logs:
-    """`names`: of the nodes, by ID."""
-    every = dated([log.scan for log in logs], now)
-    hosts = [_hosts(lines) for lines in every]
+    """Sorts the lines of the logs by node, and turns them into events. `names` maps node IDs to names."""
+    dated_logs = dated([log.scan for log in logs], now)
+    hosts = [_hosts(lines) for lines in dated_logs]
     members: dict[str, set[str]] = defaultdict(set)
-    for log, lines, own in zip(logs, every, hosts, strict=True):
+    for log, lines, line_hosts in zip(logs, dated_logs, hosts, strict=True):
         members[log.place] |= {
-            h for h, one in zip(own, lines, strict=True) if h and _of_cluster(one)
+            host for host, line in zip(line_hosts, lines, strict=True) if host and _of_cluster(line)
         }
-    others = set().union(*hosts).difference(*members.values()) if any(members.values()) else set()
-    if others:
-        said = " ".join(line.record.line for lines in every for line in lines if _of_cluster(line))
-        others -= set(said.split())
-    found: dict[str, dict[str, list[Line]]] = defaultdict(lambda: defaultdict(list))
-    known: dict[str, Zones] = {}
-    for log, lines, own in zip(logs, every, hosts, strict=True):
-        nodes = _nodes(log, dict.fromkeys(own), members[log.place], others, names.values())
-        for host, line in zip(own, lines, strict=True):
+    outsiders = (
+        set().union(*hosts).difference(*members.values()) if any(members.values()) else set()
+    )
+    if outsiders:
+        cluster_text = " ".join(
+            line.record.line for lines in dated_logs for line in lines if _of_cluster(line)
+        )
+        outsiders -= set(cluster_text.split())
+    node_lines: dict[str, dict[str, list[Line]]] = defaultdict(lambda: defaultdict(list))
+    node_zones: dict[str, Zones] = {}
+    for log, lines, line_hosts in zip(logs, dated_logs, hosts, strict=True):
+        nodes = _nodes(
+            log, dict.fromkeys(line_hosts), members[log.place], outsiders, names.values()
+        )
+        for host, line in zip(line_hosts, lines, strict=True):
             if node := nodes[host]:
-                found[node][log.scan.origin].append(line)
-                known[node] = known.get(node) or log.zones
-    made = [_node(node, found[node], known[node], names) for node in sorted(found)[:NODES_MAX]]
-    gaps = [f"only {NODES_MAX} of {len(found)} hosts were read"] if len(found) > NODES_MAX else []
-    return Logs([log for log, _ in made], gaps, {log.node: some for log, some in made if some})
+                node_lines[node][log.scan.origin].append(line)
+                node_zones[node] = node_zones.get(node) or log.zones
+    results = [
+        _node(node, node_lines[node], node_zones[node], names)
+        for node in sorted(node_lines)[:NODES_MAX]
+    ]
+    gaps = (
+        [f"only {NODES_MAX} of {len(node_lines)} hosts were read"]
+        if len(node_lines) > NODES_MAX
+        else []
+    )
+    return Logs(
+        [log for log, _ in results],
+        gaps,
+        {log.node: skipped for log, skipped in results if skipped},
+    )
 
 
 def _short(name: str) -> str:
@@ -110,78 +130,89 @@ def _of_cluster(line: Line) -> bool:
 
 
 def _hosts(lines: Sequence[Line]) -> list[str]:
-    """A line without a host has that of the line before."""
-    found = [_short(known_host(line.record.host))[:64] for line in lines]
-    host = next((one for one in found if one not in ("", "-")), "")
-    for at, one in enumerate(found):
-        found[at] = host = host if one in ("", "-") else one
-    return found
+    """Returns the host of each line. A line without a host gets the host of the previous line."""
+    hosts = [_short(known_host(line.record.host))[:64] for line in lines]
+    host = next((name for name in hosts if name not in ("", "-")), "")
+    for index, name in enumerate(hosts):
+        hosts[index] = host = host if name in ("", "-") else name
+    return hosts
 
 
 def _nodes(
     log: Log,
     hosts: Iterable[str],
-    here: Collection[str],
-    others: Container[str],
+    members: Collection[str],
+    outsiders: Container[str],
     listed: Iterable[str],
 ) -> dict[str, str]:
-    """The node of each host in a log. `here`: the cluster's hosts in the logs of the same place.
-    `others`: hosts outside the cluster, as in a central syslog. `listed`: the names in corosync.conf."""
-    spelled = {_short(name).lower(): name for name in listed}
-    place = spelled.get(_short(log.place).lower())
-    found = {}
+    """Returns the node name for each host in a log, or an empty name for a host to leave out.
+
+    `members` are the cluster's hosts in the logs of the same folder or running node. `outsiders` are hosts
+    outside the cluster, as in a central syslog. `listed` are the names in corosync.conf."""
+    spellings = {_short(name).lower(): name for name in listed}
+    place = spellings.get(_short(log.place).lower())
+    nodes = {}
     for host in hosts:
-        own = host or (next(iter(here)) if len(here) == 1 else "")
-        name = spelled.get(own.lower())
+        hostname = host or (next(iter(members)) if len(members) == 1 else "")
+        name = spellings.get(hostname.lower())
         # The name of a node need not be that of its host.
-        if not own or ((log.live or (place and not name)) and list(here) in ([], [own])):
+        if not hostname or (
+            (log.live or (place and not name)) and list(members) in ([], [hostname])
+        ):
             name = place or log.place
-        found[host] = name or ("" if own in others and own != _short(log.place) else own)
-    return found
+        nodes[host] = name or (
+            "" if hostname in outsiders and hostname != _short(log.place) else hostname
+        )
+    return nodes
 
 
 def _node(
-    node: str, logs: Mapping[str, Sequence[Line]], known: Zones, names: Mapping[str, str]
+    node: str, logs: Mapping[str, Sequence[Line]], node_zones: Zones, names: Mapping[str, str]
 ) -> tuple[NodeLog, list[Covered]]:
-    known = zones([line for lines in logs.values() for line in lines], known)
-    zone = known[-1][1] if known else None
-    found: list[Event] = []
+    """Returns the log of one node, and the time ranges that were skipped in it."""
+    node_zones = zones([line for lines in logs.values() for line in lines], node_zones)
+    zone = node_zones[-1][1] if node_zones else None
+    node_events: list[Event] = []
     covered: list[Covered] = []
     skipped: list[Covered] = []
     for origin, lines in logs.items():
-        timed = [(line.what, line.record._replace(time=in_utc(line, known))) for line in lines]
-        records = (one for what, one in timed if what == FOUND)
+        records_by_kind = [
+            (line.what, line.record._replace(time=in_utc(line, node_zones))) for line in lines
+        ]
+        records = (record for kind, record in records_by_kind if kind == FOUND)
         if origin == JOURNAL:
             records = (record._replace(number=0) for record in records)
-        found += events(origin, records, zone or 0, history=True)
-        marks = [(what, one.time) for what, one in timed if what != FOUND]
+        node_events += events(origin, records, zone or 0, history=True)
+        marks = [(kind, record.time) for kind, record in records_by_kind if kind != FOUND]
         covered += _stretches(origin, marks)
         skipped += _skipped(origin, marks)
-    found.sort(key=lambda one: one.time)
-    return NodeLog(node, tuple(found), tuple(covered), zone, names), skipped
+    node_events.sort(key=lambda event: event.time)
+    return NodeLog(node, tuple(node_events), tuple(covered), zone, names), skipped
 
 
 def _stretches(origin: str, marks: Iterable[tuple[str, float]]) -> list[Covered]:
-    found: list[Covered] = []
-    for what, time in marks:
-        if found and (what == LAST or (what == FIRST and abs(time - found[-1].last) <= SILENCE)):
-            found[-1] = Covered(origin, min(found[-1].first, time), max(found[-1].last, time))
-        elif what == FIRST:
-            found.append(Covered(origin, time, time))
-    return found
+    """Returns the time ranges in which a log has lines without a long silence."""
+    ranges: list[Covered] = []
+    for kind, time in marks:
+        if ranges and (kind == LAST or (kind == FIRST and abs(time - ranges[-1].last) <= SILENCE)):
+            ranges[-1] = Covered(origin, min(ranges[-1].first, time), max(ranges[-1].last, time))
+        elif kind == FIRST:
+            ranges.append(Covered(origin, time, time))
+    return ranges
 
 
 def _skipped(origin: str, marks: Sequence[tuple[str, float]]) -> Iterator[Covered]:
-    for dropped, some in groupby(marks, lambda one: one[0] == SKIPPED):
+    """Yields the time ranges that the scanner dropped."""
+    for dropped, group in groupby(marks, lambda mark: mark[0] == SKIPPED):
         if dropped:
-            times = [time for _, time in some]
+            times = [time for _, time in group]
             yield Covered(origin, min(times), max(times))
 
 
-# Gives the lines of logs the years and zones that they leave out.
+# Years and time zones for the lines that do not state them.
 
 Zones = Sequence[tuple[float, int]]
-"""Zones in seconds east of UTC, each with a time that a clock showed in it; in order of time."""
+"""UTC offsets over time, sorted: pairs of a local time and the offset then, in seconds east of UTC."""
 _KEPT = re.compile(r"(\d{1,12})(.)(.*)")
 _DISORDER = 45 * DAY
 """How much later than the next line a line may be, and still be from the same year."""
@@ -189,18 +220,20 @@ _YEAR = re.compile(r"\b2\d{3}\b")
 
 
 class Line(NamedTuple):
+    """A line that the scanner has kept."""
+
     what: str
-    """See `scan.FOUND`."""
+    """The kind of line: `FOUND`, `FIRST`, `LAST` or `SKIPPED`, as `facts.logs.scan` defines them."""
     stamp: Stamp
     record: Record
-    """Its time is what the clock showed, as if that were UTC."""
+    """The parsed line. Its time is the local time, read as if it were UTC."""
 
 
 def dated(scans: Sequence[Scan], now: float) -> list[list[Line]]:
-    """The lines of each log, with their years."""
+    """Returns the lines of each log, with the missing years added."""
     logs = [list(_lines(scan)) for scan in scans]
-    stated = sorted(filter(None, map(_stated, logs)))
-    anchor = stated[len(stated) // 2] if stated else 0
+    stated_times = sorted(filter(None, map(_stated, logs)))
+    anchor = stated_times[len(stated_times) // 2] if stated_times else 0
     return [
         _with_years(lines, _latest(lines, scan.written, anchor, now))
         for scan, lines in zip(scans, logs, strict=True)
@@ -208,44 +241,54 @@ def dated(scans: Sequence[Scan], now: float) -> list[list[Line]]:
 
 
 def zones(lines: Sequence[Line], known: Zones) -> Zones:
-    """Those of the lines of one node that state none. A message that is in two logs says it best,
-    as the journal can be printed in any zone. `known`: what the node itself says."""
-    stating = [line for line in lines if line.stamp.zone is not None]
-    if len(stating) == len(lines) and known:
+    """Returns the time zones for those lines of one node that state none.
+
+    A message that appears in two logs is the best evidence, because the journal can be printed in any zone.
+    `known` are the zones that the node itself reports."""
+    with_zone = [line for line in lines if line.stamp.zone is not None]
+    if len(with_zone) == len(lines) and known:
         return known
-    messages = [one for one in stating if one.what == FOUND]
+    messages = [line for line in with_zone if line.what == FOUND]
     counts = Counter(map(_key, messages))
     times = {_key(message): message.record.time - (message.stamp.zone or 0) for message in messages}
-    found = []
-    for one in lines if messages else ():
-        if one.stamp.zone is None and one.what == FOUND and counts[key := _key(one)] == 1:
-            zone = round((one.record.time - times[key]) / QUARTER) * QUARTER
-            found += [(one.record.time, zone)] if abs(zone) <= 14 * 3600 else []
+    inferred = []
+    for line in lines if messages else ():
+        if line.stamp.zone is None and line.what == FOUND and counts[key := _key(line)] == 1:
+            zone = round((line.record.time - times[key]) / QUARTER) * QUARTER
+            inferred += [(line.record.time, zone)] if abs(zone) <= 14 * 3600 else []
     # A periodic message that only one log has kept can match another of its kind.
-    often = Counter(zone for _, zone in found)
-    found = [one for one in found if often[one[1]] > 2 or often[one[1]] * 2 >= len(found)]
+    frequency = Counter(zone for _, zone in inferred)
+    inferred = [
+        pair
+        for pair in inferred
+        if frequency[pair[1]] > 2 or frequency[pair[1]] * 2 >= len(inferred)
+    ]
     # Seconds since the epoch say nothing about the node's zone.
-    stated = ((one.record.time, one.stamp.zone or 0) for one in stating if one.stamp.year > 1970)
-    return sorted(found) or known or sorted(stated)
+    stated = (
+        (line.record.time, line.stamp.zone or 0) for line in with_zone if line.stamp.year > 1970
+    )
+    return sorted(inferred) or known or sorted(stated)
 
 
 def in_utc(line: Line, known: Zones) -> float:
-    """By the zone that is nearest in time, as summer time may begin or end in a log."""
+    """Returns the time of a line in UTC. Uses the nearest zone in time, as summer time may begin or end in
+    a log."""
     wall, zone = line.record.time, line.stamp.zone
     if zone is None and known:
-        at = bisect_left(known, (wall,))
-        zone = min(known[max(0, at - 1) : at + 1], key=lambda one: abs(one[0] - wall))[1]
+        index = bisect_left(known, (wall,))
+        zone = min(known[max(0, index - 1) : index + 1], key=lambda pair: abs(pair[0] - wall))[1]
     return wall - (zone or 0)
 
 
 def _lines(scan: Scan) -> Iterator[Line]:
-    for number, what, text in _KEPT.findall(scan.text.decode("utf-8", "replace")):
+    for number, kind, text in _KEPT.findall(scan.text.decode("utf-8", "replace")):
         if timed := stamp(text):
-            yield Line(what, timed, record(text[:LINE_MAX], 0, int(number)))
+            yield Line(kind, timed, record(text[:LINE_MAX], 0, int(number)))
 
 
 def _stated(lines: Sequence[Line]) -> float:
-    """A late time in a log, if a stamp or a date inside a message has its year."""
+    """Returns a time near the end of a log, if a timestamp or a date in a message has a year; otherwise
+    0."""
     if full := next((line for line in reversed(lines) if line.stamp.year), None):
         return full.stamp.wall(0)
     for line in reversed(lines):
@@ -257,8 +300,10 @@ def _stated(lines: Sequence[Line]) -> float:
 
 
 def _latest(lines: Sequence[Line], written: float, anchor: float, now: float) -> float:
-    """What the last line cannot be later than. Copying a file changes its time, so the other logs
-    come first, unless this one was rotated before them."""
+    """Returns an upper bound for the time of a log's last line.
+
+    Copying a file changes its modification time `written`. So `anchor`, a time from the other logs, takes
+    precedence, unless this log was rotated before that time."""
     if not anchor:
         return (written or now) + DAY
     rotated = lines and written < anchor and written - lines[-1].stamp.wall(written + DAY) < DAY
@@ -266,29 +311,31 @@ def _latest(lines: Sequence[Line], written: float, anchor: float, now: float) ->
 
 
 def _with_years(lines: Sequence[Line], latest: float) -> list[Line]:
-    """From the end, so that each New Year inside the log is noticed."""
-    found = []
+    """Returns the lines with their years. Works backwards, so that it notices each New Year inside the
+    log."""
+    dated_lines = []
     for line in reversed(lines):
         if wall := line.stamp.wall(latest):
-            found.append(Line(line.what, line.stamp, line.record._replace(time=wall)))
+            dated_lines.append(Line(line.what, line.stamp, line.record._replace(time=wall)))
             latest = latest if line.stamp.year else wall + _DISORDER
-    return found[::-1]
+    return dated_lines[::-1]
 
 
 def _key(line: Line) -> tuple[int, str]:
-    """The same for a message in all logs, whatever their zones."""
+    """Returns a key that is equal for the same message in all logs, whatever their time zones."""
     return int(line.record.time) % QUARTER, line.record.line.partition(" | ")[0].rstrip()[-24:]
 
 
-# The period that somebody asks for, with --since and --until.
+# The period that the user selects with --since and --until.
 
 FORMS = (
     "'2026-12-25', '2026-12-25 03:10', 'Dec 25 03:10', '03:10', 'yesterday', '2h' or '3 days ago'"
 )
 LIVE = 7 * DAY
-"""How far back live nodes are read without --since."""
+"""How far back the logs of running nodes are read without --since."""
 MARGIN = DAY
-"""How much more is read: for the cause of the first incident, the end of the last, and any zone."""
+"""The extra time that is read: for the cause of the first incident, the end of the last one, and any time
+zone."""
 _UNITS = {"second sec s": 1, "minute min m": 60, "hour hr h": 3600, "day d": DAY}
 _UNITS |= {"week w": 7 * DAY, "month": 31 * DAY, "year y": 366 * DAY}
 _SECONDS = {name: seconds for names, seconds in _UNITS.items() for name in names.split()}
@@ -301,23 +348,25 @@ _WALL = re.compile(
 
 
 def moment(text: str, now: float, zone: int, last: float, *, end: bool = False) -> float:
-    """Seconds since the epoch. `zone`: that of the logs. `last`: their end, from which a missing
-    year or day is taken. `end`: a day without a time includes that day. Raises ValueError."""
+    """Parses a time into seconds since the epoch. Raises ValueError.
+
+    `zone` is the UTC offset of the logs. `last` is the time at which they end, which supplies a missing
+    year or day. With `end`, a day without a time means the end of that day."""
     text = " ".join(text.lower().split())
     if text == "now":
         return now
     if re.fullmatch(r"@\d{1,10}", text):
         return float(text[1:])
-    if found := re.fullmatch(rf"-?((?:{_AMOUNT}){{1,4}})(?:ago)?", text.removesuffix(" ago")):
-        amounts = re.findall(_AMOUNT, found[1])
+    if match := re.fullmatch(rf"-?((?:{_AMOUNT}){{1,4}})(?:ago)?", text.removesuffix(" ago")):
+        amounts = re.findall(_AMOUNT, match[1])
         if all(unit in _SECONDS for _, unit in amounts):
             return max(1.0, now - sum(float(number) * _SECONDS[unit] for number, unit in amounts))
-    found = _WALL.fullmatch(text)
-    if not found or not (found["day"] or found["clock"]):
+    match = _WALL.fullmatch(text)
+    if not match or not (match["day"] or match["clock"]):
         raise ValueError(text)
-    clock = f"{(found['clock'] or '00:00').zfill(5)}{found['second'] or ':00'}"
-    written = (found["zone"] or "").replace("utc", "z").upper()
-    day, latest = found["day"], last + zone + 30 * DAY
+    clock = f"{(match['clock'] or '00:00').zfill(5)}{match['second'] or ':00'}"
+    written = (match["zone"] or "").replace("utc", "z").upper()
+    day, latest = match["day"], last + zone + 30 * DAY
     if day in (None, "today", "yesterday"):
         near = (now if day else last) + zone - DAY * (day == "yesterday")
         day = f"{datetime.fromtimestamp(near, timezone.utc):%Y-%m-%d}"
@@ -325,21 +374,21 @@ def moment(text: str, now: float, zone: int, last: float, *, end: bool = False) 
     if not timed or not timed.wall(latest) or max(clock[3], clock[6]) > "5":
         raise ValueError(text)
     when = timed.wall(latest) - (zone if timed.zone is None else timed.zone)
-    if not found["day"] and not end and when > last:
+    if not match["day"] and not end and when > last:
         return when - DAY
-    return when + DAY * (end and not found["clock"])
+    return when + DAY * (end and not match["clock"])
 
 
 class Period(NamedTuple):
-    """As it was typed: what it means depends on the zone of the logs."""
+    """A period as the user typed it. Its meaning depends on the time zone of the logs."""
 
     since: str = ""
     until: str = ""
     length: float = 0
-    """Without `since`; 0 for no limit."""
+    """The length in seconds if `since` is empty; 0 for no limit."""
 
     def limits(self, now: float, zone: int, last: float) -> tuple[float, float]:
-        """0 for an open end."""
+        """Returns the start and the end in seconds since the epoch, with 0 for an open end."""
         until = moment(self.until, now, zone, last, end=True) if self.until else 0
         if self.since and _is_clock(self.until):
             # Two times of day belong to the same night.
@@ -351,7 +400,10 @@ class Period(NamedTuple):
         return moment(self.since, now, zone, until or last), until
 
     def to_read(self, now: float, *, live: bool) -> tuple[float, float]:
-        """With a margin. In files, a time that is counted from their end cannot be known yet."""
+        """Returns the limits for reading logs, with a margin.
+
+        Files are read completely if a limit depends on the time at which they end, which is not known
+        yet."""
         since, until = self.limits(now, 0, now)
         if not live and (since, until) != self.limits(now, 0, now - 400 * DAY):
             return 0, 0

@@ -1,8 +1,7 @@
-"""The text of crm_mon, which `pcs status` and `crm status` also print: Pacemaker 1.1 to 3.0.
+"""Parses the text of crm_mon, which `pcs status` and `crm status` also print, for Pacemaker 1.1 to 3.0.
 
-* `entries` joins wrapped lines, and `cluster` reads them with the help of `nodes`, `resources` and
-  `failures`. Headings and indentation are often lost, so most lines are known by their own words.
-"""
+`status_entries` joins wrapped lines, and `parse_status` reads the result. Pasted text often loses headings
+and indentation, so most lines are recognised by their own words."""
 
 from __future__ import annotations
 
@@ -28,49 +27,48 @@ from hadoctor.facts.node.cluster import (
 from hadoctor.facts.node.running import number
 from hadoctor.model.pacemaker.values import score
 
-# The state of a cluster, as far as the text of its status shows it.
-
 _CLUSTER_TIME = r"(\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})"
 
 
 def cluster(entries: list[Entry]) -> ClusterState:
-    known: list[NodeState] = []
+    """Returns the state of a cluster, as far as the text of its status shows it."""
+    node_states: list[NodeState] = []
     resources, failures, counts, attributes, bans = Resources(), [], [], [], []
-    whole = "\n".join(entry.text for entry in entries)
-    updated = re.search(f"Last updated: {_CLUSTER_TIME}", whole)
+    status_text = "\n".join(entry.text for entry in entries)
+    updated = re.search(f"Last updated: {_CLUSTER_TIME}", status_text)
     section = node = ""
     for text, indent in entries:
         if re.match(HEADING, text):
             section, node = text.lower(), ""
         elif listed := nodes(text, remote="remote" in section):
             node = listed[0].name if text.startswith("Node") else ""
-            known += () if "corosync" in section else listed
+            node_states += () if "corosync" in section else listed
         elif resources.take(text, indent, node):
             continue
         elif failed := failure(text):
             failures.append(failed)
-        elif found := re.match(r"Node:? ([\w.-]+)", text):
-            node = found[1]
-        elif node and (found := re.match(rf"{COUNT} fail-count=(\w+)", text)):
+        elif match := re.match(r"Node:? ([\w.-]+)", text):
+            node = match[1]
+        elif node and (match := re.match(rf"{COUNT} fail-count=(\w+)", text)):
             last = re.search(_CLUSTER_TIME, text)
             age = between(last[1], updated[1]) if last and updated else None
             counts.append(
-                FailCount(found[1], node, score(found[3]) or 0, score(found[2]) or 0, age)
+                FailCount(match[1], node, score(match[3]) or 0, score(match[2]) or 0, age)
             )
-        elif node and (found := re.match(r"(\S+) : (\S*)", text)):
-            attributes.append(Attribute(node, found[1], found[2]))
-        elif found := re.match(r"(\S+) prevents (\S+) from running on (\S+)", text):
-            bans.append(Ban(*found.groups()))
-    dc = re.search(r"(?m)^Current DC: (\S+)(.*)", whole)
-    shown = {"dc": dc, "nodes": known, "resources": (instances := tuple(resources.all()))}
+        elif node and (match := re.match(r"(\S+) : (\S*)", text)):
+            attributes.append(Attribute(node, match[1], match[2]))
+        elif match := re.match(r"(\S+) prevents (\S+) from running on (\S+)", text):
+            bans.append(Ban(*match.groups()))
+    dc = re.search(r"(?m)^Current DC: (\S+)(.*)", status_text)
+    shown = {"dc": dc, "nodes": node_states, "resources": (instances := tuple(resources.all()))}
     state = ClusterState(
         dc[1] if dc and dc[1] != "NONE" else "",
         quorate=not (dc and ("WITHOUT" in dc[2] or dc[1] == "NONE")),
         mixed=bool(dc and "MIXED-VERSION" in dc[2]),
-        maintenance=_in_maintenance(whole),
-        stopped="will keep all resources stopped" in whole,
+        maintenance=_in_maintenance(status_text),
+        stopped="will keep all resources stopped" in status_text,
         no_quorum_policy="",
-        nodes=tuple(dict.fromkeys(known)),
+        nodes=tuple(dict.fromkeys(node_states)),
         resources=instances,
         failures=tuple(dict.fromkeys(failures)),
         fail_counts=tuple(count for count in counts if count.failures),
@@ -78,22 +76,24 @@ def cluster(entries: list[Entry]) -> ClusterState:
         pending=tuple(plain(instance.id) for instance in instances if instance.changing),
         unfit=tuple(resources.unfit),
         attributes=telling(attributes),
-        lacks_fence_device=bool(re.search(NO_FENCING, whole)),
-        inactive=_inactive(whole),
-        unshown=("configuration", *(name for name, there in shown.items() if not there)),
+        lacks_fence_device=bool(re.search(NO_FENCING, status_text)),
+        inactive=_inactive(status_text),
+        unshown=("configuration", *(name for name, value in shown.items() if not value)),
     )
     return state.completed()
 
 
 def _inactive(text: str) -> int:
-    found = re.search(
+    """Returns the number of enabled resources if the status says "No active resources", otherwise 0."""
+    match = re.search(
         r"\b(\d{1,6}) resources?(?: instances?)? configured(?: \((\d{1,6}) DISABLED)?", text
     )
-    return int(found[1]) - int(found[2] or 0) if found and "No active resources" in text else 0
+    return int(match[1]) - int(match[2] or 0) if match and "No active resources" in text else 0
 
 
 def _in_maintenance(text: str) -> bool:
-    """The line after it tells maintenance-mode from stop-all-resources."""
+    """Returns whether maintenance-mode is on. stop-all-resources prints the same banner, but another line
+    after it."""
     return "Resource management is DISABLED" in text and "will keep all" not in text
 
 
@@ -129,27 +129,28 @@ _FAILURES_TIME = r"\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4}"
 
 
 def failure(entry: str) -> Failure | None:
-    found = next(filter(None, (re.match(wording, entry) for wording in _WORDINGS)), None)
-    if found is None:
+    """Returns the failed action that an entry describes, or None."""
+    match = next(filter(None, (re.match(wording, entry) for wording in _WORDINGS)), None)
+    if match is None:
         return None
-    said, rest = found.groupdict(""), entry[found.end() :]
-    when = re.search(_FAILURES_TIME, rest)
-    meaning, status = said.get("meaning", ""), said.get("status", "")
-    if "ms" in said:
-        code, interval = number(said["code"]), int(said["ms"])
-        status = _value(rest, r"status='?([A-Za-z ]+)")
-        reason = _value(rest, r"exit-?reason='(.*)").partition("', last-rc-change")[0]
+    fields, remainder = match.groupdict(""), entry[match.end() :]
+    when = re.search(_FAILURES_TIME, remainder)
+    meaning, status = fields.get("meaning", ""), fields.get("status", "")
+    if "ms" in fields:
+        code, interval = number(fields["code"]), int(fields["ms"])
+        status = _value(remainder, r"status='?([A-Za-z ]+)")
+        reason = _value(remainder, r"exit-?reason='(.*)").partition("', last-rc-change")[0]
         reason = reason.removesuffix(",").removesuffix("'")
-        meaning = meaning or rest.partition("): ")[2] or RESULTS.get(code, "")
+        meaning = meaning or remainder.partition("): ")[2] or RESULTS.get(code, "")
     else:
         code = _CODES.get((meaning or status).lower(), 1)
-        parts = re.findall(r"(\d{1,9}(?:\.\d+)?)(ms|[dhms])", said["every"][:40])
+        parts = re.findall(r"(\d{1,9}(?:\.\d+)?)(ms|[dhms])", fields["every"][:40])
         interval = round(sum(float(amount) * _MS[unit] for amount, unit in parts))
-        reason = _reason(re.split(f" at {_FAILURES_TIME}", rest)[0], enclosed=bool(status))
+        reason = _reason(re.split(f" at {_FAILURES_TIME}", remainder)[0], enclosed=bool(status))
     return Failure(
-        said["id"],
-        said["task"].replace("probe", "monitor"),
-        said["node"],
+        fields["id"],
+        fields["task"].replace("probe", "monitor"),
+        fields["node"],
         code,
         meaning,
         "" if reason == "none" else reason,
@@ -161,12 +162,14 @@ def failure(entry: str) -> Failure | None:
 
 
 def _value(text: str, pattern: str) -> str:
-    found = re.search(pattern, text)
-    return found[1] if found else ""
+    """Returns the first group that the pattern captures, or an empty string."""
+    match = re.search(pattern, text)
+    return match[1] if match else ""
 
 
 def _reason(text: str, *, enclosed: bool) -> str:
-    """Pacemaker 2.1.2 writes `because '…'`; later releases use parentheses."""
+    """Returns the exit reason of an action. Pacemaker 2.1.2 writes `because '…'`; later releases use
+    parentheses."""
     if because := _value(text, r"^\)? because '(.*)"):
         return because.removesuffix("'")
     return _value(text, "^: (.*)" if enclosed else r"^ \((.*)").removesuffix(")")
@@ -185,12 +188,13 @@ ONE = (
 
 
 def nodes(entry: str, *, remote: bool) -> list[NodeState]:
-    """`remote`: whether it is below pcs's heading for remote nodes."""
-    found = re.match(LIST, entry) or re.match(ONE, entry)
-    if found is None:
+    """Returns the nodes that an entry lists. `remote` means that it is below pcs's heading for remote
+    nodes."""
+    match = re.match(LIST, entry) or re.match(ONE, entry)
+    if match is None:
         return []
-    said = found.groupdict("")
-    state = said["state"].lower()
+    fields = match.groupdict("")
+    state = fields["state"].lower()
     health = re.search(r"health is (\w+)", state)
     node = NodeState(
         "",
@@ -199,17 +203,17 @@ def nodes(entry: str, *, remote: bool) -> list[NodeState]:
         maintenance="maintenance" in state,
         pending="pending" in state,
         unclean="unclean" in state,
-        type="remote" if remote or said["kind"] else "member",
-        id=said.get("id", ""),
+        type="remote" if remote or fields["kind"] else "member",
+        id=fields.get("id", ""),
         on_fail="on-fail" in state,
         health=health[1] if health else "",
         leaving="shutting down" in state,
     )
-    return [node._replace(name=name) for name in names(said["names"])]
+    return [node._replace(name=name) for name in names(fields["names"])]
 
 
 def names(text: str) -> list[str]:
-    """Those in `[ a b (2) guest@host ]`."""
+    """Returns the node names in a list such as `[ a b (2) guest@host ]`."""
     words = text.partition("]")[0].replace("[", " ").split()
     return [word.partition("@")[0] for word in words if word[0].isalnum()]
 
@@ -228,8 +232,8 @@ COPIES = r"(Started|Stopped|Masters|Slaves|Promoted|Unpromoted)(?: \(([a-z ]+)\)
 SOMEWHERE = "?"
 """Used as the node of a resource that is only shown as started."""
 _ROLES = {
-    **{one: one for one in ("Started", "Stopped", "Promoted", "Unpromoted")},
-    **{one: one for one in ("Starting", "Stopping", "Promoting", "Demoting", "Migrating")},
+    **{role: role for role in ("Started", "Stopped", "Promoted", "Unpromoted")},
+    **{role: role for role in ("Starting", "Stopping", "Promoting", "Demoting", "Migrating")},
     **dict.fromkeys(("Master", "Masters"), "Promoted"),
     **dict.fromkeys(("Slave", "Slaves"), "Unpromoted"),
 }
@@ -239,6 +243,8 @@ _MEMBERS_MAX = 50
 
 
 class _Container(NamedTuple):
+    """A group, clone or bundle whose members may follow."""
+
     id: str
     kind: str
     child: str
@@ -247,7 +253,7 @@ class _Container(NamedTuple):
 
 
 class Resources:
-    """Takes the entries one by one."""
+    """Collects the resources from the entries of a status, one entry at a time."""
 
     def __init__(self) -> None:
         self.unfit: list[Failure] = []
@@ -256,38 +262,45 @@ class Resources:
         self._empty = False
 
     def take(self, entry: str, indent: int, node: str) -> bool:
-        """Returns whether the entry is about resources. `node`: the one below which it is listed."""
-        if found := re.match(CONTAINER, entry):
-            self._enter(found, indent)
-        elif found := re.match(COPIES, entry):
-            self._copies(_ROLES[found[1]], found[2] or "", names(found[3]))
-        elif found := re.match(PRIMITIVE, entry):
-            self._primitive(found, indent, node)
-        return found is not None
+        """Reads an entry, and returns whether it is about resources. `node` is the node under which it is
+        listed."""
+        if match := re.match(CONTAINER, entry):
+            self._enter(match, indent)
+        elif match := re.match(COPIES, entry):
+            self._copies(_ROLES[match[1]], match[2] or "", names(match[3]))
+        elif match := re.match(PRIMITIVE, entry):
+            self._primitive(match, indent, node)
+        return match is not None
 
     def all(self) -> Iterator[ResourceState]:
-        """A cloned group is listed by its own name where all is well, and by its members elsewhere."""
+        """Yields all resource instances.
+
+        crm_mon lists the healthy instances of a cloned group by the group's name, and the others by their
+        members. The former are expanded to their members too."""
         members: dict[str, dict[str, ResourceState]] = {}
-        for one in self._found:
-            if len(one.parents) > 1:
-                members.setdefault(plain(one.parents[-1]), {})[plain(one.id)] = one
-        for one in self._found:
-            inside = [*members.get(one.id, {}).values()][:_MEMBERS_MAX]
+        for instance in self._found:
+            if len(instance.parents) > 1:
+                members.setdefault(plain(instance.parents[-1]), {})[plain(instance.id)] = instance
+        for instance in self._found:
+            inside = [*members.get(instance.id, {}).values()][:_MEMBERS_MAX]
             yield from (
-                one._replace(id=m.id, agent=m.agent, around=m.around, parents=m.parents)
-                for m in inside or [one]
+                instance._replace(
+                    id=member.id, agent=member.agent, around=member.around, parents=member.parents
+                )
+                for member in inside or [instance]
             )
 
-    def _enter(self, found: re.Match[str], indent: int) -> None:
-        words = found["kind"]
+    def _enter(self, match: re.Match[str], indent: int) -> None:
+        words = match["kind"]
         kind = "group" if "Group" in words else "clone" if words.endswith("Set") else "bundle"
-        cloned = kind == "group" and plain(found["id"]) != found["id"]
+        cloned = kind == "group" and plain(match["id"]) != match["id"]
         self._open = self._open[: _DEPTH_MAX - 1] if cloned else []
-        flags = _flags(found.string[found.end() :])
-        self._open.append(_Container(found["id"], kind, found["child"] or "", flags, indent))
+        flags = _flags(match.string[match.end() :])
+        self._open.append(_Container(match["id"], kind, match["child"] or "", flags, indent))
         self._empty = True
 
     def _copies(self, role: str, flag: str, nodes: list[str]) -> None:
+        """Adds the instances of the current clone from a line such as `Started: [ a b ]`."""
         self._open, self._empty = self._open[:1], False
         if not self._open or self._open[0].kind != "clone":
             return
@@ -298,66 +311,69 @@ class Resources:
             if flag in _UNFIT:
                 self.unfit.append(Failure(name, "probe", node, _UNFIT[flag], flag))
 
-    def _primitive(self, found: re.Match[str], indent: int, node: str) -> None:
-        name, rest = found["id"], found.string[found.end() :]
+    def _primitive(self, match: re.Match[str], indent: int, node: str) -> None:
+        name, remainder = match["id"], match.string[match.end() :]
         while self._open and not self._empty and not _within(self._open[-1], name, indent):
             self._open.pop()
         self._empty = False
-        words = names(re.sub(r"\([^()]*\)|[][]", " ", rest))
+        words = names(re.sub(r"\([^()]*\)|[][]", " ", remainder))
         marks = {word for word in words if word in ("FAILED", "ORPHANED", "REMOVED")}
         role = next((_ROLES[word] for word in words if word in _ROLES), "")
         if not role and "FAILED" not in marks:
             return  # The end of the line is cut off.
         nodes = [word for word in words if word not in _ROLES and word not in marks]
-        nodes = nodes if "[" in rest else nodes[:1]
+        nodes = nodes if "[" in remainder else nodes[:1]
         nodes = [] if role == "Stopped" else nodes or [node or SOMEWHERE]
         if self._open and re.fullmatch(r"\d+", name.removeprefix(f"{self._open[0].id}-")):
-            replica = self._open[0].kind == "bundle" and "pacemaker:remote" not in found["agent"]
+            replica = self._open[0].kind == "bundle" and "pacemaker:remote" not in match["agent"]
             name = self._open[0].id if replica else name
-        flags = _flags(rest) | marks
-        agent = found["agent"].replace("::", ":").replace(" ", "")
+        flags = _flags(remainder) | marks
+        agent = match["agent"].replace("::", ":").replace(" ", "")
         self._add(name, agent, role or "Started", tuple(nodes), flags)
         self.unfit += (
             Failure(name, "probe", "a node", _UNFIT[flag], flag) for flag in flags if flag in _UNFIT
         )
 
     def _add(
-        self, name: str, agent: str, role: str, nodes: tuple[str, ...], own: frozenset[str]
+        self, name: str, agent: str, role: str, nodes: tuple[str, ...], flags: frozenset[str]
     ) -> None:
-        outer = frozenset(flag for one in self._open for flag in one.flags)
-        target = next((one.partition(":")[2] for one in own if one.startswith("target-role:")), "")
+        outer_flags = frozenset(flag for container in self._open for flag in container.flags)
+        target = next(
+            (flag.partition(":")[2] for flag in flags if flag.startswith("target-role:")), ""
+        )
         self._found.append(
             ResourceState(
                 name,
                 agent,
                 role,
                 nodes,
-                "Stopped" if "disabled" in own else target,
-                orphaned=bool(own & {"ORPHANED", "REMOVED"}),
-                blocked="blocked" in own,
-                managed=not (own | outer) & {"unmanaged", "maintenance", "blocked"},
-                failed="FAILED" in own,
-                ignored="failure ignored" in own,
+                "Stopped" if "disabled" in flags else target,
+                orphaned=bool(flags & {"ORPHANED", "REMOVED"}),
+                blocked="blocked" in flags,
+                managed=not (flags | outer_flags) & {"unmanaged", "maintenance", "blocked"},
+                failed="FAILED" in flags,
+                ignored="failure ignored" in flags,
                 around=self._open[-1].kind if self._open else "",
-                parents=tuple(one.id for one in self._open),
-                disabled="disabled" in outer,
+                parents=tuple(container.id for container in self._open),
+                disabled="disabled" in outer_flags,
             )
         )
 
 
 def _within(container: _Container, name: str, indent: int) -> bool:
-    """Where the indentation is lost, only names tell."""
+    """Returns whether a resource belongs to a container. If the indentation is lost, only the names show
+    it."""
     replica = container.kind == "bundle" and name.startswith(f"{container.id}-")
     return indent > container.indent or plain(name) == container.child or replica
 
 
 def _flags(text: str) -> frozenset[str]:
     return frozenset(
-        flag.strip() for some in re.findall(r"\(([^()]*)\)", text) for flag in some.split(",")
+        flag.strip() for group in re.findall(r"\(([^()]*)\)", text) for flag in group.split(",")
     )
 
 
-# The lines of a status, each whole again and without its bullet.
+# Entries: the lines of a status, with wrapped lines joined and bullets removed.
 
 BULLET = r"[\s_]{0,40}(?:[*+•-]\s{1,8}|\*{1,2}(?=\w))?"
 HEADING = (
@@ -400,6 +416,7 @@ _WRAPPED = (
 
 
 def _any(*patterns: str) -> str:
+    """Returns a pattern that matches any of the patterns, without their named groups."""
     return "(?:" + re.sub(r"\(\?P<\w+>", "(?:", "|".join(patterns)) + ")"
 
 
@@ -409,12 +426,14 @@ _ENTRY = _any(*_FIRST, *_OTHER)
 
 
 class Entry(NamedTuple):
+    """One logical line of a status."""
+
     text: str
     indent: int
 
 
 def entries(text: str) -> Iterator[Entry]:
-    """A line that begins no entry continues the one before it."""
+    """Yields the entries of a status. A line that does not begin an entry continues the previous one."""
     last = None
     for line in re.sub(rf"\n[ \t]{{0,80}}(?={_AGENT})", " ", text).splitlines():
         line = line[:LINE_MAX].expandtabs()

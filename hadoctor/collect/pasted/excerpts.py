@@ -1,4 +1,4 @@
-"""The configurations among the parts. One that is not whole is judged only by what it shows."""
+"""Extracts the configurations from a pasted text. An incomplete one is judged only by what it shows."""
 
 from __future__ import annotations
 
@@ -37,14 +37,16 @@ _HEADS = {
     SBD: r"(?m)^(SBD_\w+)=",
     HOSTS: r"(?m)^(127\.0\.0\.1)\s",
 }
-"""What a configuration has only once. A part that repeats it is another version."""
+"""Patterns for the lines that a configuration has only once. A part that repeats one is another version."""
 _CUTS = re.compile(r"\||\b(?:head|tail|e?grep)\b|\bshow +\S")
 _ENDS_IN_A_NAME = re.compile(r"\s*(?:property|rsc_defaults|op_defaults) .*\s[\w-]+\s*")
-"""The crm shell prints a value after each name there."""
+"""A statement that was cut off after a name. In these statements, the crm shell prints a value after each
+name."""
 
 
 class Excerpt(NamedTuple):
-    """A configuration, on the lines where the pasted text has it."""
+    """A pasted configuration. Blank lines pad it, so that it keeps its line numbers from the pasted
+    text."""
 
     path: str
     notation: str
@@ -52,64 +54,67 @@ class Excerpt(NamedTuple):
     whole: bool
 
     def read(self, source: Source, targets: Targets) -> Subject | Input:
-        """`source`: the text under the name that findings use."""
+        """Parses the configuration. `source` is its text, under the name that findings use."""
         kind, data = self.notation, source.data
         if why := too_large(kind, data.lstrip(b"\n")):
             return Input(source.name, kind, why)
-        found = configuration(source.name, Recognised(kind, "", data, data), targets, None)
-        if isinstance(found, Input):
-            return found
+        subject = configuration(source.name, Recognised(kind, "", data, data), targets, None)
+        if isinstance(subject, Input):
+            return subject
         if self.whole:
-            return found._replace(allows=never)
+            return subject._replace(allows=never)
         if kind == CONF:
-            return found._replace(allows=never, keeps=holds_in_excerpt, example=source.name)
-        return as_partial(found)._replace(allows=never, keeps=_not_of_syntax)
+            return subject._replace(allows=never, keeps=holds_in_excerpt, example=source.name)
+        return as_partial(subject)._replace(allows=never, keeps=_not_of_syntax)
 
 
 def _not_of_syntax(_code: str, finding: Finding) -> bool:
     return finding.blocks is None
 
 
-def excerpts(every: Sequence[Found]) -> dict[str, Excerpt]:
-    """One for each notation: a whole one if there is any, or else the first."""
+def excerpts(located_parts: Sequence[Found]) -> dict[str, Excerpt]:
+    """Returns one excerpt for each notation: a complete one if there is any, otherwise the first."""
     parts: dict[tuple[str, Reader], list[Part]] = {}
-    found = []
-    for path, reader, part, file in every:
-        if file:
+    candidates = []
+    for path, reader, part, is_file in located_parts:
+        if is_file:
             data = part.text.encode(errors="surrogateescape")
-            found.append(Excerpt(path, reader.notation, data, whole=True))
+            candidates.append(Excerpt(path, reader.notation, data, whole=True))
         elif reader.notation:
             parts.setdefault((path, reader), []).append(part)
-    found += (_joined(*key, some) for key, some in parts.items())
-    found.sort(key=lambda one: not one.whole)
-    return {one.notation: one for one in reversed(found)}
+    candidates += (_joined(*key, group) for key, group in parts.items())
+    candidates.sort(key=lambda excerpt: not excerpt.whole)
+    return {excerpt.notation: excerpt for excerpt in reversed(candidates)}
 
 
 def _joined(path: str, reader: Reader, parts: Sequence[Part]) -> Excerpt:
-    """The parts of one file in one notation, as one text."""
+    """Joins the parts of one file that have the same notation."""
     lines: list[str] = []
     seen: set[str] = set()
-    notation, cut, commands = reader.notation, reader.typed, []
+    notation, is_cut, commands = reader.notation, reader.typed, []
     for part in parts:
         heads = set(re.findall(_HEADS[notation], part.text))
         if heads & seen:
             continue
         seen |= heads
-        own = re.sub(rf"\A{CONFIGURE}", "", part.text).split("\n")[:-1]
-        mended, lacks = _MENDERS.get(notation, _as_they_are)(own)
-        cut = cut or lacks or bool(_CUTS.search(part.command))
+        part_lines = re.sub(rf"\A{CONFIGURE}", "", part.text).split("\n")[:-1]
+        repaired, has_gaps = _MENDERS.get(notation, _as_they_are)(part_lines)
+        is_cut = is_cut or has_gaps or bool(_CUTS.search(part.command))
         commands.append(part.command)
-        lines += [""] * (part.line - 1 - len(lines)) + mended
+        lines += [""] * (part.line - 1 - len(lines)) + repaired
     if notation == CONF and not (all(commands) and "totem" in seen):
-        cut = cut or not seen >= {"totem", "nodelist", "quorum"}
-    # Of a crm configuration without its command, nobody knows whether it is all.
-    cut = cut or (notation == CRM and not all(commands))
-    return Excerpt(path, notation, "\n".join((*lines, "")).encode(), not cut)
+        is_cut = is_cut or not seen >= {"totem", "nodelist", "quorum"}
+    # Without the command that printed it, a crm configuration may be incomplete.
+    is_cut = is_cut or (notation == CRM and not all(commands))
+    return Excerpt(path, notation, "\n".join((*lines, "")).encode(), not is_cut)
 
 
 def _sections(lines: list[str]) -> tuple[list[str], bool]:
-    """Without gaps and the text around the sections, and with the braces that a cut has taken."""
-    gaps = any(
+    """Returns the lines of a corosync.conf in a form that parses, and whether some are missing.
+
+    Blanks out gap markers and the text around the sections, and adds the closing braces that were cut
+    off."""
+    has_gaps = any(
         GAP.match(line) or line.endswith(("...", "… }", "... }")) for line in map(_code, lines)
     )
     starts = [number for number, line in enumerate(lines) if re.match(_HEADS[CONF], line)]
@@ -117,20 +122,24 @@ def _sections(lines: list[str]) -> tuple[list[str], bool]:
     kept, depth, last = [""] * first, 0, ""
     for number, line in enumerate(lines[first:], first):
         code, begins = _code(line), bool(re.match(_HEADS[CONF], line))
-        if gaps and begins and depth > 0:
+        if has_gaps and begins and depth > 0:
             break  # A brace was left out.
-        outside = depth <= 0 and not begins and (gaps or number > starts[-1]) and code.strip()
-        if GAP.match(line) or (gaps and "..." in code) or (outside and (gaps or _is_prose(code))):
+        outside = depth <= 0 and not begins and (has_gaps or number > starts[-1]) and code.strip()
+        if (
+            GAP.match(line)
+            or (has_gaps and "..." in code)
+            or (outside and (has_gaps or _is_prose(code)))
+        ):
             kept.append("")
             continue
         depth += code.count("{") - code.count("}")
         kept.append(line)
         last = code or last
     # If the last section is closed, a missing brace is damage.
-    open_ended = depth > 0 and (gaps or last != "}")
-    beheaded = any(re.search(r"[{}]|\w: \S+$", _code(line)) for line in lines[:first])
-    cut = gaps or open_ended or beheaded or any(map(GAP.match, lines))
-    return kept + ["}"] * (min(depth, 9) if open_ended else 0), cut
+    open_ended = depth > 0 and (has_gaps or last != "}")
+    lacks_start = any(re.search(r"[{}]|\w: \S+$", _code(line)) for line in lines[:first])
+    is_cut = has_gaps or open_ended or lacks_start or any(map(GAP.match, lines))
+    return kept + ["}"] * (min(depth, 9) if open_ended else 0), is_cut
 
 
 def _code(line: str) -> str:
@@ -142,23 +151,25 @@ def _is_prose(line: str) -> bool:
 
 
 def _statements(lines: list[str]) -> tuple[list[str], bool]:
-    """Without the statements that are not whole, and with the backslashes that wrapping has taken."""
-    found: list[list[str]] = [[]]
+    """Returns the lines of a crm configuration in a form that parses, and whether they had to be changed.
+
+    Blanks out incomplete statements, and adds the backslashes that wrapped lines lack."""
+    statements: list[list[str]] = [[]]
     for line in lines:
-        last = found[-1][-1] if found[-1] else ""
+        last = statements[-1][-1] if statements[-1] else ""
         if not line or not last or re.match(rf"\s*(?:{STATEMENTS}) |#", line):
-            found.append([])
+            statements.append([])
         elif not last.endswith("\\"):
             if GAP.match(line) or last.startswith("#"):
-                found.append([])
+                statements.append([])
             else:
-                found[-1][-1] += " \\"
-        found[-1].append(line)
+                statements[-1][-1] += " \\"
+        statements[-1].append(line)
     kept: list[str] = []
     last_line = next(filter(str.strip, reversed(lines)), "")
-    for one in filter(None, found):
-        broken_off = one[-1] == last_line and _ENDS_IN_A_NAME.fullmatch(" ".join(one))
-        kept += one if _is_whole(one) and not broken_off else [""] * len(one)
+    for statement in filter(None, statements):
+        broken_off = statement[-1] == last_line and _ENDS_IN_A_NAME.fullmatch(" ".join(statement))
+        kept += statement if _is_whole(statement) and not broken_off else [""] * len(statement)
     return kept, kept != lines
 
 
@@ -172,52 +183,61 @@ def _as_they_are(lines: list[str]) -> tuple[list[str], bool]:
 
 
 _MENDERS = {CONF: _sections, CRM: _statements}
-"""Each returns lines that its notation can read, and whether some are missing."""
+"""By notation, a function that returns lines that parse, and whether some are missing."""
 
 
-# What `check` makes of a text that has more than a configuration, or only a part of one.
+# How `hadoctor check` treats a text that has more than a configuration, or only a part of one.
 
 
 class Mixed(NamedTuple):
+    """The configuration to check in a text that may also have other content."""
+
     subject: Subject | Input
     note: str = ""
     """What was not checked, for the user."""
 
 
-def checked(given: Subject | Input, data: bytes, argument: str, targets: Targets) -> Mixed:
-    """`given`: the text as if it were one configuration. `argument`: its name on a command line."""
-    path = given.path if isinstance(given, Input) else given.input.path
+def checked(parsed: Subject | Input, data: bytes, argument: str, targets: Targets) -> Mixed:
+    """Returns the configuration to check in a text.
+
+    `parsed` is the result of reading the whole text as one configuration. `argument` is the text's name on
+    a command line."""
+    path = parsed.path if isinstance(parsed, Input) else parsed.input.path
     lines = plain(data)
     parts = [Found(path, reader, part) for reader, part in split(lines)]
-    rest = listed(dict.fromkeys(part.reader.name for part in parts if not part.reader.notation))
+    unchecked = listed(
+        dict.fromkeys(part.reader.name for part in parts if not part.reader.notation)
+    )
     advice = sh("hadoctor diagnose {}", f"./{argument}" if argument.startswith("--") else argument)
-    note = f"{path}: not checked: {rest}; run: {advice}" if rest else ""
-    if isinstance(given, Subject) and _has_commands(given, lines):
-        # The reader of sessions has left out the output.
-        return Mixed(given._replace(allows=never), note) if rest else Mixed(given)
-    if not rest and not (isinstance(given, Subject) and _is_post(given, lines, parts)):
-        return Mixed(given)
-    found = [one for notation, one in excerpts(parts).items() if notation in NOTATIONS]
-    read = with_parts(one.read(Source(path, one.data), targets) for one in found)
-    if subjects := [one._replace(parts=()) for one in read if isinstance(one, Subject)]:
-        if not note and not all(one.whole for one in found):
+    note = f"{path}: not checked: {unchecked}; run: {advice}" if unchecked else ""
+    if isinstance(parsed, Subject) and _has_commands(parsed, lines):
+        # The parser for shell sessions has already left out the output of the commands.
+        return Mixed(parsed._replace(allows=never), note) if unchecked else Mixed(parsed)
+    if not unchecked and not (isinstance(parsed, Subject) and _is_post(parsed, lines, parts)):
+        return Mixed(parsed)
+    configs = [excerpt for notation, excerpt in excerpts(parts).items() if notation in NOTATIONS]
+    results = with_parts(excerpt.read(Source(path, excerpt.data), targets) for excerpt in configs)
+    if subjects := [result._replace(parts=()) for result in results if isinstance(result, Subject)]:
+        if not note and not all(excerpt.whole for excerpt in configs):
             note = f"{path}: an excerpt, so only the lines that it has were checked"
         return Mixed(subjects[0]._replace(parts=tuple(subjects[1:])), note)
-    if rest and (isinstance(given, Subject) or given.error == UNKNOWN):
-        return Mixed(Input(path, "unknown", f"{rest}; run: {advice}"))
-    return Mixed(given)
+    if unchecked and (isinstance(parsed, Subject) or parsed.error == UNKNOWN):
+        return Mixed(Input(path, "unknown", f"{unchecked}; run: {advice}"))
+    return Mixed(parsed)
 
 
-def _has_commands(given: Subject, lines: Sequence[str]) -> bool:
+def _has_commands(subject: Subject, lines: Sequence[str]) -> bool:
     """Returns whether the configuration was typed, and not printed."""
-    if not NOTATIONS[given.input.kind].commands:
+    if not NOTATIONS[subject.input.kind].commands:
         return False
     changes = re.compile(r"\bcrm\(|\bcrm .{0,40}\bconf\w* (?!show)|<<")
-    return "pcs" in NOTATIONS[given.input.kind].programs or any(map(changes.search, lines))
+    return "pcs" in NOTATIONS[subject.input.kind].programs or any(map(changes.search, lines))
 
 
-def _is_post(given: Subject, lines: Sequence[str], parts: Sequence[Found]) -> bool:
-    """Returns whether it has gaps, prose or the output of other commands. One odd line may be damage."""
+def _is_post(subject: Subject, lines: Sequence[str], parts: Sequence[Found]) -> bool:
+    """Returns whether the text looks like a forum post: it has gaps, prose or the output of other commands.
+
+    A single odd line does not count, because it may be damage in a real file."""
     if any(GAP.match(line) and not line.lstrip().startswith("#") for line in lines):
         return True
     inside = {
@@ -227,11 +247,11 @@ def _is_post(given: Subject, lines: Sequence[str], parts: Sequence[Found]) -> bo
     }
     outside = [line for number, line in enumerate(lines, 1) if line and number not in inside]
     commands = [line for line in outside if typed(line)]
-    if len(commands) > 1 and any(not typed(one) and one[0] != "#" for one in outside):
+    if len(commands) > 1 and any(not typed(line) and line[0] != "#" for line in outside):
         return True
     sentences = [line for line in outside if PROSE.match(line)]
     if sentences and commands:
         return True
-    return given.read is None and (
+    return subject.read is None and (
         len(sentences) > 1 or any(sentence[-1] in ":?" for sentence in sentences)
     )

@@ -1,4 +1,5 @@
-"""A part of a pasted text, and what it says about a node."""
+"""The parts of a pasted text and their readers. Also removes markup from its lines, and recognises
+prompts."""
 
 from __future__ import annotations
 
@@ -12,44 +13,47 @@ from hadoctor.syntax.shell import PROMPT
 
 
 class Part(NamedTuple):
+    """A run of pasted lines of one kind, such as the output of one command."""
+
     text: str
-    """Without prompts, quoting and common indentation."""
+    """The lines, without prompts, quoting and common indentation."""
     node: str = ""
-    """The host in the prompt before it."""
+    """The host in the prompt before the part."""
     command: str = ""
     """What was typed at that prompt, without sudo."""
     line: int = 1
-    """Where it begins in the pasted text."""
+    """The line on which the part begins in the pasted text."""
 
 
 class Answers(NamedTuple):
-    """Only what the part shows. Whatever is left out is unknown, never missing."""
+    """What a part shows about a node. Whatever it leaves out counts as unknown, never as missing."""
 
     node: str = ""
-    """The node that it is about, if the text itself says so."""
+    """The node that the part is about, if the text itself says so."""
     taken: float = 0.0
-    """The time that it states, in seconds since the epoch."""
+    """The time that the part states, in seconds since the epoch."""
     outputs: Mapping[str, str] = {}
-    """By the command line that a probe would run, in the form that the probe expects."""
+    """Command output in the form that a probe expects, by the command line that the probe would run."""
     files: Mapping[str, str] = {}
-    """By their paths on the node."""
+    """The contents of files, by their paths on the node."""
     facts: Mapping[type, Any] = {}
-    """For output that no probe reads in this form."""
+    """Ready-made facts, for output that no probe reads in this form."""
     log: str = ""
 
 
 class Reader(NamedTuple):
-    """In `READERS` of a module in `readers/`."""
+    """Recognises and reads one kind of part. `readers.READERS` lists all readers."""
 
     name: str
-    """For the line that says what was recognised, such as `pcs status`."""
+    """The name of the kind of part in the report, such as `pcs status`."""
     first: str
     """A pattern for the lines with which such a part can begin, even if its beginning is cut off."""
     further: str
-    """A pattern for its other lines. Blank lines and `...` belong to every part."""
+    """A pattern for the other lines of such a part. Blank lines and `...` belong to every part."""
     read: Callable[[Part], Iterable[Answers]]
     commands: str = ""
-    """A pattern for the commands that print it; everything up to the next prompt is then its output."""
+    """A pattern for the commands that print such a part. Everything up to the next prompt is then their
+    output."""
     notation: str = ""
     """For a configuration: its row in `NOTATIONS`, or the name of a file next to corosync.conf."""
     typed: bool = False
@@ -57,7 +61,7 @@ class Reader(NamedTuple):
 
 
 class Found(NamedTuple):
-    """A part, with where it is and what it is."""
+    """A part, with the path of its file and the reader that recognised it."""
 
     path: str
     reader: Reader
@@ -76,7 +80,7 @@ GAP = re.compile(
 """A line that marks where others were left out."""
 
 PROSE = re.compile(r"[A-Z][\w']{0,20},?(?: [^\s=#{}]{1,40}){3,80}\Z")
-"""No line of a configuration looks like this."""
+"""A sentence. No line of a configuration looks like this."""
 
 _QUOTE = re.compile(r" {0,3}>(?: ?>){0,9}(?: |(?!>))")
 _FENCE = re.compile(
@@ -100,12 +104,14 @@ _SENTENCE = re.compile(
 
 
 class Prompt(NamedTuple):
+    """The host and the command on a line with a shell prompt."""
+
     node: str
     command: str
 
 
 def plain(data: bytes) -> list[str]:
-    """Without colours, quoting and markup. Every line keeps its number."""
+    """Returns the lines of a text without colours, quoting and markup. Every line keeps its number."""
     text = shown(as_displayed(data).text.encode("latin-1")).translate(_SPACES)
     return [_plain(line.rstrip()) for line in text.split("\n")]
 
@@ -120,25 +126,26 @@ def _plain(line: str) -> str:
     return line[marked.end(1) : -len(marked[1])] if marked else line
 
 
-def prompt(line: str, known: Callable[[str], object]) -> Prompt | None:
-    """Also for a command on a line of its own. `known`: whether a reader knows a command."""
+def prompt(line: str, is_known: Callable[[str], object]) -> Prompt | None:
+    """Parses a line with a prompt, or with only a command. `is_known` tells whether a reader knows a
+    command."""
     line = line.lstrip()
     if level := _CRM_PROMPT.match(line):
         return Prompt(level[1] or "", " ".join(f"crm {level[2]} {line[level.end() :]}".split()))
-    found = PROMPT.match(line) or re.match(r"(?:[\w.-]{1,80} (?:[~/][\w./-]* )?)?[#$] ?", line)
-    sign = found[0] if found else ""
-    host = _HOST.search(sign)
-    rest = line[len(sign) :].strip()
-    wrapper = _WRAPPER.match(rest)
-    command = rest[wrapper.end() if wrapper else 0 :]
+    match = PROMPT.match(line) or re.match(r"(?:[\w.-]{1,80} (?:[~/][\w./-]* )?)?[#$] ?", line)
+    prompt_text = match[0] if match else ""
+    host = _HOST.search(prompt_text)
+    command_line = line[len(prompt_text) :].strip()
+    wrapper = _WRAPPER.match(command_line)
+    command = command_line[wrapper.end() if wrapper else 0 :]
     # A mail address in angle brackets also ends like a prompt.
-    if host and not re.search(r"@[\w.-]+>", sign):
+    if host and not re.search(r"@[\w.-]+>", prompt_text):
         return Prompt(host[1] or host[2], command)
     command = command.strip("`:")
-    if not (_COMMAND.match(command) or known(command)) or _SENTENCE.search(command):
+    if not (_COMMAND.match(command) or is_known(command)) or _SENTENCE.search(command):
         return None
     # Output has labels that are named like commands, as in `sbd: active/enabled`.
-    if not sign and re.match(r"\S+:|[^\s=]+=", command):
+    if not prompt_text and re.match(r"\S+:|[^\s=]+=", command):
         return None
-    name = re.match(r"([A-Za-z][\w.-]*) ?# ?\Z", sign)
-    return Prompt(name[1] if name and not re.match("(?:ba)?sh|root", sign) else "", command)
+    name = re.match(r"([A-Za-z][\w.-]*) ?# ?\Z", prompt_text)
+    return Prompt(name[1] if name and not re.match("(?:ba)?sh|root", prompt_text) else "", command)

@@ -12,29 +12,33 @@ from hadoctor.collect.pasted.part import FENCE, GAP, PROSE, Part, Prompt, Reader
 from hadoctor.collect.pasted.readers import READERS
 
 HEAD = 400
-"""So much of a line decides what it is."""
+"""How many characters of a line decide its kind."""
 WIDTH = 70
 """No mail program or forum wraps lines at a smaller width."""
 TERMINALS = (80, 132)
 """At these widths, a terminal breaks a line within a word."""
 STRAYS = 3
-"""So many unknown lines in a row do not end a part, if it goes on after them."""
+"""How many unknown lines in a row a part may have, if it continues after them."""
 RECENT = 4096
-"""So many lines are remembered. Short ones cost the most for their size, and repeat themselves."""
+"""How many lines are cached. Short lines cost the most for their size, and repeat often."""
 
 
 class _Kind(NamedTuple):
+    """A reader with its compiled patterns."""
+
     reader: Reader
     first: re.Pattern[str]
     further: re.Pattern[str]
 
     def begins(self, line: str) -> bool:
+        """Returns whether a part of this kind can begin with the line."""
         return bool(self.first.match(line[:HEAD]) or self.first.match(line.lstrip()[:HEAD]))
 
     def has(self, line: str) -> bool:
+        """Returns whether the line can belong to a part of this kind."""
         bare = line.lstrip()[:HEAD]
-        own = self.further.match(line[:HEAD]) or self.further.match(bare)
-        return bool(own or self.begins(line) or GAP.match(bare))
+        continues = self.further.match(line[:HEAD]) or self.further.match(bare)
+        return bool(continues or self.begins(line) or GAP.match(bare))
 
 
 @cache
@@ -45,52 +49,55 @@ def _kinds() -> tuple[_Kind, ...]:
 
 
 def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
-    """`lines`: from `lines.plain`. Prose is left out."""
-    at, node, command = 0, "", ""
-    while at < len(lines):
-        line = lines[at]
-        if found := typed(line):
-            node, command = found
-            if kind := next((k for k in _kinds() if k.reader.typed and k.begins(command)), None):
+    """Yields each part with its reader, and leaves out prose. `lines` come from `part.plain_lines`."""
+    index, node, command = 0, "", ""
+    while index < len(lines):
+        line = lines[index]
+        if prompt_line := typed(line):
+            node, command = prompt_line
+            if kind := next(
+                (kind for kind in _kinds() if kind.reader.typed and kind.begins(command)), None
+            ):
                 # The command itself is the configuration.
-                end = at + 1
+                end = index + 1
                 while end < len(lines) and lines[end - 1].endswith("\\"):
                     end += 1
-                text = "\n".join((command, *lines[at + 1 : end], ""))
-                yield kind.reader, Part(text, node, command, at + 1)
-                at, command = end - 1, ""
+                text = "\n".join((command, *lines[index + 1 : end], ""))
+                yield kind.reader, Part(text, node, command, index + 1)
+                index, command = end - 1, ""
         elif line and line != FENCE:
             expected = _printed_by(command)
             kind = expected if expected and expected.has(line) else _begun_by(line) or expected
             if kind:
-                own, end = _part(kind, lines, at, asked=kind is expected)
-                text = dedent("\n".join(own)).rstrip("\n") + "\n"
-                yield kind.reader, Part(text, node, command, at + 1)
-                at, command = end - 1, "" if expected else command
-            elif not command or not lines[at - 1]:
+                part_lines, end = _part(kind, lines, index, asked=kind is expected)
+                text = dedent("\n".join(part_lines)).rstrip("\n") + "\n"
+                yield kind.reader, Part(text, node, command, index + 1)
+                index, command = end - 1, "" if expected else command
+            elif not command or not lines[index - 1]:
                 # What follows prose may be from any node.
                 node = command = ""
-        at += 1
+        index += 1
 
 
 def prints(reader: Reader, command: str) -> bool:
+    """Returns whether a command prints the kind of part that the reader reads."""
     return bool(reader.commands and re.match(reader.commands, command[:HEAD]))
 
 
 def _printed_by(command: str) -> _Kind | None:
-    return next((one for one in _kinds() if command and prints(one.reader, command)), None)
+    return next((kind for kind in _kinds() if command and prints(kind.reader, command)), None)
 
 
 @lru_cache(maxsize=RECENT)
 def _begun_by(line: str) -> _Kind | None:
-    return next((one for one in _kinds() if one.begins(line)), None)
+    return next((kind for kind in _kinds() if kind.begins(line)), None)
 
 
 @lru_cache(maxsize=RECENT)
 def typed(line: str) -> Prompt | None:
-    """The command on a line, if it has one."""
-    found = prompt(line[:HEAD], _printed_by)
-    return found and found._replace(command=found.command + line[HEAD:])
+    """Returns the host and the command on a line, or None if it has no command."""
+    parsed = prompt(line[:HEAD], _printed_by)
+    return parsed and parsed._replace(command=parsed.command + line[HEAD:])
 
 
 def _ends(line: str) -> bool:
@@ -98,10 +105,11 @@ def _ends(line: str) -> bool:
 
 
 def _part(kind: _Kind, lines: Sequence[str], start: int, *, asked: bool) -> tuple[list[str], int]:
-    """The lines of the part that begins at `start`, and where the next one may begin. `asked`: whether
-    its command is known, so that it may have any line."""
-    own, end = [lines[start]], start + 1
-    joined = owed = 0
+    """Returns the lines of the part that begins at `start`, and the index at which the next part may begin.
+
+    `asked` means that the command that printed the part is known, so the part may have any line."""
+    part_lines, end = [lines[start]], start + 1
+    joined = padding = 0
     while end < len(lines) and not _ends(line := lines[end]):
         before, wrapped = lines[end - 1], False
         if line and not kind.has(line):
@@ -115,17 +123,17 @@ def _part(kind: _Kind, lines: Sequence[str], start: int, *, asked: bool) -> tupl
                 if not (wrapped or asked or (before and _goes_on(kind, lines, end))):
                     break
         if wrapped:
-            own[-1] += ("" if len(before) in TERMINALS else " ") + line
-            joined, owed = joined + 1, owed + 1
+            part_lines[-1] += ("" if len(before) in TERMINALS else " ") + line
+            joined, padding = joined + 1, padding + 1
         else:
-            if kind.reader.notation and not own[-1].endswith("\\"):
+            if kind.reader.notation and not part_lines[-1].endswith("\\"):
                 # The statements of a configuration keep their line numbers.
-                own += [""] * owed
-                owed = 0
-            own.append(line)
+                part_lines += [""] * padding
+                padding = 0
+            part_lines.append(line)
             joined = 0
         end += 1
-    return own, end
+    return part_lines, end
 
 
 def _is_wrapped(before: str, line: str) -> bool:
@@ -136,6 +144,7 @@ def _is_wrapped(before: str, line: str) -> bool:
 
 
 def _goes_on(kind: _Kind, lines: Sequence[str], stray: int) -> bool:
+    """Returns whether the part continues soon after the unknown line at index `stray`."""
     for line in lines[stray + 1 : stray + 1 + STRAYS]:
         if not line or _ends(line):
             break

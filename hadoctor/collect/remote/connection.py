@@ -1,7 +1,6 @@
-"""One ssh process with an agent behind it. Many threads can ask at once.
+"""A connection to the agent on a node, through one ssh process. Many threads can make remote calls at once.
 
-The node may be hostile: nothing that it sends is executed, and sizes and waiting times are limited.
-"""
+The node may be hostile: nothing that it sends is executed, and sizes and waiting times are limited."""
 
 from __future__ import annotations
 
@@ -29,11 +28,11 @@ __all__ = ["AgentError", "Connection", "LostError", "connect"]
 START_LIMIT = 12.0
 """Seconds for the whole login; ssh has no limit for a login shell that hangs."""
 SILENCE = 6.0
-"""Seconds without a heartbeat."""
+"""Seconds without a heartbeat until the connection counts as lost."""
 TOTAL_MAX = 192 * 1024 * 1024
-"""Bytes in all answers together."""
+"""The maximum number of bytes in all answers together."""
 CHATTER_MAX = 256 * 1024
-"""Bytes of greetings, error messages and heartbeats."""
+"""The maximum number of bytes in greetings, error messages and heartbeats."""
 
 
 def connect(route: Route, program: str) -> Connection:
@@ -44,6 +43,8 @@ def connect(route: Route, program: str) -> Connection:
 
 
 class Connection:
+    """An ssh process, with one thread that writes its requests and one that reads its answers."""
+
     def __init__(self, route: Route, program: str) -> None:
         self.route = route
         self.lost: LostError | None = None
@@ -85,7 +86,10 @@ class Connection:
             raise self.lost
 
     def ask(self, name: str, *arguments: Any, limit: float = 10.0) -> Any:
-        """The unvalidated result of an agent's function. Raises LostError or AgentError."""
+        """Calls a function of the agent, and returns its unvalidated result. Raises LostError or
+        RemoteCallError.
+
+        `limit` is the timeout in seconds."""
         answers: SimpleQueue[tuple[bool, Any] | LostError] = SimpleQueue()
         with self._lock:
             if self.lost is not None:
@@ -105,23 +109,26 @@ class Connection:
         return value
 
     def close(self) -> None:
-        """Gives the agent a moment to finish; it does that without ssh as well."""
+        """Closes the connection, and gives the agent a moment to finish. The agent also finishes without
+        ssh."""
         self.end(
             LostError(Failure.LOST, "the connection is closed"),
             1.0 if self._ready.is_set() else 0.0,
         )
 
     def end(self, error: LostError, grace: float = 0.0) -> None:
-        """All current and future questions fail with the first error."""
+        """Ends the connection. All current and future calls fail with the first error that is passed here.
+
+        `grace` is the time in seconds that the process gets to exit by itself."""
         with self._lock:
             if self.lost is not None:
                 return
             self.lost = error
             waiting = list(self._waiting.values())
         self._outbox.put(None)
-        # `wait` with a limit polls, and notices the end up to 50 ms late.
+        # `Popen.wait` with a timeout polls, and notices the exit up to 50 ms late.
         if not self._exited.wait(grace) and self._process.poll() is None:
-            # Not SIGKILL: on this machine, the process is the agent itself.
+            # SIGKILL would stop the agent from cleaning up: without ssh, this process is the agent itself.
             with suppress(OSError):
                 os.killpg(self._process.pid, signal.SIGTERM)
         for answers in waiting:
@@ -134,7 +141,7 @@ class Connection:
                 try:
                     data = self._outbox.get(timeout=HEARTBEAT)
                 except Empty:
-                    # Until then, sudo would mistake a heartbeat for a password.
+                    # Until the agent is ready, sudo would mistake a heartbeat for a password.
                     data = b"\n" if self._ready.is_set() and self._outbox.empty() else b""
                 if data is None:
                     return
@@ -151,8 +158,8 @@ class Connection:
                     self._printed.clear()
                     self._ready.set()
                 else:
-                    self._note(line + b"\n")
-            self.end(self._ended())
+                    self._record_output(line + b"\n")
+            self.end(self._exit_error())
         except LostError as error:
             self.end(error)
         for stream in filter(None, (self._process.stdout, self._process.stderr)):
@@ -172,7 +179,7 @@ class Connection:
                 yield from map(bytes, lines)
 
     def _output(self) -> Iterator[bytes]:
-        """Standard output as it arrives; standard error is noted on the way."""
+        """Yields standard output as it arrives, and records standard error."""
         deadline = time.monotonic() + START_LIMIT
         with selectors.PollSelector() as selector:
             for stream in filter(None, (self._process.stdout, self._process.stderr)):
@@ -180,22 +187,23 @@ class Connection:
             while selector.get_map():
                 events = selector.select(deadline - time.monotonic())
                 if not events:
-                    what = "it stopped answering" if self._ready.is_set() else "the login hangs"
+                    why = "it stopped answering" if self._ready.is_set() else "the login hangs"
                     kind = Failure.LOST if self._ready.is_set() else Failure.HANGS
-                    raise LostError(kind, what, "check the node on its console")
+                    raise LostError(kind, why, "check the node on its console")
                 for key, _ in events:
                     data = os.read(key.fd, 1 << 16)
                     if not data:
                         selector.unregister(key.fileobj)
                     elif key.fileobj is self._process.stderr:
-                        self._note(data)
+                        self._record_output(data)
                     else:
                         yield data
                         if self._ready.is_set():
                             deadline = time.monotonic() + SILENCE
 
-    def _note(self, data: bytes) -> None:
-        """Keeps other output to explain a failure, and replies to sudo, but only once."""
+    def _record_output(self, data: bytes) -> None:
+        """Records output that is not an answer, to explain a failure. Replies to sudo's prompt, but only
+        once."""
         self._printed += data
         if len(self._printed) > CHATTER_MAX:
             raise invalid("too much data")
@@ -216,7 +224,8 @@ class Connection:
             raise invalid("an invalid answer") from None
         answers.put((succeeded is True, value))
 
-    def _ended(self) -> LostError:
+    def _exit_error(self) -> LostError:
+        """Returns the error for a process whose output has ended."""
         printed = self._printed.decode("utf-8", "replace")
         if not self._ready.is_set():
             return explain(self.route, printed)
@@ -226,6 +235,7 @@ class Connection:
 
 
 def invalid(what: str) -> LostError:
+    """Returns the error for a node that has sent invalid data."""
     return LostError(Failure.INVALID, f"it sent {what}", "check what its login scripts print")
 
 
@@ -233,7 +243,7 @@ def invalid(what: str) -> LostError:
 
 
 class LostError(Exception):
-    """The connection could not be opened, or has ended. `busy`: another attempt may work."""
+    """The connection could not be opened, or has ended. `busy` means that another attempt may work."""
 
     def __init__(self, kind: Failure, why: str, hint: str = "", *, busy: bool = False) -> None:
         super().__init__(why)
@@ -243,6 +253,7 @@ class LostError(Exception):
         self.busy = busy
 
     def of(self, name: str) -> Unreachable:
+        """Returns this error as an `Unreachable` for the node `name`."""
         return Unreachable(name, self.kind, self.why, self.hint)
 
 
@@ -251,7 +262,7 @@ class AgentError(Exception):
 
 
 class LateError(AgentError):
-    """It has not answered in time, and may still be running."""
+    """A function of the agent has not answered in time, and may still be running."""
 
 
 _AS_ROOT = "allow this user to run Python with sudo, or log in as root"
@@ -263,7 +274,7 @@ _KNOWN = (
         "it has no Python 3.6 or newer",
         "install python3 there",
     ),
-    # Before those of ssh: if sudo has spoken, the login has worked, whatever else was printed.
+    # These come before the errors of ssh: if sudo has printed something, the login has worked.
     (
         r"sudo(-rs)?: .{0,40}(password|authentication) is required",
         Failure.SUDO_PASSWORD,
@@ -337,6 +348,7 @@ _BUSY = r"_exchange_identification|Connection (closed|reset) by \S+ port"
 
 
 def explain(route: Route, printed: str) -> LostError:
+    """Returns the error that explains the output of a failed login."""
     ssh = sh("ssh -- {}", route.destination)
     for pattern, kind, why, hint in _KNOWN:
         if re.search(pattern, printed):
@@ -352,6 +364,6 @@ def explain(route: Route, printed: str) -> LostError:
 
 
 def last_line(printed: str) -> str:
-    """Short, and safe to show."""
+    """Returns the last line of a text, shortened and safe to print."""
     line = printed.strip().rpartition("\n")[2][:200]
-    return "".join(one if one.isprintable() else "?" for one in line)
+    return "".join(char if char.isprintable() else "?" for char in line)

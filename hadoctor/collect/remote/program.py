@@ -17,13 +17,13 @@ _IMPORT = re.compile(r"^from (hadoctor\.[\w.]+) import (\([^)]*|.*)", re.MULTILI
 
 @cache
 def text(program: str) -> bytes:
-    """One line of Python, which does not parse if it is cut off."""
+    """Returns an agent as one line of Python, which does not parse if it is cut off."""
     return _line(modules(program), f"sys.modules[{SERVER!a}].serve(sys.modules[{program!a}])")
 
 
 @cache
 def script(module: str) -> bytes:
-    """A file that needs no hadoctor, and passes its arguments to the `main` of a module."""
+    """Returns a script that runs without hadoctor, and passes its arguments to the `main` of a module."""
     return _line(modules(module), f"sys.modules[{module!a}].main(*sys.argv[1:])")
 
 
@@ -33,25 +33,27 @@ def _line(sources: dict[str, str], start: str) -> bytes:
 
 
 def modules(program: str) -> dict[str, str]:
-    """The sources by name, each after those that it imports at its top."""
-    found: dict[str, str] = {}
+    """Returns the source of each needed module by its name, each after those that it imports at its top."""
+    sources: dict[str, str] = {}
 
     def add(name: str) -> None:
-        if name not in found:
-            for other in _imported(name):
-                add(other)
-            found[name] = source(name)
+        if name not in sources:
+            for dependency in _imported(name):
+                add(dependency)
+            sources[name] = source(name)
 
     add(SERVER)
     add(program)
-    return found
+    return sources
 
 
 def _imported(name: str) -> Iterator[str]:
     for module, names in _IMPORT.findall(source(name)):
         yield module
         if getattr(find_spec(module), "submodule_search_locations", None):
-            yield from filter(find_spec, (f"{module}.{one}" for one in re.findall(r"\w+", names)))
+            yield from filter(
+                find_spec, (f"{module}.{member}" for member in re.findall(r"\w+", names))
+            )
 
 
 @cache

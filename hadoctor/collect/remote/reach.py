@@ -1,4 +1,4 @@
-"""Connects to nodes by the first route that works, and gets past sudo."""
+"""Connects to nodes by the first route that works, handles sudo's password, and reads the nodelist."""
 
 from __future__ import annotations
 
@@ -34,11 +34,12 @@ _OF_THE_ROUTE = (
     Failure.UNKNOWN_HOST_KEY,
     Failure.CHANGED_HOST_KEY,
 )
-"""After other failures, another route would only add a failed login."""
+"""The failures that another route may avoid. After any other, another route would only add a failed
+login."""
 
 
 class Connections:
-    """All connections of one survey. `password` gives the password for sudo, or None."""
+    """All connections of one survey. `password` returns the password for sudo, or None."""
 
     def __init__(self, program: str, password: Callable[[], str | None]) -> None:
         self._program = program
@@ -48,31 +49,38 @@ class Connections:
         self._all: list[Connection] = []
 
     def reach(self, routes: Sequence[Route]) -> Connection:
-        """Raises the LostError of the route that got furthest."""
-        route, found = self._race(routes)
-        if isinstance(found, LostError) and found.kind is Failure.SUDO_PASSWORD:
+        """Returns a connection by the first route that works. Raises the LostError of the route that got
+        furthest."""
+        route, outcome = self._race(routes)
+        if isinstance(outcome, LostError) and outcome.kind is Failure.SUDO_PASSWORD:
             password = self._password()
             if password is not None:
-                found = self._with_password(route._replace(password=password))
-        if isinstance(found, LostError):
-            raise found
-        return found
+                outcome = self._with_password(route._replace(password=password))
+        if isinstance(outcome, LostError):
+            raise outcome
+        return outcome
 
     def close(self) -> None:
         for connection in self._all:
             connection.end(LostError(Failure.LOST, "the connection is closed"))
 
     def _race(self, routes: Sequence[Route]) -> tuple[Route, Connection | LostError]:
+        """Tries the routes in parallel, the first one with a head start. Returns the deciding route and its
+        outcome."""
         results: SimpleQueue[tuple[Route, Connection | LostError]] = SimpleQueue()
-        others, decided = threading.Event(), threading.Event()
+        start_others, decided = threading.Event(), threading.Event()
 
         def attempt(route: Route, delay: float) -> None:
-            others.wait(delay)
+            start_others.wait(delay)
             if not decided.is_set():
-                route, found = self._with_known_key(route, decided)
-                results.put((route, found))
-                if decided.is_set() and isinstance(found, Connection) and found is not seen[-1][1]:
-                    found.close()
+                route, outcome = self._with_known_key(route, decided)
+                results.put((route, outcome))
+                if (
+                    decided.is_set()
+                    and isinstance(outcome, Connection)
+                    and outcome is not seen[-1][1]
+                ):
+                    outcome.close()
 
         seen: list[tuple[Route, Connection | LostError]] = []
         for number, route in enumerate(routes):
@@ -82,28 +90,29 @@ class Connections:
         errors: dict[Route, LostError] = {}
         for _ in routes:
             seen.append(results.get())
-            route, found = seen[-1]
-            if isinstance(found, Connection) or (
-                route == routes[0] and found.kind not in _OF_THE_ROUTE
+            route, outcome = seen[-1]
+            if isinstance(outcome, Connection) or (
+                route == routes[0] and outcome.kind not in _OF_THE_ROUTE
             ):
                 decided.set()
-                return route, found
+                return route, outcome
             # Through a jump host, ssh cannot tell a node that is off from an sshd that hangs.
-            if not (route.jump and found.kind is Failure.HANGS and route != routes[0]):
-                errors[route] = found
-            others.set()
-        return max(errors.items(), key=lambda one: list(Failure).index(one[1].kind))
+            if not (route.jump and outcome.kind is Failure.HANGS and route != routes[0]):
+                errors[route] = outcome
+            start_others.set()
+        return max(errors.items(), key=lambda item: list(Failure).index(item[1].kind))
 
     def _with_known_key(
         self, route: Route, decided: threading.Event
     ) -> tuple[Route, Connection | LostError]:
-        """If ssh does not know the host key, tries the other places where this computer may have it."""
-        for one in _key_places(route):
-            found = self._open(one, decided)
-            if not isinstance(found, LostError) or found.kind is not Failure.UNKNOWN_HOST_KEY:
-                return one, found
-            if one.proxmox == route.proxmox:
-                unknown = one, found
+        """Opens a route. If ssh does not know the host key, tries the other places where this computer may
+        have it."""
+        for variant in _key_places(route):
+            outcome = self._open(variant, decided)
+            if not isinstance(outcome, LostError) or outcome.kind is not Failure.UNKNOWN_HOST_KEY:
+                return variant, outcome
+            if variant.proxmox == route.proxmox:
+                unknown = variant, outcome
         return unknown
 
     def _open(self, route: Route, decided: threading.Event) -> Connection | LostError:
@@ -124,21 +133,23 @@ class Connections:
                 return connection
 
     def _with_password(self, route: Route) -> Connection | LostError:
-        """One node tries it first: a typo on all nodes at once could lock the account."""
+        """Connects with the password for sudo. One node tries it first: a typo on all nodes at once could
+        lock the account."""
         with self._trying:
             if self._accepted is None:
-                _, found = self._race([route])
-                if isinstance(found, Connection) or found.kind is Failure.SUDO_PASSWORD:
-                    self._accepted = isinstance(found, Connection)
-                return found
+                _, outcome = self._race([route])
+                if isinstance(outcome, Connection) or outcome.kind is Failure.SUDO_PASSWORD:
+                    self._accepted = isinstance(outcome, Connection)
+                return outcome
         if not self._accepted:
             return LostError(Failure.SUDO_PASSWORD, "sudo rejected the password on another node")
         return self._race([route])[1]
 
 
 def _key_places(route: Route) -> Iterator[Route]:
+    """Yields the route, and then variants of it that look for the host key elsewhere."""
     yield route
-    # Only ssh looks into /etc/pve, which can hang.
+    # Only ssh reads /etc/pve, because access to it can hang.
     if not route.proxmox and "pve" in os.listdir("/etc"):
         yield route._replace(proxmox=True)
     if route.address:
@@ -146,7 +157,7 @@ def _key_places(route: Route) -> Iterator[Route]:
         yield Route(route.destination.removesuffix(route.host) + route.address, jump=route.jump)
 
 
-# Which nodes a cluster has, and which of them a host is.
+# The nodes in the nodelist, and which of them a given host is.
 
 NODES_MAX = 64
 ADDRESSES_MAX = 8
@@ -171,8 +182,10 @@ class Host(NamedTuple):
     def is_named(self, entry: Entry) -> bool:
         return _short(entry.name) == _short(self.hostname)
 
-    def among(self, entries: Iterable[Entry]) -> Entry | None:
-        """Addresses count more than the host name, which a clone has in common with its original."""
+    def find_entry(self, entries: Iterable[Entry]) -> Entry | None:
+        """Returns the entry that describes this host, or None.
+
+        Addresses count more than the host name, which a cloned machine shares with its original."""
 
         def likeness(entry: Entry) -> tuple[bool, bool, int]:
             common = len(self.addresses.intersection(entry.addresses))
@@ -182,6 +195,7 @@ class Host(NamedTuple):
 
 
 def host(world: World) -> Host:
+    """Reads the name, the addresses and the cluster name of a machine."""
     name, conf = lines(world.read("/proc/sys/kernel/hostname", 256)), lines(world.read(CONF_PATH))
     interfaces = own_interfaces(world)
     addresses = () if isinstance(interfaces, Unknown) else interfaces.addresses
@@ -194,41 +208,49 @@ def host(world: World) -> Host:
 
 
 def entries(world: World) -> list[Entry]:
-    """At most one more than NODES_MAX. Addresses are resolved as that node does it."""
-    written = [one for one in _written(world) if one][: NODES_MAX + 1]
-    found: dict[str, Entry] = {}
+    """Returns the nodelist, with at most `MAX_NODES` + 1 entries. Names are resolved on the node itself."""
+    written = [keys for keys in _written(world) if keys][: NODES_MAX + 1]
+    by_name: dict[str, Entry] = {}
     for entry in world.each(partial(_entry, world), written):
         # The second node with a name is known by its address.
-        name = entry.addresses[0] if entry.name in found and entry.addresses else entry.name
-        found.setdefault(name, entry._replace(name=name))
-    return list(found.values())
+        name = entry.addresses[0] if entry.name in by_name and entry.addresses else entry.name
+        by_name.setdefault(name, entry._replace(name=name))
+    return list(by_name.values())
 
 
 def _written(world: World) -> list[dict[str, str]]:
-    """The name and the addresses of each node, by their keys."""
+    """Returns the name and the ring addresses of each node, by their keys in corosync.conf."""
     conf = corosync(world)
     if not isinstance(conf, Unknown) and conf.nodes:
         nodes = sorted(conf.nodes, key=lambda node: node.position)
-        sections = [[f"{key}: {one.text}" for key, one in node.keys.items()] for node in nodes]
+        sections = [
+            [f"{key}: {option.text}" for key, option in node.keys.items()] for node in nodes
+        ]
     else:
         # A file that corosync rejects is a good reason to look at the other nodes.
         text = "\n".join(lines(world.read(CONF_PATH)))
-        sections = [one.splitlines() for one in re.split(r"(?m)^[ \t]*node\b", text)[1:]]
+        sections = [section.splitlines() for section in re.split(r"(?m)^[ \t]*node\b", text)[1:]]
     pairs = (filter(None, map(_PAIR.match, reversed(section))) for section in sections)
-    return [{one[1]: one[2] for one in some if one[1] != "cluster_name"} for some in pairs]
+    return [
+        {match[1]: match[2] for match in matches if match[1] != "cluster_name"} for matches in pairs
+    ]
 
 
 def _entry(world: World, keys: dict[str, str]) -> Entry:
     written = [text for key, text in sorted(keys.items()) if key != "name"]
-    addresses = dict.fromkeys(one for text in written for one in _addresses(world, text))
+    addresses = dict.fromkeys(address for text in written for address in _addresses(world, text))
     return Entry(keys.get("name") or written[0], tuple(addresses)[:ADDRESSES_MAX])
 
 
 def _addresses(world: World, text: str) -> Iterator[str]:
-    found = (text,) if isinstance(parse(text), Literal) else world.resolve(text)
-    for one in map(parse, () if isinstance(found, Unknown) else found):
-        if isinstance(one, Literal) and not (one.loopback or one.unspecified) and is_host(str(one)):
-            yield str(one)
+    resolved = (text,) if isinstance(parse(text), Literal) else world.resolve(text)
+    for address in map(parse, () if isinstance(resolved, Unknown) else resolved):
+        if (
+            isinstance(address, Literal)
+            and not (address.loopback or address.unspecified)
+            and is_host(str(address))
+        ):
+            yield str(address)
 
 
 def _short(name: str) -> str:

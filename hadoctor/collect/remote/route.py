@@ -1,4 +1,4 @@
-"""The way to a node, and the command that starts Python there as root."""
+"""The ssh route to a node, and the command that starts Python there as root."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ PROMPT = "hadoctor-needs-sudo"
 NO_PYTHON = "hadoctor-found-no-python"
 CONNECT_LIMIT = 5
 PYTHONS = "/usr/bin/python3 /usr/libexec/platform-python /usr/local/bin/python3"
-"""RHEL 8 may have only the second one."""
+"""The interpreters to try. RHEL 8 may have only the second one."""
 PROXMOX_KEYS = "/etc/pve/nodes/{}/ssh_known_hosts"
 """Where Proxmox VE, since pve-cluster 8.0.6, keeps the host key of each node."""
 _OPTIONS = (
@@ -34,7 +34,7 @@ _OPTIONS = (
     "ForwardX11=no",
 )
 _ONLY_READ = ("StrictHostKeyChecking=yes", "UpdateHostKeys=no", "CheckHostIP=no")
-"""Keeps ssh from writing to the file with the host keys."""
+"""Options that keep ssh from writing to the file with the host keys."""
 # The alarm ends Python if the program never arrives.
 _BOOT = (
     "import signal,sys;signal.alarm(10);sys.hexversion<0x3060000 and sys.exit(sys.argv[2]);"
@@ -47,15 +47,17 @@ def is_destination(text: str) -> bool:
 
 
 class Route(NamedTuple):
+    """How to reach a node with ssh."""
+
     destination: str = ""
     """`[USER@]HOST` for ssh; empty for this machine."""
     address: str = ""
-    """Connect to this address, but with the settings and the host key of HOST."""
+    """If set, ssh connects to this address, but with the settings and the host key of HOST."""
     jump: str = ""
     password: str | None = None
-    """For sudo."""
+    """The password for sudo."""
     proxmox: bool = False
-    """Check the host key with this computer's PROXMOX_KEYS, as Proxmox VE itself does."""
+    """Whether to check the host key against this computer's PROXMOX_KEYS, as Proxmox VE itself does."""
 
     def __repr__(self) -> str:
         return f"Route({self.destination!r}, {self.address!r}, {self.jump!r})"
@@ -79,7 +81,9 @@ class Route(NamedTuple):
         return ["ssh", "-T", *(f"-o{option}" for option in options), "--", self.destination, script]
 
     def _script(self, pythons: str) -> str:
-        """Has no single quote, backslash or `!`, so that any login shell passes it on unchanged."""
+        """Returns the shell script that starts Python as root.
+
+        It has no single quote, backslash or `!`, so that any login shell passes it on unchanged."""
         # -k: sudo does not remember the password. -ISB: no foreign modules, and no bytecode files.
         sudo = "sudo -n" if self.password is None else f"sudo -k -S -p {PROMPT}"
         return (

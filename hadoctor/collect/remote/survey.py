@@ -1,7 +1,7 @@
-"""Looks at all nodes of a cluster at once. Each has its own thread, so none waits for another.
+"""Collects facts from all nodes of a cluster at once. Each node has its own thread, so none waits for
+another.
 
-The probes are only imported while the first agent starts.
-"""
+To save time, the probes are imported while the first agent starts."""
 
 from __future__ import annotations
 
@@ -31,21 +31,23 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 Look = Callable[["Remote"], "NodeSnapshot"]
 AT_ONCE = 16
-"""Nodes that are probed at the same time; each takes a thread per probe."""
+"""How many nodes are probed at the same time; each takes a thread per probe."""
 OTHERS = "other nodes"
 """The name for nodes whose real names are not known."""
 
 
 class Visit(NamedTuple):
+    """The facts of one node, and how it was reached."""
+
     name: str
-    """Unique, and safe as a file name: the name in the nodelist if there is one."""
+    """A unique name that is safe as a file name: the name in the nodelist if there is one."""
     node: NodeSnapshot
     route: Route
     python: tuple[int, int]
 
 
 class Survey(NamedTuple):
-    """The nodes in the order of the nodelist."""
+    """The results for all nodes, in the order of the nodelist."""
 
     visits: tuple[Visit, ...]
     unreachable: tuple[Unreachable, ...]
@@ -60,20 +62,22 @@ def survey(
     look: Look | None = None,
     earlier: Sequence[Visit] = (),
 ) -> Survey:
-    """Starts with the destinations `on`, or with this machine; their nodelists name the others.
+    """Collects the facts of all nodes. Starts with the destinations `on`, or with this machine; their
+    nodelists name the others.
 
-    `password` is called at most once, if sudo needs one; `progress` for each finished node, with the
-    number of nodes. Both run in the caller's thread. So does `meanwhile`, once, while ssh connects to the
-    other nodes. `look` asks a node instead of all probes. Nodes of an `earlier` survey are only tried by
-    the route that worked then.
-    """
-    routes = [Route(one) for one in dict.fromkeys(on or [""])]
-    known = {one.name: one.route for one in earlier}
+    `password` is called at most once, if sudo needs one. `progress` is called for each finished node, with
+    the number of nodes. `meanwhile` is called once, while ssh connects to the other nodes. All three run in
+    the caller's thread.
+
+    `look` collects the facts of a node, by default with all probes. The nodes of an `earlier` survey are
+    only tried by the route that worked then."""
+    routes = [Route(destination) for destination in dict.fromkeys(on or [""])]
+    known = {result.name: result.route for result in earlier}
     return _Surveyor(routes, known, password, progress, look or all_probes).run(meanwhile)
 
 
 def all_probes(world: Remote, *, thorough: bool = False) -> NodeSnapshot:
-    """`thorough`: with the inventory, even if nothing is wrong."""
+    """Runs all probes on a node. With `thorough`, also collects the inventory if nothing is wrong."""
     from hadoctor.collect.probe.inventory import with_inventory
     from hadoctor.collect.probe.node import ask, troubled
 
@@ -82,20 +86,22 @@ def all_probes(world: Remote, *, thorough: bool = False) -> NodeSnapshot:
 
 
 class _Surveyor:
-    """Only the caller's thread changes its state; the others send it functions to call. They name
-    their hosts themselves, so that they need not wait for `meanwhile`."""
+    """Runs one survey.
+
+    Only the caller's thread changes the state; the threads of the nodes send it functions to call. They
+    choose the names of their hosts themselves, so that they need not wait for `meanwhile`."""
 
     def __init__(
         self,
-        given: list[Route],
-        known: dict[str, Route],
+        start_routes: list[Route],
+        known_routes: dict[str, Route],
         password: Callable[[], str | None],
         progress: Callable[[str, int], None],
-        look: Look,
+        collect: Look,
     ) -> None:
-        self._ask = look
-        self._given = given
-        self._known = known
+        self._ask = collect
+        self._start_routes = start_routes
+        self._known = known_routes
         self._progress = progress
         self._calls: SimpleQueue[Callable[[], None]] = SimpleQueue()
         self._connections = Connections(PROGRAM, partial(self._call, cache(password)))
@@ -111,8 +117,8 @@ class _Surveyor:
     def run(self, meanwhile: Callable[[], object]) -> Survey:
         start = time.monotonic()
         try:
-            for route in self._given:
-                self._start(route.host or os.uname().nodename, partial(self._first, route))
+            for route in self._start_routes:
+                self._start(route.host or os.uname().nodename, partial(self._probe_first, route))
             from hadoctor.collect.probe.configuration import parsed
 
             parsed(b"totem {\n}\n")  # Builds the parser for the nodelist.
@@ -123,16 +129,16 @@ class _Surveyor:
                 self._calls.get()()
         finally:
             self._connections.close()
-        if self._visits and not self._entries and len(self._given) == 1:
+        if self._visits and not self._entries and len(self._start_routes) == 1:
             self._unnamed(f"{self._visits[0].name} has no corosync.conf with a nodelist")
         order = {entry.name: number for number, entry in enumerate(self._entries)}
 
-        def position(one: Visit | Unreachable) -> tuple[int, str]:
-            return order.get(one.name, len(order)), one.name
+        def position(result: Visit | Unreachable) -> tuple[int, str]:
+            return order.get(result.name, len(order)), result.name
 
         names = {address: entry.name for entry in self._entries for address in entry.addresses}
         failed = {names.get(name, name): error for name, error in self._failed.items()}
-        seen = {visit.name for visit in self._visits}
+        seen = {result.name for result in self._visits}
         unreachable = (error.of(name) for name, error in failed.items() if name not in seen)
         return Survey(
             tuple(sorted(self._visits, key=position)),
@@ -154,56 +160,67 @@ class _Surveyor:
             self._failed[name] = error
         self._progress(name, self._started)
 
-    def _add(self, listed: list[Entry], first: Host, route: Route) -> None:
-        """Starts on the nodes of a nodelist that are not known yet."""
+    def _add(self, listed: list[Entry], first_host: Host, route: Route) -> None:
+        """Starts a thread for each node of a nodelist that is not known yet."""
 
         if len(listed) > NODES_MAX:
             self._unnamed(f"the nodelist has more than {NODES_MAX} nodes")
         known = {word for entry in self._entries for word in (entry.name, *entry.addresses)}
-        given = {one.host for one in self._given}
-        own = first.among(listed)
+        start_hosts = {start.host for start in self._start_routes}
+        first_entry = first_host.find_entry(listed)
         for entry in listed[:NODES_MAX]:
-            words = {entry.name, *entry.addresses}
+            aliases = {entry.name, *entry.addresses}
             if not is_host(entry.name):
                 self._unnamed(f"'{last_line(entry.name)}' in the nodelist is not a host name")
-            elif not words & known:
+            elif not aliases & known:
                 self._entries.append(entry)
-                if entry != own and not words & given:
-                    self._start(entry.name, partial(self._listed, entry, listed, first, route))
+                if entry != first_entry and not aliases & start_hosts:
+                    self._start(
+                        entry.name, partial(self._probe_listed, entry, listed, first_host, route)
+                    )
 
     def _unnamed(self, why: str) -> None:
+        """Records why some nodes of the cluster cannot be named."""
         self._failed[OTHERS] = LostError(Failure.OTHER, why, "name the nodes with --on NODE,NODE")
 
     # The other methods run in the threads of the nodes.
 
-    def _name(self, found: Host, wanted: str) -> str | None:
-        """None for a host that was already reached under another name."""
+    def _name(self, host: Host, wanted: str) -> str | None:
+        """Reserves a unique name for a host. Returns None if the host was already reached under another
+        name."""
         with self._naming:
-            if found.addresses and found in self._hosts:
+            if host.addresses and host in self._hosts:
                 return None
             while wanted in self._hosts.values():
                 wanted += "+"
-            self._hosts[found] = wanted
+            self._hosts[host] = wanted
         return wanted
 
     def _call(self, function: Callable[..., T], *arguments: Any) -> T:
+        """Calls a function in the caller's thread, and returns its result."""
         result: Future[T] = Future()
         self._calls.put(lambda: result.set_result(function(*arguments)))
         return result.result()
 
-    def _first(self, route: Route) -> Visit | None:
+    def _probe_first(self, route: Route) -> Visit | None:
+        """Probes a node that the survey starts with, and reports its nodelist."""
         with self._connections.reach([route]) as connection:
             from hadoctor.collect.remote.reach import entries, host
             from hadoctor.collect.remote.world import Remote
 
             world = Remote(connection)
-            found, listed = host(world), entries(world)
-            own = found.among(one for one in listed if is_host(one.name))
-            name = self._name(found, own.name if own else route.host or found.hostname)
-            self._calls.put(partial(self._add, listed, found, route))
+            reached, listed = host(world), entries(world)
+            own_entry = reached.find_entry(entry for entry in listed if is_host(entry.name))
+            name = self._name(
+                reached, own_entry.name if own_entry else route.host or reached.hostname
+            )
+            self._calls.put(partial(self._add, listed, reached, route))
             return self._look(world, name) if name else None
 
-    def _listed(self, entry: Entry, listed: list[Entry], first: Host, route: Route) -> Visit | None:
+    def _probe_listed(
+        self, entry: Entry, listed: list[Entry], first_host: Host, route: Route
+    ) -> Visit | None:
+        """Probes a node from the nodelist, after checking that ssh has reached the right machine."""
         from hadoctor.collect.remote.reach import host
         from hadoctor.collect.remote.world import Remote
 
@@ -211,13 +228,13 @@ class _Surveyor:
         while True:
             with self._connections.reach(routes) as connection:
                 world = Remote(connection)
-                found = host(world)
-                wrong = _other_host(found, entry, listed, first.cluster)
-                name = None if wrong else self._name(found, entry.name)
+                reached = host(world)
+                wrong_host = _other_host(reached, entry, listed, first_host.cluster)
+                name = None if wrong_host else self._name(reached, entry.name)
                 if name:
                     return self._look(world, name)
-                wrong = wrong or self._hosts[found]
-            if wrong == entry.name:
+                wrong_host = wrong_host or self._hosts[reached]
+            if wrong_host == entry.name:
                 return None
             # Its name is wrong here, but its addresses may be right.
             routes = routes[1:]
@@ -225,12 +242,12 @@ class _Surveyor:
                 hint = (
                     "check the name in /etc/hosts and ~/.ssh/config, and who else has its address"
                 )
-                raise LostError(Failure.WRONG_HOST, f"ssh to it reaches {wrong}", hint)
+                raise LostError(Failure.WRONG_HOST, f"ssh to it reaches {wrong_host}", hint)
 
     def _look(self, world: Remote, name: str) -> Visit:
         with self._probing:
             node = self._ask(world)
-        # Half of the facts would look like a node on which half of the programs are broken.
+        # Incomplete facts would look like a node on which many programs are broken.
         if world.connection.lost is not None:
             raise world.connection.lost
         facts = {**node.facts, ClockOffset: world.offset._replace(reference=self._reference)}
@@ -238,6 +255,7 @@ class _Surveyor:
 
 
 def _settle(result: Future[T], work: Callable[[], T]) -> None:
+    """Runs `work`, and stores its result or its exception in the future."""
     try:
         result.set_result(work())
     except Exception as error:  # raised again in the caller's thread
@@ -245,7 +263,8 @@ def _settle(result: Future[T], work: Callable[[], T]) -> None:
 
 
 def _routes(entry: Entry, first: Route) -> list[Route]:
-    """By name, by each address, and through the first node; as the same user."""
+    """Returns the routes to a node: by name, by each address, and through the first node. All use the same
+    user."""
     destination = first.destination.removesuffix(first.host) + entry.name
     routes = [
         Route(destination),
@@ -261,27 +280,27 @@ def _routes(entry: Entry, first: Route) -> list[Route]:
     return routes
 
 
-def _other_host(found: Host, entry: Entry, listed: list[Entry], cluster: str) -> str:
-    """What was reached instead of `entry`, if anything: a name like node2 may mean another machine
-    here than in the cluster."""
-    other = found.among(listed) or entry
-    if found.addresses.intersection(other.addresses):
+def _other_host(reached: Host, entry: Entry, listed: list[Entry], cluster: str) -> str:
+    """Describes the machine that was reached instead of `entry`; empty if it is the right one.
+
+    A name like node2 may mean another machine on this computer than in the cluster."""
+    other = reached.find_entry(listed) or entry
+    if reached.addresses.intersection(other.addresses):
         # A node that was given another node's address is still the one that was meant.
-        return "" if other == entry or found.is_named(entry) else last_line(other.name)
-    foreign = cluster and found.cluster and found.cluster != cluster
-    return f"a node of cluster '{last_line(found.cluster)}'" if foreign else ""
+        return "" if other == entry or reached.is_named(entry) else last_line(other.name)
+    foreign = cluster and reached.cluster and reached.cluster != cluster
+    return f"a node of cluster '{last_line(reached.cluster)}'" if foreign else ""
 
 
-# Finds the other nodes through the running corosync, if the only known node has lost its nodelist.
-#
-# This is not part of every survey, as `--all --fix` would then change nodes that it used to leave alone.
+# Finds the other nodes through the running corosync, if the only known node has lost its nodelist. Not
+# every survey does this, because `--all --fix` would then change nodes that no nodelist names.
 
 
 def running_nodes(visits: Sequence[Visit], unreachable: Sequence[Unreachable]) -> list[str]:
-    """The destinations for another survey; none if this one has had a nodelist."""
+    """Returns the destinations for another survey; empty if this one had a nodelist."""
     first, *others = visits
     running, route = first.node.facts.get(RunningMap), first.route
-    unnamed = any(one.name == OTHERS for one in unreachable)
+    unnamed = any(node.name == OTHERS for node in unreachable)
     if others or not unnamed or not isinstance(running, RunningMap):
         return []
     user = route.destination.removesuffix(route.host)

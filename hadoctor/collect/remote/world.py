@@ -1,4 +1,5 @@
-"""A node behind a connection, as a `World` for one look. Every answer is validated against its type."""
+"""Presents a remote node as a `World`, and runs its crm_simulate. Every answer is validated against its
+type."""
 
 from __future__ import annotations
 
@@ -42,9 +43,9 @@ from hadoctor.util.sandbox import Job, Result
 T = TypeVar("T")
 Item = TypeVar("Item")
 SLACK = 10.0
-"""Seconds for an answer, beyond the limit of its command."""
+"""Seconds to wait for an answer, beyond the timeout of its command."""
 AT_ONCE = 16
-"""Questions of one `each`."""
+"""How many remote calls `each` makes at the same time."""
 COMMON = (
     ("reads", [CONF_PATH], SIZE_MAX),
     ("reads", ["/proc/sys/kernel/hostname"], 256),
@@ -53,14 +54,17 @@ COMMON = (
 )
 """The requests that many probes begin with. They are sent once, while the clock is measured."""
 IN_ORDER = (("run", COMMAND, GLANCE), ("run", ("ip", "-j", "addr"), LIMIT))
-"""The same, but the addresses must not be older than the first look at the resources."""
+"""More such requests, sent in order: the addresses must not be older than the first status of the
+resources."""
 CLOCK_SAMPLES = 3
 LATEST = 2.0**34
-"""Linux cannot set its clock that far, in seconds since the epoch."""
+"""A time in seconds since the epoch that is later than Linux can set its clock."""
 
 
 class Remote:
-    """Raises LostError if the agent does not start. After that, failures are Unknown."""
+    """The `World` of a remote node, for one poll.
+
+    Raises LostError if the agent does not start. After that, a failure is returned as `Unknown`."""
 
     instant = False
 
@@ -70,21 +74,21 @@ class Remote:
         self._common: dict[str, Any] = {}
         words = {"corosync", "pacemaker", *vocabulary()}
         started = self._ask(tuple[bool, tuple[int, int]], "start", " ".join(words).encode())
-        self.root, self.python = self._needed(started)
+        self.root, self.python = self._require(started)
         with ThreadPoolExecutor(len(COMMON) + 1) as pool:
             # What fails here is asked again when it is needed.
-            pool.submit(self._remember, *IN_ORDER)
-            pool.map(self._remember, COMMON)
+            pool.submit(self._prefetch, *IN_ORDER)
+            pool.map(self._prefetch, COMMON)
             self.offset = min(
-                (self._offset() for _ in range(CLOCK_SAMPLES)), key=lambda one: one.error
+                (self._offset() for _ in range(CLOCK_SAMPLES)), key=lambda offset: offset.error
             )
 
     def read(self, path: str, size: int = SIZE_MAX) -> bytes | Unknown:
         return self.reads([path], size)[0]
 
     def reads(self, paths: Sequence[str], size: int) -> tuple[bytes | Unknown, ...]:
-        found = self._many(tuple[bytes | Unknown, ...], "reads", paths, size)
-        return tuple(self._limited(one, size) for one in found)
+        contents = self._many(tuple[bytes | Unknown, ...], "reads", paths, size)
+        return tuple(self._limited(data, size) for data in contents)
 
     def stats(self, paths: Sequence[str]) -> tuple[FileStat | Unknown, ...]:
         return self._many(tuple[FileStat | Unknown, ...], "stats", paths)
@@ -99,8 +103,8 @@ class Remote:
         return self._ask(FileStat, "stat", path)
 
     def real(self, path: str) -> str:
-        found = self._ask(str, "real", path)
-        return path if isinstance(found, Unknown) else found
+        target = self._ask(str, "real", path)
+        return path if isinstance(target, Unknown) else target
 
     def names(self, folder: str) -> tuple[str, ...] | Unknown:
         return self._ask(tuple[str, ...], "names", folder)
@@ -109,10 +113,12 @@ class Remote:
         return self._ask(Space, "space", path)
 
     def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
-        found = self._ask(tuple[int, bytes, bytes], "run", command, limit, limit=limit)
-        if isinstance(found, Unknown):
-            return found
-        return Ran(found[0], *(one[:SIZE_MAX].decode("utf-8", "replace") for one in found[1:]))
+        result = self._ask(tuple[int, bytes, bytes], "run", command, limit, limit=limit)
+        if isinstance(result, Unknown):
+            return result
+        return Ran(
+            result[0], *(output[:SIZE_MAX].decode("utf-8", "replace") for output in result[1:])
+        )
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
         return self._ask(tuple[str, ...], "resolve", name)
@@ -147,24 +153,28 @@ class Remote:
             kind, "task", task.__name__, arguments, limit=PATIENCE * (task is old_logs)
         )
 
-    def _remember(self, *requests: tuple[Any, ...]) -> None:
+    def _prefetch(self, *requests: tuple[Any, ...]) -> None:
+        """Sends the requests in order, and caches their answers."""
         for request in requests:
             self._common[repr(request)] = self.connection.ask(*request)
 
     def _offset(self) -> ClockOffset:
-        """The node reads its clock at some moment between the question and the answer."""
+        """Measures the offset of the node's clock, which it reads at some moment between the request and
+        the answer."""
         start, before = time.monotonic(), time.time()
-        there = self._ask(float, "now")
-        half = (time.monotonic() - start) / 2
-        if isinstance(there, float) and not 0 <= there < LATEST:
-            there = self._reject()
-        return ClockOffset(self._needed(there) - before - half, half)
+        node_time = self._ask(float, "now")
+        half_trip = (time.monotonic() - start) / 2
+        if isinstance(node_time, float) and not 0 <= node_time < LATEST:
+            node_time = self._reject()
+        return ClockOffset(self._require(node_time) - before - half_trip, half_trip)
 
     def _ask(self, kind: type[T], name: str, *arguments: Any, limit: float = 0) -> T | Unknown:
+        """Makes a remote call, and validates that its result has the type `kind`."""
         try:
-            known = self._common.get(repr((name, *arguments)))
+            cached = self._common.get(repr((name, *arguments)))
             return cast(
-                "T", load(kind, known or self.connection.ask(name, *arguments, limit=limit + SLACK))
+                "T",
+                load(kind, cached or self.connection.ask(name, *arguments, limit=limit + SLACK)),
             )
         except LoadError:
             return self._reject()
@@ -176,36 +186,38 @@ class Remote:
     def _many(
         self, kind: type[tuple[T, ...]], name: str, paths: Sequence[str], *arguments: Any
     ) -> tuple[T | Unknown, ...]:
-        """An answer for each path."""
-        found = self._ask(kind, name, paths, *arguments) if paths else ()
-        if not isinstance(found, Unknown) and len(found) != len(paths):
-            found = self._reject()
-        return (found,) * len(paths) if isinstance(found, Unknown) else found
+        """Makes a remote call that must return one answer for each path."""
+        answers = self._ask(kind, name, paths, *arguments) if paths else ()
+        if not isinstance(answers, Unknown) and len(answers) != len(paths):
+            answers = self._reject()
+        return (answers,) * len(paths) if isinstance(answers, Unknown) else answers
 
-    def _needed(self, found: T | Unknown) -> T:
-        if isinstance(found, Unknown):
-            error = self.connection.lost or LostError(Failure.LOST, last_line(found.why))
+    def _require(self, answer: T | Unknown) -> T:
+        """Returns the answer. If it is unknown, ends the connection and raises LostError."""
+        if isinstance(answer, Unknown):
+            error = self.connection.lost or LostError(Failure.LOST, last_line(answer.why))
             self.connection.end(error)
             raise error
-        return found
+        return answer
 
     def _limited(self, data: bytes | Unknown, size: int) -> bytes | Unknown:
+        """Returns the data, or rejects it if it is longer than requested."""
         return self._reject() if isinstance(data, bytes) and len(data) > size else data
 
     def _reject(self) -> Unknown:
-        """After one invalid answer, none of the others can be trusted."""
+        """Ends the connection: after one invalid answer, none of the others can be trusted."""
         error = invalid("an invalid answer")
         self.connection.end(error)
         return Unknown(error.why)
 
 
-# Runs the crm_simulate of a node, which may be the only one at hand, and is the right release.
+# A node's own crm_simulate may be the only one available, and it is the right release.
 
 PROGRAM = "hadoctor.collect.remote.agent.simulations"
 
 
 class Simulator:
-    """Connects for the first run, and only once."""
+    """Runs crm_simulate on a node. Connects at the first run, and does not try again if that fails."""
 
     def __init__(self, route: Route) -> None:
         self._route = route
@@ -214,8 +226,8 @@ class Simulator:
 
     def run(self, job: Job) -> Result | str:
         try:
-            found = self._connected().ask("run", *job, limit=job.limit + SLACK)
-            result: Result | str = found if isinstance(found, str) else load(Result, found)
+            answer = self._connected().ask("run", *job, limit=job.limit + SLACK)
+            result: Result | str = answer if isinstance(answer, str) else load(Result, answer)
         except (LostError, AgentError) as error:
             result = str(error)
         except LoadError:

@@ -1,5 +1,5 @@
-"""The examples on the pages of rules: `blocks` reads them, `run` checks them, and `bases/` has the
-parts that they leave out."""
+"""Reads and runs the examples on the pages of rules. The folder `bases/` has the parts that they leave
+out."""
 
 from __future__ import annotations
 
@@ -55,6 +55,8 @@ _SECTION = re.compile(r"^(\w+) \{\n.*?^\}\n", re.MULTILINE | re.DOTALL)
 
 
 class Example(NamedTuple):
+    """A configuration, with the other files and node facts that belong to it."""
+
     text: str
     name: str
     targets: Targets
@@ -64,62 +66,65 @@ class Example(NamedTuple):
 
 
 def examples(rule: Rule, heading: str, folder: Path) -> tuple[Example, ...]:
-    """The page's examples under a heading (`Bad` or `Good`), then the further cases in `folder`."""
+    """Returns the page's examples under a heading (`Bad` or `Good`), and then the further cases in
+    `folder`."""
     page = parse(rule.page).sections
     path = folder / "cases" / f"{rule.code}.md"
-    more = parse(path.read_text(encoding="utf-8")).sections if path.exists() else {}
+    cases = parse(path.read_text(encoding="utf-8")).sections if path.exists() else {}
     shown = {name: read(page[name]) for name in ("Bad", "Good")}
-    if empty := [name for name, found in shown.items() if not found]:
+    if empty := [name for name, blocks in shown.items() if not blocks]:
         raise ValueError(f"no example under {' and '.join(empty)}")
-    known = {name: found[0] for name, found in shown.items()}
-    return (*shown[heading], *read(more.get(heading, ""), known))
+    known = {name: blocks[0] for name, blocks in shown.items()}
+    return (*shown[heading], *read(cases.get(heading, ""), known))
 
 
 def read(text: str, known: Mapping[str, Example] | None = None) -> list[Example]:
-    """The examples in a text; `known` are those that a diff may name."""
-    found: list[Example] = []
+    """Returns the examples in a text. `known` are the examples that a diff may name."""
+    parsed: list[Example] = []
     has_facts, end = False, 0
     for match in _FENCE.finditer(text):
         language, info, body = match.groups()
         words = [word for word in info.split() if "=" not in word]
-        apart = not found or text[end : match.start()].strip() != ""
+        begins_example = not parsed or text[end : match.start()].strip() != ""
         end = match.end()
         if language == "facts":
-            like = (known or {}).get(words[0]) if words else None
-            if apart or has_facts:
-                found.append(like or Example("", "", DEFAULTS, {}))
+            original = (known or {}).get(words[0]) if words else None
+            if begins_example or has_facts:
+                parsed.append(original or Example("", "", DEFAULTS, {}))
             if words:
-                whole = like.facts if like else read_text(str(BASES / f"{words[0]}.json"))
-                body = json.dumps(merged(json.loads(whole), json.loads(body)))
-            found[-1] = found[-1]._replace(facts=body)
+                full_text = (
+                    original.facts if original else read_text(str(BASES / f"{words[0]}.json"))
+                )
+                body = json.dumps(merged(json.loads(full_text), json.loads(body)))
+            parsed[-1] = parsed[-1]._replace(facts=body)
             has_facts = True
         elif language in ("iptables", "ip6tables"):
-            found[-1] = _with_firewall(found[-1], language, body)
+            parsed[-1] = _with_firewall(parsed[-1], language, body)
         elif language == "peers":
             if words:
-                found.append(base(words[0]))
+                parsed.append(base(words[0]))
                 has_facts = False
-            found[-1] = found[-1]._replace(peers=body)
+            parsed[-1] = parsed[-1]._replace(peers=body)
         elif language == "file":
             if conf := re.search(r" with=(\S+)", info):
-                found.append(base(conf[1]))
+                parsed.append(base(conf[1]))
                 has_facts = False
-            whole = completed(base(words[1]).text, body) if words[1:] else body
-            found[-1] = found[-1]._replace(files={**found[-1].files, words[0]: whole})
+            full_text = completed(base(words[1]).text, body) if words[1:] else body
+            parsed[-1] = parsed[-1]._replace(files={**parsed[-1].files, words[0]: full_text})
         else:
             if language == "diff":
                 example = (known or {}).get(words[0]) or base(words[0])
                 example = example._replace(text=changed(example.text, body))
             else:
-                whole = completed(base(words[0]).text, body) if words else body
-                example = Example(whole, NAMES[language], DEFAULTS, {})
-            found.append(example._replace(targets=_targets(example.targets, info)))
+                full_text = completed(base(words[0]).text, body) if words else body
+                example = Example(full_text, NAMES[language], DEFAULTS, {})
+            parsed.append(example._replace(targets=_targets(example.targets, info)))
             has_facts = False
-    return found
+    return parsed
 
 
 def _with_firewall(example: Example, tool: str, shown: str) -> Example:
-    """The node has these rules; names need not be resolved."""
+    """Returns the example with these firewall rules on its node, and with no names to resolve."""
     node = {"Identity": {"hostname": ""}, "Names": {"answers": []}, "Firewall": {tool: shown}}
     interfaces = read_text(str(BASES / "ip-addr.json"))
     return example._replace(
@@ -137,60 +142,64 @@ def _targets(targets: Targets, info: str) -> Targets:
 
 
 def base(name: str) -> Example:
-    """A valid corosync.conf that examples are based on."""
+    """Returns a valid corosync.conf from `bases/`."""
     text = read_text(str(BASES / f"{name}.conf"))
     return Example(text, NAMES["corosync"], DEFAULTS, {})
 
 
-def completed(whole: str, shown: str) -> str:
-    """A corosync.conf with the sections that an example shows, instead of its own of the same name."""
+def completed(base_text: str, shown: str) -> str:
+    """Returns a corosync.conf in which the sections that an example shows replace those of the same
+    name."""
     sections = [(match[1], match[0]) for match in _SECTION.finditer(shown)]
     if "".join(text for _, text in sections) != shown:
         raise ValueError("an example with a base must consist of whole sections")
-    own = {match[1]: match[0] for match in _SECTION.finditer(whole)}
-    names = dict.fromkeys([*own, *(name for name, _ in sections)])
+    base_sections = {match[1]: match[0] for match in _SECTION.finditer(base_text)}
+    names = dict.fromkeys([*base_sections, *(name for name, _ in sections)])
     return "".join(
-        "".join(text for other, text in sections if other == name) or own[name] for name in names
+        "".join(text for other, text in sections if other == name) or base_sections[name]
+        for name in names
     )
 
 
-def merged(whole: Any, change: Any) -> Any:
-    """JSON with a change: objects are merged, `null` removes a key, everything else is replaced."""
-    if not isinstance(whole, dict) or not isinstance(change, dict):
+def merged(original: Any, change: Any) -> Any:
+    """Applies a change to JSON: objects are merged, `null` removes a key, and everything else is
+    replaced."""
+    if not isinstance(original, dict) or not isinstance(change, dict):
         return change
-    both = {**whole, **{name: merged(whole.get(name), value) for name, value in change.items()}}
-    return {name: value for name, value in both.items() if value is not None}
+    combined = {
+        **original,
+        **{name: merged(original.get(name), value) for name, value in change.items()},
+    }
+    return {name: value for name, value in combined.items() if value is not None}
 
 
 def changed(text: str, change: str) -> str:
-    """A text with a change: lines that begin with a blank, `-` or `+`."""
+    """Applies a diff to a text. Each line of the diff begins with a blank, `-` or `+`."""
     old = iter(text.splitlines(keepends=True))
     new: list[str] = []
     for line in change.splitlines(keepends=True):
-        mark, rest = (line[0], line[1:]) if line.strip() else (" ", line)
+        mark, content = (line[0], line[1:]) if line.strip() else (" ", line)
         if mark not in " -+":
             raise ValueError(f"{line!r} begins with neither a blank, - nor +")
         if mark == "+":
-            new.append(rest)
+            new.append(content)
             continue
         for kept in old:
-            if kept == rest:
+            if kept == content:
                 break
             new.append(kept)
         else:
-            raise ValueError(f"{rest!r} is not in the rest of the text")
+            raise ValueError(f"{content!r} is not in the rest of the text")
         if mark == " ":
-            new.append(rest)
+            new.append(content)
     return "".join((*new, *old))
 
-
-# Runs rules on an example.
 
 CONFIGURATIONS = ("corosync.conf", ".crm", "cib.xml")
 
 
 def run_example(example: Example, rules: RuleSet, folder: Path | None) -> Report:
-    """The example's further files are written to `folder`."""
+    """Runs rules on an example. Its further files are written to `folder`."""
     for name, text in example.files.items():
         if folder is None or name.startswith("/") or ".." in name.split("/"):
             raise ValueError(f"{name} is not inside the folder of the example")
@@ -211,59 +220,63 @@ def run_example(example: Example, rules: RuleSet, folder: Path | None) -> Report
 
 
 def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | Input]:
-    """The subjects with the node's facts, and the node itself."""
+    """Returns the subjects with the node's facts added, followed by the node itself."""
     kinds = {kind.__name__: kind for kind in KINDS}
-    known = {kinds[name]: _fact(kinds[name], one) for name, one in json.loads(text).items()}
+    known = {kinds[name]: _fact(kinds[name], data) for name, data in json.loads(text).items()}
     node = Facts(known)
-    found: list[Subject | Input] = []
+    inputs: list[Subject | Input] = []
     for subject in subjects:
         if isinstance(subject, Subject):
             subject = subject._replace(facts=subject.facts.merged(Facts(known)))
             node = node.merged(subject.facts)
-        found.append(subject)
-    return [*found, Subject(Input("node", "node"), node, language=NODE)]
+        inputs.append(subject)
+    return [*inputs, Subject(Input("node", "node"), node, language=NODE)]
 
 
 def _fact(kind: type, data: Any) -> Any:
-    """In an example, an unknown field is a mistake."""
+    """Loads a fact from JSON. Raises ValueError for an unknown field, which is a mistake in an example."""
     fact = load(kind, data)
     for field in _ignored(data, dump(fact)):
         raise ValueError(f"{kind.__name__} has an unknown field: {field!r}")
     return fact
 
 
-def _ignored(given: Any, kept: Any) -> Iterator[str]:
-    if isinstance(given, dict):
-        for name, one in given.items():
-            yield from _ignored(one, kept[name]) if name in kept else (name,)
-    elif isinstance(given, list):
-        for pair in zip(given, kept, strict=True):
+def _ignored(written: Any, kept: Any) -> Iterator[str]:
+    """Yields the names of the fields that were lost in loading a fact."""
+    if isinstance(written, dict):
+        for name, value in written.items():
+            yield from _ignored(value, kept[name]) if name in kept else (name,)
+    elif isinstance(written, list):
+        for pair in zip(written, kept, strict=True):
             yield from _ignored(*pair)
 
 
 def saved(corosync: str, peers: str) -> list[Subject | Input]:
-    """The subjects of nodes with saved facts, each in a file named after it."""
+    """Returns the subjects of nodes with saved facts, each in a file that is named after its node."""
     kinds = {kind.__name__: kind for kind in KINDS}
-    found: list[Subject | Input] = []
-    for name, said in json.loads(peers).items():
-        facts = {"Identity": {}, **{k: v for k, v in said.items() if k in kinds}}
+    inputs: list[Subject | Input] = []
+    for name, node_data in json.loads(peers).items():
+        facts = {"Identity": {}, **{key: value for key, value in node_data.items() if key in kinds}}
         facts["Identity"] = {"hostname": name, **facts["Identity"]}
-        for kind, one in facts.items():
-            _fact(kinds[kind], one)
-        texts = {"corosync.conf": corosync, **{k: v for k, v in said.items() if k not in kinds}}
+        for kind, data in facts.items():
+            _fact(kinds[kind], data)
+        texts = {
+            "corosync.conf": corosync,
+            **{key: value for key, value in node_data.items() if key not in kinds},
+        }
         node = {
             "format": FACTS.mark,
             "node": facts["Identity"]["hostname"],
             "texts": {
-                k: {"origin": k, "text": v if isinstance(v, str) else json.dumps(v)}
-                if v is not None
-                else {"unknown": f"{k} does not exist"}
-                for k, v in texts.items()
+                key: {"origin": key, "text": value if isinstance(value, str) else json.dumps(value)}
+                if value is not None
+                else {"unknown": f"{key} does not exist"}
+                for key, value in texts.items()
             },
             "facts": facts,
         }
-        found += read_given(f"{name}.json", json.dumps(node).encode(), DEFAULTS)
-    for one in found:
-        if isinstance(one, Input):
-            raise ValueError(f"{one.path}: {one.error}")
-    return found
+        inputs += read_given(f"{name}.json", json.dumps(node).encode(), DEFAULTS)
+    for item in inputs:
+        if isinstance(item, Input):
+            raise ValueError(f"{item.path}: {item.error}")
+    return inputs

@@ -1,4 +1,5 @@
-"""Recognises and reads each kind of pasted output."""
+"""Recognises and reads each kind of pasted output, in the modules `corosync`, `pacemaker`, `host` and
+`log`."""
 
 from hadoctor.collect.pasted.readers import corosync, host, log, pacemaker
 

@@ -1,4 +1,4 @@
-"""Reads the pasted output of corosync's tools: the map of keys, links and quorum."""
+"""Reads the pasted output of corosync's tools: the cmap keys, the links and the quorum."""
 
 from __future__ import annotations
 
@@ -45,13 +45,14 @@ _NO_QUORUM = r"\s{0,40}(?:TASK ERROR: )?cluster not ready - no quorum\?"
 
 
 def complaints(part: Part) -> Iterator[Answers]:
+    """Yields facts for the error messages that show a stopped daemon or a lost quorum."""
     for line in part.text.splitlines():
         for unit, tool, pattern in _COMPLAINTS:
             if re.match(_BEFORE + pattern, line):
-                found = Unreachable(unit, tool, quotable(line.strip()))
-                yield Answers(facts={Daemons: Daemons(unreachable=(found,))})
-        if said := re.match(_NO_QUORUM, line):
-            yield Answers(facts={Quorate: Quorate(False, "Proxmox VE", said[0].strip())})
+                daemon = Unreachable(unit, tool, quotable(line.strip()))
+                yield Answers(facts={Daemons: Daemons(unreachable=(daemon,))})
+        if match := re.match(_NO_QUORUM, line):
+            yield Answers(facts={Quorate: Quorate(False, "Proxmox VE", match[0].strip())})
 
 
 DAEMON_DOWN_READERS = (
@@ -69,7 +70,7 @@ DAEMON_DOWN_READERS = (
 _TYPED = r"\s{0,40}[a-z_]{1,30}\.\S{1,255} \((?:str|[ui]\d\d?|flt|dbl|bin)\) ="
 _UNTYPED = r"\s{0,40}(runtime\.\S{1,255}?) ?="
 _ENDS = ("config.", "internal_configuration.", "logging."), ("totem.version",)
-"""The keys are sorted. A text with these has its beginning and its end."""
+"""The first and the last keys. The keys are sorted, so a text with both has its beginning and its end."""
 
 
 def _cmap(part: Part) -> Iterator[Answers]:
@@ -78,16 +79,17 @@ def _cmap(part: Part) -> Iterator[Answers]:
     lines = [re.sub(f"^{_UNTYPED} ?", r"\1 (str) = ", line) for line in lines]
     text = "\n".join(lines)
     running = read_map(text)
-    ends = all(any(line.startswith(end) for line in lines) for end in _ENDS)
-    if ends and running.joined and "|" not in part.command and not shortened(part):
+    has_both_ends = all(any(line.startswith(end) for line in lines) for end in _ENDS)
+    if has_both_ends and running.joined and "|" not in part.command and not shortened(part):
         yield Answers(outputs={"corosync-cmapctl": text})
     elif members := tuple(member for member in running.members if member.status):
-        # The rules take a key that the map lacks for one that is not set.
+        # The rules treat a key that the map lacks as not set, so an incomplete map only supplies the
+        # members.
         yield Answers(facts={Members: Members(members)})
         # No other node can have a loopback address.
-        own = (RingAddress(*pair) for member in members for pair in member.addresses.items())
-        if looped := tuple(one for one in own if one.address.startswith("127.")):
-            yield Answers(facts={RingAddresses: RingAddresses(looped)})
+        addresses = (RingAddress(*pair) for member in members for pair in member.addresses.items())
+        if loopbacks := tuple(ring for ring in addresses if ring.address.startswith("127.")):
+            yield Answers(facts={RingAddresses: RingAddresses(loopbacks)})
     elif running.rings:
         rings = (RingAddress(ring, "", faulty) for ring, faulty in running.rings.items())
         yield Answers(facts={RingAddresses: RingAddresses(tuple(rings))})
@@ -103,6 +105,7 @@ def _cmap(part: Part) -> Iterator[Answers]:
 
 
 def shortened(part: Part) -> bool:
+    """Returns whether a part has a marker for omitted lines."""
     return re.search(r"(?m)^ {0,40}[\[(<]?(?:\.\.\.|…|snip)", part.text) is not None
 
 
@@ -137,8 +140,8 @@ def _cfgtool(part: Part) -> Iterator[Answers]:
     if not rings.links:
         paths = list(_by_node(lines))
         links = [state for state, _ in paths]
-        own = {state.link: RingAddress(state.link, address) for state, address in paths}
-        rings = RingAddresses(tuple(own.values()))
+        addresses = {state.link: RingAddress(state.link, address) for state, address in paths}
+        rings = RingAddresses(tuple(addresses.values()))
     if rings.links:
         yield Answers(facts={RingAddresses: rings})
     if links:
@@ -146,33 +149,34 @@ def _cfgtool(part: Part) -> Iterator[Answers]:
 
 
 def _by_link(lines: list[str]) -> Iterator[LinkState]:
-    own, link = 0, None
+    """Yields the link states in the output of `corosync-cfgtool -s`."""
+    local_id, link = 0, None
     for line in lines:
-        if found := _OWN.match(line):
-            own = int(found[1])
-        elif found := _LINK.match(line):
-            link = int(found[1])
-        elif link is not None and (found := _PEER.match(line)):
-            has_id, number, enabled, connected, word = found.groups()
+        if match := _OWN.match(line):
+            local_id = int(match[1])
+        elif match := _LINK.match(line):
+            link = int(match[1])
+        elif link is not None and (match := _PEER.match(line)):
+            has_id, number, enabled, connected, word = match.groups()
             # Before 3.0.2, the nodes are counted from 0.
             nodeid = int(number) + (not has_id)
             # A node talks to itself over one link, and shows the others as connected but not enabled.
-            if nodeid != own and word != "localhost" and (enabled, connected) != ("0", "1"):
+            if nodeid != local_id and word != "localhost" and (enabled, connected) != ("0", "1"):
                 up = connected == "1" or word == "connected"
                 yield LinkState(nodeid, link, up, enabled != "0")
 
 
 def _by_node(lines: list[str]) -> Iterator[tuple[LinkState, str]]:
-    """Each with the local address."""
+    """Yields the link states in the output of `corosync-cfgtool -n`, each with its local address."""
     nodeid = 0
     for line in lines:
-        if found := _NODE.match(line):
-            nodeid = int(found[1])
-        elif nodeid and (found := _PATH.match(line)) and "mtu:" in found[3]:
-            words = found[3].split()
+        if match := _NODE.match(line):
+            nodeid = int(match[1])
+        elif nodeid and (match := _PATH.match(line)) and "mtu:" in match[3]:
+            words = match[3].split()
             yield (
-                LinkState(nodeid, int(found[1]), "connected" in words, "enabled" in words),
-                found[2],
+                LinkState(nodeid, int(match[1]), "connected" in words, "enabled" in words),
+                match[2],
             )
 
 
@@ -208,24 +212,26 @@ def _quorum(part: Part) -> Iterator[Answers]:
     yield from complaints(part)
     text = _plain(part.text)
     # The outputs of several nodes may follow each other.
-    for one in re.split(r"(?m)^(?=Quorum information)", text):
-        local = _LOCAL.search(one)
+    for output in re.split(r"(?m)^(?=Quorum information)", text):
+        local = _LOCAL.search(output)
         name = local[1] if local and not part.node and isinstance(parse(local[1]), Name) else ""
-        if state := read_quorum(_implied(one) + one):
+        if state := read_quorum(_implied(output) + output):
             yield Answers(name, facts={QuorumState: state})
-        elif voters := read_voters(one):
+        elif voters := read_voters(output):
             yield Answers(name, facts={Voters: Voters(voters)})
 
 
 def _plain(text: str) -> str:
-    """With single blanks, and decimal IDs instead of those of pvecm."""
+    """Returns the text with single blanks, and with decimal node IDs instead of pvecm's hexadecimal
+    ones."""
     text = "\n".join(" ".join(line.split()) for line in text.splitlines())
-    text = re.sub(r"\b0x([0-9a-f]{8})\b", lambda found: str(int(found[1], 16)), text)
+    text = re.sub(r"\b0x([0-9a-f]{8})\b", lambda match: str(int(match[1], 16)), text)
     return re.sub(r"(?m)^(?=Nodeid Votes )", "Membership information\n", text)
 
 
 def _implied(text: str) -> str:
-    """The lines that an excerpt has lost, if others tell. Those in the text overrule them."""
+    """Returns the lines that an excerpt lacks but its other lines imply. Lines in the text override
+    them."""
     provider = "Quorum provider: corosync_votequorum\n"
     if re.search(r"(?m)^Quorum: \d+ Activity blocked", text):
         return f"{provider}Quorate: No\n"

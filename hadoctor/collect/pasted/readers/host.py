@@ -1,4 +1,4 @@
-"""Reads the pasted output of other tools: DRBD, HANA, ip, Proxmox VE, sbd and systemctl."""
+"""Reads the pasted output of the tools for DRBD, SAP HANA and Proxmox VE, and of ip, sbd and systemctl."""
 
 from __future__ import annotations
 
@@ -32,9 +32,11 @@ _OVERVIEW = r"\s{0,40}\d{1,5}:([\w.-]{1,128})(?:/\d{1,5})?\s{1,40}(\w{1,20})" + 
 
 def _drbd(part: Part) -> Iterator[Answers]:
     overview = (
-        DrbdResource(m[1], m[3], (m[5],), (DrbdPeer("", m[2], m[4], (m[6],)),))
+        DrbdResource(
+            match[1], match[3], (match[5],), (DrbdPeer("", match[2], match[4], (match[6],)),)
+        )
         for line in part.text.splitlines()
-        if (m := re.match(_OVERVIEW, line))
+        if (match := re.match(_OVERVIEW, line))
     )
     # Before 8.3, the roles were called states.
     minors = read_minors(part.text.replace(" st:", " ro:")).resources
@@ -43,25 +45,28 @@ def _drbd(part: Part) -> Iterator[Answers]:
 
 
 def _drbd_status(text: str) -> Iterator[DrbdResource]:
-    """The indentation may be lost, but only a resource is followed by the state of its own disk."""
+    """Yields the resources in the output of `drbdadm status`.
+
+    The indentation may be lost, so a resource is told from a peer by its `disk:` field."""
     blocks: list[tuple[str, list[str]]] = []
     for line in text.splitlines():
         if re.match(f"{_NAME}(?:role|connection):", line):
             blocks.append((line.split()[0], []))
         if blocks:
             blocks[-1][1].extend(line.split())
-    found: list[tuple[DrbdResource, list[DrbdPeer], list[str]]] = []
+    resources: list[tuple[DrbdResource, list[DrbdPeer], list[str]]] = []
     for name, words in blocks:
         role = "".join(_values(words, "role")[:1])
         if disks := _values(words, "disk"):
-            found.append((DrbdResource(name, role, disks), [], words))
-        elif found:
-            syncing = [one for one in _values(words, "replication") if one.startswith("Sync")]
+            resources.append((DrbdResource(name, role, disks), [], words))
+        elif resources:
+            syncing = [value for value in _values(words, "replication") if value.startswith("Sync")]
             state = (*syncing, *_values(words, "connection"), "Connected")[0]
             peer = "" if name == "peer" else name
-            found[-1][1].append(DrbdPeer(peer, state, role, _values(words, "peer-disk")))
-    for resource, peers, words in found:
-        # On a terminal, only the colour tells that a node has no disk on purpose. It has two peers then.
+            resources[-1][1].append(DrbdPeer(peer, state, role, _values(words, "peer-disk")))
+    for resource, peers, words in resources:
+        # On a terminal, only the colour shows that a node is diskless on purpose. Such a node has at least
+        # two peers.
         client = "client:yes" in words or (len(peers) > 1 and "client:no" not in words)
         disks = tuple(CLIENT if client and disk == "Diskless" else disk for disk in resource.disks)
         yield resource._replace(disks=disks, peers=tuple(peers))
@@ -90,15 +95,18 @@ _ROLES = r"(?<!\S)\d:[A-Z]:\S*"
 
 
 def _read(part: Part) -> Iterator[Answers]:
-    """Empty cells shift the columns once blanks are lost, so a value is known by its form."""
-    found = tuple(
+    """Reads the roles of the nodes. Empty cells shift the columns once blanks are lost, so a value is found
+    by its form."""
+    attributes = tuple(
         Attribute(line.split()[0], "hana_roles", roles[0])
         for line in part.text.splitlines()
         if (roles := re.search(_ROLES, line)) and line[: roles.start()].strip()
     )
-    if found:
+    if attributes:
         unshown = ("configuration", "dc", "nodes", "resources")
-        yield Answers(facts={ClusterState: ClusterState("", attributes=found, unshown=unshown)})
+        yield Answers(
+            facts={ClusterState: ClusterState("", attributes=attributes, unshown=unshown)}
+        )
 
 
 HANA_READERS = (
@@ -121,20 +129,21 @@ _ALL = re.compile(r"(?:(?:\S{0,40}/)?ip (?:-[cd] )?a\w*(?: (?:s|sh|show|l|ls|lis
 
 def _addresses(part: Part) -> Iterator[Answers]:
     text = "\n".join(line.strip() for line in part.text.splitlines())
-    found = interfaces.read(Source("ip addr", (as_json(text) or "").encode()))
-    if not isinstance(found, interfaces.Interfaces):
+    parsed = interfaces.read(Source("ip addr", (as_json(text) or "").encode()))
+    if not isinstance(parsed, interfaces.Interfaces):
         return
-    yield Answers(facts={SomeInterfaces: SomeInterfaces(found.interfaces)})
-    # The rules take an address that is on no interface for one that the host lacks.
-    numbers = [interface.number for interface in found.interfaces]
-    begins = numbers[:2] == [1, 2] and any(
-        not address.literal.loopback for address in found.addresses
+    yield Answers(facts={SomeInterfaces: SomeInterfaces(parsed.interfaces)})
+    # The rules treat an address that is on no interface as one that the host lacks, so only complete output
+    # is passed on.
+    numbers = [interface.number for interface in parsed.interfaces]
+    has_start = numbers[:2] == [1, 2] and any(
+        not address.literal.loopback for address in parsed.addresses
     )
-    ends = re.findall(r"(?m)^(?:\d+:|inet|link/|valid_lft)", text)[-1] in ("valid_lft", "link/")
+    has_end = re.findall(r"(?m)^(?:\d+:|inet|link/|valid_lft)", text)[-1] in ("valid_lft", "link/")
     # People replace addresses that they do not want to show.
-    readable = len(found.addresses) == len(re.findall(r"(?m)^inet6? ", text))
+    readable = len(parsed.addresses) == len(re.findall(r"(?m)^inet6? ", text))
     filtered = not _ALL.fullmatch(part.command) or "link/" not in text
-    if begins and ends and readable and not filtered and not shortened(part):
+    if has_start and has_end and readable and not filtered and not shortened(part):
         yield Answers(outputs={"ip addr": text})
 
 
@@ -156,8 +165,8 @@ def _proxmox_status(part: Part) -> Iterator[Answers]:
     yield from complaints(part)
     if any(status := read_ha_status(part.text)):
         yield Answers(facts={HaStatus: status})
-    if alone := re.search(r"quorum No quorum on node '([\w.-]{1,64})'", part.text):
-        yield Answers(alone[1], facts={Quorate: Quorate(False, "ha-manager status", alone[0])})
+    if match := re.search(r"quorum No quorum on node '([\w.-]{1,64})'", part.text):
+        yield Answers(match[1], facts={Quorate: Quorate(False, "ha-manager status", match[0])})
 
 
 PROXMOX_READERS = (
@@ -180,16 +189,19 @@ _SBD_COMMAND = r"(?:\S{0,40}/)?sbd .{0,600}\b"
 
 
 def _device(part: Part) -> str:
-    found = re.search(r"-d ?['\"]?(/[^\s'\";]+)", part.command)
-    return found[1] if found else "DISK"
+    """Returns the device in an sbd command, or a placeholder."""
+    match = re.search(r"-d ?['\"]?(/[^\s'\";]+)", part.command)
+    return match[1] if match else "DISK"
 
 
 def _dump(part: Part) -> Iterator[Answers]:
     text = "\n".join(" ".join(line.split()) for line in part.text.splitlines())
-    before, *rest = re.split(r"(?m)^==Dumping header on disk (\S+)", text)
+    before, *sections = re.split(r"(?m)^==Dumping header on disk (\S+)", text)
     disks = {}
-    for path, said in zip((_device(part), *rest[::2]), (before, *rest[1::2]), strict=True):
-        disk = read_dump(path, said)
+    for path, header in zip(
+        (_device(part), *sections[::2]), (before, *sections[1::2]), strict=True
+    ):
+        disk = read_dump(path, header)
         if all(disk.times.values()):
             disks[path] = disk
     for path in re.findall(r"(?m)^==Header on disk (\S+) NOT dumped", text):
@@ -238,15 +250,15 @@ _UNMET = r"(?m)^ ?Condition: start condition (?:failed|unmet)"
 
 
 def _systemd_status(part: Part) -> Iterator[Answers]:
-    typed = re.search(r"status (?:-\S+ )*(\w[\w@:-]*)|service (\S+) status", part.command)
-    before, *rest = re.split(f"(?m)^{_HEAD}", part.text)
+    in_command = re.search(r"status (?:-\S+ )*(\w[\w@:-]*)|service (\S+) status", part.command)
+    before, *sections = re.split(f"(?m)^{_HEAD}", part.text)
     loaded = re.search(r"/([\w@:.-]{1,200})\.service;", before)
-    first = loaded[1] if loaded else (typed[1] or typed[2]) if typed else ""
-    for name, text in zip((first, *rest[::2]), (before, *rest[1::2]), strict=True):
-        logged = [found for line in text.splitlines() if (found := re.match(_LOG, line))]
-        for found in logged:
-            yield Answers(found[1], log=f"{found.string.strip()}\n")
-        unit = _service(name, text, [found.string.strip() for found in logged])
+    first_unit = loaded[1] if loaded else (in_command[1] or in_command[2]) if in_command else ""
+    for name, text in zip((first_unit, *sections[::2]), (before, *sections[1::2]), strict=True):
+        logged = [match for line in text.splitlines() if (match := re.match(_LOG, line))]
+        for match in logged:
+            yield Answers(match[1], log=f"{match.string.strip()}\n")
+        unit = _service(name, text, [match.string.strip() for match in logged])
         if name and unit.active:
             node = logged[0][1] if logged and not part.node else ""
             yield Answers(node, facts={Daemons: Daemons(units=(unit,))})
@@ -254,13 +266,13 @@ def _systemd_status(part: Part) -> Iterator[Answers]:
 
 def _service(name: str, text: str, logged: list[str]) -> Service:
     text = "\n".join(" ".join(line.split()) for line in text.splitlines())
-    found = {key: re.search(f"(?m)^{pattern}", text) for key, pattern in _PROPERTIES.items()}
-    unit = read_service(name, {key: one[1] for key, one in found.items() if one})
-    own = [line for line in logged if " systemd[" not in line]
+    matches = {key: re.search(f"(?m)^{pattern}", text) for key, pattern in _PROPERTIES.items()}
+    unit = read_service(name, {key: match[1] for key, match in matches.items() if match})
+    service_lines = [line for line in logged if " systemd[" not in line]
     return unit._replace(
         origin=sh("systemctl status -- {}", name),
         unmet_condition=re.search(_UNMET, text) is not None,
-        last_lines=telling(own) if unit.result or unit.gave_up else (),
+        last_lines=telling(service_lines) if unit.result or unit.gave_up else (),
     )
 
 

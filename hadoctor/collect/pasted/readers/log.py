@@ -1,5 +1,7 @@
-"""Log lines: syslog, the formats of journalctl, pacemaker.log, corosync.log and dmesg, also without
-their time or host. Each line goes to its host, in a form that `facts/logs/records.py` reads."""
+"""Reads pasted log lines: syslog, the formats of journalctl, pacemaker.log, corosync.log and dmesg.
+
+A line may lack its time or host. Each line is assigned to a host, and rewritten in a form that
+`facts/logs/records.py` reads."""
 
 from __future__ import annotations
 
@@ -43,7 +45,7 @@ _FOREIGN = re.compile(
     rf"(?=.{{0,60}}{_CLOCK}).{{1,160}}?[\s,|]"
     rf"(?=(?:(?:{_PROGRAMS})[\w-]{{0,20}}|{_AGENT}){_PID}:)"
 )
-"""What a site's own template for syslog puts before the program. Its fields may be anything."""
+"""The prefix that a custom syslog template puts before the program. Its fields may be anything."""
 _BARE = (
     r"(?:\w{3,7} +)?\[(?:TOTEM|KNET|MAIN|QUORUM|VOTEQ|SERV|CMAP|CPG|CFG|QB|WD) {0,4}\] "
     rf"|(?:(?:{_PROGRAMS})[\w-]{{0,20}} {{0,12}}(?:{_PID})?|(?:systemd|{_AGENT}){_PID}):\s"
@@ -66,21 +68,23 @@ _OURS = re.compile(
     r"|\S+: (?:Failure|State change failed): \("
     rf"|\S+: (?:(?:{_PROGRAMS})[\w-]*\.service: |Failed to start|Dependency failed)"
 )
-"""Other programs use some of the same words."""
+"""The start of a line from a program that matters to the cluster. Other programs use some of the same
+words."""
 _MONTHS = {"Mär": "Mar", "Mai": "May", "Okt": "Oct", "Dez": "Dec", "Ene": "Jan", "Abr": "Apr"}
 _NO_TIME = "00"
 
 
 def by_host(part: Part) -> Iterator[Answers]:
-    """A line without a host belongs to that of the line before it, or to the prompt's."""
+    """Yields the log lines of each host. A line without a host belongs to that of the previous line, or of
+    the prompt."""
     logs: dict[str, list[str]] = {}
     host, stamp = "", _NO_TIME
     for line in filter(None, map(_from_json, map(str.strip, part.text.split("\n")))):
-        if (found := _LINE.match(line)) and (stamp := _stamp(found)) == _NO_TIME:
+        if (match := _LINE.match(line)) and (stamp := _stamp(match)) == _NO_TIME:
             # The lines of dmesg begin with any words.
-            line, found = line[found.start("rest") :], None
-        if found := found or _UNTIMED.match(line):
-            host, line = found["host"] or host, line[found.end() :]
+            line, match = line[match.start("rest") :], None
+        if match := match or _UNTIMED.match(line):
+            host, line = match["host"] or host, line[match.end() :]
         elif foreign := _FOREIGN.match(line):
             timed = re.search(_TIME, foreign[0])
             stamp, line = _stamp(timed) if timed else stamp, line[foreign.end() :]
@@ -90,46 +94,54 @@ def by_host(part: Part) -> Iterator[Answers]:
 
 
 def pasted_log(text: str, now: float, node: str = "") -> Log:
-    """The fact for all lines of one host. Times are as the lines have them, whatever their zone.
-    `node`: the name by which findings call it."""
+    """Returns the `Log` fact for all lines of one host. Times stay as the lines state them, whatever their
+    zone.
+
+    `node` is the name that findings use for the host."""
     wanted = {wording.clue: 0 for kind in causes().values() for wording in kind.wordings}
-    every = _records(text, {**wanted, **clues()}, now)
-    records = [one for one in every if not one.shared or _OURS.match(one.line)]
-    found = tuple(events(ORIGIN, records, 0))
+    all_records = _records(text, {**wanted, **clues()}, now)
+    records = [record for record in all_records if not record.shared or _OURS.match(record.line)]
+    log_events = tuple(events(ORIGIN, records, 0))
     end = max((record.time for record in records), default=0) or now
-    log = Log(read=(ORIGIN,), now=end, events=found, running=False, pasted=True)
-    said = (one._replace(values={**one.values, HERE: node}) for one in complaints(records, found))
-    return log.summarized()._replace(complaints=tuple(said))
+    log = Log(read=(ORIGIN,), now=end, events=log_events, running=False, pasted=True)
+    node_complaints = (
+        complaint._replace(values={**complaint.values, HERE: node})
+        for complaint in complaints(records, log_events)
+    )
+    return log.summarized()._replace(complaints=tuple(node_complaints))
 
 
 def logged(node: str, text: str, now: float) -> NodeLog:
-    """People paste a selection, so it covers no time in which silence would mean anything."""
+    """Returns the log of a node for `hadoctor history`.
+
+    People paste selected lines, so the log covers no time range in which silence would mean anything."""
     wanted = {wording.clue: 0 for kind in kinds(history=True).values() for wording in kind.wordings}
-    records = [one._replace(number=0) for one in _records(text, wanted, now)]
-    found = (one for one in events(ORIGIN, records, 0, history=True) if one.time)
-    return NodeLog(node, tuple(sorted(found, key=lambda one: one.time)))
+    records = [record._replace(number=0) for record in _records(text, wanted, now)]
+    timed_events = (event for event in events(ORIGIN, records, 0, history=True) if event.time)
+    return NodeLog(node, tuple(sorted(timed_events, key=lambda event: event.time)))
 
 
 def _records(text: str, wanted: Mapping[str, int], now: float) -> list[Record]:
     return [
-        one if one.shared else one._replace(line=one.line.partition(" - ")[2])
-        for one in in_text(text, wanted, now, 0)
+        record if record.shared else record._replace(line=record.line.partition(" - ")[2])
+        for record in in_text(text, wanted, now, 0)
     ]
 
 
-def _stamp(found: re.Match[str]) -> str:
-    if found["month"]:
-        month = found["month"][:3].title()
-        return f"{_MONTHS.get(month, month)} {found['date']}"
-    if found["unix"]:
-        return time.strftime("%Y-%m-%dT%H:%M:%S+0000", time.gmtime(int(found["unix"])))
-    return f"{found['day'].replace('/', '-')}T{found['clock']}+0000" if found["day"] else _NO_TIME
+def _stamp(match: re.Match[str]) -> str:
+    if match["month"]:
+        month = match["month"][:3].title()
+        return f"{_MONTHS.get(month, month)} {match['date']}"
+    if match["unix"]:
+        return time.strftime("%Y-%m-%dT%H:%M:%S+0000", time.gmtime(int(match["unix"])))
+    return f"{match['day'].replace('/', '-')}T{match['clock']}+0000" if match["day"] else _NO_TIME
 
 
 def _from_json(line: str) -> str:
-    for one in in_json(line) if line.startswith("{") else ():
+    """Converts a line of the journal's JSON format to a text line. Returns other lines unchanged."""
+    for record in in_json(line) if line.startswith("{") else ():
         host = re.search(r'"_HOSTNAME" ?: ?"([\w.-]{1,253})"', line)
-        return f"{one.time:.6f} {host[1] if host else ''} {one.line}"
+        return f"{record.time:.6f} {host[1] if host else ''} {record.line}"
     return line
 
 
@@ -137,9 +149,8 @@ _COMMANDS = r"journalctl\b|dmesg\b|(?:cat|tail|less|z?e?grep) .{0,200}(?:/var/lo
 LOG_READERS = (Reader("log lines", _FIRST, "-- ", by_host, _COMMANDS),)
 
 
-# What pcs, crm, cibadmin, drbdadm and pvecm say when they fail. These lines are read like those of a log.
-#
-# Other readers know some of them better, and come first by their names.
+# The error messages of pcs, crm, cibadmin, drbdadm and pvecm, which are read like log lines. More specific
+# readers know some of them, and come earlier in `READERS`.
 
 _ERROR = (
     r"(?:Error|(?:TASK )?ERROR): \S|Call cib_\w{1,20} failed|command '[^']{1,300}' failed: "

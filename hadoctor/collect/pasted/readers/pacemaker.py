@@ -48,8 +48,8 @@ def _read_status(part: Part) -> Iterator[Answers]:
     elif complaint := re.search(f"(?m)^{_BAD_CONF}(.*)", part.text):
         yield from by_host(part._replace(text=complaint[1]))
     else:
-        found = list(entries(part.text))
-        yield _answers(cluster(found), listed(one.text for one in found))
+        lines = list(entries(part.text))
+        yield _answers(cluster(lines), listed(entry.text for entry in lines))
 
 
 def _answers(state: ClusterState, history: FenceHistory) -> Answers:

@@ -1,4 +1,5 @@
-"""The agent behind `remote.world`: answers the questions of a `World`, and changes nothing."""
+"""The agent behind `remote.world`: serves the remote calls of a `World`, masks secrets, and changes
+nothing."""
 
 from __future__ import annotations
 
@@ -25,7 +26,7 @@ CIBS_MAX = 5
 
 
 class Node:
-    """This node during one look."""
+    """The node that the agent runs on, for the duration of one connection."""
 
     def __init__(self) -> None:
         self.system = System()
@@ -35,14 +36,19 @@ class Node:
         self._finished = False
 
     def start(self, vocabulary: bytes) -> tuple[bool, tuple[int, int]]:
-        """The first request. Returns whether this is root, and the release of Python."""
-        dated = []
+        """Collects the passwords to mask. Returns whether the agent runs as root, and the version of
+        Python.
+
+        This is the first remote call."""
+        versions = []
         with suppress(OSError):
             for name in os.listdir(CIBS):
-                state = self.system.stat(f"{CIBS}/{name}")
-                if not isinstance(state, Unknown) and not name.endswith((".sig", ".last")):
-                    dated.append((name == "cib.xml", state.modified, name))
-        cibs = (self.system.read(f"{CIBS}/{one[2]}") for one in sorted(dated)[-CIBS_MAX:])
+                status = self.system.stat(f"{CIBS}/{name}")
+                if not isinstance(status, Unknown) and not name.endswith((".sig", ".last")):
+                    versions.append((name == "cib.xml", status.modified, name))
+        cibs = (
+            self.system.read(f"{CIBS}/{version[2]}") for version in sorted(versions)[-CIBS_MAX:]
+        )
         self._masks = Masks((cib for cib in cibs if isinstance(cib, bytes)), vocabulary.split())
         return self.system.root, sys.version_info[:2]
 
@@ -59,19 +65,28 @@ class Node:
 
     def run(self, command: list[str], limit: float) -> tuple[int, bytes, bytes] | Unknown:
         with self._running():
-            ran = Unknown("too late") if self._finished else self.system.run(*command, limit=limit)
-        if isinstance(ran, Unknown):
-            return ran
-        return ran.code, self._masks.text(ran.out.encode()), self._masks.messages(ran.err.encode())
+            result = (
+                Unknown("too late") if self._finished else self.system.run(*command, limit=limit)
+            )
+        if isinstance(result, Unknown):
+            return result
+        return (
+            result.code,
+            self._masks.text(result.out.encode()),
+            self._masks.messages(result.err.encode()),
+        )
 
     def processes(self, names: list[str]) -> list[ProcessInfo] | Unknown:
-        found = self._processes.named(names)
-        if isinstance(found, Unknown):
-            return found
-        return [one._replace(arguments=self._arguments(one.arguments)) for one in found]
+        matches = self._processes.named(names)
+        if isinstance(matches, Unknown):
+            return matches
+        return [
+            process._replace(arguments=self._arguments(process.arguments)) for process in matches
+        ]
 
     def _arguments(self, words: tuple[str, ...]) -> tuple[str, ...]:
-        """Masked as one line, because an option and its value can be two words."""
+        """Masks the arguments of a process as one line, because an option and its value can be two
+        words."""
         line = self._masks.messages(" ".join(words).encode())
         masked = []
         for word in words:
@@ -81,29 +96,31 @@ class Node:
         return tuple(masked)
 
     def task(self, name: str, arguments: list[Any]) -> Any:
+        """Runs one of `TASKS` by its name, and masks the secrets in its result."""
         tasks: dict[str, Callable[..., Any]] = {task.__name__: task for task in TASKS}
         with self._running():
-            found = tasks[name](self.system, *arguments)
+            result = tasks[name](self.system, *arguments)
         if tasks[name] is excerpts:
-            return {path: self._masks.text(data) for path, data in found.items()}
+            return {path: self._masks.text(data) for path, data in result.items()}
         if tasks[name] is difference:
-            return [self._masks.line(one) for one in found]
+            return [self._masks.line(line) for line in result]
         if tasks[name] is stored_cibs:
-            # They may have passwords that the latest versions no longer have.
-            earlier = Masks(one.text for one in found)
-            return [one._replace(text=self._masks.text(earlier.text(one.text))) for one in found]
-        if isinstance(found, OldLogs):
-            scans = (scan._replace(text=self._masks.messages(scan.text)) for scan in found.scans)
-            return found._replace(scans=tuple(scans))
-        if isinstance(found, Excerpt):
+            # Older versions of the CIB may have passwords that the latest ones no longer have.
+            earlier = Masks(cib.text for cib in result)
+            return [cib._replace(text=self._masks.text(earlier.text(cib.text))) for cib in result]
+        if isinstance(result, OldLogs):
+            scans = (scan._replace(text=self._masks.messages(scan.text)) for scan in result.scans)
+            return result._replace(scans=tuple(scans))
+        if isinstance(result, Excerpt):
             records = tuple(
-                record._replace(line=self._masks.line(record.line)) for record in found.records
+                record._replace(line=self._masks.line(record.line)) for record in result.records
             )
-            return found._replace(records=records)
-        return found
+            return result._replace(records=records)
+        return result
 
     @contextmanager
     def _running(self) -> Iterator[None]:
+        """Records that this thread runs a command, so that `finish` waits for it."""
         self._commands.add(threading.get_ident())
         try:
             yield
@@ -122,7 +139,9 @@ class Node:
 
 
 def _withheld(path: str) -> Unknown | None:
-    """No probe reads a key, but a link or a wrong setting could lead to one."""
+    """Returns an `Unknown` if the path leads to an authkey, otherwise None.
+
+    No probe reads a key, but a link or a wrong setting could lead to one."""
     target = os.path.realpath(path) if os.path.islink(path) else path
     if os.path.basename(target).startswith("authkey"):
         return Unknown(f"{path} is a key, which stays on its node", Missing.NO_PERMISSION)

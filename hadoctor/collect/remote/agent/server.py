@@ -1,8 +1,7 @@
-"""Calls the functions of an agent, none waiting for another, until the near side is gone.
+"""Calls the functions of an agent concurrently, until the client is gone.
 
-An agent is a module with `QUESTIONS`, its functions by name, and `finish()`, which is called
-once however the connection ends.
-"""
+An agent is a module with `QUESTIONS`, which maps the names of its remote calls to functions, and
+`finish()`, which is called once, however the connection ends."""
 
 from __future__ import annotations
 
@@ -21,25 +20,27 @@ from typing import Any
 from hadoctor.facts.wire import HEARTBEAT, decode, encode, fits
 
 PATIENCE = 10
-"""Seconds without a heartbeat. If the network is cut, sshd keeps our input open for much longer."""
+"""Seconds without a heartbeat until the agent exits. If the network is cut, sshd keeps our input open for
+much longer."""
 _ENDINGS = (signal.SIGALRM, signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
 
 
 def serve(program: ModuleType) -> None:
     # A core dump would be a file on the node, and contain secrets.
+    """Serves the agent `program` until the connection ends, and then exits the process."""
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     # Any thread may get a signal; the pipe wakes this one.
-    ended, end = os.pipe()
-    os.set_blocking(end, False)
-    signal.set_wakeup_fd(end)
+    wakeup_read, wakeup_write = os.pipe()
+    os.set_blocking(wakeup_write, False)
+    signal.set_wakeup_fd(wakeup_write)
     for number in _ENDINGS:
         signal.signal(number, lambda *_: None)
     signal.alarm(PATIENCE)
     server = _Server(program.QUESTIONS)
-    _start(server.listen, end)
+    _start(server.listen, wakeup_write)
     _start(server.beat)
     try:
-        os.read(ended, 1)
+        os.read(wakeup_read, 1)
         program.finish()
     finally:
         os._exit(0)
@@ -50,13 +51,14 @@ def _start(function: Callable[..., None], *arguments: Any) -> None:
 
 
 class _Server:
-    def __init__(self, questions: dict[str, Callable[..., Any]]) -> None:
-        self._questions = questions
+    def __init__(self, functions: dict[str, Callable[..., Any]]) -> None:
+        self._questions = functions
         self._writing = threading.Lock()
         self._requests: Queue[list[Any]] = Queue()
         self._idle = threading.Semaphore(0)
 
-    def listen(self, end: int) -> None:
+    def listen(self, wakeup_fd: int) -> None:
+        """Queues the requests from standard input. Writes to `wakeup_fd` when the input ends."""
         try:
             for line in sys.stdin.buffer:
                 signal.alarm(PATIENCE)
@@ -65,15 +67,17 @@ class _Server:
                     if not self._idle.acquire(blocking=False):
                         _start(self._work)
         finally:
-            os.write(end, b".")
+            os.write(wakeup_fd, b".")
 
     def beat(self) -> None:
+        """Sends heartbeats."""
         while True:
             self._send(b"\n")
             time.sleep(HEARTBEAT)
 
     def _work(self) -> None:
-        """Stays for further requests, as starting a thread takes longer than most answers."""
+        """Answers requests. The thread stays for further ones, as starting a thread takes longer than most
+        answers."""
         while True:
             self._answer(*self._requests.get())
             self._idle.release()

@@ -1,8 +1,8 @@
-"""The agent behind `remote.simulator`: runs crm_simulate on copies of a CIB, and changes nothing.
+"""The agent behind `remote.world.Simulator`: runs crm_simulate on copies of a CIB, and changes nothing.
 
-The CIB that arrives has stars instead of passwords. The scheduler would take them for new parameters and
-restart their resources, so the passwords are put back for the run, and taken out of its results.
-"""
+The CIB that arrives has asterisks instead of passwords. The scheduler would treat them as changed
+parameters and restart their resources. So the passwords are restored for the run, and masked in its
+results."""
 
 from __future__ import annotations
 
@@ -22,20 +22,22 @@ _STARS = re.compile(r"\*{3}|\A\*+\Z")
 
 
 class Secrets:
-    """The parameters of a CIB that do not leave the node as they are. Raises ParseError."""
+    """The parameters of a CIB that are masked before they leave the node. Raises ParseError for invalid
+    XML."""
 
     def __init__(self, cib: bytes) -> None:
         self._masks = Masks([cib])
         masked = self._masks.text(cib)
-        both = [_parameters(fromstring(one)) for one in (cib, masked)]
+        parameters = [_parameters(fromstring(text)) for text in (cib, masked)]
         self._real = {
             (owner, shown.get("name"), shown.get("value")): real.get("value", "")
-            for (_, real), (owner, shown) in zip(*both)  # noqa: B905 - Python 3.6
+            for (_, real), (owner, shown) in zip(*parameters)  # noqa: B905 - Python 3.6
             if real.get("value") != shown.get("value")
         }
         self._shown = {(name, real): stars or "" for (_, name, stars), real in self._real.items()}
 
-    def put_back(self, cib: bytes) -> bytes:
+    def unmask(self, cib: bytes) -> bytes:
+        """Returns the CIB with the real values instead of the masked ones."""
         if not self._real:
             return cib
         root = fromstring(cib)
@@ -45,38 +47,46 @@ class Secrets:
                 pair.set("value", real)
         return tostring(root)
 
-    def take_out(self, ran: Result) -> Result:
-        """Whatever else the files contain has come from the other side."""
-        written = {option: self._from_file(data) for option, data in ran.written.items()}
-        return Result(ran.code, self._masks.text(ran.out), self._masks.messages(ran.err), written)
+    def take_out(self, result: Result) -> Result:
+        """Returns the result with its secrets masked. Everything else in its files has come from the
+        client."""
+        written = {option: self._from_file(data) for option, data in result.written.items()}
+        return Result(
+            result.code, self._masks.text(result.out), self._masks.messages(result.err), written
+        )
 
     def _from_file(self, data: bytes) -> bytes:
-        """A CIB has parameters as elements, a transition graph as attributes."""
+        """Masks the secrets in an output file. A CIB has parameters as elements, a transition graph as
+        attributes."""
         if not self._real:
             return data
         root = fromstring(data)
-        for one in root.iter():
-            for key, value in one.items():
-                name = one.get("name") if key == "value" and one.tag == "nvpair" else key
-                one.set(key, self._shown.get((name, value), value))
+        for element in root.iter():
+            for key, value in element.items():
+                name = element.get("name") if key == "value" and element.tag == "nvpair" else key
+                element.set(key, self._shown.get((name, value), value))
         return tostring(root)
 
 
 def _parameters(root: Element) -> Iterator[tuple[str | None, Element]]:
-    """With the ID of their resource, template or operation. Their own IDs depend on the shell."""
+    """Yields each parameter with the ID of its resource, template or operation.
+
+    The parameter's own ID is not used, because it depends on the shell that wrote the CIB."""
     for owner in root.iterfind("configuration/resources//*[instance_attributes]"):
         for pair in owner.iterfind("instance_attributes/nvpair"):
             yield owner.get("id"), pair
 
 
 def _needs_secrets(cib: bytes) -> bool:
-    """Returns whether a parameter is masked that the cluster has used. Only its own history has digests of
-    the real values: the saved CIB of a stopped cluster can be simulated with stars."""
+    """Returns whether the CIB has a masked parameter that the cluster has used.
+
+    Only the operation history of a real cluster has digests of the real values. The saved CIB of a stopped
+    cluster can be simulated with asterisks."""
     try:
         root = fromstring(cib)
     except ParseError:
         return False  # The scheduler says what is wrong with it.
-    origins = {one.get("crm-debug-origin") for one in root.iter("lrm_rsc_op")}
+    origins = {operation.get("crm-debug-origin") for operation in root.iter("lrm_rsc_op")}
     values = (pair.get("value", "") for _, pair in _parameters(root))
     return bool(origins - {None, "crm_simulate"}) and any(map(_STARS.search, values))
 
@@ -84,13 +94,13 @@ def _needs_secrets(cib: bytes) -> bool:
 @lru_cache(maxsize=1)
 def _secrets() -> Secrets | Unknown:
     program = find("cibadmin")
-    ran = program if isinstance(program, Unknown) else run((program, "--query"), 8.0)
-    if isinstance(ran, Unknown):
-        return ran
-    if not ran.ok:
-        return Unknown(f"cibadmin failed with exit code {ran.code}")
+    result = program if isinstance(program, Unknown) else run((program, "--query"), 8.0)
+    if isinstance(result, Unknown):
+        return result
+    if not result.ok:
+        return Unknown(f"cibadmin failed with exit code {result.code}")
     try:
-        return Secrets(ran.out.encode())
+        return Secrets(result.out.encode())
     except ParseError:
         return Unknown("the output of cibadmin is not valid XML")
 
@@ -106,9 +116,9 @@ def _run(
         if any(map(_needs_secrets, reads.values())):
             return f"cannot simulate without the passwords in the CIB: {secrets.why}"
         secrets = Secrets(b"<cib/>")
-    files = {option: secrets.put_back(data) for option, data in reads.items()}
-    ran = _sandbox.run(Job(program, arguments, files, writes, limit))
-    return ran if isinstance(ran, str) else secrets.take_out(ran)
+    files = {option: secrets.unmask(data) for option, data in reads.items()}
+    result = _sandbox.run(Job(program, arguments, files, writes, limit))
+    return result if isinstance(result, str) else secrets.take_out(result)
 
 
 _sandbox = Sandbox(ENVIRONMENT, SCRATCH)
