@@ -1,9 +1,8 @@
-"""What the rules of a node do with a packet.
+"""Evaluates the firewall rules of a node for one packet.
 
-Every base chain on its path must accept it. Each chain is evaluated only once per packet: the
-result depends only on the packet, so later jumps to the chain reuse it. If it is uncertain whether
-a rule applies, both cases are followed; if they end the same way, the uncertainty does not matter.
-"""
+Every base chain on the packet's path must accept it. Each chain is evaluated only once per packet: the
+result depends only on the packet, so later jumps to the chain reuse it. If it is uncertain whether a rule
+applies, both cases are followed; if they end the same way, the uncertainty does not matter."""
 
 from __future__ import annotations
 
@@ -27,7 +26,7 @@ from hadoctor.model.firewall.ruleset import (
 )
 
 _DEPTH = 64
-"""Nested jumps; the kernel allows 16 (NFT_JUMP_STACK_SIZE)."""
+"""The maximum number of nested jumps that are followed; the kernel allows 16 (NFT_JUMP_STACK_SIZE)."""
 _UNKNOWN = {
     Field.SPORT: "its source port is unknown",
     Field.IIF: "its interface is unknown",
@@ -40,7 +39,7 @@ _PERHAPS = "it is uncertain whether it applies"
 
 class Allowed(NamedTuple):
     rule: Rule | None
-    """The rule or policy that accepts it; None if no chain is on its path."""
+    """The rule or policy that accepts the packet; None if no chain is on its path."""
 
 
 class Blocked(NamedTuple):
@@ -49,7 +48,7 @@ class Blocked(NamedTuple):
 
 class Undecided(NamedTuple):
     rule: Rule | None
-    """The rule that makes it uncertain."""
+    """The rule that makes the verdict uncertain."""
     why: str
 
 
@@ -57,81 +56,89 @@ Verdict = Allowed | Blocked | Undecided
 
 
 class _End(NamedTuple):
-    """The possible results of a chain for a packet: the first rule of each kind."""
+    """The possible results of a chain for a packet, each with the first rule that leads to it."""
 
     accepts: Rule | None = None
     drops: Rule | None = None
     unknown: tuple[Rule, str] | None = None
     through: bool = False
-    """The packet can reach the end of the chain, or return from it."""
+    """Whether the packet can reach the end of the chain, or return from it."""
     doubt: tuple[Rule, str] | None = None
-    """The first rule that may or may not apply, if that can make a difference."""
+    """The first rule that may or may not apply, with the reason, if that can make a difference."""
     untracks: bool | None = False
+    """Whether the chain disables connection tracking for the packet; None if uncertain."""
 
 
 def verdict(ruleset: RuleSet, packet: Packet) -> Verdict:
+    """Returns whether the rules allow or block the packet, or why that is uncertain."""
     allowed: Rule | None = None
     undecided: Undecided | None = None
-    for _, one in walked(ruleset, packet):
-        if isinstance(one, Blocked):
-            return one
-        if isinstance(one, Undecided):
-            undecided = undecided or one
-        elif one.rule and (allowed is None or (one.rule.number and not allowed.number)):
+    for _, chain_verdict in walked(ruleset, packet):
+        if isinstance(chain_verdict, Blocked):
+            return chain_verdict
+        if isinstance(chain_verdict, Undecided):
+            undecided = undecided or chain_verdict
+        elif chain_verdict.rule and (
+            allowed is None or (chain_verdict.rule.number and not allowed.number)
+        ):
             # A rule that matches the packet is more informative than the policy of a chain.
-            allowed = one.rule
+            allowed = chain_verdict.rule
     if undecided is None and ruleset.doubts:
         return Undecided(None, ruleset.doubts[0])
     return undecided or Allowed(allowed)
 
 
 def walked(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[Stop, Verdict]]:
-    """The verdict of each base chain on the path, including those after one that blocks."""
-    for stop, end in _ends(ruleset, packet):
-        yield stop, _verdict(stop, end)
+    """Yields each base chain on the packet's path with its verdict, including the chains after one that
+    blocks."""
+    for stop, result in _ends(ruleset, packet):
+        yield stop, _verdict(stop, result)
 
 
 def untracked(ruleset: RuleSet, packet: Packet) -> bool | None:
     """Returns whether a rule disables connection tracking for the packet, so that nothing counts as a reply
     to it."""
-    found: bool | None = False
-    for stop, end in _ends(ruleset, packet):
-        found = _either(found, _untracks(stop, end), True)
-    return found
+    is_untracked: bool | None = False
+    for stop, result in _ends(ruleset, packet):
+        is_untracked = _either(is_untracked, _untracks(stop, result), True)
+    return is_untracked
 
 
 def _ends(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[Stop, _End]]:
-    before: bool | None = False
+    """Yields each base chain that sees the packet, with the result of evaluating it."""
+    is_untracked: bool | None = False
     for stop in stops(ruleset, packet):
         if stop.chain.kind == "nat" and packet.state is State.ESTABLISHED:
             # Only the first packet of a connection goes through these chains.
             continue
-        end = _Walk(stop.table, values(packet, stop, before)).chain(stop.chain.name, 0)
-        yield stop, end
-        before = _either(before, _untracks(stop, end), True)
+        result = _Walk(stop.table, values(packet, stop, is_untracked)).chain(stop.chain.name, 0)
+        yield stop, result
+        is_untracked = _either(is_untracked, _untracks(stop, result), True)
 
 
-def _untracks(stop: Stop, end: _End) -> bool | None:
-    """This only works before the connection is looked up."""
-    return end.untracks if stop.chain.priority < TRACKING else False
+def _untracks(stop: Stop, result: _End) -> bool | None:
+    """Returns whether the chain disables connection tracking for the packet; None if uncertain. A chain can
+    only do so if it runs before the connection is looked up."""
+    return result.untracks if stop.chain.priority < TRACKING else False
 
 
-def _verdict(stop: Stop, end: _End) -> Verdict:
+def _verdict(stop: Stop, result: _End) -> Verdict:
     policy = _policy(stop)
-    accepts, drops = end.accepts, end.drops
-    if end.through and stop.chain.policy is Verb.DROP:
+    accepts, drops = result.accepts, result.drops
+    if result.through and stop.chain.policy is Verb.DROP:
         drops = drops or policy
-    elif end.through:
+    elif result.through:
         accepts = accepts or policy
-    if end.unknown:
-        return Undecided(*end.unknown)
+    if result.unknown:
+        return Undecided(*result.unknown)
     if drops and (accepts or not stop.surely):
-        rule, why = end.doubt or (drops, stop.doubt or _PERHAPS)
+        rule, why = result.doubt or (drops, stop.doubt or _PERHAPS)
         return Undecided(rule, why)
     return Blocked(drops) if drops else Allowed(accepts)
 
 
 def _policy(stop: Stop) -> Rule:
+    """Returns the policy of a base chain as a rule without conditions."""
     word = "drop" if stop.chain.policy is Verb.DROP else "accept"
     action = Action(stop.chain.policy)
     return Rule(f"policy {word}", (), action, stop.table.label, stop.chain.name)
@@ -149,45 +156,50 @@ class _Walk:
         self._known: dict[str, _End | None] = {}
 
     def chain(self, name: str, depth: int) -> _End:
+        """Returns the result of the named chain. While a chain is being evaluated, its cache entry is None,
+        which reveals loops."""
         if name not in self._known:
             self._known[name] = None
             before = self._packet
-            end = self._ends(self._chains[name], depth)
+            result = self._ends(self._chains[name], depth)
             if self._packet is not before:
                 # The packet's state has changed, so the next evaluation can differ.
                 del self._known[name]
-                return end
-            self._known[name] = end
+                return result
+            self._known[name] = result
         return self._known[name] or _End()
 
     def _ends(self, chain: Chain, depth: int) -> _End:
-        end = _End()
+        """Evaluates the rules of a chain in order, until one certainly leaves the chain."""
+        result = _End()
         for rule in chain.rules:
             applies, why = self._applies(rule)
             if applies is False:
                 continue
-            surely = bool(applies)
-            if rule.untrack and end.untracks is not True:
-                end = end._replace(untracks=True if surely else None)
-                self._untrack(surely and depth == 0)
+            certain = bool(applies)
+            if rule.untrack and result.untracks is not True:
+                result = result._replace(untracks=True if certain else None)
+                self._untrack(certain and depth == 0)
             if isinstance(rule.action, Choice):
-                end, stopped = self._choose(end, rule, rule.action, surely, why, depth)
+                result, stopped = self._choose(result, rule, rule.action, certain, why, depth)
             else:
-                end, stopped = self._act(end, rule, rule.action, surely, why, depth)
+                result, stopped = self._act(result, rule, rule.action, certain, why, depth)
             if stopped:
-                return end
-        return end._replace(through=True)
+                return result
+        return result._replace(through=True)
 
-    def _untrack(self, surely: bool) -> None:
-        """Later rules see another state, and cached results are for the old one."""
+    def _untrack(self, certain: bool) -> None:
+        """Marks the packet as untracked, or its state as unknown if not `certain`. Drops the cached
+        results, which are for the old state."""
         before = self._packet[Field.STATE]
-        state = "untracked" if surely else None
+        state = "untracked" if certain else None
         if before not in (state, "untracked"):
             self._packet = {**self._packet, Field.STATE: state}
-            self._known = {name: None for name, end in self._known.items() if end is None}
+            self._known = {name: None for name, result in self._known.items() if result is None}
 
     def _applies(self, rule: Rule) -> tuple[bool | None, str]:
-        """False as soon as one condition fails; None if one is uncertain."""
+        """Returns whether the rule applies to the packet: False if a condition fails, or None and the
+        reason if a condition is uncertain."""
         why = ""
         for test in rule.tests:
             holds = test.holds(self._packet)
@@ -203,40 +215,45 @@ class _Walk:
         return self._unknown(test.fields)
 
     def _unknown(self, fields: tuple[Field, ...]) -> str:
-        """The first field in the rule's condition that is unknown for this packet."""
+        """Returns the reason for an uncertain match, based on the first of `fields` that is unknown for
+        this packet."""
         missing = next((field for field in fields if self._packet[field] is None), Field.SPORT)
         return _UNKNOWN.get(missing, "the packet is not fully known")
 
     def _choose(
-        self, end: _End, rule: Rule, choice: Choice, surely: bool, why: str, depth: int
+        self, result: _End, rule: Rule, choice: Choice, certain: bool, why: str, depth: int
     ) -> tuple[_End, bool]:
+        """Applies a verdict map. Returns the updated result, and whether evaluation certainly leaves the
+        chain."""
         if choice.doubt:
-            surely, why = False, why or choice.doubt
+            certain, why = False, why or choice.doubt
         for element, action in choice.entries:
-            found = choice.matches(element, self._packet)
-            if found is False:
+            matches = choice.matches(element, self._packet)
+            if matches is False:
                 continue
-            sure = surely and found is True
-            reason = why or ("" if found else self._unknown(choice.fields))
-            end, stopped = self._act(end, rule, action, sure, reason, depth)
-            if stopped or found is True:
-                return end, stopped
+            entry_certain = certain and matches is True
+            reason = why or ("" if matches else self._unknown(choice.fields))
+            result, stopped = self._act(result, rule, action, entry_certain, reason, depth)
+            if stopped or matches is True:
+                return result, stopped
         if choice.otherwise is None:
-            return end, False
-        return self._act(end, rule, choice.otherwise, surely, why, depth)
+            return result, False
+        return self._act(result, rule, choice.otherwise, certain, why, depth)
 
     def _act(
-        self, end: _End, rule: Rule, action: Action, surely: bool, why: str, depth: int
+        self, result: _End, rule: Rule, action: Action, certain: bool, why: str, depth: int
     ) -> tuple[_End, bool]:
-        """The results including those of one rule, and whether evaluation certainly leaves the
-        chain."""
+        """Applies the action of one rule. Returns the updated result, and whether evaluation certainly
+        leaves the chain.
+
+        `certain` is false if the rule may not apply; `why` then gives the reason."""
         if action.verb is Verb.NEXT:
-            return end, False
+            return result, False
         inner = _End()
         if action.verb in (Verb.JUMP, Verb.GOTO):
             inner = self._jump(rule, action.target, depth)
             if inner == _NOTHING and action.verb is Verb.JUMP:
-                return end, False
+                return result, False
         elif action.verb is Verb.ACCEPT:
             inner = _End(accepts=rule)
         elif action.verb is Verb.DROP:
@@ -244,15 +261,15 @@ class _Walk:
         elif action.verb is Verb.UNKNOWN:
             inner = _End(unknown=(rule, action.target))
         leaves = action.verb is Verb.RETURN or (action.verb is Verb.GOTO and inner.through)
-        end = _End(
-            end.accepts or inner.accepts,
-            end.drops or inner.drops,
-            end.unknown or inner.unknown,
-            end.through or leaves,
-            end.doubt or inner.doubt or (None if surely else (rule, why)),
-            _either(end.untracks, inner.untracks, surely),
+        result = _End(
+            result.accepts or inner.accepts,
+            result.drops or inner.drops,
+            result.unknown or inner.unknown,
+            result.through or leaves,
+            result.doubt or inner.doubt or (None if certain else (rule, why)),
+            _either(result.untracks, inner.untracks, certain),
         )
-        return end, surely and not (action.verb is Verb.JUMP and inner.through)
+        return result, certain and not (action.verb is Verb.JUMP and inner.through)
 
     def _jump(self, rule: Rule, target: str, depth: int) -> _End:
         why = ""
@@ -267,8 +284,10 @@ class _Walk:
         return self.chain(target, depth + 1)
 
 
-def _either(before: bool | None, inner: bool | None, surely: bool) -> bool | None:
-    if before is True or (inner is True and surely):
+def _either(before: bool | None, inner: bool | None, certain: bool) -> bool | None:
+    """Returns `before or inner` in three-valued logic, where None means uncertain. If not `certain`, a true
+    `inner` counts as uncertain."""
+    if before is True or (inner is True and certain):
         return True
     return False if before is False and inner is False else None
 
@@ -292,31 +311,33 @@ _FAMILIES = {4: ("ip", "inet"), 6: ("ip6", "inet")}
 
 
 class Stop(NamedTuple):
-    """A base chain on the path."""
+    """A base chain on the path of a packet."""
 
     table: Table
     chain: Chain
     surely: bool
-    """Whether the packet certainly passes it. For chains of an interface or a bridge this is
-    unknown."""
+    """Whether the packet certainly passes through the chain. For chains of an interface or a bridge this
+    can be unknown."""
     doubt: str = ""
+    """Why it is uncertain whether the packet passes through the chain."""
 
 
 def stops(ruleset: RuleSet, packet: Packet) -> Iterator[Stop]:
-    """The base chains on the packet's path, in the kernel's order."""
-    way = _WAYS[packet.direction]
-    found = []
+    """Yields the base chains on the packet's path, in the kernel's order."""
+    hooks = _WAYS[packet.direction]
+    path = []
     for table in ruleset.tables:
         if table.dormant:
             continue
         for chain in table.chains.values():
-            stop = _stop(table, chain, packet) if chain.hook in way else None
+            stop = _stop(table, chain, packet) if chain.hook in hooks else None
             if stop:
-                found.append(stop)
-    yield from sorted(found, key=lambda s: (way.index(s.chain.hook), s.chain.priority))
+                path.append(stop)
+    yield from sorted(path, key=lambda step: (hooks.index(step.chain.hook), step.chain.priority))
 
 
 def _stop(table: Table, chain: Chain, packet: Packet) -> Stop | None:
+    """Returns the chain as a step on the packet's path, or None if the chain never sees the packet."""
     if table.family == "bridge":
         return Stop(table, chain, False, "it only applies to bridges")
     if chain.hook in ("ingress", "egress"):
@@ -330,11 +351,12 @@ def _stop(table: Table, chain: Chain, packet: Packet) -> Stop | None:
 
 
 def values(packet: Packet, stop: Stop, untracked: bool | None) -> Values:
-    """The values that a rule in this chain sees. `untracked`: whether a rule has disabled
-    connection tracking for the packet; None if uncertain."""
+    """Returns the values of the packet's fields as a rule in this chain sees them.
+
+    `untracked` says whether a rule has disabled connection tracking for the packet; None if uncertain."""
     incoming = packet.direction is Direction.IN
     state: str | None = None
-    way: str | None = None
+    ct_direction: str | None = None
     if stop.table.family in ("netdev", "bridge") or stop.chain.hook in ("ingress", "egress"):
         # Connection tracking works differently there.
         pass
@@ -347,13 +369,13 @@ def values(packet: Packet, stop: Stop, untracked: bool | None) -> Values:
         state = "untracked"
     elif untracked is False:
         state = packet.state.value
-        way = "original" if packet.state is State.NEW else None
+        ct_direction = "original" if packet.state is State.NEW else None
     interface = packet.interface or None
     ports = packet.source_port, packet.destination_port
-    message = _NONE
+    icmp_type = _NONE
     if packet.protocol == DISCOVERY:
-        ports, message = (_NONE, _NONE), packet.destination_port
-    known = stop.table.family != "bridge"
+        ports, icmp_type = (_NONE, _NONE), packet.destination_port
+    knows_interface = stop.table.family != "bridge"
     return {
         Field.FAMILY: (packet.family, packet.family),
         Field.PROTOCOL: (PROTOCOLS[packet.protocol], PROTOCOLS[packet.protocol]),
@@ -361,13 +383,13 @@ def values(packet: Packet, stop: Stop, untracked: bool | None) -> Values:
         Field.DADDR: (packet.destination.value, packet.destination.value),
         Field.SPORT: (ports[0].low, ports[0].high),
         Field.DPORT: (ports[1].low, ports[1].high),
-        Field.MESSAGE: (message.low, message.high),
-        Field.IIF: (interface if incoming else "") if known else None,
-        Field.OIF: ("" if incoming else interface) if known else None,
+        Field.MESSAGE: (icmp_type.low, icmp_type.high),
+        Field.IIF: (interface if incoming else "") if knows_interface else None,
+        Field.OIF: ("" if incoming else interface) if knows_interface else None,
         Field.STATE: state,
         # Rules that rewrite addresses are on the path, too, and make the result uncertain.
         Field.STATUS: "none",
-        Field.WAY: way,
+        Field.WAY: ct_direction,
         Field.CAST: _cast(packet),
         Field.SOURCE_TYPE: _source(packet),
         Field.DESTINATION_TYPE: _type(packet),

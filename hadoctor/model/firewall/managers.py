@@ -20,7 +20,7 @@ _DISPATCH = ("INPUT_ZONES", "INPUT_POLICIES", "INPUT_dispatch")
 """The chain in which firewalld chooses the zone, in releases 1.3, 2.3 and 2.5."""
 _UFW = ("ufw-before-input", "ufw6-before-input")
 _ENGINES = {
-    # program: the prefixes of its tables and chains
+    # Each program, with the name prefixes of its tables and chains.
     "docker": ("DOCKER", "docker-"),
     "libvirt": ("LIBVIRT_", "libvirt_network"),
     "kubernetes": ("KUBE-", "kube-proxy", "cali-", "CILIUM_"),
@@ -29,7 +29,7 @@ _ENGINES = {
     "shorewall": ("shorewall",),
     "pve-firewall": ("PVEFW-", "proxmox-firewall"),
 }
-"""They regenerate their rules and insert them before others."""
+"""Programs that regenerate their rules and insert them before other rules."""
 
 
 _SCOPE = re.compile(r"(?:filter_)?(IN|OUT)_(policy_)?(.+?)(_pre|_log|_deny|_allow|_post|_to_HOST)?")
@@ -40,14 +40,14 @@ firewalld.richlanguage(5)."""
 
 
 class Keeper(NamedTuple):
-    """How to override a rule that blocks."""
+    """The tool that manages a blocking rule, and how to override the rule with that tool."""
 
     tool: str
     """ufw, firewalld, nft, iptables, ip6tables, iptables-legacy or ip6tables-legacy."""
     first: bool = False
-    """An explicit rule blocks, so a new one has to come before it."""
+    """Whether a new rule has to be inserted first, because an explicit rule blocks."""
     hopeless: str = ""
-    """Why no rule of this manager can help."""
+    """Why no rule of this manager can override the blocking rule; empty if one can."""
     scope: str = ""
     """firewalld: the zone or policy that blocks, if the rule tells: `--zone=public` or
     `--policy=NAME`."""
@@ -56,27 +56,30 @@ class Keeper(NamedTuple):
 
 
 def table_of(ruleset: RuleSet, rule: Rule) -> Table | None:
-    """The table of a rule. Both backends of iptables have a table `ip filter`, and may have the
-    same rule in it."""
+    """Returns the table that contains this very rule object. The name is not enough: both backends of
+    iptables have a table `ip filter`, and may have the same rule in it."""
     rules = (
-        (table, rule) for table in ruleset.tables for c in table.chains.values() for rule in c.rules
+        (table, rule)
+        for table in ruleset.tables
+        for chain in table.chains.values()
+        for rule in chain.rules
     )
-    return next((table for table, one in rules if one is rule), None)
+    return next((table for table, candidate in rules if candidate is rule), None)
 
 
 def keeper(table: Table, rule: Rule) -> Keeper:
-    """The tool that has to accept a packet which this rule or chain policy blocks."""
-    engine = _engine(table, rule)
-    if engine:
-        return Keeper(table.tool, hopeless=f"{engine} manages this rule and would restore it")
+    """Returns the manager that has to accept a packet which this rule or chain policy blocks."""
+    program = _engine(table, rule)
+    if program:
+        return Keeper(table.tool, hopeless=f"{program} manages this rule and would restore it")
     if table.name.startswith("firewalld_"):
         return Keeper(
             "firewalld", hopeless="firewalld blocks everything (panic mode, or still starting)"
         )
     if table.name == "firewalld" or any(name in table.chains for name in _DISPATCH):
-        found = _managers_firewalld(table, rule)
-        if found:
-            return found
+        firewalld = _managers_firewalld(table, rule)
+        if firewalld:
+            return firewalld
     if any(name.startswith(_UFW) for name in table.chains):
         if rule.number == 0 or rule.chain.startswith(("ufw-user", "ufw6-user", "ufw-skip")):
             return Keeper("ufw", first=rule.number != 0)
@@ -88,20 +91,20 @@ def keeper(table: Table, rule: Rule) -> Keeper:
 
 
 def _managers_firewalld(table: Table, rule: Rule) -> Keeper | None:
-    """None if the rule is not firewalld's: with its iptables backend, the same tables may contain
-    others' rules."""
-    found = _SCOPE.fullmatch(rule.chain)
-    if found and (found[2] or found[1] == "IN"):
-        scope = f"--{'policy' if found[2] else 'zone'}={found[3]}"
-        return Keeper("firewalld", scope=scope, priority=_PRIORITY.get(found[4], 0))
+    """Returns how to override a rule of firewalld, or None if the rule is not firewalld's. With its
+    iptables backend, the same tables may contain rules of other programs."""
+    match = _SCOPE.fullmatch(rule.chain)
+    if match and (match[2] or match[1] == "IN"):
+        scope = f"--{'policy' if match[2] else 'zone'}={match[3]}"
+        return Keeper("firewalld", scope=scope, priority=_PRIORITY.get(match[4], 0))
     # From 2.0 to 2.4 the target of a zone follows the jump to it, outside the zone's own chains.
     if rule.chain == "filter_INPUT_POLICIES":
         return Keeper("firewalld", scope=_zone_before(table, rule))
     if rule.chain == "INPUT_POLICIES":
         # With iptables, the chains of zones and policies look alike: firewalld has to be asked.
         return Keeper("firewalld")
-    last = rule.chain in ("filter_INPUT", "INPUT") and "reject" in rule.text.lower()
-    if last or rule.number == 0:
+    is_final_reject = rule.chain in ("filter_INPUT", "INPUT") and "reject" in rule.text.lower()
+    if is_final_reject or rule.number == 0:
         return Keeper("firewalld")
     if table.name == "firewalld":
         return Keeper(
@@ -111,22 +114,23 @@ def _managers_firewalld(table: Table, rule: Rule) -> Keeper | None:
 
 
 def _zone_before(table: Table, rule: Rule) -> str:
-    """The option for the last zone that the chain jumps to before this rule."""
+    """Returns the `--zone` option for the last zone that the chain jumps to before this rule."""
     scope = ""
-    for one in table.chains[rule.chain].rules:
-        if one is rule:
+    for earlier in table.chains[rule.chain].rules:
+        if earlier is rule:
             break
-        found = isinstance(one.action, Action) and _SCOPE.fullmatch(one.action.target)
-        if found and not found[2]:
-            scope = f"--zone={found[3]}"
+        match = isinstance(earlier.action, Action) and _SCOPE.fullmatch(earlier.action.target)
+        if match and not match[2]:
+            scope = f"--zone={match[3]}"
     return scope
 
 
 def _engine(table: Table, rule: Rule) -> str:
-    """The program that created a rule and its chain, if it regenerates them regularly."""
-    for engine, prefixes in _ENGINES.items():
+    """Returns the program that created the rule and its chain, if that program regenerates them regularly;
+    otherwise an empty string."""
+    for program, prefixes in _ENGINES.items():
         if table.name.startswith(prefixes) or rule.chain.startswith(prefixes):
-            return engine
+            return program
     return ""
 
 
@@ -144,45 +148,46 @@ class Zone(NamedTuple):
 
 
 def zones(text: str, default: str = "") -> tuple[Zone, ...]:
-    """`default`: the output of `firewall-cmd --get-default-zone`; newer releases also mark it in
-    the list."""
-    found: list[Zone] = []
+    """Parses the output of `firewall-cmd --list-all-zones`.
+
+    `default` is the output of `firewall-cmd --get-default-zone`; newer releases also mark the default zone
+    in the list."""
+    parsed: list[Zone] = []
     in_rich = False
     for line in text.split("\n"):
         if line and not line[0].isspace():
             name, _, marks = line.partition(" ")
-            found.append(Zone(name, default=name == default or "default" in marks))
-        elif found:
+            parsed.append(Zone(name, default=name == default or "default" in marks))
+        elif parsed:
             key, _, value = line.strip().partition(":")
             if in_rich and line.strip().startswith("rule "):
-                found[-1] = found[-1]._replace(rich=(*found[-1].rich, line.strip()))
+                parsed[-1] = parsed[-1]._replace(rich=(*parsed[-1].rich, line.strip()))
                 continue
             in_rich = key == "rich rules"
-            found[-1] = _with(found[-1], key, value.strip())
-    return tuple(found)
+            parsed[-1] = _with(parsed[-1], key, value.strip())
+    return tuple(parsed)
 
 
 def _with(zone: Zone, key: str, value: str) -> Zone:
-    several = tuple(value.split())
+    items = tuple(value.split())
     if key == "target":
         return zone._replace(target=value)
     if key == "interfaces":
-        return zone._replace(interfaces=several)
+        return zone._replace(interfaces=items)
     if key == "sources":
-        return zone._replace(sources=several)
+        return zone._replace(sources=items)
     if key == "services":
-        return zone._replace(services=several)
-    return zone._replace(ports=several) if key == "ports" else zone
+        return zone._replace(services=items)
+    return zone._replace(ports=items) if key == "ports" else zone
 
 
-def zone_of(known: Sequence[Zone], interface: str, source: Literal) -> Zone | None:
-    """The zone that applies to a packet: by its source first, then by its interface, otherwise the
-    default.
+def zone_of(all_zones: Sequence[Zone], interface: str, source: Literal) -> Zone | None:
+    """Returns the zone that applies to a packet: by its source first, then by its interface, otherwise the
+    default zone.
 
-    None if a zone has sources other than addresses (sets, MAC addresses), as the result is then
-    uncertain.
-    """
-    for zone in known:
+    Returns None if a zone has sources other than addresses (sets, MAC addresses), as the result is then
+    uncertain."""
+    for zone in all_zones:
         for text in zone.sources:
             spans = {family: ruleset.cidr(text, family) for family in (4, 6)}
             span = spans[source.family]
@@ -190,8 +195,8 @@ def zone_of(known: Sequence[Zone], interface: str, source: Literal) -> Zone | No
                 return None
             if span and span[0] <= source.value <= span[1]:
                 return zone
-    by_interface = next((z for z in known if interface in z.interfaces), None)
-    return by_interface or next((z for z in known if z.default), None)
+    by_interface = next((zone for zone in all_zones if interface in zone.interfaces), None)
+    return by_interface or next((zone for zone in all_zones if zone.default), None)
 
 
 # Differences between firewalld's runtime and permanent configuration that matter to a cluster.
@@ -206,39 +211,44 @@ _PORTS = re.compile(r"(?<![\d.])(\d{2,5})(?:-(\d{2,5}))?(?![\d.])")
 
 
 class Passing(NamedTuple):
+    """An entry of a zone that is in only one of firewalld's runtime and permanent configurations."""
+
     zone: str
     what: str
     """`service high-availability`, `port 5405/udp`, or a rich rule."""
     now: bool
-    """True if it is only in the runtime configuration, False if only in the permanent one."""
+    """True if the entry is only in the runtime configuration, False if only in the permanent one."""
 
     def option(self, verb: str) -> str:
-        """The option of firewall-cmd to `add`, `remove` or `query` it."""
-        kind, _, rest = self.what.partition(" ")
-        return f"--{verb}-rich-rule={self.what}" if kind == "rule" else f"--{verb}-{kind}={rest}"
+        """Returns the option of firewall-cmd to `add`, `remove` or `query` the entry."""
+        kind, _, value = self.what.partition(" ")
+        return f"--{verb}-rich-rule={self.what}" if kind == "rule" else f"--{verb}-{kind}={value}"
 
 
 def ports_of(corosync: Corosync) -> set[int]:
-    """The ports that the links may use."""
+    """Returns the ports that corosync's links may use."""
     return {port for link in corosync.links for port in (link.port, link.port - 1)} or {5405}
 
 
 def passing(
     runtime: Sequence[Zone], permanent: Sequence[Zone], ports: Collection[int]
 ) -> Iterator[Passing]:
-    """`ports`: the ports of corosync's links."""
+    """Yields the cluster's entries that differ between the runtime and the permanent zones. `ports` are the
+    ports of corosync's links."""
     wanted = HELPERS | set(ports)
-    lasting = {zone.name: zone for zone in permanent}
+    permanent_by_name = {zone.name: zone for zone in permanent}
     for zone in runtime:
-        other = lasting.get(zone.name)
-        if other is None:
+        permanent_zone = permanent_by_name.get(zone.name)
+        if permanent_zone is None:
             continue
-        now, then = set(_entries(zone, wanted)), set(_entries(other, wanted))
-        for what in sorted(now ^ then):
-            yield Passing(zone.name, what, what in now)
+        active, saved = set(_entries(zone, wanted)), set(_entries(permanent_zone, wanted))
+        for entry in sorted(active ^ saved):
+            yield Passing(zone.name, entry, entry in active)
 
 
 def _entries(zone: Zone, wanted: Collection[int]) -> Iterator[str]:
+    """Yields the services, ports and rich rules of a zone that concern the cluster's service or the
+    `wanted` ports."""
     if SERVICE in zone.services:
         yield f"service {SERVICE}"
     for port in zone.ports:
@@ -263,15 +273,14 @@ def names(text: str, path: str) -> bool:
     return re.search(rf"(?<![\w./-]){re.escape(path)}(?![\w./-])", text) is not None
 
 
-# Commands that accept packets from peers, and that revert this, for the tool that manages the
-# rules.
+# Commands that make a firewall manager accept packets from peers, and commands that revert this.
 #
-# Commands are lists of words; nothing is run here. They only add rules, and only for peers, never for
-# everybody.
+# Commands are lists of words; nothing is run here. They only add rules, and only for peers, never
+# for everybody.
 
 Argv = tuple[str, ...]
 TAG = "hadoctor"
-"""The prefix of the comments on our own rules."""
+"""The prefix of the comments on the rules that hadoctor adds."""
 
 
 class Gate(NamedTuple):
@@ -284,14 +293,14 @@ class Gate(NamedTuple):
     interface: str
     low: int
     high: int
-    """The destination ports."""
+    """`low` and `high` are the first and last destination port."""
 
-    def ports(self, dash: str) -> str:
-        return f"{self.low}" if self.low == self.high else f"{self.low}{dash}{self.high}"
+    def ports(self, separator: str) -> str:
+        return f"{self.low}" if self.low == self.high else f"{self.low}{separator}{self.high}"
 
 
 class Place(NamedTuple):
-    """Where packets are blocked."""
+    """The base chain in which packets are blocked, with the manager of its rules."""
 
     keeper: Keeper
     table: str
@@ -318,113 +327,119 @@ class Opening(NamedTuple):
 
 
 def obstacles(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[Place, Rule]]:
-    """Every base chain that blocks a packet, with the blocking rule: each has to be opened. A
-    packet that can be a reply must also be accepted as one."""
+    """Yields every base chain that blocks the packet, with the blocking rule. Each of these chains needs an
+    accepting rule. A packet that can be a reply must also be accepted as a reply."""
     states = (State.NEW, State.ESTABLISHED) if packet.replies else (packet.state,)
     for state in states:
         for stop, verdict in walked(ruleset, packet._replace(state=state)):
             if isinstance(verdict, Blocked):
-                found = keeper(stop.table, verdict.rule)
-                yield Place(found, stop.table.label, stop.chain.name), verdict.rule
+                manager = keeper(stop.table, verdict.rule)
+                yield Place(manager, stop.table.label, stop.chain.name), verdict.rule
 
 
 def gates(packets: Iterable[Packet]) -> tuple[Gate, ...]:
-    """The packets by peer and interface, with consecutive ports combined."""
+    """Returns the packets grouped by peer and interface, with consecutive ports combined."""
     ports: dict[tuple[Direction, str, Literal, str], set[int]] = {}
     for packet in packets:
         key = packet.direction, packet.protocol, packet.other, packet.interface
-        to = packet.destination_port
-        ports.setdefault(key, set()).update(range(to.low, to.high + 1))
-    found = []
+        port_range = packet.destination_port
+        ports.setdefault(key, set()).update(range(port_range.low, port_range.high + 1))
+    flows = []
     for (direction, protocol, peer, interface), numbers in ports.items():
         for low, high in _runs(sorted(numbers)):
-            found.append(Gate(direction, protocol, peer, interface, low, high))
-    return tuple(found)
+            flows.append(Gate(direction, protocol, peer, interface, low, high))
+    return tuple(flows)
 
 
 def _runs(numbers: list[int]) -> Iterator[tuple[int, int]]:
+    """Yields the first and last number of each run of consecutive numbers in a sorted list."""
     start = 0
-    for at in range(1, len(numbers) + 1):
-        if at == len(numbers) or numbers[at] != numbers[at - 1] + 1:
-            yield numbers[start], numbers[at - 1]
-            start = at
+    for index in range(1, len(numbers) + 1):
+        if index == len(numbers) or numbers[index] != numbers[index - 1] + 1:
+            yield numbers[start], numbers[index - 1]
+            start = index
 
 
-def opening(place: Place, gate: Gate, *, zone: str = "", tag: str = TAG) -> tuple[Opening, ...]:
-    """The rules that accept a gate's packets there. Empty if no rule of that tool can do it, or if
-    firewalld's zone is unknown. `zone`: the zone that applies to the packets, for blocking rules
-    that do not tell their zone or policy."""
+def opening(place: Place, flow: Gate, *, zone: str = "", tag: str = TAG) -> tuple[Opening, ...]:
+    """Returns the rules that accept the flow's packets at `place`. Returns none if no rule of that tool can
+    do it, or if firewalld's zone is unknown.
+
+    `zone` is the zone that applies to the packets, for blocking rules that do not tell their zone or
+    policy."""
     tool = place.keeper.tool
     if place.keeper.hopeless:
         return ()
     if tool == "ufw":
-        return (_ufw(gate, place, tag),)
+        return (_ufw(flow, place, tag),)
     if tool == "firewalld":
         scope = place.keeper.scope or (f"--zone={zone}" if zone else "")
-        return tuple(_opening_firewalld(gate, place, scope, tag)) if scope else ()
+        return tuple(_opening_firewalld(flow, place, scope, tag)) if scope else ()
     if tool == "nft":
-        rule = _nft(gate)
+        rule = _nft(flow)
         do = ("nft", "insert", "rule", *place.table.split(" ", 1), place.chain, *rule)
         return (Opening(place, rule, tag, (*do, "comment", f'"{tag}"')),)
-    return (_iptables(gate, place, tag),) if tool else ()
+    return (_iptables(flow, place, tag),) if tool else ()
 
 
-def _ufw(gate: Gate, place: Place, tag: str) -> Opening:
-    incoming = gate.direction is Direction.IN
-    on = ("on", gate.interface) if gate.interface else ()
+def _ufw(flow: Gate, place: Place, tag: str) -> Opening:
+    incoming = flow.direction is Direction.IN
+    interface_words = ("on", flow.interface) if flow.interface else ()
     ends = (
-        ("from", str(gate.peer), "to", "any") if incoming else ("from", "any", "to", str(gate.peer))
+        ("from", str(flow.peer), "to", "any") if incoming else ("from", "any", "to", str(flow.peer))
     )
-    rule: Argv = ("allow", gate.direction.value, *on, "proto", gate.protocol)
-    rule = (*rule, *ends, "port", gate.ports(":"))
+    rule: Argv = ("allow", flow.direction.value, *interface_words, "proto", flow.protocol)
+    rule = (*rule, *ends, "port", flow.ports(":"))
     before = ("prepend",) if place.keeper.first else ()
     do = ("ufw", *before, *rule, "comment", tag)
     return Opening(place, rule, tag, do, ("ufw", "delete", *rule), lasts=True)
 
 
-def _opening_firewalld(gate: Gate, place: Place, scope: str, tag: str) -> Iterator[Opening]:
-    """The rule for the runtime and for the permanent configuration, because a reload would drop
-    temporary rules of other services. Outgoing packets need policies; zones are for incoming ones.
-    """
-    incoming = gate.direction is Direction.IN
+def _opening_firewalld(flow: Gate, place: Place, scope: str, tag: str) -> Iterator[Opening]:
+    """Yields the rich rule for the permanent and for the runtime configuration. Both are set, because a
+    reload would drop temporary rules of other services.
+
+    Yields nothing for outgoing packets in a zone: these need a policy, as zones only filter incoming
+    packets."""
+    incoming = flow.direction is Direction.IN
     if not incoming and scope.startswith("--zone"):
         return
     priority = f' priority="{place.keeper.priority}"' if place.keeper.priority else ""
     rule = (
-        f'rule{priority} family="ipv{gate.peer.family}"'
-        f' {"source" if incoming else "destination"} address="{gate.peer}"'
-        f' port port="{gate.ports("-")}" protocol="{gate.protocol}" accept'
+        f'rule{priority} family="ipv{flow.peer.family}"'
+        f' {"source" if incoming else "destination"} address="{flow.peer}"'
+        f' port port="{flow.ports("-")}" protocol="{flow.protocol}" accept'
     )
-    for when in (("--permanent",), ()):
-        command = ("firewall-cmd", *when, scope)
-        add, remove, ask = (
+    for permanent in (("--permanent",), ()):
+        command = ("firewall-cmd", *permanent, scope)
+        add, remove, query = (
             (*command, f"--{verb}-rich-rule={rule}") for verb in ("add", "remove", "query")
         )
-        yield Opening(place, (rule,), tag, add, remove, ask, bool(when), scope)
+        yield Opening(place, (rule,), tag, add, remove, query, bool(permanent), scope)
 
 
-def _nft(gate: Gate) -> Argv:
-    incoming = gate.direction is Direction.IN
+def _nft(flow: Gate) -> Argv:
+    incoming = flow.direction is Direction.IN
     words: list[str] = []
-    if gate.interface:
-        words += ["iifname" if incoming else "oifname", f'"{gate.interface}"']
-    words += ["ip" if gate.peer.family == 4 else "ip6", "saddr" if incoming else "daddr"]
-    return (*words, str(gate.peer), gate.protocol, "dport", gate.ports("-"), "accept")
+    if flow.interface:
+        words += ["iifname" if incoming else "oifname", f'"{flow.interface}"']
+    words += ["ip" if flow.peer.family == 4 else "ip6", "saddr" if incoming else "daddr"]
+    return (*words, str(flow.peer), flow.protocol, "dport", flow.ports("-"), "accept")
 
 
-def plain(gate: Gate) -> Argv:
-    """The match for a gate's packets in iptables syntax, in the order in which iptables prints it."""
-    incoming = gate.direction is Direction.IN
-    on = (("-i" if incoming else "-o"), gate.interface) if gate.interface else ()
-    to = ("-p", gate.protocol, "-m", gate.protocol, "--dport", gate.ports(":"))
-    return ("-s" if incoming else "-d", str(gate.peer), *on, *to)
+def plain(flow: Gate) -> Argv:
+    """Returns the match for the flow's packets in iptables syntax, in the order in which iptables prints
+    it."""
+    incoming = flow.direction is Direction.IN
+    interface_words = (("-i" if incoming else "-o"), flow.interface) if flow.interface else ()
+    port_words = ("-p", flow.protocol, "-m", flow.protocol, "--dport", flow.ports(":"))
+    return ("-s" if incoming else "-d", str(flow.peer), *interface_words, *port_words)
 
 
-def _iptables(gate: Gate, place: Place, tag: str) -> Opening:
+def _iptables(flow: Gate, place: Place, tag: str) -> Opening:
     command = (place.keeper.tool, "-w", "-t", place.table.partition(" ")[2])
-    rule = (*plain(gate), "-m", "comment", "--comment", tag, "-j", "ACCEPT")
-    do, undo, done = ((*command, verb, place.chain, *rule) for verb in ("-I", "-D", "-C"))
-    return Opening(place, rule, tag, do, undo, done)
+    rule = (*plain(flow), "-m", "comment", "--comment", tag, "-j", "ACCEPT")
+    do, undo, check = ((*command, verb, place.chain, *rule) for verb in ("-I", "-D", "-C"))
+    return Opening(place, rule, tag, do, undo, check)
 
 
 # The files with the firewall rules for the next boot, and how to add rules to them.
@@ -434,22 +449,28 @@ _INCLUDE = re.compile(r'^\s*include\s+"([^"\n]+)"', re.MULTILINE)
 
 
 def includes(text: str) -> list[str]:
-    """The files, or file patterns, that an nft rules file includes."""
+    """Returns the files, or file patterns, that an nft rules file includes."""
     return _INCLUDE.findall(text)
 
 
 def makes(text: str, table: str, chain: str) -> bool:
-    """Returns whether an nft rules file creates a chain. `table`: with its family."""
+    """Returns whether an nft rules file creates a chain. `table` includes the family, e.g. `inet
+    filter`."""
     family, _, name = table.partition(" ")
     text = _WORDLESS.sub("", text)
-    kind = rf"(?:{family}\s+)?" if family == "ip" else rf"{family}\s+"
-    for found in re.finditer(rf"\btable\s+{kind}{re.escape(name)}\s*\{{", text):
-        if re.search(rf"\bchain\s+{re.escape(chain)}\s*\{{", _block(text, found.end())):
+    family_pattern = rf"(?:{family}\s+)?" if family == "ip" else rf"{family}\s+"
+    for match in re.finditer(rf"\btable\s+{family_pattern}{re.escape(name)}\s*\{{", text):
+        if re.search(rf"\bchain\s+{re.escape(chain)}\s*\{{", _block(text, match.end())):
             return True
-    return bool(re.search(rf"\badd\s+chain\s+{kind}{re.escape(name)}\s+{re.escape(chain)}\b", text))
+    return bool(
+        re.search(
+            rf"\badd\s+chain\s+{family_pattern}{re.escape(name)}\s+{re.escape(chain)}\b", text
+        )
+    )
 
 
 def _block(text: str, start: int) -> str:
+    """Returns the text from `start` to the brace that closes the current block."""
     depth = 1
     for brace in re.finditer(r"[{}]", text[start:]):
         depth += 1 if brace[0] == "{" else -1
@@ -458,30 +479,40 @@ def _block(text: str, start: int) -> str:
     return text[start:]
 
 
-def with_nft(text: str, opened: Iterable[Opening]) -> str:
+def with_nft(text: str, rules: Iterable[Opening]) -> str:
     """Appends rules to an nft rules file: each goes to the head of its chain, after all chains are
     created."""
     lines = []
-    for one in opened:
-        words = ("insert", "rule", one.place.table, one.place.chain, *one.rule)
-        line = f'{" ".join(words)} comment "{one.tag}"'
+    for accept_rule in rules:
+        words = (
+            "insert",
+            "rule",
+            accept_rule.place.table,
+            accept_rule.place.chain,
+            *accept_rule.rule,
+        )
+        line = f'{" ".join(words)} comment "{accept_rule.tag}"'
         if line not in text.split("\n"):
             lines.append(line)
-    joint = "" if not text or text.endswith("\n") else "\n"
-    return text + joint + "".join(f"{line}\n" for line in lines) if lines else text
+    newline = "" if not text or text.endswith("\n") else "\n"
+    return text + newline + "".join(f"{line}\n" for line in lines) if lines else text
 
 
-def with_iptables(text: str, opened: Iterable[Opening]) -> str:
+def with_iptables(text: str, rules: Iterable[Opening]) -> str:
     """Adds rules to a file for iptables-restore: at the head of their chain, after the table's
     other content."""
     lines = text.split("\n")
-    for one in opened:
-        table = one.place.table.partition(" ")[2]
-        head = next((n for n, line in enumerate(lines) if line.strip() == f"*{table}"), None)
+    for accept_rule in rules:
+        table = accept_rule.place.table.partition(" ")[2]
+        head = next(
+            (index for index, line in enumerate(lines) if line.strip() == f"*{table}"), None
+        )
         if head is None:
             continue
-        end = next((n for n in range(head, len(lines)) if lines[n].strip() == "COMMIT"), None)
-        line = " ".join(("-I", one.place.chain, *map(_quoted, one.rule)))
+        end = next(
+            (index for index in range(head, len(lines)) if lines[index].strip() == "COMMIT"), None
+        )
+        line = " ".join(("-I", accept_rule.place.chain, *map(_quoted, accept_rule.rule)))
         if end is not None and line not in lines[head:end]:
             lines.insert(end, line)
     return "\n".join(lines)
@@ -493,24 +524,26 @@ def _quoted(word: str) -> str:
 
 # The rules of ufw, from the files in which it stores them.
 #
-# Source: ufw/common.py, match. For ufw, rules that differ only in action and comment are the same. It
-# then does not add a new one, and deleting that would remove the old one.
+# ufw treats rules that differ only in action and comment as the same rule (ufw/common.py, `match`).
+# It then does not add the new rule, and deleting the new rule would remove the old one.
 
 FILES = ("/etc/ufw/user.rules", "/etc/ufw/user6.rules")
 _MARK = "### tuple ### "
 
 
-def known(texts: list[str], gate: Gate) -> bool:
-    """Returns whether ufw already has a rule for a gate, whatever its action."""
+def known(texts: list[str], flow: Gate) -> bool:
+    """Returns whether ufw already has a rule for the flow, whatever its action. `texts` are the contents of
+    ufw's rule files."""
     lines = (line for text in texts for line in text.splitlines() if line.startswith(_MARK))
-    return any(line.removeprefix(_MARK).split()[1:7] == _words(gate) for line in lines)
+    return any(line.removeprefix(_MARK).split()[1:7] == _words(flow) for line in lines)
 
 
-def _words(gate: Gate) -> list[str]:
-    """Protocol, port and address to, port and address from, direction and interface."""
-    anywhere = "0.0.0.0/0" if gate.peer.family == 4 else "::/0"
-    way = gate.direction.value + (f"_{gate.interface}" if gate.interface else "")
+def _words(flow: Gate) -> list[str]:
+    """Returns the fields by which ufw stores the flow's rule: protocol, destination port and address,
+    source port and address, and direction with interface."""
+    anywhere = "0.0.0.0/0" if flow.peer.family == 4 else "::/0"
+    direction = flow.direction.value + (f"_{flow.interface}" if flow.interface else "")
     ends = (
-        (anywhere, str(gate.peer)) if gate.direction is Direction.IN else (str(gate.peer), anywhere)
+        (anywhere, str(flow.peer)) if flow.direction is Direction.IN else (str(flow.peer), anywhere)
     )
-    return [gate.protocol, gate.ports(":"), ends[0], "any", ends[1], way]
+    return [flow.protocol, flow.ports(":"), ends[0], "any", ends[1], direction]

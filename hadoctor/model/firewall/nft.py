@@ -1,4 +1,5 @@
-"""Reads the output of `nft -j list ruleset` (libnftables-json(5))."""
+"""Reads the output of `nft -j list ruleset` (libnftables-json(5)), and formats its rules in nft's own
+syntax."""
 
 from __future__ import annotations
 
@@ -30,7 +31,7 @@ PRIORITIES = {
 
 
 def read(text: str) -> RuleSet:
-    """The rule set; if the text cannot be read, one that says so."""
+    """Parses the output of nft. If the text cannot be read, returns an empty rule set with the reason."""
     import json
 
     try:
@@ -45,52 +46,55 @@ def read(text: str) -> RuleSet:
 
 
 class _Reader:
+    """Groups nft's flat list of JSON objects by table and chain, and builds the rule set from them."""
+
     def __init__(self, objects: list[Any]) -> None:
         self._tables: dict[tuple[str, str], dict[str, Any]] = {}
         self._chains: dict[tuple[str, str], dict[str, dict[str, Any]]] = {}
         self._rules: dict[tuple[str, str, str], list[dict[str, Any]]] = {}
         self._sets: dict[tuple[str, str], dict[str, dict[str, Any]]] = {}
         self._written: set[tuple[str, str, str]] = set()
-        for one in objects:
-            if isinstance(one, dict) and len(one) == 1:
-                ((kind, what),) = one.items()
-                if isinstance(what, dict):
-                    self._add(kind, what)
+        for item in objects:
+            if isinstance(item, dict) and len(item) == 1:
+                ((kind, body),) = item.items()
+                if isinstance(body, dict):
+                    self._add(kind, body)
 
-    def _add(self, kind: str, what: dict[str, Any]) -> None:
-        family, name = str(what.get("family")), str(what.get("name"))
+    def _add(self, kind: str, body: dict[str, Any]) -> None:
+        family, name = str(body.get("family")), str(body.get("name"))
         if kind == "table":
-            self._tables[family, name] = what
+            self._tables[family, name] = body
             return
         if kind not in ("chain", "rule", "set", "map"):
             return
-        table = family, str(what.get("table"))
+        table = family, str(body.get("table"))
         self._tables.setdefault(table, {})
         if kind == "chain":
-            self._chains.setdefault(table, {})[name] = what
+            self._chains.setdefault(table, {})[name] = body
         elif kind == "rule":
-            self._rules.setdefault((*table, str(what.get("chain"))), []).append(what)
-            self._written.update((*table, name) for name in _written(what.get("expr")))
+            self._rules.setdefault((*table, str(body.get("chain"))), []).append(body)
+            self._written.update((*table, name) for name in _written(body.get("expr")))
         elif kind in ("set", "map"):
-            self._sets.setdefault(table, {})[name] = what
+            self._sets.setdefault(table, {})[name] = body
 
     def ruleset(self) -> RuleSet:
-        return RuleSet(tuple(self._table(key, what) for key, what in self._tables.items()))
+        return RuleSet(tuple(self._table(key, body) for key, body in self._tables.items()))
 
-    def _table(self, key: tuple[str, str], what: dict[str, Any]) -> Table:
+    def _table(self, key: tuple[str, str], table_body: dict[str, Any]) -> Table:
         family, name = key
-        found = {
-            one: NamedSet(_elements(body), self._doubt((*key, one), body))
-            for one, body in self._sets.get(key, {}).items()
+        named_sets = {
+            set_name: NamedSet(_elements(body), self._doubt((*key, set_name), body))
+            for set_name, body in self._sets.get(key, {}).items()
         }
-        sets = Sets(found)
+        sets = Sets(named_sets)
         chains = {
             chain: self._chain((*key, chain), body, sets)
             for chain, body in self._chains.get(key, {}).items()
         }
-        return Table(family, name, chains, dormant="dormant" in _words(what.get("flags")))
+        return Table(family, name, chains, dormant="dormant" in _words(table_body.get("flags")))
 
     def _doubt(self, key: tuple[str, str, str], body: dict[str, Any]) -> str:
+        """Returns why the set may have other elements than those listed, or an empty string."""
         if key in self._written:
             return f"rules add elements to the set '{key[2]}'"
         if "timeout" in body or {"timeout", "dynamic"} & set(_words(body.get("flags"))):
@@ -98,7 +102,7 @@ class _Reader:
         return ""
 
     def _chain(self, key: tuple[str, str, str], body: dict[str, Any], sets: Sets) -> Chain:
-        rules = tuple(_rule(key, one, sets) for one in self._rules.get(key, ()))
+        rules = tuple(_rule(key, rule_body, sets) for rule_body in self._rules.get(key, ()))
         hook, priority = body.get("hook"), body.get("prio")
         if not isinstance(hook, str):
             return Chain(key[2], rules)
@@ -113,35 +117,36 @@ class _Reader:
 def _rule(key: tuple[str, str, str], body: dict[str, Any], sets: Sets) -> Rule:
     family, table, chain = key
     expressions = body.get("expr")
-    done = statements(expressions, sets)
+    parsed = statements(expressions, sets)
     handle, comment = body.get("handle"), body.get("comment")
     return Rule(
         rule_text(expressions, comment),
-        done.tests,
-        done.action,
+        parsed.tests,
+        parsed.action,
         f"{family} {table}",
         chain,
         handle if isinstance(handle, int) else 0,
         comment if isinstance(comment, str) else "",
-        done.untrack,
+        parsed.untrack,
     )
 
 
 def _elements(body: dict[str, Any]) -> tuple[Any, ...]:
-    found = body.get("elem")
-    return tuple(found) if isinstance(found, list) else ()
+    elements = body.get("elem")
+    return tuple(elements) if isinstance(elements, list) else ()
 
 
 def _words(value: Any) -> list[str]:
-    given = value if isinstance(value, list) else [value]
-    return [word for word in given if isinstance(word, str)]
+    """Returns the strings in a JSON value that is either a list or a single item."""
+    items = value if isinstance(value, list) else [value]
+    return [word for word in items if isinstance(word, str)]
 
 
 def _written(expressions: Any) -> Iterator[str]:
-    """The sets to which rules add elements."""
-    for one in expressions if isinstance(expressions, list) else ():
+    """Yields the names of the sets to which a rule's statements add elements."""
+    for statement in expressions if isinstance(expressions, list) else ():
         for kind in ("set", "map"):
-            inner = one.get(kind) if isinstance(one, dict) else None
+            inner = statement.get(kind) if isinstance(statement, dict) else None
             name = inner.get(kind, inner.get("set")) if isinstance(inner, dict) else None
             if isinstance(name, str):
                 yield name.removeprefix("@")
@@ -188,7 +193,7 @@ _DOUBTS = {
     "ct count": "it limits the number of connections",
     "meter": "it has a limit per address",
 }
-# Writing to these does not affect the conditions that we evaluate: marks are always unknown.
+# Writing to these fields does not affect the conditions that hadoctor evaluates: marks are always unknown.
 _KEPT = {
     ("meta", "mark"),
     ("meta", "priority"),
@@ -214,12 +219,15 @@ TARGETS_ON = frozenset(
 
 
 class Done(NamedTuple):
+    """The conditions and the action of a rule, and whether it disables connection tracking."""
+
     tests: tuple[Test, ...]
     action: Action | Choice
     untrack: bool
 
 
 def statements(expressions: Any, sets: Sets) -> Done:
+    """Parses the statements of a rule, up to the first one that gives a verdict."""
     tests: list[Test] = []
     untrack = False
     for statement in expressions if isinstance(expressions, list) else ["not a list"]:
@@ -228,22 +236,22 @@ def statements(expressions: Any, sets: Sets) -> Done:
             return Done(
                 tuple(tests), _unknown("hadoctor cannot evaluate a statement in it"), untrack
             )
-        ((kind, what),) = statement.items()
+        ((kind, body),) = statement.items()
         if kind == "match":
-            tests += match(what, sets)
+            tests += match(body, sets)
         elif kind in _DOUBTS:
             tests.append(Doubt(_DOUBTS[kind]))
         elif kind == "notrack":
             untrack = True
         elif kind in ("set", "map"):
-            tests += _update(what)
+            tests += _update(body)
         elif kind == "vmap":
-            needs, choice = _choice(what, sets)
-            return Done((*tests, *needs), choice, untrack)
-        elif kind == "xt" and not _is_target(what):
+            preconditions, verdict_map = _choice(body, sets)
+            return Done((*tests, *preconditions), verdict_map, untrack)
+        elif kind == "xt" and not _is_target(body):
             tests.append(Doubt("it has an iptables match that nft does not show"))
         elif kind not in _HARMLESS:
-            action = _action(kind, what)
+            action = _action(kind, body)
             if action.verb is not Verb.NEXT:
                 return Done(tuple(tests), action, untrack)
     return Done(tuple(tests), NEXT, untrack)
@@ -253,11 +261,11 @@ def _unknown(why: str) -> Action:
     return Action(Verb.UNKNOWN, why)
 
 
-def _action(kind: str, what: Any) -> Action:
+def _action(kind: str, body: Any) -> Action:
     if kind in _VERBS:
         return Action(_VERBS[kind])
     if kind in ("jump", "goto"):
-        target = what.get("target") if isinstance(what, dict) else None
+        target = body.get("target") if isinstance(body, dict) else None
         verb = Verb.JUMP if kind == "jump" else Verb.GOTO
         return (
             Action(verb, target)
@@ -265,19 +273,20 @@ def _action(kind: str, what: Any) -> Action:
             else _unknown(f"it has a {kind} without a target")
         )
     if kind == "mangle":
-        return NEXT if _kept(what) else _unknown("the packet is changed")
+        return NEXT if _kept(body) else _unknown("the packet is changed")
     if kind == "xt":
-        known = isinstance(what, dict) and what.get("name") in TARGETS_ON
+        known = isinstance(body, dict) and body.get("name") in TARGETS_ON
         return NEXT if known else _unknown("it has an iptables target that nft does not show")
     return _unknown(_UNKNOWN.get(kind, f"hadoctor cannot evaluate '{kind}'"))
 
 
-def _is_target(what: Any) -> bool:
-    return not (isinstance(what, dict) and what.get("type") == "match")
+def _is_target(body: Any) -> bool:
+    return not (isinstance(body, dict) and body.get("type") == "match")
 
 
-def _kept(what: Any) -> bool:
-    key = what.get("key") if isinstance(what, dict) else None
+def _kept(body: Any) -> bool:
+    """Returns whether a `mangle` statement only writes to a field that does not affect the evaluation."""
+    key = body.get("key") if isinstance(body, dict) else None
     if not isinstance(key, dict) or len(key) != 1:
         return False
     ((kind, inner),) = key.items()
@@ -288,23 +297,28 @@ def _kept(what: Any) -> bool:
     return kind in ("tcp option",) or (kind, inner.get("key")) in _KEPT
 
 
-def _update(what: Any) -> list[Test]:
-    """Adds an element to a set. If the element has a limit, the rest of the rule depends on it."""
-    inner = what.get("stmt") if isinstance(what, dict) else None
-    bare = isinstance(inner, list) and all(isinstance(s, dict) and "counter" in s for s in inner)
-    return [] if inner is None or bare else [Doubt(_DOUBTS["meter"])]
+def _update(body: Any) -> list[Test]:
+    """Returns the conditions of a statement that adds an element to a set. If the element has a limit, the
+    rest of the rule depends on that limit."""
+    inner = body.get("stmt") if isinstance(body, dict) else None
+    only_counters = isinstance(inner, list) and all(
+        isinstance(statement, dict) and "counter" in statement for statement in inner
+    )
+    return [] if inner is None or only_counters else [Doubt(_DOUBTS["meter"])]
 
 
-def _choice(what: Any, sets: Sets) -> tuple[tuple[Test, ...], Action | Choice]:
-    if not isinstance(what, dict):
+def _choice(body: Any, sets: Sets) -> tuple[tuple[Test, ...], Action | Choice]:
+    """Parses a `vmap` statement. Returns its preconditions and the verdict map, or an unknown action if the
+    map cannot be evaluated."""
+    if not isinstance(body, dict):
         return (), _unknown("hadoctor cannot evaluate its verdict map")
-    left = asked(what.get("key"))
-    data = what.get("data")
+    left = asked(body.get("key"))
+    data = body.get("data")
     items: Any = data.get("set") if isinstance(data, dict) else None
-    doubt = ""
+    uncertainty = ""
     if isinstance(data, str):
         named = sets.get(data[1:])
-        items, doubt = (named.elements, named.doubt) if named else (None, "")
+        items, uncertainty = (named.elements, named.doubt) if named else (None, "")
     if items is None or not isinstance(items, list | tuple):
         return left.needs, _unknown("hadoctor cannot evaluate its verdict map")
     if left.why:
@@ -313,28 +327,28 @@ def _choice(what: Any, sets: Sets) -> tuple[tuple[Test, ...], Action | Choice]:
     entries = []
     otherwise = None
     for item in items:
-        one = _entry(item)
-        if one is None:
+        entry = _entry(item)
+        if entry is None:
             return left.needs, _unknown("hadoctor cannot evaluate its verdict map")
-        value, action = one
+        value, action = entry
         if value == "*":
             otherwise = action
             continue
-        found = element(value, left.fields, family)
-        if found is None:
+        key = element(value, left.fields, family)
+        if key is None:
             return left.needs, _unknown("hadoctor cannot evaluate its verdict map")
-        entries.append((found, action))
-    return left.needs, Choice(left.fields, tuple(entries), otherwise, doubt)
+        entries.append((key, action))
+    return left.needs, Choice(left.fields, tuple(entries), otherwise, uncertainty)
 
 
 def _entry(item: Any) -> tuple[Any, Action] | None:
     if not (isinstance(item, list | tuple) and len(item) == 2):
         return None
-    value, then = item
-    if not isinstance(then, dict) or len(then) != 1:
+    value, verdict = item
+    if not isinstance(verdict, dict) or len(verdict) != 1:
         return None
-    ((kind, what),) = then.items()
-    return value, _action(kind, what)
+    ((kind, body),) = verdict.items()
+    return value, _action(kind, body)
 
 
 # Formats a rule from nft's JSON in nft's own syntax, as the JSON does not include the text.
@@ -355,56 +369,56 @@ def rule_text(expressions: Any, comment: object = None) -> str:
     return " ".join(part for part in parts if part)
 
 
-def _statement(one: Any) -> str:
-    if not isinstance(one, dict) or len(one) != 1:
-        return " ".join(str(one).split())[:200]
-    ((kind, what),) = one.items()
-    if kind == "match" and isinstance(what, dict):
-        return _match(what)
-    if kind == "vmap" and isinstance(what, dict):
-        key, data = what.get("key"), what.get("data")
+def _statement(statement: Any) -> str:
+    if not isinstance(statement, dict) or len(statement) != 1:
+        return " ".join(str(statement).split())[:200]
+    ((kind, body),) = statement.items()
+    if kind == "match" and isinstance(body, dict):
+        return _match(body)
+    if kind == "vmap" and isinstance(body, dict):
+        key, data = body.get("key"), body.get("data")
         return f"{_value(key)} vmap {_value(_quoted(data) if _is_name(key) else data)}"
     if kind == "counter":
         return "counter"
-    if kind == "reject" and isinstance(what, dict):
-        how = f"{what.get('type')} {what.get('expr', '')}".rstrip()
+    if kind == "reject" and isinstance(body, dict):
+        how = f"{body.get('type')} {body.get('expr', '')}".rstrip()
         # nft omits the default.
-        plain = "type" not in what or how == "icmpx port-unreachable"
+        plain = "type" not in body or how == "icmpx port-unreachable"
         return "reject" if plain else f"reject with {how}"
-    if kind == "log" and isinstance(what, dict):
-        return f'log prefix "{what["prefix"]}"' if "prefix" in what else "log"
-    if kind == "limit" and isinstance(what, dict):
-        over = "over " if what.get("inv") else ""
-        return f"limit rate {over}{what.get('rate')}/{what.get('per', 'second')}"
-    if kind == "ct count" and isinstance(what, dict):
-        return f"ct count {'over ' if what.get('inv') else ''}{what.get('val')}"
-    if kind == "mangle" and isinstance(what, dict):
-        return f"{_value(what.get('key'))} set {_value(what.get('value'))}"
-    if kind in ("jump", "goto") and isinstance(what, dict):
-        return f"{kind} {what.get('target')}"
-    if kind in ("set", "map") and isinstance(what, dict):
-        return f"{what.get('op')} {what.get('set')} {{ {_value(what.get('elem'))} }}"
-    if kind == "xt" and isinstance(what, dict):
-        return f"xt {what.get('type')} {what.get('name')}"
-    return f"{kind} {_value(what)}" if what is not None else kind
+    if kind == "log" and isinstance(body, dict):
+        return f'log prefix "{body["prefix"]}"' if "prefix" in body else "log"
+    if kind == "limit" and isinstance(body, dict):
+        over = "over " if body.get("inv") else ""
+        return f"limit rate {over}{body.get('rate')}/{body.get('per', 'second')}"
+    if kind == "ct count" and isinstance(body, dict):
+        return f"ct count {'over ' if body.get('inv') else ''}{body.get('val')}"
+    if kind == "mangle" and isinstance(body, dict):
+        return f"{_value(body.get('key'))} set {_value(body.get('value'))}"
+    if kind in ("jump", "goto") and isinstance(body, dict):
+        return f"{kind} {body.get('target')}"
+    if kind in ("set", "map") and isinstance(body, dict):
+        return f"{body.get('op')} {body.get('set')} {{ {_value(body.get('elem'))} }}"
+    if kind == "xt" and isinstance(body, dict):
+        return f"xt {body.get('type')} {body.get('name')}"
+    return f"{kind} {_value(body)}" if body is not None else kind
 
 
-def _match(what: dict[str, Any]) -> str:
-    op = what.get("op")
+def _match(body: dict[str, Any]) -> str:
+    op = body.get("op")
     sign = "" if op in ("==", "in", None) else f"{op} "
-    left = what.get("left")
-    right = _quoted(what.get("right")) if _is_name(left) else what.get("right")
+    left = body.get("left")
+    right = _quoted(body.get("right")) if _is_name(left) else body.get("right")
     masked = isinstance(left, dict) and "&" in left
     sign = "== " if masked and not sign else sign
     if isinstance(right, list):
-        return f"{_value(left)} {sign}{','.join(_value(one) for one in right)}"
+        return f"{_value(left)} {sign}{','.join(_value(item) for item in right)}"
     if isinstance(right, bool) and isinstance(left, dict) and ("fib" in left or "rt" in left):
         return f"{_value(left)} {sign}{'exists' if right else 'missing'}"
     return f"{_value(left)} {sign}{_value(right)}"
 
 
 def _is_name(left: Any) -> bool:
-    """Returns whether values are interface names, which nft quotes."""
+    """Returns whether the left side of a match is an interface, whose names nft quotes."""
     meta = left.get("meta") if isinstance(left, dict) else None
     return isinstance(meta, dict) and str(meta.get("key")) in ("iif", "iifname", "oif", "oifname")
 
@@ -415,68 +429,70 @@ def _quoted(right: Any) -> Any:
     items = right.get("set") if isinstance(right, dict) else None
     if not isinstance(items, list):
         return right
-    return {"set": [[_quoted(one[0]), *one[1:]] if _pairs(one) else _quoted(one) for one in items]}
+    return {
+        "set": [[_quoted(item[0]), *item[1:]] if _pairs(item) else _quoted(item) for item in items]
+    }
 
 
-def _pairs(one: Any) -> bool:
-    return isinstance(one, list) and len(one) == 2
+def _pairs(item: Any) -> bool:
+    return isinstance(item, list) and len(item) == 2
 
 
-def _value(one: Any, depth: int = 0) -> str:
+def _value(value: Any, depth: int = 0) -> str:
     if depth > _DEPTH:
         return "…"
-    if isinstance(one, list):
-        return _several(one, depth)
-    if not isinstance(one, dict) or not one:
-        return "" if one is None or one == {} else str(one)
-    kind, what = next(iter(one.items()))
-    if isinstance(what, dict):
-        return _named(kind, what, depth)
-    if kind == "set" and isinstance(what, list):
-        return f"{{ {_several(what, depth)} }}"
-    if kind == "concat" and isinstance(what, list):
-        return " . ".join(_value(part, depth + 1) for part in what)
-    if kind == "range" and isinstance(what, list):
-        return "-".join(_value(part, depth + 1) for part in what)
-    if kind in ("&", "|", "^") and isinstance(what, list):
-        return f" {kind} ".join(_value(part, depth + 1) for part in what)
+    if isinstance(value, list):
+        return _several(value, depth)
+    if not isinstance(value, dict) or not value:
+        return "" if value is None or value == {} else str(value)
+    kind, body = next(iter(value.items()))
+    if isinstance(body, dict):
+        return _named(kind, body, depth)
+    if kind == "set" and isinstance(body, list):
+        return f"{{ {_several(body, depth)} }}"
+    if kind == "concat" and isinstance(body, list):
+        return " . ".join(_value(part, depth + 1) for part in body)
+    if kind == "range" and isinstance(body, list):
+        return "-".join(_value(part, depth + 1) for part in body)
+    if kind in ("&", "|", "^") and isinstance(body, list):
+        return f" {kind} ".join(_value(part, depth + 1) for part in body)
     if kind in ("jump", "goto"):
-        return f"{kind} {what}"
-    return kind if what is None else f"{kind} {_value(what, depth + 1)}"
+        return f"{kind} {body}"
+    return kind if body is None else f"{kind} {_value(body, depth + 1)}"
 
 
-def _named(kind: str, what: dict[str, Any], depth: int) -> str:
+def _named(kind: str, body: dict[str, Any], depth: int) -> str:
     if kind == "meta":
-        key = str(what.get("key"))
+        key = str(body.get("key"))
         plain = key.startswith(("iif", "oif", "sk"))
         return key if plain else f"meta {key}"
     if kind == "payload":
         return (
-            f"{what.get('protocol', '@' + str(what.get('base')))} {what.get('field', '')}".strip()
+            f"{body.get('protocol', '@' + str(body.get('base')))} {body.get('field', '')}".strip()
         )
     if kind == "ct":
-        return " ".join(str(what[key]) for key in ("dir", "key") if key in what).join(("ct ", ""))
+        return " ".join(str(body[key]) for key in ("dir", "key") if key in body).join(("ct ", ""))
     if kind == "fib":
-        flags = what.get("flags")
+        flags = body.get("flags")
         names = flags if isinstance(flags, list) else [flags]
-        return f"fib {' . '.join(map(str, names))} {what.get('result')}"
+        return f"fib {' . '.join(map(str, names))} {body.get('result')}"
     if kind == "prefix":
-        return f"{_value(what.get('addr'), depth + 1)}/{what.get('len')}"
+        return f"{_value(body.get('addr'), depth + 1)}/{body.get('len')}"
     if kind == "elem":
-        return _value(what.get("val"), depth + 1)
+        return _value(body.get("val"), depth + 1)
     if kind in ("jump", "goto"):
-        return f"{kind} {what.get('target')}"
-    inner = " ".join(f"{key} {_value(value, depth + 1)}" for key, value in what.items())
+        return f"{kind} {body.get('target')}"
+    inner = " ".join(f"{key} {_value(value, depth + 1)}" for key, value in body.items())
     return f"{kind} {inner}"
 
 
 def _several(items: list[Any], depth: int) -> str:
-    shown = [_pair(one, depth) for one in items[:_LONGEST]]
+    shown = [_pair(item, depth) for item in items[:_LONGEST]]
     return ", ".join([*shown, "…"] if len(items) > _LONGEST else shown)
 
 
-def _pair(one: Any, depth: int) -> str:
-    """An element; in a map, a pair."""
-    if isinstance(one, list) and len(one) == 2 and isinstance(one[1], dict):
-        return f"{_value(one[0], depth + 1)} : {_value(one[1], depth + 1)}"
-    return _value(one, depth + 1)
+def _pair(item: Any, depth: int) -> str:
+    """Formats an element of a set, or a `key : value` pair of a map."""
+    if isinstance(item, list) and len(item) == 2 and isinstance(item[1], dict):
+        return f"{_value(item[0], depth + 1)} : {_value(item[1], depth + 1)}"
+    return _value(item, depth + 1)

@@ -35,14 +35,15 @@ _HIGHEST = (1 << 128) - 1
 
 
 class NamedSet(NamedTuple):
-    """A set or map of a table. `doubt`: why it may have other elements than those listed."""
+    """A set or map of a table, with the reason why it may have other elements than those listed, if any."""
 
     elements: tuple[Any, ...]
     doubt: str = ""
 
 
 class Sets:
-    """The named sets of a table, each read once per type of use."""
+    """The named sets of a table. Each set is parsed once for each combination of fields and address
+    family."""
 
     def __init__(self, sets: Mapping[str, NamedSet]) -> None:
         self._sets = sets
@@ -54,21 +55,21 @@ class Sets:
     def pool(self, name: str, fields: tuple[Field, ...], family: int) -> Pool | None:
         key = name, fields, family
         if key not in self._read:
-            found = self._sets.get(name)
-            self._read[key] = read_pool(found.elements, fields, family) if found else None
+            named = self._sets.get(name)
+            self._read[key] = read_pool(named.elements, fields, family) if named else None
         return self._read[key]
 
 
-def family_of(one: Asked) -> int:
-    """The family of the addresses."""
-    for need in one.needs:
-        if isinstance(need, Condition) and need.fields == (Field.FAMILY,):
-            return 4 if need.holds({Field.FAMILY: (4, 4)}) else 6
+def family_of(left: Asked) -> int:
+    """Returns the address family, 4 or 6, that the left side of a match requires; 4 if it requires none."""
+    for precondition in left.needs:
+        if isinstance(precondition, Condition) and precondition.fields == (Field.FAMILY,):
+            return 4 if precondition.holds({Field.FAMILY: (4, 4)}) else 6
     return 4
 
 
 def match(statement: Any, sets: Sets) -> list[Test]:
-    """`{"op": …, "left": …, "right": …}`."""
+    """Returns the conditions for a match statement, `{"op": …, "left": …, "right": …}`."""
     if not isinstance(statement, dict):
         return [Doubt("hadoctor cannot evaluate the match")]
     left = asked(statement.get("left"))
@@ -80,18 +81,18 @@ def match(statement: Any, sets: Sets) -> list[Test]:
     family = family_of(left)
     if isinstance(right, str) and right.startswith("@"):
         named = sets.get(right[1:])
-        found = sets.pool(right[1:], left.fields, family)
+        values = sets.pool(right[1:], left.fields, family)
         if named is not None and named.doubt:
             unsure = negated or any(map(_metered, named.elements))
-            listed = None if found is None or unsure else Condition(left.fields, found)
+            listed = None if values is None or unsure else Condition(left.fields, values)
             return [*tests, Doubt(named.doubt, listed)]
     elif op in ("<", ">", "<=", ">="):
-        found = _compared(op, right, left.fields, family)
+        values = _compared(op, right, left.fields, family)
     else:
-        found = _pool(right, op, left.fields, family)
-    if found is None or op not in ("==", "in", "!=", "!", "<", ">", "<=", ">="):
+        values = _pool(right, op, left.fields, family)
+    if values is None or op not in ("==", "in", "!=", "!", "<", ">", "<=", ">="):
         return [*tests, Doubt("hadoctor cannot evaluate the value")]
-    return [*tests, Condition(left.fields, found, negated)]
+    return [*tests, Condition(left.fields, values, negated)]
 
 
 def _metered(item: Any) -> bool:
@@ -107,6 +108,7 @@ def _metered(item: Any) -> bool:
 
 
 def _pool(right: Any, op: str, fields: tuple[Field, ...], family: int) -> Pool | None:
+    """Returns the values on the right side of a match, or None if they cannot be evaluated."""
     if isinstance(right, dict) and isinstance(right.get("set"), list):
         return read_pool(right["set"], fields, family)
     flags = right.get("|") if isinstance(right, dict) else right
@@ -117,10 +119,12 @@ def _pool(right: Any, op: str, fields: tuple[Field, ...], family: int) -> Pool |
 
 
 def _compared(op: str, right: Any, fields: tuple[Field, ...], family: int) -> Pool | None:
-    one = component(right, fields[0], family) if len(fields) == 1 else None
-    if not isinstance(one, tuple):
+    """Returns the range of values that satisfy a comparison with `<`, `<=`, `>` or `>=`, or None if `right`
+    is not numeric."""
+    span = component(right, fields[0], family) if len(fields) == 1 else None
+    if not isinstance(span, tuple):
         return None
-    low, high = one
+    low, high = span
     if op == "<":
         return pool([((0, low - 1),)] if low > 0 else [])
     if op == "<=":
@@ -129,17 +133,19 @@ def _compared(op: str, right: Any, fields: tuple[Field, ...], family: int) -> Po
 
 
 def read_pool(items: Any, fields: tuple[Field, ...], family: int) -> Pool | None:
-    """None if an element cannot be read, as the set could then contain any value."""
-    found: list[Element] = []
+    """Parses the elements of a set. Returns None if an element cannot be read, as the set could then
+    contain any value."""
+    elements: list[Element] = []
     for item in items:
-        one = element(item, fields, family)
-        if one is None:
+        parsed = element(item, fields, family)
+        if parsed is None:
             return None
-        found.append(one)
-    return pool(found)
+        elements.append(parsed)
+    return pool(elements)
 
 
 def element(item: Any, fields: tuple[Field, ...], family: int) -> Element | None:
+    """Parses an element of a set into one value per field, or returns None if it cannot be read."""
     if isinstance(item, dict) and isinstance(item.get("elem"), dict):
         item = item["elem"].get("val")
     parts = item.get("concat") if isinstance(item, dict) else None
@@ -149,13 +155,13 @@ def element(item: Any, fields: tuple[Field, ...], family: int) -> Element | None
         parts = ["*"] * len(fields)
     if len(parts) != len(fields):
         return None
-    found = [component(part, field, family) for part, field in zip(parts, fields, strict=True)]
-    known = tuple(one for one in found if one is not None)
-    return known if len(known) == len(found) else None
+    values = [component(part, field, family) for part, field in zip(parts, fields, strict=True)]
+    known = tuple(value for value in values if value is not None)
+    return known if len(known) == len(values) else None
 
 
 def component(item: Any, field: Field, family: int) -> Component | None:
-    """One value in the notation for a field."""
+    """Parses one value in the notation of `field`, or returns None if it cannot be read."""
     if field is Field.RETURN:
         return {False: "missing", True: "found"}.get(item) if isinstance(item, bool) else None
     if field in _WORDS:
@@ -166,8 +172,8 @@ def component(item: Any, field: Field, family: int) -> Component | None:
         return (0, _HIGHEST)
     if isinstance(item, dict):
         return _span(item, field, family)
-    one = _number(item, field, family)
-    return None if one is None else (one, one)
+    number = _number(item, field, family)
+    return None if number is None else (number, number)
 
 
 def _name(item: Any, field: Field) -> str | None:
@@ -206,12 +212,13 @@ def _number(item: Any, field: Field, family: int) -> int | None:
 
 
 class Asked(NamedTuple):
-    """`needs`: preconditions for the comparison, e.g. a tcp packet has no udp port."""
+    """The left side of a match: the packet's fields that it reads, and the preconditions for the
+    comparison. For example, `udp dport` requires a udp packet."""
 
     fields: tuple[Field, ...]
     needs: tuple[Test, ...] = ()
     why: str = ""
-    """Why it cannot be evaluated from the packet's headers; there are no fields then."""
+    """Why the match cannot be evaluated from the packet's headers; `fields` is then empty."""
 
 
 IP4 = Condition((Field.FAMILY,), Numbers((4,), (4,)))
@@ -245,29 +252,29 @@ def is_protocol(number: int) -> Condition:
 
 
 def asked(left: Any) -> Asked:
-    """`left` comes from the file, so it may have any structure."""
+    """Parses the left side of a match. `left` comes from the input, so it may have any structure."""
     if not isinstance(left, dict) or len(left) != 1:
         return Asked((), why="hadoctor cannot evaluate the condition")
-    ((kind, what),) = left.items()
-    if kind == "concat" and isinstance(what, list):
-        return _concat(what)
-    if kind == "&" and isinstance(what, list) and what:
+    ((kind, body),) = left.items()
+    if kind == "concat" and isinstance(body, list):
+        return _concat(body)
+    if kind == "&" and isinstance(body, list) and body:
         # Single bits of a field. Whether the packet has this field at all is still known.
-        below = asked(what[0]) if not _bits(what[0]) else Asked(())
-        return Asked((), below.needs, below.why or "it checks single bits of a field")
-    if not isinstance(what, dict):
+        operand = asked(body[0]) if not _bits(body[0]) else Asked(())
+        return Asked((), operand.needs, operand.why or "it checks single bits of a field")
+    if not isinstance(body, dict):
         return Asked((), why=f"hadoctor cannot evaluate '{kind}'")
     if kind == "meta":
-        return _meta(str(what.get("key")))
+        return _meta(str(body.get("key")))
     if kind == "payload":
-        return _payload(str(what.get("protocol")), str(what.get("field")))
+        return _payload(str(body.get("protocol")), str(body.get("field")))
     if kind == "ct":
-        return _ct(str(what.get("key")), what.get("dir"))
+        return _ct(str(body.get("key")), body.get("dir"))
     if kind == "fib":
-        return _fib(str(what.get("result")), what.get("flags"))
+        return _fib(str(body.get("result")), body.get("flags"))
     if kind in ("tcp option", "sctp chunk"):
-        needs = is_protocol(PROTOCOLS[kind.partition(" ")[0]])
-        return Asked((), (needs,), f"'{kind}' depends on the packet's content")
+        precondition = is_protocol(PROTOCOLS[kind.partition(" ")[0]])
+        return Asked((), (precondition,), f"'{kind}' depends on the packet's content")
     return Asked((), why=f"hadoctor cannot evaluate '{kind}'")
 
 
@@ -277,15 +284,15 @@ def _bits(left: Any) -> bool:
 
 def _concat(parts: list[Any]) -> Asked:
     fields: list[Field] = []
-    needs: list[Test] = []
+    preconditions: list[Test] = []
     why = ""
     for part in parts:
         nested = isinstance(part, dict) and ("concat" in part or "&" in part)
-        one = Asked((), why="hadoctor cannot evaluate the condition") if nested else asked(part)
-        fields += one.fields
-        needs += one.needs
-        why = why or one.why
-    return Asked(() if why else tuple(fields), tuple(needs), why)
+        operand = Asked((), why="hadoctor cannot evaluate the condition") if nested else asked(part)
+        fields += operand.fields
+        preconditions += operand.needs
+        why = why or operand.why
+    return Asked(() if why else tuple(fields), tuple(preconditions), why)
 
 
 def _meta(key: str) -> Asked:
@@ -294,32 +301,32 @@ def _meta(key: str) -> Asked:
 
 
 def _payload(protocol: str, name: str) -> Asked:
-    needs: tuple[Test, ...] = ()
+    preconditions: tuple[Test, ...] = ()
     if protocol in ("ip", "ip6"):
-        needs = (IP4,) if protocol == "ip" else (IP6,)
+        preconditions = (IP4,) if protocol == "ip" else (IP6,)
     elif protocol in PROTOCOLS:
-        needs = (is_protocol(PROTOCOLS[protocol]),)
+        preconditions = (is_protocol(PROTOCOLS[protocol]),)
     field = _PAYLOAD.get((protocol, name))
-    if field is None and name in ("sport", "dport") and (needs or protocol == "th"):
+    if field is None and name in ("sport", "dport") and (preconditions or protocol == "th"):
         field = Field.SPORT if name == "sport" else Field.DPORT
     if field is None:
-        return Asked((), needs, f"hadoctor cannot evaluate '{protocol} {name}'")
-    return Asked((field,), needs)
+        return Asked((), preconditions, f"hadoctor cannot evaluate '{protocol} {name}'")
+    return Asked((field,), preconditions)
 
 
-def _ct(key: str, way: object) -> Asked:
-    if way is None and key == "state":
+def _ct(key: str, direction: object) -> Asked:
+    if direction is None and key == "state":
         return Asked((Field.STATE,))
-    if way is None and key == "direction":
+    if direction is None and key == "direction":
         return Asked((Field.WAY,))
-    if way is None and key == "status":
+    if direction is None and key == "status":
         return Asked((Field.STATUS,))
     return Asked((), why=f"only the kernel knows 'ct {key}'")
 
 
 def _fib(result: str, flags: object) -> Asked:
-    given = [flags] if isinstance(flags, str) else flags if isinstance(flags, list) else []
-    names = {flag for flag in given if isinstance(flag, str)}
+    flag_list = [flags] if isinstance(flags, str) else flags if isinstance(flags, list) else []
+    names = {flag for flag in flag_list if isinstance(flag, str)}
     if result == "type" and "daddr" in names:
         return Asked((Field.DESTINATION_TYPE,))
     if result == "type" and "saddr" in names:

@@ -17,7 +17,7 @@ from hadoctor.model.option import strtol
 
 
 class Direction(Enum):
-    """As seen from the node with the rules."""
+    """The direction of a packet, as seen from the node whose rules are evaluated."""
 
     IN = "in"
     OUT = "out"
@@ -39,7 +39,7 @@ class Cast(Enum):
 
 
 class Ports(NamedTuple):
-    """The ports from `low` to `high`. For a packet: one of these, but it is unknown which."""
+    """The ports from `low` to `high`. A packet uses one port of the range, but it is unknown which."""
 
     low: int
     high: int
@@ -72,12 +72,12 @@ class Packet(NamedTuple):
     returns: bool | None = None
     """For an incoming packet: whether the route back to its sender uses the same interface."""
     replies: bool = False
-    """Whether both ends use the same two ports, so that each packet counts as a reply to the other
-    side's."""
+    """Whether both ends use the same two ports, so that each packet counts as a reply to a packet of the
+    other end."""
     service: str = ""
-    """What it belongs to, for messages: 'link 0', 'pcsd' …"""
+    """The service that the packet belongs to, for messages: 'link 0', 'pcsd' …"""
     peer: str = ""
-    """The other end, for messages."""
+    """The name of the other end, for messages."""
 
     @property
     def family(self) -> int:
@@ -85,17 +85,17 @@ class Packet(NamedTuple):
 
     @property
     def other(self) -> Literal:
-        """The address of the peer."""
+        """Returns the address of the peer."""
         return self.source if self.direction is Direction.IN else self.destination
 
     @property
     def itself(self) -> bool:
-        """Returns whether the node sends it to itself."""
+        """Returns whether the node sends the packet to itself."""
         return self.source == self.destination
 
     @property
     def protocol_and_port(self) -> str:
-        """For messages: `udp/5405`."""
+        """Returns the protocol and destination port for messages, e.g. `udp/5405`."""
         return f"{self.protocol}/{self.destination_port}"
 
     def __str__(self) -> str:
@@ -107,17 +107,17 @@ class Packet(NamedTuple):
 
 
 def _end(address: Literal, ports: Ports) -> str:
-    """An address with its port; an unknown port is left out."""
+    """Formats an address with its port; an unknown port is left out."""
     if ports.low != ports.high:
         return str(address)
     return f"{address}:{ports}" if address.family == 4 else f"[{address}]:{ports}"
 
 
 def reverse(packet: Packet) -> Packet:
-    """The packet in the other direction, as the first of a connection."""
-    back = Direction.OUT if packet.direction is Direction.IN else Direction.IN
+    """Returns the packet in the opposite direction, as the first of a connection."""
+    opposite = Direction.OUT if packet.direction is Direction.IN else Direction.IN
     return packet._replace(
-        direction=back,
+        direction=opposite,
         source=packet.destination,
         destination=packet.source,
         source_port=packet.destination_port,
@@ -147,75 +147,90 @@ class Host(NamedTuple):
     """What the node knows about itself besides its corosync.conf."""
 
     node: Node
-    """Its own entry in the nodelist."""
+    """The node's entry in the nodelist."""
     interfaces: Mapping[Literal, str] = {}
-    """Its own addresses, with their interfaces."""
+    """The node's addresses, with their interfaces."""
     names: Mapping[str, Literal] = {}
     """The resolved names of the nodelist."""
     returns: Mapping[tuple[Literal, Literal], str] = {}
-    """(own, peer): the outgoing interface for packets to the peer."""
+    """The outgoing interface for packets to a peer, by local address and peer address."""
 
 
 class End(NamedTuple):
     """Both addresses of a link to a peer, and the interface between them."""
 
     own: Literal
+    """The local address."""
     peer: Literal
     interface: str
     returns: bool | None
+    """Whether the route to the peer uses `interface`; None if unknown."""
     label: str
     """The name of the peer."""
 
 
 def packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
-    """All packets of the links, to and from each peer with a known address."""
-    found: list[Packet] = []
-    casts = _casts(corosync)
+    """Returns all packets of corosync's links, to and from each peer with a known address."""
+    traffic: list[Packet] = []
+    group_addresses = _casts(corosync)
     for link in corosync.links:
         if not 0 < link.port <= 65535:
             continue
         service = f"link {link.number}"
-        others = tuple(ends(link, host))
-        for end in others:
-            found += _link(corosync, link, end, service)
-            cast = casts.get(link.number)
-            if cast and cast.family == end.own.family:
-                found += _cast(link, end, cast, service)
-        if others and corosync.transport != "knet":
-            own = others[0].own
-            found += _link(corosync, link, End(own, own, LOOPBACK, True, ITSELF), service)
-    return tuple(dict.fromkeys(found))
+        connections = tuple(ends(link, host))
+        for connection in connections:
+            traffic += _link(corosync, link, connection, service)
+            group = group_addresses.get(link.number)
+            if group and group.family == connection.own.family:
+                traffic += _cast(link, connection, group, service)
+        if connections and corosync.transport != "knet":
+            local = connections[0].own
+            traffic += _link(corosync, link, End(local, local, LOOPBACK, True, ITSELF), service)
+    return tuple(dict.fromkeys(traffic))
 
 
 def ends(link: Link, host: Host) -> Iterator[End]:
-    """The link to each peer. Peers with an unknown address (unresolved names) are left out."""
-    own = [
+    """Yields the link's connection to each peer. Peers with an unknown address (unresolved names) are left
+    out."""
+    local = [
         _literal(member.address, host)
         for member in link.members
         if member.node.position == host.node.position
     ]
-    if not own or own[0] is None:
+    if not local or local[0] is None:
         return
     for member in link.members:
         peer = _literal(member.address, host)
         if member.node.position == host.node.position or peer is None:
             continue
-        if peer.family == own[0].family and peer != own[0]:
-            yield end(host, own[0], peer, member.node.label)
+        if peer.family == local[0].family and peer != local[0]:
+            yield end(host, local[0], peer, member.node.label)
 
 
-def end(host: Host, own: Literal, peer: Literal, label: str) -> End:
-    interface = host.interfaces.get(own, "")
-    back = host.returns.get((own, peer))
-    return End(own, peer, interface, back == interface if back and interface else None, label)
+def end(host: Host, local: Literal, peer: Literal, label: str) -> End:
+    """Returns the connection from a local address to a peer, with its interface and whether the route to
+    the peer uses that interface."""
+    interface = host.interfaces.get(local, "")
+    route_interface = host.returns.get((local, peer))
+    return End(
+        local,
+        peer,
+        interface,
+        route_interface == interface if route_interface and interface else None,
+        label,
+    )
 
 
-def _literal(found: Literal | address.Name | None, host: Host) -> Literal | None:
-    return host.names.get(found.text) if isinstance(found, address.Name) else found
+def _literal(host_address: Literal | address.Name | None, host: Host) -> Literal | None:
+    return (
+        host.names.get(host_address.text)
+        if isinstance(host_address, address.Name)
+        else host_address
+    )
 
 
 def pair(
-    end: End,
+    connection: End,
     protocol: str,
     from_port: Ports,
     to_port: Ports,
@@ -223,63 +238,66 @@ def pair(
     *,
     replies: bool = False,
 ) -> Iterator[Packet]:
-    """One packet in each direction, with the same kinds of ports."""
+    """Yields one incoming and one outgoing packet, both from `from_port` to `to_port`."""
     yield Packet(
         Direction.IN,
         protocol,
-        end.peer,
-        end.own,
+        connection.peer,
+        connection.own,
         from_port,
         to_port,
-        end.interface,
-        returns=end.returns,
+        connection.interface,
+        returns=connection.returns,
         replies=replies,
         service=service,
-        peer=end.label,
+        peer=connection.label,
     )
     yield Packet(
         Direction.OUT,
         protocol,
-        end.own,
-        end.peer,
+        connection.own,
+        connection.peer,
         from_port,
         to_port,
-        end.interface,
+        connection.interface,
         replies=replies,
         service=service,
-        peer=end.label,
+        peer=connection.label,
     )
 
 
-def _link(corosync: Corosync, link: Link, end: End, service: str) -> Iterator[Packet]:
-    own = port(link.port)
+def _link(corosync: Corosync, link: Link, connection: End, service: str) -> Iterator[Packet]:
+    link_port = port(link.port)
     if corosync.transport == "knet":
         entry = link.keys.get("knet_transport")
         if entry and entry.text == "sctp":
-            yield from pair(end, "sctp", EPHEMERAL, own, service)
+            yield from pair(connection, "sctp", EPHEMERAL, link_port, service)
         else:
-            yield from pair(end, "udp", own, own, service, replies=True)
+            yield from pair(connection, "udp", link_port, link_port, service, replies=True)
     elif corosync.transport == "udpu":
-        yield from pair(end, "udp", own, own, f"token of {service}")
-        yield from pair(end, "udp", EPHEMERAL, own, f"messages of {service}")
+        yield from pair(connection, "udp", link_port, link_port, f"token of {service}")
+        yield from pair(connection, "udp", EPHEMERAL, link_port, f"messages of {service}")
     elif link.port > 1:
-        yield from pair(end, "udp", port(link.port - 1), own, f"token of {service}")
+        yield from pair(connection, "udp", port(link.port - 1), link_port, f"token of {service}")
 
 
 def _casts(corosync: Corosync) -> dict[int, Literal]:
-    """The address to which udp sends for all nodes at once, by link number."""
+    """Returns the multicast or broadcast address of each link, by link number. Only the udp transport has
+    such addresses."""
     if corosync.transport != "udp":
         return {}
     by_port = {claim.port: claim.what for claim in groups(corosync)}
     return {link.number: by_port[link.port] for link in corosync.links if link.port in by_port}
 
 
-def _cast(link: Link, end: End, cast: Literal, service: str) -> Iterator[Packet]:
-    kind = Cast.BROADCAST if cast == BROADCAST else Cast.MULTICAST
-    for one in pair(end, "udp", port(link.port - 1), port(link.port), f"messages of {service}"):
+def _cast(link: Link, connection: End, group: Literal, service: str) -> Iterator[Packet]:
+    kind = Cast.BROADCAST if group == BROADCAST else Cast.MULTICAST
+    for packet in pair(
+        connection, "udp", port(link.port - 1), port(link.port), f"messages of {service}"
+    ):
         # Sent to the group, the packet is the same for every peer.
-        peer = one.peer if one.direction is Direction.IN else ""
-        yield one._replace(destination=cast, cast=kind, peer=peer)
+        peer = packet.peer if packet.direction is Direction.IN else ""
+        yield packet._replace(destination=group, cast=kind, peer=peer)
 
 
 # The traffic of other parts of a cluster: the services that a configuration may use, with their
@@ -298,15 +316,15 @@ class Service(NamedTuple):
     outgoing: bool
     """Whether this node connects to peers."""
     own_port: bool = False
-    """Whether it sends from the same port, so that replies arrive there."""
+    """Whether the service also sends from `port`, so that replies arrive there."""
 
 
 PCSD = Service("pcsd", "tcp", 2224, True, True)
 QNETD = Service("qnetd", "tcp", 5403, False, True)
 REMOTE = Service("pacemaker_remote", "tcp", 3121, False, True)
-"""As seen from a cluster node: the cluster connects to the remote node."""
+"""pacemaker_remote as seen from a cluster node: the cluster connects to the remote node."""
 REMOTE_NODE = Service("pacemaker_remote", "tcp", 3121, True, False)
-"""As seen from the remote node."""
+"""pacemaker_remote as seen from the remote node."""
 BOOTH = Service("booth", "udp", 9929, True, True, own_port=True)
 DLM = Service("dlm", "tcp", 21064, True, True)
 DLM_SCTP = Service("dlm", "sctp", 21064, True, True)
@@ -314,29 +332,32 @@ DLM_SCTP = Service("dlm", "sctp", 21064, True, True)
 SERVICES = (PCSD, QNETD, REMOTE, REMOTE_NODE, BOOTH, DLM, DLM_SCTP)
 
 
-def service_packets(service: Service, between: Iterable[End]) -> Iterator[Packet]:
-    """The packets that open a service's connections to these peers."""
-    to = port(service.port)
-    away: Ports = to if service.own_port else EPHEMERAL
-    for one in between:
-        found = pair(one, service.protocol, away, to, service.name, replies=service.own_port)
-        for packet in found:
+def service_packets(service: Service, connections: Iterable[End]) -> Iterator[Packet]:
+    """Yields the packets that open a service's connections to these peers."""
+    to_port = port(service.port)
+    from_port: Ports = to_port if service.own_port else EPHEMERAL
+    for connection in connections:
+        both_directions = pair(
+            connection, service.protocol, from_port, to_port, service.name, replies=service.own_port
+        )
+        for packet in both_directions:
             if service.incoming if packet.direction is Direction.IN else service.outgoing:
                 yield packet
 
 
 def first_link(corosync: Corosync, host: Host) -> tuple[End, ...]:
-    """The addresses for each peer on the lowest link, which services use unless names resolve
-    differently."""
-    found: dict[str, End] = {}
+    """Returns the connection to each peer on the lowest link. Services use these addresses unless names
+    resolve differently."""
+    by_peer: dict[str, End] = {}
     for link in corosync.links:
-        for one in ends(link, host):
-            found.setdefault(one.label, one)
-    return tuple(found.values())
+        for connection in ends(link, host):
+            by_peer.setdefault(connection.label, connection)
+    return tuple(by_peer.values())
 
 
 def helpers(corosync: Corosync, host: Host, *, pcsd: bool, dlm: bool) -> Iterator[Packet]:
-    """Traffic other than corosync's own. `pcsd`, `dlm`: whether the cluster uses them."""
+    """Yields the packets of qnetd, pcsd and dlm. `pcsd` and `dlm` say whether the cluster uses these
+    services."""
     yield from qnetd(corosync, host)
     peers = first_link(corosync, host)
     if pcsd:
@@ -346,7 +367,7 @@ def helpers(corosync: Corosync, host: Host, *, pcsd: bool, dlm: bool) -> Iterato
 
 
 def qnetd(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
-    """The connection to the quorum device's host, from the local address that reaches it."""
+    """Returns the packets that connect to the qnetd server, from the local address that reaches it."""
     name = corosync.text("quorum.device.net.host")
     if corosync.text("quorum.device.model") != "net" or not name:
         return ()
@@ -355,19 +376,20 @@ def qnetd(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
     if peer is None:
         return ()
     number = strtol(corosync.text("quorum.device.net.port") or "") or QNETD.port
-    own = _own(host, peer)
-    if own is None or not 0 < number <= 65535:
+    local = _own(host, peer)
+    if local is None or not 0 < number <= 65535:
         return ()
-    there = end(host, own, peer, name)
-    return tuple(service_packets(QNETD._replace(port=number), (there,)))
+    connection = end(host, local, peer, name)
+    return tuple(service_packets(QNETD._replace(port=number), (connection,)))
 
 
 def _own(host: Host, peer: Literal) -> Literal | None:
-    for own, other in host.returns:
+    """Returns the local address with a known route to the peer, or else the first one that may reach it."""
+    for local, other in host.returns:
         if other == peer:
-            return own
-    return next((own for own in host.interfaces if _likely(own, peer)), None)
+            return local
+    return next((local for local in host.interfaces if _likely(local, peer)), None)
 
 
-def _likely(own: Literal, peer: Literal) -> bool:
-    return own.family == peer.family and not own.loopback
+def _likely(local: Literal, peer: Literal) -> bool:
+    return local.family == peer.family and not local.loopback

@@ -1,9 +1,9 @@
-"""The rules of a node from all sources: tables of chains of rules. The terms are those of nft,
+"""The firewall rules of a node from all sources: tables of chains of rules. The terms are those of nft,
 which also fit iptables.
 
-A rule applies if all its conditions match. What the headers of a packet cannot tell (a limit, a
-mark, a length …) is a Doubt with the reason, and so is anything that the readers do not know.
-"""
+A rule applies if all its conditions match. A condition that the headers of a packet cannot decide (a limit,
+a mark, a length …) is an `UncertainCondition` with the reason, and so is anything that the parsers do not
+know."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class Field(Enum):
     """The properties of a packet that a rule can check."""
 
     FAMILY = auto()
-    """4 or 6."""
+    """The IP version: 4 or 6."""
     PROTOCOL = auto()
     SADDR = auto()
     DADDR = auto()
@@ -34,15 +34,15 @@ class Field(Enum):
     """The name of the incoming interface; empty if the packet comes from the node itself."""
     OIF = auto()
     STATE = auto()
-    """new, established, related, invalid, untracked."""
+    """The connection tracking state: new, established, related, invalid or untracked."""
     STATUS = auto()
     """dnat or snat: whether an address was rewritten."""
     WAY = auto()
-    """original or reply."""
+    """The direction within a tracked connection: original or reply."""
     CAST = auto()
-    """By the link layer address: host, multicast, broadcast."""
+    """The packet type by its link layer address: host, multicast or broadcast."""
     SOURCE_TYPE = auto()
-    """By the routing table: local, unicast, multicast, broadcast …"""
+    """The type of the source address by the routing table: local, unicast, multicast, broadcast …"""
     DESTINATION_TYPE = auto()
     RETURN = auto()
     """found or missing: whether there is a route back to the sender through the same interface."""
@@ -53,7 +53,8 @@ Values = Mapping[Field, tuple[int, int] | str | None]
 
 
 class Condition(NamedTuple):
-    """The values of these fields are in the pool, or not in it if `negated`."""
+    """A condition that holds if the packet's values for `fields` are in `pool`, or not in it if
+    `negated`."""
 
     fields: tuple[Field, ...]
     pool: Pool
@@ -61,13 +62,13 @@ class Condition(NamedTuple):
 
     def holds(self, values: Values) -> bool | None:
         if isinstance(self.pool, Rows):
-            found = self.pool.holds([values[field] for field in self.fields])
+            matches = self.pool.holds([values[field] for field in self.fields])
         elif len(self.fields) == 1:
-            found = self.pool.holds(values[self.fields[0]])
+            matches = self.pool.holds(values[self.fields[0]])
         else:
             # An empty set.
-            found = False
-        return found if found is None or not self.negated else not found
+            matches = False
+        return matches if matches is None or not self.negated else not matches
 
 
 class Doubt(NamedTuple):
@@ -75,7 +76,8 @@ class Doubt(NamedTuple):
 
     why: str
     enough: Condition | None = None
-    """If this holds, there is no doubt: a set that changes has the address at this moment."""
+    """A condition that makes the match certain if it holds, e.g. that a changing set contains the address
+    at this moment."""
 
     def holds(self, values: Values) -> bool | None:
         return True if self.enough is not None and self.enough.holds(values) else None
@@ -85,9 +87,11 @@ Test = Condition | Doubt
 
 
 class Verb(Enum):
+    """What a rule does with a packet that it matches."""
+
     ACCEPT = auto()
     DROP = auto()
-    """Includes rejecting, where the sender is notified."""
+    """Drops or rejects the packet; the two differ only in whether the sender is notified."""
     RETURN = auto()
     JUMP = auto()
     GOTO = auto()
@@ -122,13 +126,13 @@ class Rule(NamedTuple):
     tests: tuple[Test, ...]
     action: Action | Choice
     table: str = ""
-    """With its family, e.g. `inet filter`."""
+    """The name of the table with its family, e.g. `inet filter`."""
     chain: str = ""
     number: int = 0
     """nft: the handle; iptables: the line in the text that was read; 0: the policy of a chain."""
     comment: str = ""
     untrack: bool = False
-    """It disables connection tracking for the packet."""
+    """Whether the rule disables connection tracking for the packet."""
 
     @property
     def place(self) -> str:
@@ -146,7 +150,7 @@ class Chain(NamedTuple):
     kind: str = "filter"
     """filter, nat or route."""
     devices: tuple[str, ...] = ()
-    """For ingress and egress: the interfaces; None if unknown."""
+    """The interfaces of an ingress or egress chain; empty if unknown."""
 
 
 class Table(NamedTuple):
@@ -155,7 +159,7 @@ class Table(NamedTuple):
     name: str
     chains: Mapping[str, Chain]
     tool: str = "nft"
-    """The tool that shows it: nft, iptables or ip6tables, the latter two also with `-legacy`."""
+    """The tool that shows the table: nft, iptables or ip6tables, the latter two also with `-legacy`."""
     dormant: bool = False
 
     @property
@@ -166,7 +170,7 @@ class Table(NamedTuple):
 class RuleSet(NamedTuple):
     tables: tuple[Table, ...] = ()
     blind: tuple[str, ...] = ()
-    """Why other rules of the node are missing here."""
+    """The reasons why some rules of the node could not be read."""
     unseen: tuple[str, ...] = ()
     """The tables that iptables cannot show, but nft may."""
 
@@ -178,17 +182,16 @@ class RuleSet(NamedTuple):
     @property
     def rules(self) -> tuple[Rule, ...]:
         return tuple(
-            rule for table in self.tables for c in table.chains.values() for rule in c.rules
+            rule for table in self.tables for chain in table.chains.values() for rule in chain.rules
         )
 
 
 def combined(*parts: RuleSet) -> RuleSet:
-    """All the rules of a node, from all the tools that show any.
+    """Returns all the rules of a node, merged from the output of several tools.
 
-    nft sees the tables of iptables-nft, too, but only iptables-save shows them completely, so its
-    version replaces nft's. Legacy tables are separate.
-    """
-    better = {
+    nft sees the tables of iptables-nft, too, but only iptables-save shows them completely, so its version
+    replaces nft's. Legacy tables are separate."""
+    iptables_labels = {
         table.label
         for part in parts
         for table in part.tables
@@ -198,10 +201,10 @@ def combined(*parts: RuleSet) -> RuleSet:
         table
         for part in parts
         for table in part.tables
-        if table.tool != "nft" or table.label not in better
+        if table.tool != "nft" or table.label not in iptables_labels
     )
-    whole = {table.label for table in tables if table.tool == "nft"}
-    unseen = tuple(label for part in parts for label in part.unseen if label not in whole)
+    nft_labels = {table.label for table in tables if table.tool == "nft"}
+    unseen = tuple(label for part in parts for label in part.unseen if label not in nft_labels)
     return RuleSet(tables, tuple(why for part in parts for why in part.blind), unseen)
 
 
@@ -210,13 +213,14 @@ def combined(*parts: RuleSet) -> RuleSet:
 Span = tuple[int, int]
 """An inclusive range of numbers."""
 Component = Span | str
-"""One value of an element: numbers or a name. A name that ends in `*` matches any with that prefix."""
+"""One value of an element: a range of numbers, or a name. A name that ends in `*` matches any name with
+that prefix."""
 Element = tuple[Component, ...]
-"""One value per field; most sets have one field."""
+"""An element of a set, with one value per field; most sets have one field."""
 
 
 class Numbers(NamedTuple):
-    """Sorted ranges that neither overlap nor touch."""
+    """A set of numbers, as sorted ranges that neither overlap nor touch."""
 
     lows: Sequence[int]
     highs: Sequence[int]
@@ -227,13 +231,15 @@ class Numbers(NamedTuple):
         if not isinstance(value, tuple):
             return None
         low, high = value
-        at = bisect_right(self.lows, high) - 1
-        if at < 0 or self.highs[at] < low:
+        index = bisect_right(self.lows, high) - 1
+        if index < 0 or self.highs[index] < low:
             return False
-        return True if self.lows[at] <= low and high <= self.highs[at] else None
+        return True if self.lows[index] <= low and high <= self.highs[index] else None
 
 
 class Words(NamedTuple):
+    """A set of names, given exactly or by a prefix."""
+
     exact: frozenset[str]
     prefixes: tuple[str, ...]
 
@@ -246,25 +252,25 @@ class Words(NamedTuple):
 
 
 class Rows(NamedTuple):
-    """Elements with several fields."""
+    """A set whose elements have several fields."""
 
     rows: tuple[Element, ...]
 
     def holds(self, values: Sequence[Component | None]) -> bool | None:
-        perhaps = False
+        uncertain = False
         for row in self.rows:
-            found = inside(values, row)
-            if found:
+            matches = inside(values, row)
+            if matches:
                 return True
-            perhaps = perhaps or found is None
-        return None if perhaps else False
+            uncertain = uncertain or matches is None
+        return None if uncertain else False
 
 
 Pool = Numbers | Words | Rows
 
 
 def pool(elements: Iterable[Element]) -> Pool:
-    """The elements in the form that is fastest to search."""
+    """Returns the elements as a set in the form that is fastest to search."""
     rows = tuple(elements)
     if any(len(row) != 1 for row in rows):
         return Rows(rows)
@@ -294,13 +300,13 @@ def inside(values: Sequence[Component | None], row: Element) -> bool | None:
     """Returns whether the values match one element."""
     if len(values) != len(row):
         return None
-    perhaps = False
+    uncertain = False
     for value, component in zip(values, row, strict=True):
-        found = _in(value, component)
-        if found is False:
+        matches = _in(value, component)
+        if matches is False:
             return False
-        perhaps = perhaps or found is None
-    return None if perhaps else True
+        uncertain = uncertain or matches is None
+    return None if uncertain else True
 
 
 def _in(value: Component | None, component: Component) -> bool | None:
@@ -366,7 +372,7 @@ _NUMBER = re.compile(r"[0-9]{1,10}")
 
 
 def number(text: object) -> int | None:
-    """A number as JSON or as decimal digits."""
+    """Parses a JSON integer or a string of decimal digits; returns None for anything else."""
     if isinstance(text, int) and not isinstance(text, bool):
         return text
     return int(text) if isinstance(text, str) and _NUMBER.fullmatch(text) else None
@@ -381,12 +387,12 @@ def message(text: object) -> int | None:
 
 
 def port(text: object) -> int | None:
-    found = SERVICES.get(text) if isinstance(text, str) and text in SERVICES else number(text)
-    return found if found is not None and 0 <= found <= 65535 else None
+    value = SERVICES.get(text) if isinstance(text, str) and text in SERVICES else number(text)
+    return value if value is not None and 0 <= value <= 65535 else None
 
 
 def address(text: object, family: int) -> int | None:
-    """An address as a number; accepts only the notation that the tools print."""
+    """Returns an IP address as a number, or None. Accepts only the notation that the tools print."""
     if not isinstance(text, str):
         return None
     try:
@@ -397,24 +403,24 @@ def address(text: object, family: int) -> int | None:
 
 
 def network(text: object, length: object, family: int) -> Span | None:
-    """The first and last address of a network. `length` may be a mask."""
+    """Returns the first and last address of a network. `length` is a prefix length or a netmask."""
     first = address(text, family)
-    hosts = _hosts(length, family) if isinstance(length, (int, str)) else None
-    if first is None or hosts is None:
+    host_mask = _hosts(length, family) if isinstance(length, (int, str)) else None
+    if first is None or host_mask is None:
         return None
-    return first & ~hosts, first | hosts
+    return first & ~host_mask, first | host_mask
 
 
 def cidr(text: str, family: int) -> Span | None:
-    """`10.0.0.0/24`, or a single address."""
+    """Returns the first and last address of a network such as `10.0.0.0/24`, or of a single address."""
     first, _, length = text.partition("/")
     return network(first, length or BITS[family], family)
 
 
 @lru_cache(typed=True)
 def _hosts(length: int | str, family: int) -> int | None:
-    """The last host in a network that begins at 0. Cached, as a blocklist has many networks with
-    few different lengths."""
+    """Returns the host mask for a prefix length or netmask, or None if that is invalid. The result is
+    cached, as a blocklist has many networks with few different lengths."""
     bits = number(length)
     if bits is None:
         from netaddr import IPAddress

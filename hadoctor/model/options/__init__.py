@@ -1,5 +1,7 @@
-"""All options of corosync.conf, with the types, ranges and words that the daemon uses. An option
-that releases treat differently has several rows."""
+"""All options of corosync.conf, with the types, ranges and keywords that the daemon accepts. An option that
+releases treat differently has one `Option` for each range of releases.
+
+The modules `totem`, `timers`, `links`, `nodes`, `logging` and `system` each list a part of the options."""
 
 from __future__ import annotations
 

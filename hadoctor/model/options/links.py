@@ -1,18 +1,18 @@
-"""The options of knet and of the `totem.interface` sections."""
+"""The corosync.conf options for knet and those of the `totem.interface` sections.
+
+The knet options in `totem` apply to all links; corosync 2.x has none of them. A number that is too high is
+not rejected: knet logs an error and keeps the old value.
+
+In 2.x a `totem.interface` section defines a ring with its own address; since 3.0 it only tunes a link whose
+addresses are in the nodelist."""
 
 from __future__ import annotations
 
 from hadoctor.model.option import Kind, Option
 
-# `totem`: the knet settings for all links. 2.x has none of them. A number that is too high is not
-# rejected: knet logs an error and keeps the old value.
-
 MANUAL = "corosync.conf(5)"
 COMPRESSION = ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd")
 
-
-# `totem.interface`: the links. In 2.x a section defines a ring with its own address; since 3.0 it
-# only tunes a link whose addresses are in the nodelist.
 
 _NO_UDP = "udp is no longer built by default"
 
@@ -25,6 +25,7 @@ def _knet(
     unit: str = "",
     high: int | None = None,
 ) -> Option:
+    """Returns a knet option of the `totem.interface` section."""
     return Option(
         f"totem.interface.{key}",
         kind,
@@ -40,7 +41,7 @@ def _knet(
 
 
 OPTIONS: tuple[Option, ...] = (
-    # Checked for every transport.
+    # corosync validates link_mode with every transport, although only knet uses it.
     Option(
         "totem.link_mode",
         Kind.WORD,

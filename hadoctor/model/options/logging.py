@@ -1,5 +1,7 @@
-"""`logging`: what is logged, and where. The parser stores everything as text, which is checked
-before the daemon starts. Each setting can be overridden for one subsystem."""
+"""The options of the `logging` section of corosync.conf: what is logged, and where.
+
+corosync's parser stores all values as text, and they are validated before the daemon starts. Each setting
+can be overridden for one subsystem."""
 
 from __future__ import annotations
 
@@ -8,7 +10,7 @@ from hadoctor.model.option import Kind, Option
 MANUAL = "corosync.conf(5)"
 SWITCH = ("yes", "no", "on", "off")
 ON_OFF = ("on", "off")
-# Case does not matter, unlike everywhere else in the file.
+# Priorities are case-insensitive, unlike the other values in corosync.conf.
 PRIORITIES = ("emerg", "alert", "crit", "err", "error", "warning", "notice", "info", "debug")
 FACILITIES = (
     *("daemon", "local0", "local1", "local2", "local3", "local4", "local5", "local6", "local7"),
@@ -24,6 +26,7 @@ def _word(
     refused_at: str = "load",
     source: str = MANUAL,
 ) -> Option:
+    """Returns a reloadable option whose value is one of `words`."""
     return Option(
         path,
         Kind.WORD,
@@ -37,9 +40,11 @@ def _word(
 
 
 def _messages(section: str, top: bool, refused_at: str = "load") -> tuple[Option, ...]:
-    """The options for all messages (`top`) and for those of one subsystem. The latter have no
-    defaults, except where the daemon does not inherit the common value: a subsystem's section
-    without `debug` turns it off."""
+    """Returns the options that select log messages and their destinations in a section.
+
+    `top_level` is true for `logging` itself and false for its subsections. The options of a subsection have
+    no defaults, except where the daemon does not inherit the common value: a subsystem's section without
+    `debug` turns debugging off."""
 
     def word(key: str, meaning: str, words: tuple[str, ...], default: str = "") -> Option:
         source = MANUAL if key not in ("to_file", "syslog_level") else "daemon"

@@ -1,10 +1,8 @@
-"""The options of the sections `nodelist` and `quorum`, with the quorum device."""
+"""The options of the `nodelist`, `quorum` and `quorum.device` sections of corosync.conf."""
 
 from __future__ import annotations
 
 from hadoctor.model.option import Kind, Option
-
-# `nodelist.node`: the nodes of the cluster.
 
 NODELIST_MANUAL = "corosync.conf(5)"
 
@@ -16,7 +14,7 @@ QUORUM_MANUAL = "votequorum(5)"
 
 
 def _switch(key: str, meaning: str, default: str = "0", reloadable: bool = False) -> Option:
-    """A number: 0 means off, any other on."""
+    """Returns a numeric option of `quorum` for which 0 means off and any other number means on."""
     return Option(
         f"quorum.{key}",
         Kind.U8,
@@ -33,12 +31,13 @@ def _switch(key: str, meaning: str, default: str = "0", reloadable: bool = False
 # treats the rest as text, but corosync-qdevice does not start with an invalid value.
 
 DEVICE_MANUAL = "corosync-qdevice(8)"
-# Case does not matter, and 1 and 0 also work.
+# corosync-qdevice reads these words case-insensitively.
 _ON, _OFF = ("on", "yes", "1"), ("off", "no", "0")
 
 
 def _time(key: str, meaning: str, default: str, high: int, reloadable: bool = True) -> Option:
-    """A time that only corosync-qdevice reads as a number."""
+    """Returns an option of `quorum.device` in milliseconds. corosync stores it as text; only
+    corosync-qdevice reads it as a number."""
     return Option(
         f"quorum.device.{key}",
         Kind.TEXT,

@@ -1,5 +1,5 @@
-"""Everything except totem, nodes, quorum and logging: the process itself, access control, the
-watchdog, and the virtual network device."""
+"""The corosync.conf options for the process itself, access control, the watchdog, resource monitoring and
+the virtual network device (nozzle), and the obsolete options of corosync 1 and 2."""
 
 from __future__ import annotations
 
@@ -13,22 +13,22 @@ _CGROUP = "move the daemon to the root control group, where real-time priority i
 _NOT_READ = "corosync resets it to 3000 on startup: it reads only a text, but stores a number"
 
 
-def _recovery(path: str, what: str) -> Option:
+def _recovery(path: str, resource: str) -> Option:
     return Option(
         f"{path}.recovery",
         Kind.WORD,
-        f"what happens when {what} fails: nothing, the watchdog fires, or the node goes down",
+        f"what happens when {resource} fails: nothing, the watchdog fires, or the node goes down",
         words=("none", "watchdog", "quit", "reboot", "shutdown"),
         reloadable=True,
         source="daemon",
     )
 
 
-def _period(path: str, what: str, default: str, kind: Kind = Kind.U64) -> Option:
+def _period(path: str, resource: str, default: str, kind: Kind = Kind.U64) -> Option:
     return Option(
         f"{path}.poll_period",
         kind,
-        f"how often {what} is checked",
+        f"how often {resource} is checked",
         default=default,
         low=500,
         high=120000,
@@ -43,9 +43,9 @@ def _maximum(path: str, meaning: str, unit: str = "") -> Option:
 
 _LOAD, _MEMORY = "resources.system.load_15min", "resources.system.memory_used"
 _PROCESS = "resources.process.NAME"
-# The parser stores the poll period of memory_used as a number in every release, the others only
-# since 3.0. The service that monitors load and memory expects text, the one that monitors processes
-# a number.
+# corosync's parser stores the poll period of memory_used as a number in every release, and the other poll
+# periods only since 3.0. The service that monitors load and memory expects text, while the service that
+# monitors processes expects a number.
 _RESOURCES = (
     _recovery(_LOAD, "the load"),
     _maximum(f"{_LOAD}.max", "load of the last 15 minutes above which the resource has failed"),
@@ -87,6 +87,7 @@ _NO_RRP = "corosync 3 has no redundant rings; use several knet links"
 
 
 def _rrp(key: str, meaning: str, default: str, low: int | None = None, unit: str = "") -> Option:
+    """Returns an option of the redundant ring protocol (RRP) of corosync 2."""
     return Option(
         f"totem.{key}",
         Kind.U32,
@@ -285,9 +286,10 @@ OPTIONS: tuple[Option, ...] = (
         source="daemon",
     ),
     *_RRP,
-    # The parser still expects numbers and rejects text; since 3.1.10 it no longer knows them.
+    # Since 3.0 the RRP options have no effect, but corosync's parser still rejects values that are not
+    # numbers. Since 3.1.10 it no longer knows these options.
     *(
-        row._replace(
+        option._replace(
             default="",
             low=None,
             since="3.0",
@@ -296,7 +298,7 @@ OPTIONS: tuple[Option, ...] = (
             dead=_NO_RRP,
             source="daemon",
         )
-        for row in _RRP
+        for option in _RRP
     ),
     Option(
         "totem.threads",

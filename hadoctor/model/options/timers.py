@@ -1,5 +1,7 @@
-"""`totem`: the timers and counters of the membership protocol. For options with a calculated
-default, and most others, 0 means the default; the minimum applies to all other values."""
+"""The timers and counters of the membership protocol, in the `totem` section of corosync.conf.
+
+For options with a calculated default, and most others, 0 means the default; the minimum applies to all
+other values."""
 
 from __future__ import annotations
 

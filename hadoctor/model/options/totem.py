@@ -1,17 +1,15 @@
-"""The options of the `totem` section: the name of the cluster, its transport and encryption."""
+"""The options of the `totem` section of corosync.conf: the name of the cluster, its transport and
+encryption. The timers are in `timers`, the knet settings in `links`."""
 
 from __future__ import annotations
 
 from hadoctor.model.option import Kind, Option
 
-# `totem`: the name of the cluster, its transport and related settings. Timers, encryption and knet
-# settings have files of their own.
-
 MANUAL = "corosync.conf(5)"
 
 
-# `totem`: encryption of the traffic between the nodes, and its key. 2.x encrypts every transport
-# by default; 3.x encrypts only knet, and only if enabled; the release after that always encrypts.
+# corosync 2.x encrypts every transport by default. Releases 3.0 to 3.1.10 encrypt only knet, and only if
+# enabled. Later releases always encrypt.
 
 CIPHERS = ("aes256", "aes192", "aes128")
 KNET_CIPHERS = tuple(
@@ -19,7 +17,8 @@ KNET_CIPHERS = tuple(
     for form in ("aes-{}-cbc", "aes-{}-ctr", "aes{}-ctr")
     for bits in (256, 192, 128)
 )
-"""After 3.1.10 corosync asks libknet, which may also list these: libknet/crypto.c of its main branch."""
+"""Additional cipher names. After 3.1.10 corosync gets the valid ciphers from libknet, which may also list
+these. Source: libknet/crypto.c on its main branch."""
 HASHES = ("md5", "sha1", "sha256", "sha384", "sha512")
 
 
@@ -231,7 +230,8 @@ OPTIONS: tuple[Option, ...] = (
         dead="corosync uses the nodeid from the nodelist, or a generated one, and logs a warning",
         source="daemon",
     ),
-    # No release rejects a word here: anything except the one word that counts means the opposite.
+    # No release rejects a value of secauth: each compares it with one keyword, and treats any other value
+    # as the opposite.
     Option(
         "totem.secauth",
         Kind.WORD,
