@@ -46,23 +46,30 @@ def check(
             targets = targets.with_(program, release)
     unread: list[Unread] = []
     paths = [paths] if isinstance(paths, str) else list(paths)
-    found = [
+    subject_groups = [
         subjects(
             paths, targets, unread, Search(counted=config.counted, uncounted=True, named=paths)
         )
     ]
     if text is not None:
         data = text.encode("utf-8", "surrogateescape") if isinstance(text, str) else text
-        found.append(given(name, data, targets))
-    site = []
+        subject_groups.append(given(name, data, targets))
+    site_rules = []
     if config.rules:
         from hadoctor.engine.site_rules import in_folders
 
-        site = in_folders(config.rules)
-    how = chosen(config.select, config.ignore, site), targets, config.settings(fixes=True)
-    aside: list[Subject] = []
-    report = run(counted((one for several in found for one in several), aside), *how)
-    report = with_uncounted(report, aside, *how)._replace(unread=tuple(unread))
+        site_rules = in_folders(config.rules)
+    run_arguments = (
+        chosen(config.select, config.ignore, site_rules),
+        targets,
+        config.settings(fixes=True),
+    )
+    uncounted: list[Subject] = []
+    report = run(
+        counted((subject for group in subject_groups for subject in group), uncounted),
+        *run_arguments,
+    )
+    report = with_uncounted(report, uncounted, *run_arguments)._replace(unread=tuple(unread))
     if config.baseline:
         from hadoctor.engine.baseline import load, without_known
 

@@ -16,35 +16,38 @@ class Command(str):
 
 
 def sh(form: str, *values: str | int | Sequence[str]) -> Command:
-    """`form` is a literal, in which `{}` is replaced by the next value and `{0}` by the first.
+    """Returns a shell command in which all values are quoted.
+
+    `form` is a string literal, in which `{}` is replaced by the next value and `{0}` by the first:
 
         sh("ip link set {} up", name)
         sh("$ systemctl stop -- {}    # {}", units, reason)
 
-    A value becomes one word, and a list one word for each item. A Command is inserted as it is.
-    Write `--` where a name could be read as an option: it is only printed if a value begins with
-    `-`. Four blanks and `#` begin a comment, in which values stay on the line but are not quoted.
-    """
-    items = [[str(one)] if isinstance(one, int) else _listed(one) for one in values]
-    if not any(one[:1] == "-" and not isinstance(one, Command) for some in items for one in some):
+    A value becomes one word, and a list one word for each item. A Command is inserted unchanged. Write `--`
+    where a name could be read as an option: it is only printed if a value begins with `-`. Four spaces and
+    `#` begin a comment, in which values are kept on one line but are not quoted."""
+    word_lists = [[str(value)] if isinstance(value, int) else _listed(value) for value in values]
+    if not any(
+        word[:1] == "-" and not isinstance(word, Command) for words in word_lists for word in words
+    ):
         form = form.replace(" -- ", " ")
-    comment = len(form.partition("    # ")[0])
-    following = iter(items)
+    comment_start = len(form.partition("    # ")[0])
+    remaining = iter(word_lists)
 
-    def fill(place: re.Match[str]) -> str:
-        some = items[int(place[1])] if place[1] else next(following)
-        return " ".join(map(_word if place.start() < comment else _on_one_line, some))
+    def fill(placeholder: re.Match[str]) -> str:
+        words = word_lists[int(placeholder[1])] if placeholder[1] else next(remaining)
+        return " ".join(map(_word if placeholder.start() < comment_start else _on_one_line, words))
 
     return Command(re.sub(r"\{(\d?)\}", fill, form))
 
 
 def joined(separator: str, commands: Iterable[Command]) -> Command:
-    """`joined(" && ", commands)`"""
+    """Joins commands with a separator, e.g. `joined(" && ", commands)`."""
     return Command(separator.join(commands))
 
 
 def as_word(command: Command) -> Command:
-    """For a program that hands its argument to another shell, as ssh does."""
+    """Quotes a whole command as one word, for a program that passes it to another shell, as ssh does."""
     return Command(_word(str(command)))
 
 
@@ -63,6 +66,7 @@ def _listed(value: str | Sequence[str]) -> Sequence[str]:
 
 
 def _word(text: str) -> str:
+    """Quotes a text as one shell word, unless it needs no quotes or is a Command."""
     if isinstance(text, Command) or re.fullmatch(r"[\w@%+=:,./-]+", text, re.ASCII):
         return text
     if text.isprintable():
@@ -73,7 +77,8 @@ def _word(text: str) -> str:
 
 
 def _on_one_line(text: str) -> str:
-    return "".join(one if one.isprintable() else _escaped(one) for one in text)
+    """Replaces unprintable characters, such as newlines, with hexadecimal escapes."""
+    return "".join(char if char.isprintable() else _escaped(char) for char in text)
 
 
 def _escaped(character: str) -> str:

@@ -1,7 +1,6 @@
-"""The states of a cluster that rules and log events cause or show. `|` joins several.
+"""The states of a cluster that findings and log events cause or show. Combine several with `|`.
 
-`diagnosis/graph.py` says which condition leads to which, and how far it reaches.
-"""
+`diagnosis/graph.py` defines which condition leads to which, and how far its effects reach."""
 
 from enum import Flag, auto
 
@@ -11,28 +10,28 @@ class Condition(Flag):
 
     # The network
     CUT_OFF = auto()
-    """Packets between the nodes do not arrive. A node only sees that if it drops them itself."""
+    """Packets between the nodes do not arrive. A node can only detect this if it drops them itself."""
     LINK_DOWN = auto()
     """A link to another node is down, flaps or is slow."""
     PACKETS_LOST = auto()
     """Corosync has to resend messages, or its token is late."""
     LARGE_PACKETS_LOST = auto()
     PACKETS_REJECTED = auto()
-    """They arrive, but with another key or protocol."""
+    """Packets arrive, but use a different key or protocol."""
 
     # The daemons
     COROSYNC_DOWN = auto()
     COROSYNC_HANGS = auto()
-    """It runs, but does no work."""
+    """Corosync is running, but does no work."""
     COROSYNC_SILENT = auto()
-    """It does not answer its tools."""
+    """Corosync does not answer its command-line tools."""
     COROSYNC_LOST = auto()
-    """Other daemons have lost their connection to it."""
+    """Other daemons have lost their connection to corosync."""
     STALE_SETTINGS = auto()
-    """It runs with other settings than those in its file."""
+    """Corosync runs with settings that differ from corosync.conf."""
     PACEMAKER_DOWN = auto()
     PACEMAKER_FAILING = auto()
-    """It runs, but a part of it does not work."""
+    """Pacemaker is running, but a part of it does not work."""
     PACEMAKER_HANGS = auto()
     SBD_DOWN = auto()
     DAEMON_KILLED = auto()
@@ -50,7 +49,7 @@ class Condition(Flag):
     NODE_UNCLEAN = auto()
     """Pacemaker does not know what runs on a node."""
     DIVERGING = auto()
-    """Nodes that share data work without each other."""
+    """Nodes that share data work independently of each other (split brain)."""
 
     # Fencing
     NO_FENCE_DEVICE = auto()
@@ -68,7 +67,7 @@ class Condition(Flag):
     RESOURCE_STOPPED = auto()
     """A resource should run, but is not started."""
 
-    # What a defect often causes together
+    # Combinations that a single defect often causes
     MEMBER_LOST = NO_RING | NODE_ABSENT | QDEVICE_LOST | NO_DC | NOT_JOINED | NODE_UNCLEAN
     FENCING_BROKEN = NO_FENCE_DEVICE | FENCE_DEVICE_FAILED | FENCING_PENDING | FENCING_FAILED
     RESOURCE_DOWN = RESOURCE_FAULTY | RESOURCE_STOPPED

@@ -1,9 +1,8 @@
-"""What repairs and reports need to know about a finding, besides its things: values for
-`Finding.data`.
+"""Typed values for `Finding.data`: the details that repairs and reports need in addition to
+`Finding.about`.
 
-If the model already has such a value (e.g. an obstacle in a firewall), the finding carries that
-one.
-"""
+If the model already has a suitable value (e.g. an obstacle in a firewall), the finding carries that value
+instead."""
 
 from __future__ import annotations
 
@@ -51,7 +50,7 @@ class Intent(NamedTuple):
     """The id of its element in the CIB's configuration, `standby[n1]` for a transient attribute, or
     the unit of a stopped daemon."""
     state: str
-    """For people, e.g. "'n1' in standby"."""
+    """The state in words, e.g. "'n1' in standby"."""
     unwatched: bool = False
     """Whether the cluster ignores what happens to the resources meanwhile, as in maintenance."""
 
@@ -60,7 +59,8 @@ STOPS = {
     "corosync": Intent("corosync.service", "corosync"),
     "pacemaker": Intent("pacemaker.service", "Pacemaker"),
 }
-"""By daemon. Unlike a setting, a stop counts as intent only if the logs show that it was orderly."""
+"""The intent behind a stopped daemon, by daemon. Unlike a setting, a stop counts as intentional only if the
+logs show an orderly shutdown."""
 
 
 class KeptFromRunning(NamedTuple):
@@ -79,27 +79,27 @@ class RefusedReload(NamedTuple):
 
 
 class Obsolete(NamedTuple):
-    """A setting that no longer has an effect. The report for people shows several such findings in
-    a file as one: "6 settings have no effect since corosync 3: ringnumber (line 6), ..." """
+    """A setting that no longer has an effect. The human-readable report merges several such findings in a
+    file: "6 settings have no effect since corosync 3: ringnumber (line 6), ..."."""
 
     setting: str
-    """As in the file, e.g. `ringnumber`."""
+    """The name of the setting in the file, e.g. `ringnumber`."""
     since: str
-    """The first release in which it has no effect, e.g. `3` or `3.1`."""
+    """The first release in which the setting has no effect, e.g. `3` or `3.1`."""
     program: str = "corosync"
 
 
 class Dated(NamedTuple):
-    """Something that was right for corosync 2 or Pacemaker 1: see `report/fold.py`."""
+    """A setting that was correct for corosync 2 or Pacemaker 1; see `report/fold.py`."""
 
     program: str
     """`corosync` or `pacemaker`."""
     proof: bool = True
-    """Whether it shows by itself that the file was written for that release or an older one."""
+    """Whether the setting alone proves that the file was written for that release or an older one."""
 
 
 class Early(NamedTuple):
-    """Something that is right for a newer release than the target."""
+    """A setting that is only valid in a newer release than the target."""
 
     program: str
 
@@ -113,4 +113,4 @@ class WrongHosts(NamedTuple):
 
     names: tuple[str, ...]
     twice: bool = False
-    """It gives the name two addresses."""
+    """Whether the file maps a name to two addresses."""

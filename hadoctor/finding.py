@@ -1,4 +1,4 @@
-"""The results of a rule: findings with their place, what they block, and possible fixes."""
+"""The results of a rule: findings with their location, what they block, and possible fixes."""
 
 from __future__ import annotations
 
@@ -12,8 +12,11 @@ from hadoctor.thing import Thing
 
 
 class Severity(IntEnum):
-    """ERROR: the cluster or a part of it does not work, or data is at risk. WARNING: it works until
-    the kind of failure that the cluster is there for. INFO: hygiene, age, policy."""
+    """How serious a finding is.
+
+    ERROR: the cluster or a part of it does not work, or data is at risk.
+    WARNING: the cluster works, but will not survive a failure that it is meant to handle.
+    INFO: a matter of hygiene, age or policy."""
 
     INFO = 1
     WARNING = 2
@@ -25,20 +28,22 @@ class Severity(IntEnum):
 
 
 class Blocks(Enum):
-    """What the real program rejects. Tested against it, never guessed.
+    """The stage at which the real program fails. Each use is tested against that program.
 
-    LOAD: it rejects the input (`corosync -t` fails). START: it accepts the input, but the daemon
-    does not start with it.
-    """
+    LOAD: the program rejects the input (`corosync -t` fails).
+    START: the program accepts the input, but the daemon does not start with it."""
 
     LOAD = "load"
     START = "start"
 
 
 class Reach(IntEnum):
-    """How much of a file a finding depends on. WORD: one word, whatever options are next to it.
-    STATEMENT: one statement, whatever else the file has or refers to. PLACES: the statements that it
-    points at, whatever is left out. FILE: anything."""
+    """How much of a file a finding depends on.
+
+    WORD: a single word, regardless of the options next to it.
+    STATEMENT: a single statement, regardless of the rest of the file.
+    PLACES: the statements that the finding points at, even if others are missing.
+    FILE: any part of the file."""
 
     WORD = 0
     STATEMENT = 1
@@ -47,8 +52,11 @@ class Reach(IntEnum):
 
 
 class Applicability(Enum):
-    """SAFE: the effective configuration stays the same, or nothing could start without the fix.
-    UNSAFE: changes what the cluster does. GUIDED: only shown, as a human has to fill in a value."""
+    """Whether a fix can be applied automatically.
+
+    SAFE: the effective configuration stays the same, or nothing could start without the fix.
+    UNSAFE: the fix changes what the cluster does.
+    GUIDED: the fix is only shown, because a person has to fill in a value."""
 
     SAFE = "safe"
     UNSAFE = "unsafe"
@@ -66,18 +74,20 @@ class Edit(NamedTuple):
 
 
 class Fix(NamedTuple):
+    """A proposed correction: a title for the user, and the edits that carry it out."""
+
     title: str
     edits: tuple[Edit, ...]
     applicability: Applicability = Applicability.SAFE
 
 
 def guided(title: str) -> Fix:
-    """A fix without edits: the title tells a human what to do."""
+    """Returns a fix without edits, whose title tells the user what to do."""
     return Fix(title, (), Applicability.GUIDED)
 
 
 class Note(NamedTuple):
-    """Another place that belongs to the finding, with an explanation."""
+    """A further location that belongs to a finding, with an explanation."""
 
     at: Span
     text: str
@@ -102,31 +112,35 @@ class Finding(NamedTuple):
     data: object = None
     """Further data for repairs, as a typed value; never shown."""
     layer: str = ""
-    """Overrides that of the rule."""
+    """The layer of this finding, if it differs from `Rule.layer`."""
     causes: Condition = Condition.NONE
     """What this finding causes, in addition to what all findings of its rule do."""
     mirror: Finding | None = None
     """For a difference between two files: the same finding, seen from the other file."""
     shows: Condition = Condition.NONE
-    """The state that a log message reports. If it also `causes` that, the message gives the reason."""
+    """The state that a log message reports. If the same state is in `causes`, the message also gives the
+    reason."""
     guess: str = ""
-    """The likeliest cause of a symptom. It joins the message if no other finding explains that."""
+    """The likeliest cause of a symptom. It is added to the message if no other finding explains the
+    symptom."""
     common: str = ""
-    """What all nodes say alike, if the message has more: a duration, or what a program logged."""
+    """The part of the message that is the same on all nodes, if the message also has a node-specific part
+    such as a duration or a log line."""
     reach: Reach = Reach.FILE
-    """That of its rule. The engine sets it."""
+    """A copy of `Rule.reach`, set by the engine."""
     intents: tuple[Intent, ...] = ()
-    """What a person may have set on purpose. A diagnosis adds who did, and when."""
+    """The states that a person may have set on purpose. A diagnosis adds who set them, and when."""
 
-    def quoting(self, who: str, said: str) -> Finding:
-        """With that in its message. It remains the same finding as on the nodes without the log."""
-        message = f"{self.message}; {who} logged {said}"
-        return self._replace(message=message, common=self.message) if said else self
+    def quoting(self, program: str, log_text: str) -> Finding:
+        """Returns this finding with a program's log text appended to its message. It still counts as the
+        same finding as on nodes without that log text."""
+        message = f"{self.message}; {program} logged {log_text}"
+        return self._replace(message=message, common=self.message) if log_text else self
 
 
 class Unchecked(NamedTuple):
-    """Something that the rule needs to know but cannot find out here. It is reported instead of
-    guessed."""
+    """A check that a rule could not perform because information is missing. The rule reports this instead
+    of making an assumption."""
 
     why: str
     at: Span
@@ -143,25 +157,27 @@ class Reported(NamedTuple):
     """The code of the finding that explains it; empty for a cause, and if causes were not
     requested."""
     group: str = ""
-    """The code that its rule had before it was split (`Rule.group`)."""
+    """The code of the group that the rule belongs to (`Rule.group`)."""
     on: tuple[str, ...] = ()
     """In the diagnosis of a whole cluster: the nodes where the defect is."""
     affects: tuple[str, ...] = ()
     """For a cause in such a diagnosis: the other nodes that its consequences reach."""
     copies: tuple[Span, ...] = ()
-    """Its places on other saved nodes, if their findings were merged into this one."""
+    """The locations of the same finding on other saved nodes, if their findings were merged into this
+    one."""
     upgrade: bool = False
-    """Whether the file is for corosync 2, and this would only apply with corosync 3."""
+    """Whether the file is for corosync 2, and the finding would only apply after an upgrade to corosync
+    3."""
     guessed: bool = False
-    """Whether it is an error only if a guess about its file is right. The message names the guess."""
+    """Whether the finding is an error only if an assumption about its file holds. The message names the
+    assumption."""
 
     def __str__(self) -> str:
-        """One line for people."""
         return f"{self.code} {self.finding.message}"
 
     @property
     def identity(self) -> tuple[object, ...]:
-        """Equal for the same finding in two versions of a text, even if the surrounding lines have
+        """Returns a key that is equal for the same finding in two versions of a text, even if its line has
         moved."""
         at = self.finding.at
         text = at.text.partition("\n")[0]
@@ -172,7 +188,8 @@ class Reported(NamedTuple):
         return self.code.startswith(codes) or self.group.startswith(codes)
 
 
-# Evidence that no rule has judged: what changed before a problem began, and what differs.
+# Hints: evidence that no rule has judged, such as changes before a problem began and differences between
+# nodes.
 
 
 class Kind(Enum):
@@ -183,33 +200,36 @@ class Kind(Enum):
 
 
 class Lead(NamedTuple):
-    """Unlike a finding, it does not change the exit code."""
+    """A change or difference that may explain a problem. Unlike a finding, it does not affect the exit
+    code."""
 
     kind: Kind
     text: str
     """One short line, e.g. '/etc/hosts was edited 40 s before'."""
     node: str = ""
-    """Empty if only one node was asked."""
+    """The node that the hint is about; empty if only one node was examined."""
     details: tuple[str, ...] = ()
     """Further lines, such as those of a diff."""
     time: float | None = None
-    """Of a change, in seconds since the epoch."""
+    """The time of a change, in seconds since the epoch."""
 
 
 class Changed(NamedTuple):
+    """One difference between a node and its saved facts."""
+
     text: str
     state: bool = False
-    """Whether it is how the cluster is doing, rather than how it is set up."""
+    """Whether the difference is in the cluster's runtime state rather than in its configuration."""
 
 
 class Comparison(NamedTuple):
-    """A node against its own saved facts."""
+    """The result of comparing a node with its own saved facts."""
 
     node: str
     path: str = ""
-    """Of its saved facts; empty if there are none."""
+    """The path of the saved facts; empty if there are none."""
     taken: float = 0.0
     differences: tuple[Changed, ...] = ()
-    """The likeliest cause of the current problems first."""
+    """The differences, with the likeliest cause of the current problems first."""
     not_compared: tuple[str, ...] = ()
-    """The parts that only one side knows."""
+    """The parts that are known on only one side of the comparison."""

@@ -17,9 +17,10 @@ PREDICTS = "Pacemaker's scheduler predicts:"
 IF_WANTED = "If it should run, on this node:"
 
 
-def did_you_mean(near: str | None) -> str:
-    """The end of a message about an unknown word: `; did you mean 'token'?`, or nothing."""
-    return f"; did you mean '{near}'?" if near else ""
+def did_you_mean(suggestion: str | None) -> str:
+    """Returns the end of a message about an unknown word, e.g. `; did you mean 'token'?`; empty without a
+    suggestion."""
+    return f"; did you mean '{suggestion}'?" if suggestion else ""
 
 
 def is_masked(unit: str) -> str:
@@ -28,35 +29,36 @@ def is_masked(unit: str) -> str:
 
 
 def must_be(name: str, expected: str, value: str) -> str:
-    """`token must be an integer, not '5s'`"""
+    """Returns a message such as `token must be an integer, not '5s'`."""
     if not value:
         return f"{name} is empty; it must be {expected}"
     return f"{name} must be {expected}, not '{value}'"
 
 
 def listed(words: Iterable[str], most: int = 5) -> str:
-    """`a`, `a and b`, `a, b and c`; longer lists end with a count."""
-    found = list(words)
-    if len(found) > most:
-        found[most - 1 :] = [f"{len(found) - most + 1} more"]
-    return " and ".join([", ".join(found[:-1]), found[-1]]) if len(found) > 1 else "".join(found)
+    """Returns the words as `a`, `a and b` or `a, b and c`. A list of more than `most` words ends with a
+    count."""
+    items = list(words)
+    if len(items) > most:
+        items[most - 1 :] = [f"{len(items) - most + 1} more"]
+    return " and ".join([", ".join(items[:-1]), items[-1]]) if len(items) > 1 else "".join(items)
 
 
 def quoted(names: Sequence[str], most: int = 3) -> str:
-    """`'a', 'b' and 5 more`"""
+    """Returns the names as a quoted list, e.g. `'a', 'b' and 5 more`."""
     return listed((f"'{name}'" for name in names), most)
 
 
 def either(words: Sequence[str]) -> str:
-    """`a, b or c`"""
+    """Returns the words as alternatives: `a, b or c`."""
     return " or ".join(filter(None, (", ".join(words[:-1]), words[-1])))
 
 
 def use_default(name: str) -> str:
-    """`remove token to use the default`, as the title of a fix"""
+    """Returns the title of a fix, e.g. `remove token to use the default`."""
     return f"remove {name} to use the default"
 
 
 def too_long(what: str, length: int, unit: str, maximum: int) -> str:
-    """`line too long: 742 bytes (maximum 510)`"""
+    """Returns a message such as `line too long: 742 bytes (maximum 510)`."""
     return f"{what} too long: {length} {unit} (maximum {maximum})"

@@ -1,13 +1,12 @@
-"""A rule: a function that requests facts through its parameters and yields findings, with a page.
+"""Defines rules: functions that request facts through their parameters and yield findings.
 
-    @rule("QUO002", severity=Severity.ERROR)
-    def two_node_with_other_size(corosync: Corosync) -> Findings: ...
+A rule is a function such as `def two_node_with_other_size(corosync: Corosync) -> Findings`, decorated with
+`@rule("QUO002", severity=Severity.ERROR)`. The docstring of its module is its documentation page, and its
+name is the function's name with dashes.
 
-The module's docstring is the page. The rule's name is the function's, with dashes. An annotation
-names the kind of fact; `Kind | Unknown` means that the rule can also work without it.
-`Annotated[Kind, sample]` means that the rule is first asked about `sample(fact)`, a small part of the
-fact. If it finds nothing there, it has nothing to say about the whole.
-"""
+Each annotation names a type of fact. `Fact | Unknown` means that the rule also works without that fact.
+`Annotated[Fact, sample]` means that the rule first runs on `sample(fact)`, a small part of the fact; if it
+finds nothing there, it is not run on the whole fact."""
 
 from __future__ import annotations
 
@@ -102,9 +101,12 @@ _SINCE = {code: version for version, codes in RELEASED.items() for code in codes
 
 
 class When(Enum):
-    """The time that a rule is about. NOW: something is down, disconnected or switched off at this
-    moment. STATE: something is wrong at this moment, like a clock, but need not disrupt anything.
-    SETUP: how things are configured. PAST: what happened, and may be over."""
+    """The time that a rule is about.
+
+    NOW: something is down, disconnected or switched off at this moment.
+    STATE: something is wrong at this moment, such as a clock, but need not disrupt anything.
+    SETUP: the rule is about the configuration.
+    PAST: something happened, and may be over."""
 
     NOW = 0
     SETUP = 1
@@ -113,6 +115,8 @@ class When(Enum):
 
 
 class Rule(NamedTuple):
+    """A check function with its code and metadata, as created by the `rule` decorator."""
+
     code: str
     name: str
     severity: Severity
@@ -120,13 +124,13 @@ class Rule(NamedTuple):
     """The first version of hadoctor with this rule; empty for a site rule."""
     check: Check
     needs: dict[str, type]
-    """Parameter name to kind of fact."""
+    """The type of fact that each parameter requests, by parameter name."""
     optional: frozenset[str]
     """The parameters that may be Unknown."""
     module: str
     explains: tuple[str, ...] = ()
     """The codes of findings that a finding of this rule explains, if both are about the same things
-    (`thing.related`). For site rules, and where no condition fits."""
+    (`thing.related`). Meant for site rules, and for cases that no Condition describes."""
     layer: str = ""
     """One of LAYERS."""
     when: When = When.SETUP
@@ -136,36 +140,44 @@ class Rule(NamedTuple):
     of groups and prefixes work, too. Both findings must be in the same file, and if both have `about`, they
     must share one of its things. A covered finding that is more severe, or blocks, is still shown."""
     samples: tuple[tuple[str, Sampler], ...] = ()
-    """The parameters of which a sample is judged first."""
+    """The parameters for which the rule first runs on a sample, each with the function that takes the
+    sample."""
     advice: str = ""
     """What to do next, for findings that have no fix of their own."""
     deliberate: bool = False
-    """Whether clusters are often set up like this on purpose. `diagnose` puts it after the oversights."""
+    """Whether clusters are often set up like this on purpose. `diagnose` lists such findings after likely
+    oversights."""
     noted: bool = False
-    """Whether the board of `diagnose` names even an info finding: it may well be a mistake."""
+    """Whether the overview of `diagnose` names the finding even at severity INFO, because it may well be a
+    mistake."""
     shows: Condition = Condition.NONE
     """The state that the rule observes. Its findings explain what that state leads to."""
     causes: Condition = Condition.NONE
-    """Its findings explain those that show this, even more severe ones. A finding that lowers its own
-    severity is harmless at the moment, and only counts like `may_cause`."""
+    """The states that this rule's findings cause. They explain findings that show these states, even more
+    severe ones. A finding that lowers its own severity is harmless at the moment, and only counts as
+    `may_cause`."""
     may_cause: Condition = Condition.NONE
-    """Like `causes` for a defect that is often harmless: it explains nothing more severe than itself."""
+    """The states that an often harmless defect can cause. Such a finding explains no finding that is more
+    severe than itself."""
     clues: tuple[str, ...] = ()
     """For a comparison of nodes: the codes of findings on one node that show which side is wrong."""
     reach: Reach = Reach.FILE
-    """Decides what its findings are worth in a template, an excerpt or a text that may be incomplete."""
+    """How much of a file the findings depend on. This decides how reliable they are in a template, an
+    excerpt or a text that may be incomplete."""
 
     @property
     def page(self) -> str:
+        """Returns the rule's documentation page, which is the docstring of its module."""
         import sys
 
         return sys.modules[self.module].__doc__ or ""
 
     @property
     def group(self) -> str:
-        """The code of the group that the rule belongs to; empty if there is none. A group used to
-        be one rule: its code still selects, ignores and suppresses all rules that it was split
-        into. They are in a folder with that name."""
+        """Returns the code of the rule's group; empty if there is none.
+
+        A group is a folder of related rules whose name begins with a code. That code selects, ignores and
+        suppresses all rules in the folder."""
         folder = self.module.rpartition(".")[0].rpartition(".")[2]
         return group_code(folder)
 
@@ -175,7 +187,7 @@ class Rule(NamedTuple):
 
 
 def group_code(folder: str) -> str:
-    """The code in the name of a folder such as `run001_stack_down`; empty if there is none."""
+    """Returns the code in the name of a folder such as `run001_stack_down`; empty if there is none."""
     code = folder.partition("_")[0]
     return code.upper() if code[-3:].isdecimal() else ""
 
@@ -198,7 +210,8 @@ def rule(
     clues: tuple[str, ...] = (),
     reach: Reach = Reach.FILE,
 ) -> Callable[[Check], Rule]:
-    """Turns a check function into a rule. Its annotations must be types, not strings."""
+    """Returns a decorator that turns a check function into a rule. The function's annotations must be
+    types, not strings. The arguments are documented as fields of Rule."""
 
     def make(check: Check) -> Rule:
         needs, optional = fact_kinds(check.__annotations__)
@@ -239,25 +252,26 @@ def _samples(annotations: dict[str, Any]) -> tuple[tuple[str, Sampler], ...]:
 
 
 def _letters(code: str) -> str:
-    return code[: next((n for n, char in enumerate(code) if char.isdecimal()), len(code))]
+    return code[: next((index for index, char in enumerate(code) if char.isdecimal()), len(code))]
 
 
 def fact_kinds(annotations: dict[str, Any]) -> tuple[dict[str, type], frozenset[str]]:
-    """The facts that a function requests, from the annotations of its parameters: the kinds by
-    parameter, and which ones are optional."""
+    """Returns the types of the facts that a function requests, by parameter, and the names of the optional
+    parameters."""
     needs: dict[str, type] = {}
     optional = set()
     for parameter, annotation in annotations.items():
         if parameter == "return":
             continue
-        kind, may_miss = _fact(annotation)
+        kind, is_optional = _fact(annotation)
         needs[parameter] = kind
-        if may_miss:
+        if is_optional:
             optional.add(parameter)
     return needs, frozenset(optional)
 
 
 def _fact(annotation: Any) -> tuple[type, bool]:
+    """Returns the type of fact that an annotation names, and whether the fact is optional."""
     if hasattr(annotation, "__metadata__"):
         return annotation.__origin__, False
     parts = getattr(annotation, "__args__", None)

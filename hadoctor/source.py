@@ -1,8 +1,7 @@
-"""Sources and positions: where a text comes from, and positions in it.
+"""Input texts and positions in them.
 
-Corosync reads its file as bytes, so offsets are byte offsets. A source is decoded as Latin-1 for
-parsing (one character per byte, never fails) and as UTF-8 only for display.
-"""
+Corosync reads its file as bytes, so offsets are byte offsets. A source is decoded as Latin-1 for parsing
+(one character per byte, never fails) and as UTF-8 only for display."""
 
 from __future__ import annotations
 
@@ -14,10 +13,12 @@ from typing import NamedTuple
 from hadoctor.util.secrets import secrets, starred
 
 LARGE = 1_000_000
-"""From this size on, saving memory is worth an import."""
+"""The size in bytes above which line offsets are kept in an array. For smaller texts, the saved memory is
+not worth importing `array`."""
 
 _secrets_in = lru_cache(maxsize=8)(secrets)
-"""The nodes of a cluster have the same texts under different names."""
+"""Finds the secrets in a text. Cached, because the nodes of a cluster have the same texts under different
+names."""
 
 
 class TooLargeError(Exception):
@@ -36,12 +37,12 @@ class Source:
 
     @property
     def file(self) -> Source:
-        """The user's text, if this one was derived from it."""
+        """Returns the user's file from which this source was derived; by default, the source itself."""
         return self
 
     @cached_property
     def text(self) -> str:
-        """The bytes as characters U+0000..U+00FF: an index here is a byte offset."""
+        """Returns the bytes as characters U+0000..U+00FF, so that an index is a byte offset."""
         return self.data.decode("latin-1")
 
     @cached_property
@@ -52,18 +53,18 @@ class Source:
 
             starts = array("I", starts)
         find = self.data.find
-        at = find(b"\n")
-        while at >= 0:
-            starts.append(at + 1)
-            at = find(b"\n", at + 1)
+        offset = find(b"\n")
+        while offset >= 0:
+            starts.append(offset + 1)
+            offset = find(b"\n", offset + 1)
         return starts
 
     def line_number(self, offset: int) -> int:
-        """The number of the line that contains the byte at `offset`; the first line is 1."""
+        """Returns the number of the line that contains the byte at `offset`; the first line is 1."""
         return bisect_right(self.line_starts, offset)
 
     def line_bytes(self, line: int) -> bytes:
-        """Line `line` (from 1) without its line end."""
+        """Returns line number `line` (from 1) without its line ending."""
         start = self.line_starts[line - 1]
         stop = self.line_starts[line] if line < len(self.line_starts) else len(self.data)
         return self.data[start:stop].rstrip(b"\r\n")
@@ -73,15 +74,15 @@ class Source:
         return _secrets_in(self.data)
 
     def secrets_within(self, start: int, end: int) -> list[tuple[int, int]]:
-        """The places of the secrets that lie in a range, even in part."""
+        """Returns the start and end offsets of the secrets that overlap a range."""
         first = bisect_right(self._secrets, start, key=lambda place: place[1])
         return self._secrets[first : bisect_left(self._secrets, (end, end))]
 
     def masked(self, start: int, end: int) -> bytes:
-        """A part of the text without secrets, whose names may be outside that part."""
-        within = self.secrets_within(start, end)
-        moved = ((max(first, start) - start, last - start) for first, last in within)
-        return starred(self.data[start:end], moved)
+        """Returns a part of the text with its secrets masked, even if their names are outside that part."""
+        ranges = self.secrets_within(start, end)
+        relative = ((max(first, start) - start, last - start) for first, last in ranges)
+        return starred(self.data[start:end], relative)
 
     def position(self, offset: int) -> Position:
         line = self.line_number(offset)
@@ -99,8 +100,8 @@ class Source:
 
 
 class Evidence(Source):
-    """The output of a command, or something observed at a path. It is not a file whose lines could
-    be opened."""
+    """The output of a command, or something observed at a path. Unlike a file, it cannot be opened at a
+    line."""
 
 
 class Position(NamedTuple):
@@ -111,7 +112,7 @@ class Position(NamedTuple):
 
 
 class Span(NamedTuple):
-    """A half-open range of byte offsets in a source: the place of a finding in a file."""
+    """A half-open range of byte offsets in a source, such as the location of a finding."""
 
     source: Source
     start: int
@@ -131,7 +132,7 @@ class Span(NamedTuple):
 
     @property
     def last(self) -> Position:
-        """The position right after the span; on the same line if the span ends with a newline."""
+        """Returns the position right after the span; on the same line if the span ends with a newline."""
         end = self.end
         if end > self.start and self.source.data[end - 1 : end] == b"\n":
             end -= 1
@@ -139,15 +140,14 @@ class Span(NamedTuple):
 
 
 def shown(data: bytes) -> str:
-    """Bytes for display: decoded as UTF-8, with U+FFFD for invalid bytes."""
+    """Decodes bytes for display: as UTF-8, with U+FFFD for invalid bytes."""
     return data.decode("utf-8", "replace")
 
 
 def suggest(word: str, candidates: tuple[str, ...] | list[str], distance: int = 2) -> str | None:
-    """The candidate that `word` is most likely a misspelling of (Damerau-Levenshtein), if any.
+    """Returns the candidate that `word` is most likely a misspelling of (Damerau-Levenshtein), if any.
 
-    Short words need a closer match: at a distance of 2, a word of four letters is a different word.
-    """
+    Short words need a closer match: at a distance of 2, a word of four letters is a different word."""
     best: str | None = None
     allowed = min(distance, max(1, len(word) // 3)) + 1
     letters = set(word.lower())
@@ -157,23 +157,26 @@ def suggest(word: str, candidates: tuple[str, ...] | list[str], distance: int = 
         # Each letter that the other word lacks takes an edit.
         if len(letters.difference(candidate.lower())) >= allowed:
             continue
-        found = _edits(word.lower(), candidate.lower())
-        if found < allowed and candidate != word:
-            best, allowed = candidate, found
+        edits = _edits(word.lower(), candidate.lower())
+        if edits < allowed and candidate != word:
+            best, allowed = candidate, edits
             if allowed == 0:
                 break
     return best
 
 
-def _edits(one: str, two: str) -> int:
-    """Optimal string alignment distance: insert, delete, replace, swap of neighbours."""
-    before: list[int] = []
-    row = list(range(len(two) + 1))
-    for i, a in enumerate(one, 1):
-        earlier, before, row = before, row, [i]
-        for j, b in enumerate(two, 1):
-            cost = min(before[j] + 1, row[j - 1] + 1, before[j - 1] + (a != b))
-            if i > 1 and j > 1 and a == two[j - 2] and one[i - 2] == b:
-                cost = min(cost, earlier[j - 2] + 1)
+def _edits(left: str, right: str) -> int:
+    """Returns the optimal string alignment distance: the number of insertions, deletions, replacements and
+    swaps of neighbours."""
+    previous_row: list[int] = []
+    row = list(range(len(right) + 1))
+    for i, left_char in enumerate(left, 1):
+        older_row, previous_row, row = previous_row, row, [i]
+        for j, right_char in enumerate(right, 1):
+            cost = min(
+                previous_row[j] + 1, row[j - 1] + 1, previous_row[j - 1] + (left_char != right_char)
+            )
+            if i > 1 and j > 1 and left_char == right[j - 2] and left[i - 2] == right_char:
+                cost = min(cost, older_row[j - 2] + 1)
             row.append(cost)
     return row[-1]

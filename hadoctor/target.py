@@ -26,13 +26,15 @@ def dotted(numbers: Release) -> str:
 
 
 def leading_release(version: str) -> Release:
-    """The numbers that a version begins with, as in `2.1.5+20221208` or `5.0.0~rc1`; may be empty."""
-    found = re.match(r"[0-9]{1,4}(?:\.[0-9]{1,4}){1,2}", version)
-    return release(found[0]) if found else ()
+    """Returns the numbers that a version such as `2.1.5+20221208` or `5.0.0~rc1` begins with; may be
+    empty."""
+    match = re.match(r"[0-9]{1,4}(?:\.[0-9]{1,4}){1,2}", version)
+    return release(match[0]) if match else ()
 
 
 class Target(NamedTuple):
-    """`name` is a series such as `3.1`, `release` the known release whose behaviour applies."""
+    """The version of one program to check against. `name` is a series such as `3.1`, and `release` is the
+    known release whose behaviour applies."""
 
     name: str
     release: Release
@@ -43,7 +45,7 @@ class Target(NamedTuple):
     """The key in DISTRIBUTIONS, if the user chose the release that way."""
 
     def since(self, text: str) -> bool:
-        """True for that release and later ones."""
+        """Returns whether the target is the release `text` or a later one."""
         return self.release >= release(text)
 
     def before(self, text: str) -> bool:
@@ -51,13 +53,14 @@ class Target(NamedTuple):
 
     @property
     def series(self) -> Release:
-        """The numbers that all its releases start with; empty for an unreleased version."""
+        """Returns the numbers that all releases of the series start with; empty for an unreleased
+        version."""
         return release(self.name) if self.name[0].isdecimal() else ()
 
     @property
     def beyond(self) -> bool:
-        """Returns whether it is newer than the release that it is treated as, so that its new features are
-        unknown."""
+        """Returns whether the exact release is newer than the known release used for it, so that its new
+        features are unknown."""
         return self.exact > self.release
 
     @property
@@ -67,22 +70,23 @@ class Target(NamedTuple):
 
     @property
     def assumed(self) -> bool:
-        """Returns whether neither the user nor the input has named it."""
+        """Returns whether neither the user nor the input has named the release."""
         return self.origin in ("installed", "default")
 
     @property
     def words(self) -> str:
-        """The name for people."""
+        """Returns the name for display: the exact release if there is one, otherwise the series."""
         return dotted(self.exact) or self.name
 
     @property
     def known(self) -> bool:
-        """False if another release is used in its place."""
+        """Returns whether the exact release is known, so that no other release is used in its place."""
         return self.release[: len(self.exact)] == self.exact
 
     @property
     def first(self) -> Target:
-        """The first release of the same series: what it accepts, the whole series accepts."""
+        """Returns the first release of the same series. The whole series accepts whatever that release
+        accepts."""
         return self._replace(release=(*self.release[:2], 0))
 
 
@@ -123,15 +127,16 @@ _LATER = {
     ("pacemaker", "2.1"): (2, 1, 11),
     ("crmsh", "4.4"): (4, 4, 2),
 }
-"""The newest known release of a series, unless it is the one above."""
+"""The newest known release of a series, where it is newer than the release in PROGRAMS."""
 
 
 class Shipped(NamedTuple):
-    """A release of a distribution."""
+    """A release of a distribution, with the cluster programs that it ships."""
 
     title: str
     programs: str
-    """Its releases, as for `--target`. Only the series is given if the release is not certain."""
+    """The releases of the programs, in the syntax of `--target`. Only the series is given if the release is
+    not certain."""
     follows: str = ""
 
 
@@ -156,14 +161,15 @@ DISTRIBUTIONS = {
     "pve8": Shipped("Proxmox VE 8", "corosync=3.1.7 pacemaker=2.1.5", "pve7"),
     "pve9": Shipped("Proxmox VE 9", "corosync=3.1.9 pacemaker=3.0.0", "pve8"),
 }
-"""`model/pacemaker/agent_history.py` lists what each of them no longer has."""
+"""The known distribution releases. `model/pacemaker/agent_history.py` lists the agents that each has
+dropped."""
 
 
 def nearest(program: str, exact: Release, origin: Origin) -> Target:
-    """The target for a release. An unknown one is treated as the newest known release before it, or
-    else as the oldest."""
-    released = [one for one in PROGRAMS[program].values() if one.series]
-    older = [one for one in released if one.series <= exact]
+    """Returns the target for a release. An unknown release is treated as the newest known release before
+    it, or otherwise as the oldest."""
+    released = [target for target in PROGRAMS[program].values() if target.series]
+    older = [target for target in released if target.series <= exact]
     if not older:
         return released[0]._replace(origin=origin, exact=exact)
     name = older[-1].name
@@ -173,8 +179,10 @@ def nearest(program: str, exact: Release, origin: Origin) -> Target:
 
 def supported(program: str, exact: Release) -> bool:
     """Returns whether a release belongs to a known series, or is newer than all of them."""
-    series = [one.series for one in PROGRAMS[program].values() if one.series]
-    return exact > series[-1] or any(exact[: len(one)] == one for one in series)
+    known_series = [target.series for target in PROGRAMS[program].values() if target.series]
+    return exact > known_series[-1] or any(
+        exact[: len(series)] == series for series in known_series
+    )
 
 
 class Targets(NamedTuple):
@@ -190,8 +198,8 @@ class Targets(NamedTuple):
         return self.pacemaker.distribution
 
     def with_(self, program: str, text: str) -> Targets:
-        """With the series or release that the user chose; `program` may be `distribution`. Raises
-        KeyError if there is none."""
+        """Returns these targets with the series or release that the user chose for `program`, which may
+        also be `distribution`. Raises KeyError if `text` is unknown."""
         if program == "distribution":
             return self._with_distribution(text)
         target = PROGRAMS[program].get(text)
@@ -212,25 +220,27 @@ class Targets(NamedTuple):
         return self._replace(**shipped)
 
     def until_upgrade(self, today: Targets) -> Targets:
-        """For a node: a distribution names its future, so `today` applies instead."""
-        both = zip(self, today, strict=True)
-        return Targets(*(now if one.distribution else one for one, now in both))
+        """Returns the targets for a node as it is now. A chosen distribution means a planned upgrade, so
+        its releases are replaced by those in `today`."""
+        pairs = zip(self, today, strict=True)
+        return Targets(*(current if chosen.distribution else chosen for chosen, current in pairs))
 
     def with_found(self, versions: Mapping[str, str | None], origin: Origin) -> Targets:
-        """With the versions found on a machine, by program. The user's choices stay."""
-        found = {
+        """Returns these targets with the versions found on a machine, by program. Releases named by the
+        user or the input are kept."""
+        detected = {
             program: nearest(program, exact, origin)
             for program, version in versions.items()
             if getattr(self, program).assumed and (exact := leading_release(version or ""))
         }
-        return self._replace(**found)
+        return self._replace(**detected)
 
 
 DEFAULTS = Targets()
 
 
 def release_range(since: str, until: str) -> str:
-    """The releases that know an option, in words; either limit may be empty."""
+    """Returns the range of releases that support an option, in words; either limit may be empty."""
     if since and until:
         return f"from {since} until {until}"
     if since:

@@ -11,9 +11,9 @@ from typing import NamedTuple
 
 class Kind(Enum):
     NODE = "node"
-    """By its name."""
+    """A node, by its name."""
     RESOURCE = "resource"
-    """By its id, without an instance number; fence devices are resources, too."""
+    """A resource or fence device, by its id without an instance number."""
     DAEMON = "daemon"
     LINK = "link"
     """A corosync link, by its number. A finding about an unreachable node lists all links."""
@@ -21,7 +21,7 @@ class Kind(Enum):
     """`udp/5405`, or `tcp/5403 out` for packets that this node sends."""
     INTERFACE = "interface"
     ADDRESS = "address"
-    """Of a network or a host."""
+    """The address of a network or a host."""
     FILE = "file"
     LOG = "log"
     """A kind of log message, by its name in `facts/logs/messages.txt`."""
@@ -31,7 +31,8 @@ class Kind(Enum):
 
 
 class Thing(NamedTuple):
-    """A part of the cluster or of a node: `Thing(Kind.NODE, "db1")`."""
+    """A part of the cluster or of a node, e.g. the node named "db1". Create one with the functions
+    below."""
 
     kind: Kind
     name: str
@@ -82,14 +83,13 @@ def option(name: str) -> Thing:
 
 
 def related(cause: tuple[Thing, ...], symptom: tuple[Thing, ...]) -> bool:
-    """Whether a cause and a symptom are about the same things, kind by kind.
+    """Returns whether a cause and a symptom are about the same things, comparing each kind separately.
 
-    Kinds that only one of them has are ignored: a full disk affects the whole host. For links, the
-    cause must affect all links of the symptom: as long as one link works, no node is lost.
-    """
+    Kinds that only one side has are ignored: a full disk affects the whole host. For links, the cause must
+    affect all links of the symptom: as long as one link works, no node is lost."""
     for kind in {thing.kind for thing in cause} & {thing.kind for thing in symptom}:
-        hit = {thing.name for thing in cause if thing.kind is kind}
-        wanted = {thing.name for thing in symptom if thing.kind is kind}
-        if not (wanted <= hit if kind is Kind.LINK else wanted & hit):
+        cause_names = {thing.name for thing in cause if thing.kind is kind}
+        symptom_names = {thing.name for thing in symptom if thing.kind is kind}
+        if not (symptom_names <= cause_names if kind is Kind.LINK else symptom_names & cause_names):
             return False
     return True

@@ -35,16 +35,16 @@ Ask = Callable[[str, str], str]
 Answers = MutableMapping[str, str]
 """The answers by the key of the question."""
 Check = Callable[[str], str]
-"""Why an answer is invalid; empty if it is valid."""
+"""Validates an answer: returns why it is invalid, or an empty string."""
 Data = dict[str, Any]
 DEVICE = "device "
 """The prefix of keys whose answers are secret."""
 NOTHING = "-"
-"""The answer for "none" if there is a default."""
+"""The answer that means "none" when an empty answer would select the default."""
 
 
 class Known(NamedTuple):
-    """Facts about this host."""
+    """Facts about this host, used as defaults for the questions."""
 
     name: str = ""
     addresses: tuple[Local, ...] = ()
@@ -59,53 +59,56 @@ class Questions:
         self._ask = ask
         self._answers = answers
 
-    def until(self, key: str, question: str, default: str, check: Check, *, none: str = "") -> str:
-        """Repeats the question until the answer is valid. `none`: the result of an empty answer, if
-        that is allowed."""
+    def ask_until_valid(
+        self, key: str, question: str, default: str, check: Check, *, none: str = ""
+    ) -> str:
+        """Repeats the question until the answer is valid. If `none` is given, an empty answer is allowed,
+        and `none` tells the user what it means."""
         default = self._answers.get(key, default)
         if none:
             question += f" ({NOTHING if default else 'empty'}: {none})"
-        why = ""
+        error = ""
         while True:
-            answer = self._ask(f"{why}{question}", default)
+            answer = self._ask(f"{error}{question}", default)
             answer = "" if none and answer == NOTHING else answer
-            why = "" if none and not answer else check(answer)
-            if not why:
+            error = "" if none and not answer else check(answer)
+            if not error:
                 self._answers[key] = answer
                 return answer
-            why += ". "
+            error += ". "
 
 
 def ask_all(ask: Ask, known: Known, answers: Answers | None = None) -> Data:
-    """The description as TOML data. `answers`: earlier answers; new ones are added immediately."""
+    """Asks all questions and returns the description as TOML data. `answers` holds earlier answers; new
+    ones are added to it immediately."""
     questions = Questions(ask, {} if answers is None else answers)
-    until = questions.until
-    cluster: Data = {"name": until("name", "Cluster name", "cluster", _form(CLUSTER))}
+    ask_until_valid = questions.ask_until_valid
+    cluster: Data = {"name": ask_until_valid("name", "Cluster name", "cluster", _form(CLUSTER))}
     usable = transports(known.corosync)
     names = tuple(usable)
-    transport = until("transport", f"Transport, {either(names)}", names[0], _word(names))
+    transport = ask_until_valid("transport", f"Transport, {either(names)}", names[0], _word(names))
     if transport != "knet":
         cluster["transport"] = transport
     nodes = _nodes(questions, known, usable[transport].links)
-    found: Data = {"cluster": cluster, "nodes": nodes}
+    data: Data = {"cluster": cluster, "nodes": nodes}
     if known.corosync != DEFAULT:
-        found["versions"] = {"corosync": known.corosync.name}
+        data["versions"] = {"corosync": known.corosync.name}
     if len(nodes) % 2 == 0:
         question = "Host of a quorum device, outside of the cluster"
-        device = until("quorum device", question, "", _form(HOST), none="none")
+        device = ask_until_valid("quorum device", question, "", _form(HOST), none="none")
         if device:
-            found["quorum"] = {"device": device}
+            data["quorum"] = {"device": device}
     addresses = _ask_addresses(questions, known)
     if addresses:
-        found["addresses"] = addresses
-    found["fencing"] = _fencing(questions, [str(node["name"]) for node in nodes])
+        data["addresses"] = addresses
+    data["fencing"] = _fencing(questions, [str(node["name"]) for node in nodes])
     question = f"Firewall, {either(FIREWALLS)}"
-    firewall = until("firewall", question, known.firewall, _word(FIREWALLS))
-    found["host"] = {"firewall": firewall}
+    firewall = ask_until_valid("firewall", question, known.firewall, _word(FIREWALLS))
+    data["host"] = {"firewall": firewall}
     if firewall != NONE:
         question = "Ports open to everyone, e.g. tcp/22 tcp/443"
-        found["host"]["open"] = _listed(until("open", question, "tcp/22", _each(OPEN)))
-    return found
+        data["host"]["open"] = _listed(ask_until_valid("open", question, "tcp/22", _each(OPEN)))
+    return data
 
 
 def _form(form: Form) -> Check:
@@ -113,6 +116,7 @@ def _form(form: Form) -> Check:
 
 
 def _each(form: Form) -> Check:
+    """Returns a check that every word of a list has the given form."""
     check = _form(form)
     return lambda text: next(filter(None, map(check, _listed(text))), "")
 
@@ -121,13 +125,13 @@ def _word(words: tuple[str, ...]) -> Check:
     return lambda text: "" if text in words else f"'{text}' is not {either(words)}"
 
 
-def _nodes(questions: Questions, known: Known, most: int) -> list[Data]:
+def _nodes(questions: Questions, known: Known, max_links: int) -> list[Data]:
     nodes: list[Data] = []
-    own = [str(address.literal) for address in known.addresses[:most]]
+    local_addresses = [str(address.literal) for address in known.addresses[:max_links]]
     while True:
         number = len(nodes) + 1
         default = known.name if number == 1 else "" if number > 2 else f"node{number}"
-        name = questions.until(
+        name = questions.ask_until_valid(
             f"node {number}",
             f"Name of node {number}",
             default,
@@ -136,31 +140,32 @@ def _nodes(questions: Questions, known: Known, most: int) -> list[Data]:
         )
         if not name:
             return nodes
-        text = questions.until(
+        text = questions.ask_until_valid(
             f"addresses {number}",
             f"IP addresses of {name}, one per link, comma-separated",
-            ", ".join(own) if number == 1 else "",
-            _addresses_of(most, [one for node in nodes for one in node["addresses"]]),
+            ", ".join(local_addresses) if number == 1 else "",
+            _addresses_of(max_links, [address for node in nodes for address in node["addresses"]]),
         )
         nodes.append({"name": name, "addresses": _listed(text)})
 
 
 def _new(form: Form, used: list[str]) -> Check:
+    """Returns a check that an answer has the given form and is not in `used`."""
     check = _form(form)
     return lambda text: f"'{text}' is used already" if text in used else check(text)
 
 
-def _addresses_of(most: int, used: list[str]) -> Check:
+def _addresses_of(max_links: int, used: list[str]) -> Check:
     def check(text: str) -> str:
-        found = _listed(text)
-        if not found:
+        addresses = _listed(text)
+        if not addresses:
             return "A node needs an address"
-        if len(found) > most:
-            return f"This transport has at most {most} link{'s' * (most > 1)}"
-        wrong = (one for one in found if not is_address(one))
-        again = (one for one in found if one in used)
-        return next((f"'{one}' is not an IP address" for one in wrong), "") or next(
-            (f"{one} is used already" for one in again), ""
+        if len(addresses) > max_links:
+            return f"This transport has at most {max_links} link{'s' * (max_links > 1)}"
+        invalid = (address for address in addresses if not is_address(address))
+        duplicates = (address for address in addresses if address in used)
+        return next((f"'{address}' is not an IP address" for address in invalid), "") or next(
+            (f"{address} is used already" for address in duplicates), ""
         )
 
     return check
@@ -171,37 +176,43 @@ def _listed(text: str) -> list[str]:
 
 
 def _ask_addresses(questions: Questions, known: Known) -> list[Data]:
-    found: list[Data] = []
+    addresses: list[Data] = []
     while True:
-        number = len(found) + 1
+        number = len(addresses) + 1
         question = "Floating address, e.g. 10.0.0.100 or 10.0.0.100/24"
-        ip = questions.until(f"floating {number}", question, "", _floating, none="no more")
+        ip = questions.ask_until_valid(
+            f"floating {number}", question, "", _floating, none="no more"
+        )
         if not ip:
-            return found
+            return addresses
         address, slash, prefix = ip.partition("/")
-        default = f"vip{number if found else ''}"
-        name = questions.until(f"floating name {number}", f"Name of {address}", default, _form(ID))
-        one: Data = {"name": name, "ip": address}
+        default = f"vip{number if addresses else ''}"
+        name = questions.ask_until_valid(
+            f"floating name {number}", f"Name of {address}", default, _form(ID)
+        )
+        entry: Data = {"name": name, "ip": address}
         if slash:
-            one["prefix"] = int(prefix)
+            entry["prefix"] = int(prefix)
         elif (length := _length(address, known)) is not None:
-            one["prefix"] = length
-        found.append({**one, "services": _services(questions, number, name)})
+            entry["prefix"] = length
+        addresses.append({**entry, "services": _services(questions, number, name)})
 
 
 def _services(questions: Questions, number: int, address: str) -> list[Data]:
-    found: list[Data] = []
+    services: list[Data] = []
     while True:
-        key = f"{number}.{len(found) + 1}"
+        key = f"{number}.{len(services) + 1}"
         question = f"Service that moves with {address}, e.g. systemd:haproxy"
-        agent = questions.until(
+        agent = questions.ask_until_valid(
             f"service {key}", question, "", _form(READ_ADDRESSES_AGENT), none="no more"
         )
         if not agent:
-            return found
+            return services
         default = re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
-        name = questions.until(f"service name {key}", f"Name of {agent}", default, _form(ID))
-        found.append({"name": name, "agent": agent})
+        name = questions.ask_until_valid(
+            f"service name {key}", f"Name of {agent}", default, _form(ID)
+        )
+        services.append({"name": name, "agent": agent})
 
 
 def _floating(text: str) -> str:
@@ -211,11 +222,11 @@ def _floating(text: str) -> str:
 
 
 def _length(address: str, known: Known) -> int | None:
-    """The prefix length of the host's network that contains the address."""
+    """Returns the prefix length of the host's network that contains the address."""
     literal = parse(address)
-    for one in known.addresses:
-        if one.network.holds(literal):
-            return one.length
+    for local in known.addresses:
+        if local.network.holds(literal):
+            return local.length
     return None
 
 
@@ -223,17 +234,22 @@ def _fencing(questions: Questions, names: list[str]) -> Data:
     question = (
         "Fence agent, e.g. fence_ipmilan, or 'none' (a hung node can then corrupt shared data)"
     )
-    sure = "Run without fencing? yes or no"
-    fence = _form(READ_FENCING_AGENT)
+    confirmation = "Run without fencing? yes or no"
+    check_agent = _form(READ_FENCING_AGENT)
     while True:
-        agent = questions.until("fencing", question, "", lambda t: "" if t == NONE else fence(t))
+        agent = questions.ask_until_valid(
+            "fencing", question, "", lambda answer: "" if answer == NONE else check_agent(answer)
+        )
         if agent != NONE:
             break
-        if questions.until("no fencing", sure, "no", _word(("yes", "no"))) == "yes":
+        if (
+            questions.ask_until_valid("no fencing", confirmation, "no", _word(("yes", "no")))
+            == "yes"
+        ):
             return {"agent": NONE}
     nodes: Data = {}
     for name in names:
-        text = questions.until(
+        text = questions.ask_until_valid(
             f"{DEVICE}{name}",
             f"Parameters of the fence device of {name}, e.g. ip=10.0.9.1 username=x password='a b'",
             "",
@@ -244,18 +260,18 @@ def _fencing(questions: Questions, names: list[str]) -> Data:
 
 
 def _device(agent: str, name: str) -> Check:
-    """Reports at once what the description would reject. Answers are not repeated in the message,
-    as they contain secrets."""
+    """Returns a check that rejects the device parameters that the description would reject. Its messages do
+    not repeat the answer, which contains secrets."""
 
     def check(text: str) -> str:
         try:
-            given = _pairs(text)
+            parameters = _pairs(text)
         except ValueError:
             return "A quotation mark is not closed"
-        if "" in given or not all("=" in word for word in shlex.split(text)):
+        if "" in parameters or not all("=" in word for word in shlex.split(text)):
             return "Each parameter has the form NAME=VALUE"
         values = Values(Places(""))
-        read_fencing(values, {"agent": agent, "nodes": {name: given}}, [Node(name, 1, ())])
+        read_fencing(values, {"agent": agent, "nodes": {name: parameters}}, [Node(name, 1, ())])
         return values.problems[0].message if values.problems else ""
 
     return check
@@ -277,6 +293,7 @@ _MANAGERS = {
 
 
 def known(world: World) -> Known:
+    """Collects this host's name, addresses, firewall manager and corosync release."""
     name = world.read("/proc/sys/kernel/hostname", 256)
     return Known(
         "" if isinstance(name, Unknown) else name.decode("ascii", "replace").strip(),
@@ -287,32 +304,34 @@ def known(world: World) -> Known:
 
 
 def _corosync(world: World) -> Target:
-    """The files for all releases of corosync 3 are the same."""
-    ran = world.run("corosync", "-v")
-    return COROSYNC_2 if not isinstance(ran, Unknown) and "version '2." in ran.out else DEFAULT
+    """Returns the target for the installed corosync. All releases of corosync 3 get the same files."""
+    result = world.run("corosync", "-v")
+    return (
+        COROSYNC_2 if not isinstance(result, Unknown) and "version '2." in result.out else DEFAULT
+    )
 
 
 def _known_addresses(world: World) -> tuple[Local, ...]:
-    """One address per interface that other hosts can reach, in the order of the interfaces."""
-    ran = world.run("ip", "-j", "addr")
-    if isinstance(ran, Unknown) or not ran.ok:
+    """Returns one address per interface that other hosts can reach, in the order of the interfaces."""
+    result = world.run("ip", "-j", "addr")
+    if isinstance(result, Unknown) or not result.ok:
         return ()
-    found = interfaces.read(Source("ip -j addr", ran.out.encode()))
-    if isinstance(found, Unknown):
+    parsed = interfaces.read(Source("ip -j addr", result.out.encode()))
+    if isinstance(parsed, Unknown):
         return ()
-    first: dict[str, Local] = {}
-    for interface in found.interfaces:
+    by_interface: dict[str, Local] = {}
+    for interface in parsed.interfaces:
         for local in interface.addresses:
             link_local = local.literal.family == 6 and local.literal.value >> 118 == 0xFE80 >> 6
             if interface.up and not local.literal.loopback and not link_local:
-                first.setdefault(interface.name, local)
-    return tuple(first.values())
+                by_interface.setdefault(interface.name, local)
+    return tuple(by_interface.values())
 
 
 def _firewall(world: World) -> str:
-    """The manager whose rules are active now or loaded at boot."""
-    found = firewall_units(world)
-    if isinstance(found, Unknown):
+    """Returns the firewall manager whose rules are active now or loaded at boot."""
+    unit_states = firewall_units(world)
+    if isinstance(unit_states, Unknown):
         return "none"
-    units = [unit for unit in found.units if unit.active or unit.boots]
+    units = [unit for unit in unit_states.units if unit.active or unit.boots]
     return next((_MANAGERS[unit.name] for unit in units if unit.name in _MANAGERS), "none")

@@ -33,7 +33,8 @@ MONITOR = {
 DELAY = 5
 """Seconds before the first node is fenced, so that two nodes which lose contact do not fence each other."""
 RANDOM_DELAY, PRIORITY_DELAY = "15s", "30s"
-"""Instead of DELAY, if the node with the more important resources should win."""
+"""The delays that replace the fixed fencing delay if the node with the more important resources should
+survive."""
 _DEFAULTS = {"resource-stickiness": "100", "migration-threshold": "3", "failure-timeout": "10min"}
 _CLOUD_FENCING = {
     "fence_azure_arm": (
@@ -47,7 +48,8 @@ _CLOUD_FENCING = {
 
 
 def properties(cluster: Description) -> dict[str, str]:
-    found = {
+    """Returns the cluster properties, named as the target release of Pacemaker expects."""
+    settings = {
         "fencing-enabled": "true" if cluster.fenced else "false",
         # Pacemaker sets this only once, and would keep the name of a previous cluster.
         "cluster-name": cluster.name,
@@ -56,12 +58,14 @@ def properties(cluster: Description) -> dict[str, str]:
         **(cluster.workload.properties if cluster.workload else {}),
     }
     if _fenced_by_cloud(cluster):
-        found["fencing-timeout"] = f"{PLATFORMS[cluster.platform].fence_timeout}s"
+        settings["fencing-timeout"] = f"{PLATFORMS[cluster.platform].fence_timeout}s"
     elif cluster.platform == "azure" and cluster.fencing.agent == "fence_sbd":
-        found["fencing-timeout"] = "210s"
+        settings["fencing-timeout"] = "210s"
     if _fenced_by_priority(cluster):
-        found["priority-fencing-delay"] = PRIORITY_DELAY
-    return {spellings(name, cluster.targets.pacemaker)[0]: value for name, value in found.items()}
+        settings["priority-fencing-delay"] = PRIORITY_DELAY
+    return {
+        spellings(name, cluster.targets.pacemaker)[0]: value for name, value in settings.items()
+    }
 
 
 def defaults(cluster: Description) -> Settings:
@@ -73,7 +77,7 @@ def operation_defaults(cluster: Description) -> Settings:
 
 
 def elements(cluster: Description) -> Iterator[Element]:
-    """Each comes after those that it refers to."""
+    """Yields the resources and constraints, each after the elements that it refers to."""
     fenced = [node.name for node in cluster.nodes] if cluster.fenced else []
     yield from (_fence_device(cluster, node) for node in fenced)
     groups: dict[str, list[str]] = {}
@@ -92,23 +96,23 @@ def elements(cluster: Description) -> Iterator[Element]:
 
 
 def primitives(cluster: Description) -> list[Primitive]:
-    return [one for one in elements(cluster) if isinstance(one, Primitive)]
+    return [element for element in elements(cluster) if isinstance(element, Primitive)]
 
 
 def _fence_device(cluster: Description, node: str) -> Primitive:
     agent = cluster.fencing.agent
-    added, check = dict[str, str](), monitor(60, 60)
+    added, monitor_operation = dict[str, str](), monitor(60, 60)
     if _fenced_by_cloud(cluster):
-        required, check = _CLOUD_FENCING.get(agent, ({}, check))
+        required, monitor_operation = _CLOUD_FENCING.get(agent, ({}, monitor_operation))
         added = {**required, "pcmk_reboot_timeout": str(PLATFORMS[cluster.platform].fence_timeout)}
     if _fenced_by_priority(cluster):
         added["pcmk_delay_max"] = RANDOM_DELAY
     elif _can_fence_each_other(cluster) and node == cluster.nodes[0].name:
-        least = PLATFORMS[cluster.platform].fence_delay if _fenced_by_cloud(cluster) else 0
-        added["pcmk_delay_base"] = f"{max(DELAY, least)}s"
-    parameters = {"pcmk_host_list": node, **dict(cluster.fencing.of(node))}
+        platform_delay = PLATFORMS[cluster.platform].fence_delay if _fenced_by_cloud(cluster) else 0
+        added["pcmk_delay_base"] = f"{max(DELAY, platform_delay)}s"
+    parameters = {"pcmk_host_list": node, **dict(cluster.fencing.parameters_for(node))}
     parameters |= {name: value for name, value in added.items() if name not in parameters}
-    return Primitive(f"fence-{node}", f"stonith:{agent}", parameters, (check,))
+    return Primitive(f"fence-{node}", f"stonith:{agent}", parameters, (monitor_operation,))
 
 
 def _fenced_by_cloud(cluster: Description) -> bool:
@@ -121,35 +125,42 @@ def _can_fence_each_other(cluster: Description) -> bool:
 
 
 def _fenced_by_priority(cluster: Description) -> bool:
-    """Not if the description has fencing delays of its own."""
+    """Returns whether to use priority-fencing-delay. It is not used if the description sets its own fencing
+    delays."""
     parts = cluster.workload.elements if cluster.workload else ()
-    given = (key for node in cluster.nodes for key, _ in cluster.fencing.of(node.name))
+    parameter_names = (
+        key for node in cluster.nodes for key, _ in cluster.fencing.parameters_for(node.name)
+    )
     return (
         any(isinstance(part, Primitive) and "priority" in part.meta for part in parts)
         and _can_fence_each_other(cluster)
         and cluster.targets.pacemaker.since("2.0.4")
-        and not any(key.startswith("pcmk_delay") for key in given)
+        and not any(key.startswith("pcmk_delay") for key in parameter_names)
     )
 
 
 def _operations(agent: str) -> tuple[Operation, ...]:
     kind = agent.partition(":")[0]
     interval, timeout = MONITOR.get(kind, ("30s", 60))
-    whole = 100 if kind in ("systemd", "service") else 60
+    start_stop_timeout = 100 if kind in ("systemd", "service") else 60
     return (
         Operation(
             "monitor", {"interval": interval, "timeout": _timeout(agent, "monitor", timeout)}
         ),
-        Operation("start", {"interval": "0s", "timeout": _timeout(agent, "start", whole)}),
-        Operation("stop", {"interval": "0s", "timeout": _timeout(agent, "stop", whole)}),
+        Operation(
+            "start", {"interval": "0s", "timeout": _timeout(agent, "start", start_stop_timeout)}
+        ),
+        Operation(
+            "stop", {"interval": "0s", "timeout": _timeout(agent, "stop", start_stop_timeout)}
+        ),
     )
 
 
-def _timeout(agent: str, action: str, least: int) -> str:
-    """The agent's recommended timeout, if it is longer."""
+def _timeout(agent: str, action: str, minimum: int) -> str:
+    """Returns the agent's recommended timeout for an action, but at least `minimum` seconds."""
     kind, _, name = agent.partition(":")
     provider, _, type_ = name.rpartition(":")
-    return seconds(max(advised(kind, provider, type_, action) or 0, least * 1000))
+    return seconds(max(advised(kind, provider, type_, action) or 0, minimum * 1000))
 
 
 # The resources of a floating IP. Cloud networks ignore ARP, so a load balancer or a route has to
@@ -157,7 +168,8 @@ def _timeout(agent: str, action: str, least: int) -> str:
 
 _QUICK = (monitor(10, 20), *timeouts(start=20, stop=20))
 _NOT_STICKY = {"resource-stickiness": "0"}
-"""Stickiness adds up in a group, and would outweigh the promotion scores of a database."""
+"""Meta attributes that turn off stickiness, which adds up in a group and would outweigh the promotion
+scores of a database."""
 _ON_EVERY_NODE = {
     "aws": "On every instance, turn off the source/destination check, set up the AWS CLI for root,"
     " and allow it to describe and replace these routes.",
@@ -170,60 +182,61 @@ _ON_EVERY_NODE = {
 }
 
 
-def address_resources(cluster: Description, one: Floating) -> tuple[Primitive, ...]:
-    """In the order in which they start."""
-    parameters = {"ip": str(one.address)}
-    if one.routing_table:
-        parameters |= {"routing_table": one.routing_table, "interface": one.nic}
+def address_resources(cluster: Description, floating: Floating) -> tuple[Primitive, ...]:
+    """Returns the resources of a floating IP, in the order in which they start."""
+    parameters = {"ip": str(floating.address)}
+    if floating.routing_table:
+        parameters |= {"routing_table": floating.routing_table, "interface": floating.nic}
         operations = (monitor(60, 60), *timeouts(start=180, stop=180))
-        return (Primitive(one.name, "ocf:heartbeat:aws-vpc-move-ip", parameters, operations),)
-    if one.prefix is not None:
-        parameters["cidr_netmask"] = str(one.prefix)
-    if one.nic:
-        parameters["nic"] = one.nic
-    address = Primitive(one.name, "ocf:heartbeat:IPaddr2", parameters, _QUICK)
-    return (address, _probe(cluster, one)) if one.probe_port else (address,)
+        return (Primitive(floating.name, "ocf:heartbeat:aws-vpc-move-ip", parameters, operations),)
+    if floating.prefix is not None:
+        parameters["cidr_netmask"] = str(floating.prefix)
+    if floating.nic:
+        parameters["nic"] = floating.nic
+    address = Primitive(floating.name, "ocf:heartbeat:IPaddr2", parameters, _QUICK)
+    return (address, _probe(cluster, floating)) if floating.probe_port else (address,)
 
 
-def _probe(cluster: Description, one: Floating) -> Primitive:
-    """Answers the health probe of the load balancer."""
-    name = f"{one.name}-probe"
+def _probe(cluster: Description, floating: Floating) -> Primitive:
+    """Returns the resource that answers the health probe of the load balancer."""
+    name = f"{floating.name}-probe"
     if cluster.platform == "azure":
-        port = {"port": str(one.probe_port)}
+        port = {"port": str(floating.probe_port)}
         return Primitive(name, "ocf:heartbeat:azure-lb", port, _QUICK, _NOT_STICKY)
     if cluster.distribution == "rhel":
         operations = (monitor(10, 100), *timeouts(start=100, stop=100))
-        return Primitive(name, f"systemd:haproxy@{one.name}", {}, operations, _NOT_STICKY)
+        return Primitive(name, f"systemd:haproxy@{floating.name}", {}, operations, _NOT_STICKY)
     socat = {
         "binfile": "/usr/bin/socat",
-        "cmdline_options": f"-U TCP-LISTEN:{one.probe_port},backlog=10,fork,reuseaddr /dev/null",
+        "cmdline_options": f"-U TCP-LISTEN:{floating.probe_port},backlog=10,fork,reuseaddr /dev/null",
     }
     return Primitive(name, "ocf:heartbeat:anything", socat, _QUICK, _NOT_STICKY)
 
 
 def cloud_preparations(cluster: Description) -> Iterator[str]:
-    """What the addresses need from the platform, for the README."""
-    for one in cluster.all_addresses:
-        if one.routing_table:
+    """Yields the README steps that prepare the cloud platform for the floating IPs."""
+    for floating in cluster.all_addresses:
+        if floating.routing_table:
             yield (
-                f"Add a route for {one.address}/32 to one of the nodes in {one.routing_table}. The"
+                f"Add a route for {floating.address}/32 to one of the nodes in {floating.routing_table}. The"
                 " address must be outside the ranges of the VPC."
             )
-        elif one.probe_port:
+        elif floating.probe_port:
             yield (
-                f"Create an internal load balancer with the frontend {one.address}, all nodes as"
-                f" backends, and a TCP health probe on port {one.probe_port}. {_listener(cluster, one)}"
+                f"Create an internal load balancer with the frontend {floating.address}, all nodes as"
+                f" backends, and a TCP health probe on port {floating.probe_port}."
+                f" {_listener(cluster, floating)}"
             )
     if cluster.all_addresses and cluster.platform in _ON_EVERY_NODE:
         yield _ON_EVERY_NODE[cluster.platform]
 
 
-def _listener(cluster: Description, one: Floating) -> str:
+def _listener(cluster: Description, floating: Floating) -> str:
     if cluster.platform == "azure":
         return "Enable Floating IP in its rule. azure-lb needs nc or socat on every node."
     if cluster.distribution == "rhel":
         return (
-            f"On every node, create the unit haproxy@{one.name}, an HAProxy that listens on this"
+            f"On every node, create the unit haproxy@{floating.name}, an HAProxy that listens on this"
             " port, and leave it disabled."
         )
     return "Install socat on every node."
@@ -234,12 +247,14 @@ def _listener(cluster: Description, one: Floating) -> str:
 
 
 class Choice(NamedTuple):
+    """A deliberate choice in the description that rules would otherwise warn about."""
+
     words: str
     """The setting in the description."""
     codes: frozenset[str]
-    """The rules that it silences."""
+    """The codes of the rules that the choice silences."""
     meaning: str
-    """Its consequences."""
+    """The consequences of the choice."""
 
 
 def choices(cluster: Description) -> Iterator[Choice]:
@@ -284,10 +299,10 @@ def choices(cluster: Description) -> Iterator[Choice]:
             " fenced, and a takeover can fail",
         )
     served = {address.group for address in cluster.addresses if address.services}
-    alone = [address.name for address in cluster.addresses if address.group not in served]
-    if alone:
+    unserved = [address.name for address in cluster.addresses if address.group not in served]
+    if unserved:
         yield _choice(
-            f"no services for {', '.join(alone)}",
+            f"no services for {', '.join(unserved)}",
             "RES007",
             "the address moves when its node is lost, but not when the service behind it fails",
         )

@@ -1,8 +1,7 @@
-"""Other forms of an input: what the daemon, the shell or the CIB makes of it.
+"""Converts a corosync or Pacemaker configuration to other formats.
 
-`corosync` and `pacemaker` have the forms of each kind of configuration; `pcs` writes the script with
-pcs commands.
-"""
+A corosync.conf can become the daemon's cmap, JSON or a tree. A Pacemaker configuration can become CIB XML,
+crm text, a pcs script, JSON or a tree."""
 
 from __future__ import annotations
 
@@ -30,11 +29,11 @@ from hadoctor.target import Target, Targets
 
 
 def configurations(source: Source, kind: str, targets: Targets) -> Iterator[Configuration]:
-    """Those in a file, in any notation. Raises TooLargeError."""
+    """Yields the configurations in a file, in any notation. Raises TooLargeError."""
     for part in embedded.parts_or_whole(source, kind):
-        unknown = _placeholders(part)
-        for one in _in_part(part, targets):
-            yield one._replace(refusals=unknown)
+        warnings = _placeholders(part)
+        for config in _in_part(part, targets):
+            yield config._replace(refusals=warnings)
 
 
 def _in_part(part: embedded.Part, targets: Targets) -> Iterator[Configuration]:
@@ -45,30 +44,31 @@ def _in_part(part: embedded.Part, targets: Targets) -> Iterator[Configuration]:
 
 
 def _placeholders(part: embedded.Part) -> Messages:
-    """In a plain corosync.conf, crm file or CIB, the real program would take them as text too."""
+    """Returns a warning if the part has placeholders. There is none for a plain corosync.conf, crm file or
+    CIB, where the real program would also treat them as text."""
     source, kind = part.source, part.kind
     plain = kind != PCS and source.file is source and not is_template(source.name)
     if plain or not may_have_placeholders(source.data, kind):
         return ()
     from hadoctor.collect.inputs.templates.placeholders import find_placeholders, masked, tags
 
-    found = list(tags(source.text))
-    text = masked(source.text, found)
-    places = find_placeholders(text, kind, found)
-    places += [(tag.start, tag.end) for tag in found]
+    template_tags = list(tags(source.text))
+    text = masked(source.text, template_tags)
+    places = find_placeholders(text, kind, template_tags)
+    places += [(tag.start, tag.end) for tag in template_tags]
     why = "this and any other placeholders were converted as plain text"
     return ((source.span(*min(places)), why),) if places else ()
 
 
-def convert(found: list[Configuration], to: str) -> Converted | None:
-    """The first configuration that has this form, if any."""
-    fitting = [one for one in found if to in one.forms]
-    if not fitting:
+def convert(configs: list[Configuration], to: str) -> Converted | None:
+    """Converts the first configuration that supports the format `to`; returns None if none does."""
+    convertible = [config for config in configs if to in config.forms]
+    if not convertible:
         return None
-    first, *others = fitting
+    first, *others = convertible
     converted = first.convert(to)
-    left = ((one.at, "not converted: another configuration begins here") for one in others)
-    return converted._replace(refusals=(*first.refusals, *converted.refusals, *left))
+    skipped = ((other.at, "not converted: another configuration begins here") for other in others)
+    return converted._replace(refusals=(*first.refusals, *converted.refusals, *skipped))
 
 
 # What can be converted, and what a conversion gives.
@@ -77,26 +77,32 @@ Messages = tuple[tuple[Span, str], ...]
 
 
 class Converted(NamedTuple):
+    """The result of a conversion."""
+
     text: str
     refusals: Messages = ()
-    """Why the real program would not take the input, and what the text lacks."""
+    """The reasons why the real program would reject the input, and the parts that are missing from
+    `text`."""
     notes: Messages = ()
-    """What the user should know, although nothing is lost."""
+    """Remarks for the user that do not mean that anything was lost."""
 
 
 class Configuration(NamedTuple):
+    """A configuration in an input: its location, the formats that it supports, and a function that converts
+    it."""
+
     at: Span
     forms: Collection[str]
     convert: Callable[[str], Converted]
     refusals: Messages = ()
 
 
-# A corosync.conf in other forms: the daemon's map, nested JSON, or the tree with places.
+# Output formats for a corosync.conf.
 
 
 def cmap(document: Document, target: Target) -> str:
-    """The flat, typed map as the daemon has it after reading the file on the node that the file is
-    judged for: with a nodelist, that node's own addresses replace every bindnetaddr."""
+    """Returns the flat, typed cmap that the daemon builds from the file on the local node, as JSON. With a
+    nodelist, that node's own addresses replace every bindnetaddr."""
     corosync = Corosync(document, target)
     values: dict[str, int | str] = {
         path: entry.value if isinstance(entry.value, int) else _text(entry.value)
@@ -111,27 +117,27 @@ def cmap(document: Document, target: Target) -> str:
 
 
 def corosync_nested(document: Document, target: Target) -> str:
-    """Sections and keys in the order of the file, repeated ones too."""
+    """Returns the sections and keys as nested JSON, in file order and including repeated ones."""
 
     def section(node: Section, depth: int) -> list[Any]:
-        found: list[Any] = []
+        content: list[Any] = []
         for child in node.children:
             if isinstance(child, Pair):
-                found.append({"key": _text(child.key), "value": _text(child.value)})
+                content.append({"key": _text(child.key), "value": _text(child.value)})
             elif isinstance(child, Section) and depth < DEEPEST:
                 inner = section(child, depth + 1)
-                found.append({"section": _text(child.name), "content": inner})
-        return found
+                content.append({"section": _text(child.name), "content": inner})
+        return content
 
     return json.dumps(section(document.root, 0), indent=2, ensure_ascii=False) + "\n"
 
 
 DEEPEST = 127
-"""No path of the daemon can have more parts: it has at most 254 characters."""
+"""The maximum depth of sections. A cmap path has at most 254 characters, and so cannot have more parts."""
 
 
 def corosync_tree(document: Document, target: Target) -> str:
-    """Every node with its line and columns."""
+    """Returns the syntax tree as text, with the line and column of every node."""
     return "".join(line + "\n" for line in _corosync_tree(document.root))
 
 
@@ -181,20 +187,19 @@ def configuration(source: Source, targets: Targets) -> Configuration:
     return Configuration(source.span(0, 0), COROSYNC_FORMS, convert)
 
 
-# A configuration of Pacemaker in other forms: CIB XML, the shell's dump, pcs commands, nested JSON,
-# the tree.
+# Output formats for a Pacemaker configuration.
 
 
 def with_confs(source: Source, kind: str, targets: Targets) -> Iterator[Configuration]:
-    """The configuration in a text, and each corosync.conf that its commands write."""
-    at, found = source.span(0, 0), subject(source, kind, targets)
-    if isinstance(found, Input):
-        if found.kind == kind:
-            raise TooLargeError(found.error)
-        foreign = Converted("", ((at, f"this is {found.error}"),))
+    """Yields the Pacemaker configuration in a text, and each corosync.conf that its commands write."""
+    at, loaded = source.span(0, 0), subject(source, kind, targets)
+    if isinstance(loaded, Input):
+        if loaded.kind == kind:
+            raise TooLargeError(loaded.error)
+        foreign = Converted("", ((at, f"this is {loaded.error}"),))
         yield Configuration(at, PACEMAKER_FORMS, lambda _: foreign)
         return
-    file, model = found.facts.get(PacemakerFile), found.facts.get(Pacemaker)
+    file, model = loaded.facts.get(PacemakerFile), loaded.facts.get(Pacemaker)
     assert isinstance(file, PacemakerFile)
     pacemaker = model if isinstance(model, Pacemaker) else None
     missing = tuple(_missing(file))
@@ -206,29 +211,32 @@ def with_confs(source: Source, kind: str, targets: Targets) -> Iterator[Configur
         converted = PACEMAKER_FORMS[to](pacemaker.configuration, targets, schema)
         return converted._replace(refusals=(*missing, *converted.refusals))
 
-    filled = pacemaker and any(child.children for child in pacemaker.configuration.children)
-    if filled or missing or not file.confs:
+    has_content = pacemaker and any(child.children for child in pacemaker.configuration.children)
+    if has_content or missing or not file.confs:
         yield Configuration(at, PACEMAKER_FORMS, convert)
     for conf, corosync_2 in file.confs:
         yield configuration(conf, targets.with_("corosync", "2.4") if corosync_2 else targets)
 
 
 def _missing(file: PacemakerFile) -> Iterator[tuple[Span, str]]:
+    """Yields the location and reason of everything that the conversion leaves out."""
     yield from ((refusal.at, refusal.text) for refusal in file.refusals if refusal.refused)
     yield from ((at, f"'{at.text}' is not defined in this file") for at in file.elsewhere)
     yield from ((at, "not converted: it contains a shell variable") for at in file.variables)
-    yield from ((one.at, f"not converted: {one.why}") for one in file.not_understood)
+    yield from (
+        (statement.at, f"not converted: {statement.why}") for statement in file.not_understood
+    )
 
 
 def cib(configuration: Element, targets: Targets, schema: str) -> Converted:
-    """The `<configuration>` as XML."""
+    """Returns the `<configuration>` element as XML."""
     from hadoctor.model.cib.text import render
 
     return Converted(render(configuration))
 
 
 def crm(configuration: Element, targets: Targets, schema: str) -> Converted:
-    """What `crm configure show` prints."""
+    """Returns the configuration as `crm configure show` prints it."""
     from hadoctor.model.crm.dump import dump
 
     return Converted(dump(configuration, targets.crmsh, schema=schema))
@@ -240,20 +248,21 @@ def pcs(configuration: Element, targets: Targets, schema: str) -> Converted:
 
 
 def pacemaker_nested(configuration: Element, targets: Targets, schema: str) -> Converted:
-    """Elements as they nest, with their attributes."""
-    # From the leaves up: depth costs no stack here; what is too deep is no CIB and not printed.
-    made: dict[int, dict[str, Any]] = {}
+    """Returns the elements and their attributes as nested JSON."""
+    # Building from the leaves up avoids recursion. Input that is too deep is not a CIB and is not printed.
+    converted: dict[int, dict[str, Any]] = {}
     for element in reversed(list(configuration.walk())):
-        made[id(element)] = {
+        converted[id(element)] = {
             "element": element.tag,
             "attributes": {name: value.text for name, value in element.attributes.items()},
-            "content": [made.pop(id(child)) for child in element.children],
+            "content": [converted.pop(id(child)) for child in element.children],
         }
-    return Converted(json.dumps(made[id(configuration)], indent=2, ensure_ascii=False) + "\n")
+    return Converted(json.dumps(converted[id(configuration)], indent=2, ensure_ascii=False) + "\n")
 
 
 def pacemaker_tree(configuration: Element, targets: Targets, schema: str) -> Converted:
-    """Every element with its line and column, and what nobody has written marked as made."""
+    """Returns the element tree as text, with the line and column of every element. Attributes that are not
+    in the input are marked `(made)`."""
     return Converted("".join(f"{line}\n" for line in _pacemaker_tree(configuration)))
 
 
@@ -279,7 +288,7 @@ PACEMAKER_FORMS: dict[str, Callable[[Element, Targets, str], Converted]] = {
 }
 
 
-# A configuration of Pacemaker as a shell script with pcs commands.
+# A Pacemaker configuration as a shell script with pcs commands.
 
 _BEGIN = """\
 #!/bin/sh

@@ -25,7 +25,7 @@ class Transport(NamedTuple):
 
 
 def transports(corosync: Target) -> dict[str, Transport]:
-    """Those that we write for a release; the first is the default."""
+    """Returns the transports that can be generated for a release; the first is the default."""
     if corosync.before("3.0"):
         return {name: Transport(name, 2, encrypts=True) for name in ("udpu", "udp")}
     return {
@@ -38,12 +38,12 @@ class Node(NamedTuple):
     name: str
     id: int
     addresses: tuple[Literal, ...]
-    """By link."""
+    """The addresses, indexed by link number."""
 
 
 class Service(NamedTuple):
-    """A resource that runs where the floating IP is. `agent`: systemd:haproxy, ocf:heartbeat:nginx
-    …"""
+    """A resource that runs on the node with the floating IP. `agent` is e.g. systemd:haproxy or
+    ocf:heartbeat:nginx."""
 
     name: str
     agent: str
@@ -51,13 +51,13 @@ class Service(NamedTuple):
 
     @property
     def unit(self) -> str:
-        """The systemd unit that only the cluster may start; empty if there is none."""
+        """Returns the systemd unit that only the cluster may start; empty if there is none."""
         kind, _, name = self.agent.partition(":")
         return name if kind in ("systemd", "service", "lsb") else ""
 
 
 class Floating(NamedTuple):
-    """An address that moves with its services."""
+    """A floating IP, which moves between the nodes together with its services."""
 
     name: str
     address: Literal
@@ -66,7 +66,7 @@ class Floating(NamedTuple):
     nic: str = ""
     services: tuple[Service, ...] = ()
     group: str = ""
-    """The group with its services; addresses with the same group move together."""
+    """The resource group of the address and its services. Addresses in the same group move together."""
     probe_port: int | None = None
     """The port on which a cloud's load balancer looks for the node that has the address."""
     routing_table: str = ""
@@ -78,24 +78,24 @@ class Workload(NamedTuple):
 
     elements: tuple[Element, ...]
     addresses: tuple[Floating, ...]
-    """Their resources are among the elements."""
+    """The floating IPs of the workload. Their resources are included in `elements`."""
     defaults: Settings
     operation_defaults: Settings
     properties: Settings
     ports: tuple[tuple[int, int], ...]
     """The ranges of TCP ports on which the nodes connect to each other."""
     preparations: tuple[str, ...]
-    """What has to be done outside the cluster, for the README."""
+    """The steps that have to be done outside the cluster, for the README."""
     healthy: str
-    """What crm_mon shows when all is well."""
+    """The expected output of crm_mon for a healthy cluster, in words."""
     takeover: str
-    """What to know before testing a takeover."""
+    """Advice for testing a takeover."""
     token: int | None = None
     """The token timeout outside of clouds, in milliseconds."""
 
 
 class Fencing(NamedTuple):
-    """`agent`: e.g. fence_ipmilan, or none."""
+    """The fence agent and its parameters. `agent` is e.g. fence_ipmilan, or "none"."""
 
     agent: str
     parameters: tuple[tuple[str, str], ...] = ()
@@ -103,9 +103,10 @@ class Fencing(NamedTuple):
     nodes: tuple[tuple[str, tuple[tuple[str, str], ...]], ...] = ()
     """Parameters for single nodes, by name."""
 
-    def of(self, name: str) -> tuple[tuple[str, str], ...]:
-        own = dict(self.nodes).get(name, ())
-        return (*self.parameters, *own)
+    def parameters_for(self, name: str) -> tuple[tuple[str, str], ...]:
+        """Returns the parameters of the fence device of the node `name`."""
+        node_parameters = dict(self.nodes).get(name, ())
+        return (*self.parameters, *node_parameters)
 
 
 class Device(NamedTuple):
@@ -116,6 +117,8 @@ class Device(NamedTuple):
 
 
 class Description(NamedTuple):
+    """The complete, validated description of a cluster."""
+
     name: str
     nodes: tuple[Node, ...]
     transport: str = "knet"
@@ -191,12 +194,12 @@ class Clone(NamedTuple):
 
     @property
     def id(self) -> str:
-        """The id that pcs gives it."""
+        """Returns the id that pcs gives the clone."""
         return f"{self.resource}-clone"
 
 
 class Ban(NamedTuple):
-    """Keeps a resource off a node."""
+    """A location constraint that keeps a resource off a node."""
 
     id: str
     resource: str
@@ -228,12 +231,12 @@ def assignments(settings: Settings) -> list[str]:
 
 
 def monitor(interval: int, timeout: int, **more: str) -> Operation:
-    """Times are in seconds."""
+    """Returns a monitor operation. The times are in seconds."""
     return Operation("monitor", {"interval": f"{interval}s", "timeout": f"{timeout}s", **more})
 
 
 def timeouts(**seconds: int) -> tuple[Operation, ...]:
-    """Operations that don't recur, e.g. `start=60`."""
+    """Returns non-recurring operations with timeouts in seconds, e.g. `timeouts(start=60)`."""
     return tuple(
         Operation(name, {"interval": "0s", "timeout": f"{timeout}s"})
         for name, timeout in seconds.items()
@@ -241,12 +244,13 @@ def timeouts(**seconds: int) -> tuple[Operation, ...]:
 
 
 def roles(targets: Targets) -> tuple[str, str]:
-    """The names of the promoted and the unpromoted role."""
+    """Returns the names of the promoted and the unpromoted role."""
     return ("Promoted", "Unpromoted") if targets.pacemaker.since("2.1") else ("Master", "Slave")
 
 
 def role_monitors(targets: Targets, interval: int, timeout: int) -> tuple[Operation, ...]:
-    """A monitor for each role. Pacemaker tells them apart only by their intervals."""
+    """Returns a monitor for each role. Their intervals differ, as Pacemaker tells monitors apart only by
+    interval."""
     return tuple(
         monitor(interval + offset, timeout, role=role) for offset, role in enumerate(roles(targets))
     )

@@ -1,4 +1,5 @@
-"""Generates all files of a cluster and checks them with our own rules."""
+"""Generates all files of a cluster, checks them with hadoctor's rules, and compares them with existing
+files."""
 
 from __future__ import annotations
 
@@ -51,31 +52,40 @@ class Generated(NamedTuple):
 
 
 def generate(cluster: Description, allow: Iterable[str] = ()) -> Generated:
-    """`allow`: codes of the rules to ignore."""
+    """Generates and checks the files of a cluster. `allow` has the codes of the rules to ignore."""
     allowed = frozenset(allow)
-    made = tuple(choices(cluster))
-    settled = frozenset().union(*(choice.codes for choice in made))
+    deliberate = tuple(choices(cluster))
+    accepted_codes = frozenset().union(*(choice.codes for choice in deliberate))
     texts = _texts(cluster)
-    first = judged(_encoded(texts), cluster.targets)
+    first_check = judged(_encoded(texts), cluster.targets)
     # A file that the daemon rejects cannot be a deliberate choice.
     chosen = tuple(
         reported
-        for reported in first.findings
+        for reported in first_check.findings
         if reported.code in allowed
-        or (reported.code in settled and reported.finding.blocks is None)
+        or (reported.code in accepted_codes and reported.finding.blocks is None)
     )
-    marked = _marked(texts, chosen, made)
+    marked = _marked(texts, chosen, deliberate)
     marked["README.md"] = readme(
-        cluster, made, [one for one in chosen if one.code in allowed], _told_on_the_nodes(chosen)
+        cluster,
+        deliberate,
+        [reported for reported in chosen if reported.code in allowed],
+        _told_on_the_nodes(chosen),
     )
-    again = judged(_encoded(marked), cluster.targets)
-    return Generated(_encoded(marked), chosen, again.findings, again.broken)
+    final_check = judged(_encoded(marked), cluster.targets)
+    return Generated(_encoded(marked), chosen, final_check.findings, final_check.broken)
 
 
 def _told_on_the_nodes(chosen: tuple[Reported, ...]) -> list[str]:
-    """What diagnose will report about the resources, as comments in the file have no effect on the
-    running cluster."""
-    return sorted({c.code for c in chosen if c.finding.at.source.name.endswith("cluster.crm")})
+    """Returns the codes that `diagnose` will report about the resources, because suppression comments in
+    the file have no effect on the running cluster."""
+    return sorted(
+        {
+            reported.code
+            for reported in chosen
+            if reported.finding.at.source.name.endswith("cluster.crm")
+        }
+    )
 
 
 def _encoded(texts: dict[str, str]) -> dict[str, bytes]:
@@ -88,7 +98,7 @@ def _texts(cluster: Description) -> dict[str, str]:
         Corosync
     )
     assert isinstance(corosync, Corosync), "our own braces match"
-    found = {
+    texts = {
         "corosync.conf": conf,
         "cluster.crm": crm_script(cluster),
         "cluster.pcs.sh": pcs_commands(cluster),
@@ -96,31 +106,36 @@ def _texts(cluster: Description) -> dict[str, str]:
         **firewall(cluster, corosync),
     }
     if cluster.time == "chrony" and cluster.time_servers:
-        found["chrony.conf"] = chrony(cluster)
+        texts["chrony.conf"] = chrony(cluster)
     if cluster.corosync_2:
-        found["hadoctor.toml"] = _files_settings(cluster)
+        texts["hadoctor.toml"] = _files_settings(cluster)
     for node in cluster.nodes:
-        found[f"install-{node.name}.sh"] = install(cluster, node)
-    return found
+        texts[f"install-{node.name}.sh"] = install(cluster, node)
+    return texts
 
 
 def _files_settings(cluster: Description) -> str:
-    """Without them, `hadoctor check` would also report what corosync 3 rejects."""
+    """Returns a hadoctor.toml with the corosync release. Without it, `hadoctor check` would also report
+    what corosync 3 rejects."""
     return toml({"target": {"corosync": cluster.targets.corosync.name}}, SETTINGS)
 
 
 def _marked(
-    texts: dict[str, str], chosen: tuple[Reported, ...], made: tuple[Choice, ...]
+    texts: dict[str, str], chosen: tuple[Reported, ...], deliberate: tuple[Choice, ...]
 ) -> dict[str, str]:
     """Adds comments about deliberate choices to the files, which also silence the rules."""
     marked = dict(texts)
     for name in ("corosync.conf", "cluster.crm"):
-        here = {one.code for one in chosen if one.finding.at.source.name.endswith(name)}
+        file_codes = {
+            reported.code for reported in chosen if reported.finding.at.source.name.endswith(name)
+        }
         # The crm shell crashes on two dashes in a comment.
-        words = {code: choice.words for choice in reversed(made) for code in choice.codes}
+        setting_by_code = {
+            code: choice.words for choice in reversed(deliberate) for code in choice.codes
+        }
         reasons: dict[str, list[str]] = {}
-        for code in sorted(here):
-            reasons.setdefault(words.get(code, "on the command line"), []).append(code)
+        for code in sorted(file_codes):
+            reasons.setdefault(setting_by_code.get(code, "on the command line"), []).append(code)
         lines = [
             f"# hadoctor: ignore-file[{', '.join(codes)}] chosen: {reason}\n"
             for reason, codes in reasons.items()
@@ -129,16 +144,18 @@ def _marked(
     return marked
 
 
-# Checks the generated files with the rules before anybody gets them.
+# Checks the generated files with the rules before they are written.
 
 
 class Judged(NamedTuple):
+    """The findings in the generated files, and the errors that prevented a check."""
+
     findings: tuple[Reported, ...]
     broken: tuple[str, ...] = ()
 
 
 def judged(files: Mapping[str, bytes], targets: Targets) -> Judged:
-    """What `hadoctor check` reports for the folder. Only comments in the files can suppress
+    """Returns what `hadoctor check` reports for the files. Only comments in the files can suppress
     findings; any hadoctor.toml is ignored."""
     from hadoctor.collect.inputs.files import subjects
     from hadoctor.engine.registry import chosen
@@ -149,8 +166,8 @@ def judged(files: Mapping[str, bytes], targets: Targets) -> Judged:
             with open(os.path.join(folder, name), "wb") as stream:
                 stream.write(data)
         report = run(subjects([folder], targets), chosen((), ()), targets)
-    unread = tuple(f"{i.path}: {i.error}" for i in report.unreadable)
-    broken = tuple(f"{b.code}: {b.error}" for b in report.broken)
+    unread = tuple(f"{unreadable.path}: {unreadable.error}" for unreadable in report.unreadable)
+    broken = tuple(f"{failure.code}: {failure.error}" for failure in report.broken)
     return Judged(report.findings, (*unread, *broken))
 
 
@@ -166,10 +183,11 @@ _PROGRAMS = {
     "firewalld": ("firewall-cmd",),
 }
 _INSTALL_TOOLS = {"nftables": ("nft",), "iptables": ("iptables", "ip6tables")}
-"""The managers whose rules are loaded from files."""
+"""The tools of the firewall managers whose rules are loaded from files."""
 
 
 def install(cluster: Description, node: Node) -> str:
+    """Returns the install script of a node."""
     programs = (*_PROGRAMS[cluster.firewall], *(("corosync-qdevice",) if cluster.device else ()))
     files = [
         boot_file
@@ -177,7 +195,7 @@ def install(cluster: Description, node: Node) -> str:
         if boot_file.tool in _INSTALL_TOOLS.get(cluster.firewall, ())
     ]
     units = dict.fromkeys(service.unit for service in cluster.services if service.unit)
-    facts = {
+    variables = {
         "CLUSTER": cluster.name,
         "NODE": node.name,
         "ADDRESSES": " ".join(map(str, node.addresses)),
@@ -204,13 +222,13 @@ def install(cluster: Description, node: Node) -> str:
         f"# Node {node.name} of cluster {cluster.name}: sh install-{node.name}.sh --help",
         "set -eu",
         "",
-        *(f"{name}={shlex.quote(value)}" for name, value in facts.items()),
+        *(f"{name}={shlex.quote(value)}" for name, value in variables.items()),
     ]
     return "\n".join(head) + "\n" + read_text(str(SCRIPT))
 
 
 def _packages(files: list[BootFile]) -> str:
-    """For people: the package that loads these files, on each distribution."""
+    """Returns, in words, the package that loads these files on each distribution."""
     packages = {
         distribution.name: boot_file.package
         for distribution in DISTRIBUTIONS
@@ -228,20 +246,22 @@ _LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9_.-]{0,12
 
 
 def manifest(files: Mapping[str, bytes]) -> bytes:
-    """In the format of sha256sum, which can verify it."""
+    """Returns the content of SHA256SUMS, in the format that sha256sum can verify."""
     lines = (f"{digest(files[name])}  {name}\n" for name in sorted(files))
     return (FOLDER.comment + "".join(lines)).encode()
 
 
 def written(data: bytes) -> dict[str, str]:
-    """The checksums by name. Only accepts plain names in the same folder, as anybody can edit the
-    manifest."""
+    """Returns the checksums in a manifest, by file name. Only plain names in the same folder are accepted,
+    as anybody can edit the manifest."""
     lines = data.decode("ascii", "replace").splitlines()
-    found = (_LINE.fullmatch(line) for line in lines)
-    return {line[2]: line[1] for line in found if line}
+    matches = (_LINE.fullmatch(line) for line in lines)
+    return {match[2]: match[1] for match in matches if match}
 
 
 class Change(NamedTuple):
+    """The changes that bring an output folder up to date."""
+
     put: tuple[str, ...]
     """Files to write."""
     remove: tuple[str, ...]
@@ -249,24 +269,26 @@ class Change(NamedTuple):
     left: tuple[str, ...]
     """Files that are no longer needed, but were changed since; they are kept."""
     foreign: tuple[str, ...]
-    """Conflicting files: not written by us, or changed since."""
+    """Conflicting files, which hadoctor did not write or which were changed since."""
 
 
-def change(there: Mapping[str, bytes | None], files: Mapping[str, bytes], before: bytes) -> Change:
-    """`there`: the content of the folder, None for what cannot be read as a file; `before`: its
-    manifest."""
-    sums = written(before)
+def change(
+    existing: Mapping[str, bytes | None], files: Mapping[str, bytes], old_manifest: bytes
+) -> Change:
+    """Returns the changes needed to write `files` to a folder. `existing` is the content of the folder,
+    with None for anything that cannot be read as a file."""
+    sums = written(old_manifest)
 
-    def ours(name: str) -> bool:
-        data = there[name]
+    def is_generated(name: str) -> bool:
+        data = existing[name]
         return data is not None and (digest(data) == sums.get(name) or data == files.get(name))
 
-    old = [name for name in sums if name in there and name not in files]
+    obsolete = [name for name in sums if name in existing and name not in files]
     return Change(
-        tuple(name for name in files if there.get(name) != files[name]),
-        tuple(name for name in old if ours(name)),
-        tuple(name for name in old if not ours(name)),
-        tuple(name for name in files if name in there and not ours(name)),
+        tuple(name for name in files if existing.get(name) != files[name]),
+        tuple(name for name in obsolete if is_generated(name)),
+        tuple(name for name in obsolete if not is_generated(name)),
+        tuple(name for name in files if name in existing and not is_generated(name)),
     )
 
 
@@ -281,14 +303,15 @@ _PLACES = {
     "chrony.conf": tuple(path[1:] for path in CHRONY_FILES),
     "hosts": ("etc/hosts",),
 }
-"""Relative to the root of the node; the last path if none exists."""
+"""The possible paths of each file, relative to the root of the node. The last path is used if none
+exists."""
 _PLACED_TOOLS = {"nftables.conf": "nft", "rules.v4": "iptables", "rules.v6": "ip6tables"}
 _UNITS = ("etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/system")
-"""systemd's folders for units; the first one that has a unit counts."""
+"""systemd's folders for units, in order of precedence."""
 
 
 def place(name: str, read: Read) -> str | None:
-    """None if the file is not installed as it is."""
+    """Returns the path of a generated file on the node; None if the file is not installed as a file."""
     if name in _PLACED_TOOLS:
         return _boot_file(_PLACED_TOOLS[name], read)
     places = _PLACES.get(name)
@@ -298,44 +321,54 @@ def place(name: str, read: Read) -> str | None:
 
 
 def _boot_file(tool: str, read: Read) -> str:
-    """The file that a service of the node loads at boot; without such a service, any existing one."""
+    """Returns the rules file that a service of the node loads at boot; without such a service, any existing
+    rules file."""
     files = [boot_file for boot_file in BOOT_FILES if boot_file.tool == tool]
     for file in files:
         if any(names(text, file.path) for text in _started(file, read)):
             return file.path[1:]
-    there = (file.path[1:] for file in files if read(file.path[1:]) is not None)
-    return next(there, files[0].path[1:])
+    existing = (file.path[1:] for file in files if read(file.path[1:]) is not None)
+    return next(existing, files[0].path[1:])
 
 
 def _started(file: BootFile, read: Read) -> Iterator[str]:
-    """The unit, and the plugin that it starts."""
+    """Yields the text of the unit that loads a rules file, and the text of the plugin that the unit
+    starts."""
     texts = (read(f"{folder}/{file.unit}.service") for folder in _UNITS)
-    found = next((text for text in texts if text is not None), None)
-    if found is None:
+    unit_text = next((text for text in texts if text is not None), None)
+    if unit_text is None:
         return
-    yield found
+    yield unit_text
     if file.plugin:
         yield read(file.plugin[1:]) or ""
 
 
 def after(name: str, data: bytes, before: bytes) -> bytes:
-    """The content after installing the file. It replaces the old one, except for the hosts file."""
+    """Returns the content of a file after installation. The new content replaces the old, except that the
+    hosts file is merged."""
     return _hosts(data, before) if name == "hosts" else data
 
 
 def _hosts(data: bytes, before: bytes) -> bytes:
+    """Adds the nodes to a hosts file, and removes the entries that map them to loopback addresses."""
     text = before.decode("latin-1")
     wanted = [
         (address, name) for address, name in _entries(data.decode()) if not _loopback(address)
     ]
     names = {name.lower() for _, name in wanted}
-    there = {(address, name.lower()) for address, name in _entries(text)}
-    wrong = [(a, n) for a, n in _entries(text) if _loopback(a) and n.lower() in names]
-    missing = [(a, n) for a, n in wanted if (a, n.lower()) not in there]
+    existing = {(address, name.lower()) for address, name in _entries(text)}
+    wrong = [
+        (address, name)
+        for address, name in _entries(text)
+        if _loopback(address) and name.lower() in names
+    ]
+    missing = [
+        (address, name) for address, name in wanted if (address, name.lower()) not in existing
+    ]
     kept = hosts_edit_without(text, wrong, "not reachable by others:")
     added = "".join(f"{address}\t{name}\n" for address, name in missing)
-    joint = "" if not kept or kept.endswith("\n") else "\n"
-    return (kept + joint + added if added else kept).encode("latin-1")
+    separator = "" if not kept or kept.endswith("\n") else "\n"
+    return (kept + separator + added if added else kept).encode("latin-1")
 
 
 def _entries(text: str) -> list[tuple[str, str]]:
@@ -354,14 +387,15 @@ _VERSION = re.compile(rb"^([ \t]*config_version:[ \t]*)(\d+)", re.MULTILINE)
 
 
 def raised(conf: bytes, before: bytes) -> bytes:
-    """The file with a higher version than the earlier one, or at least the same if only comments differ."""
+    """Returns corosync.conf with a higher config_version than the earlier file, or at least the same
+    version if only comments differ."""
     new, old = _VERSION.search(conf), _VERSION.search(before)
     if new is None or old is None:
         return conf
-    least = min(
+    minimum = min(
         int(old[2]) + (_conf_version_settings(conf) != _conf_version_settings(before)), MOST_VERSION
     )
-    return b"%s%d%s" % (conf[: new.start(2)], max(int(new[2]), least), conf[new.end(2) :])
+    return b"%s%d%s" % (conf[: new.start(2)], max(int(new[2]), minimum), conf[new.end(2) :])
 
 
 def _conf_version_settings(conf: bytes) -> list[bytes]:

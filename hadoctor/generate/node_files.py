@@ -45,8 +45,8 @@ def _totem(cluster: Description) -> Lines:
 
 
 def _rings(cluster: Description) -> Lines:
-    """Corosync 2 takes each ring's network from the nodelist, and its multicast address from the
-    name of the cluster."""
+    """Yields the ring settings for corosync 2. It takes each ring's network from the nodelist, and its
+    multicast address from the cluster name."""
     if cluster.nodes[0].addresses[0].family == 6:
         yield "    ip_version: ipv6"
     if cluster.links > 1:
@@ -115,13 +115,13 @@ _LOGGING = (
 
 
 def hosts(cluster: Description) -> str:
-    """The lines of the nodes, with their addresses on link 0."""
+    """Returns a hosts file with each node's address on link 0."""
     lines = [f"{node.addresses[0]}\t{node.name}" for node in cluster.nodes]
     return "\n".join(["127.0.0.1\tlocalhost", "::1\tlocalhost ip6-localhost", *lines, ""])
 
 
 def chrony(cluster: Description) -> str:
-    """The whole chrony.conf. If no servers are given, the host keeps its own."""
+    """Returns a complete chrony.conf. It is only generated if the description names time servers."""
     sources = [f"server {name} iburst" for name in cluster.time_servers]
     return "\n".join(
         [
@@ -142,30 +142,32 @@ TAG = "hadoctor:cluster"
 
 
 def firewall(cluster: Description, corosync: Corosync) -> dict[str, str]:
-    """The firewall manager's files, by file name."""
-    ways = (*incoming(corosync, pcsd=cluster.pcsd), *replication(cluster))
+    """Returns the firewall manager's files, by file name."""
+    flows = (*incoming(corosync, pcsd=cluster.pcsd), *replication(cluster))
     if cluster.firewall == "nftables":
-        return {"nftables.conf": _text(_nftables(cluster, ways))}
+        return {"nftables.conf": _text(_nftables(cluster, flows))}
     if cluster.firewall == "iptables":
-        return {f"rules.v{family}": _text(_iptables(cluster, ways, family)) for family in (4, 6)}
+        return {f"rules.v{family}": _text(_iptables(cluster, flows, family)) for family in (4, 6)}
     if cluster.firewall == "ufw":
-        return {"ufw.sh": _text(_ufw(cluster, ways))}
+        return {"ufw.sh": _text(_ufw(cluster, flows))}
     if cluster.firewall == "firewalld":
-        return {"firewalld.sh": _text(_firewalld(cluster, ways))}
+        return {"firewalld.sh": _text(_firewalld(cluster, flows))}
     return {}
 
 
 def incoming(corosync: Corosync, *, pcsd: bool = False) -> tuple[Gate, ...]:
-    """The packets that any node receives from the others."""
+    """Returns the kinds of packets that any node receives from the others."""
     hosts = [Host(node) for node in corosync.nodes]
     sent = [packet for host in hosts for packet in packets(corosync, host)]
     sent += [packet for host in hosts for packet in helpers(corosync, host, pcsd=pcsd, dlm=False)]
     # Packets from a node to itself arrive on lo, which every ruleset here accepts.
-    return gates(p for p in sent if p.direction is Direction.IN and p.interface != "lo")
+    return gates(
+        packet for packet in sent if packet.direction is Direction.IN and packet.interface != "lo"
+    )
 
 
 def replication(cluster: Description) -> Iterator[Gate]:
-    """The connections of the workload between the nodes, on every link."""
+    """Yields the connections of the workload between the nodes, on every link."""
     for low, high in cluster.workload.ports if cluster.workload else ():
         for node in cluster.nodes:
             yield from (Gate(Direction.IN, "tcp", peer, "", low, high) for peer in node.addresses)
@@ -176,18 +178,19 @@ def _text(lines: Lines) -> str:
 
 
 def _openings(gate: Gate, tool: str, table: str = "", chain: str = "") -> tuple[Opening, ...]:
+    """Returns the rules with which a firewall tool accepts one kind of packet."""
     place = Place(Keeper(tool), table, chain)
     return opening(place, gate, zone="of the link" if tool == "firewalld" else "", tag=TAG)
 
 
 def _opened(cluster: Description) -> Iterator[tuple[str, str]]:
-    """Protocol and port of what is open for everybody."""
+    """Yields the protocol and number of each port that is open to everybody."""
     for text in cluster.open:
         protocol, _, port = text.partition("/")
         yield protocol, port
 
 
-def _nftables(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
+def _nftables(cluster: Description, flows: tuple[Gate, ...]) -> Lines:
     yield "#!/usr/sbin/nft -f"
     yield f"# {TAG}: all rules of the host. Loading this file removes every other rule."
     yield "flush ruleset"
@@ -202,15 +205,15 @@ def _nftables(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
     yield "        ip6 saddr fe80::/10 ip6 daddr fe80::/10 udp sport 547 udp dport 546 accept"
     for protocol, port in _opened(cluster):
         yield f"        {protocol} dport {port} accept"
-    for gate in ways:
-        for one in _openings(gate, "nft", "inet filter", "input"):
-            yield f'        {" ".join(one.rule)} comment "{one.tag}"'
+    for gate in flows:
+        for accept in _openings(gate, "nft", "inet filter", "input"):
+            yield f'        {" ".join(accept.rule)} comment "{accept.tag}"'
     yield "    }"
     yield "}"
 
 
-def _iptables(cluster: Description, ways: tuple[Gate, ...], family: int) -> Lines:
-    """In the format of iptables-save."""
+def _iptables(cluster: Description, flows: tuple[Gate, ...], family: int) -> Lines:
+    """Yields the rules for one IP version, in the format of iptables-save."""
     icmp = "icmp" if family == 4 else "ipv6-icmp"
     yield f"# {TAG}: all rules of the host."
     yield "*filter"
@@ -224,11 +227,11 @@ def _iptables(cluster: Description, ways: tuple[Gate, ...], family: int) -> Line
         yield "-A INPUT -s fe80::/10 -d fe80::/10 -p udp -m udp --sport 547 --dport 546 -j ACCEPT"
     for protocol, port in _opened(cluster):
         yield f"-A INPUT -p {protocol} -m {protocol} --dport {port} -j ACCEPT"
-    for gate in ways:
+    for gate in flows:
         if gate.peer.family == family:
             tool = "iptables" if family == 4 else "ip6tables"
-            for one in _openings(gate, tool, "ip filter", "INPUT"):
-                yield f"-A INPUT {' '.join(one.rule)}"
+            for accept in _openings(gate, tool, "ip filter", "INPUT"):
+                yield f"-A INPUT {' '.join(accept.rule)}"
     yield "COMMIT"
 
 
@@ -240,7 +243,7 @@ _CHECK = (
 )
 
 
-def _ufw(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
+def _ufw(cluster: Description, flows: tuple[Gate, ...]) -> Lines:
     yield from _CHECK
     yield "added=$(ufw show added)"
     yield 'rule() { # the rule as "ufw show added" prints it; arguments of ufw'
@@ -252,19 +255,19 @@ def _ufw(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
     yield "}"
     for protocol, port in _opened(cluster):
         yield f"rule 'ufw allow {port}/{protocol}' allow {port}/{protocol}"
-    for gate in ways:
+    for gate in flows:
         shown = (
             f"ufw allow from {gate.peer} to any port {gate.ports(':')} proto {gate.protocol}"
             f" comment '{TAG}'"
         )
-        for one in _openings(gate, "ufw"):
-            yield f'rule "{shown}" {shlex.join(one.do[1:])}'
+        for accept in _openings(gate, "ufw"):
+            yield f'rule "{shown}" {shlex.join(accept.do[1:])}'
     yield "if LC_ALL=C ufw status | grep -q '^Status: active'; then exit 0; fi"
     yield '[ -z "$check" ] || exit 1'
     yield "ufw --force enable"
 
 
-def _firewalld(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
+def _firewalld(cluster: Description, flows: tuple[Gate, ...]) -> Lines:
     yield from _CHECK
     yield "# Ports for everybody are opened in the default zone, ports for the nodes in the zone where their"
     yield "# packets arrive."
@@ -281,9 +284,9 @@ def _firewalld(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
     for protocol, port in _opened(cluster):
         for scope in (" --permanent", ""):
             yield f"rule port={port}/{protocol}{scope}"
-    for gate in ways:
+    for gate in flows:
         yield f"zone=$(zone_to {gate.peer})"
-        for one in _openings(gate, "firewalld"):
-            scope = " --permanent" if one.lasts else ""
-            words = shlex.quote(f"rich-rule={one.rule[0]}")
+        for accept in _openings(gate, "firewalld"):
+            scope = " --permanent" if accept.lasts else ""
+            words = shlex.quote(f"rich-rule={accept.rule[0]}")
             yield f'rule {words}{scope} --zone="$zone"'

@@ -1,4 +1,4 @@
-"""Reads a description from TOML, and reports all errors at once, each with its place."""
+"""Reads a description from TOML, and reports all errors at once, each with its position."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ CLUSTER = Form(
 
 
 def read(text: str) -> Description:
-    """Raises DescriptionError."""
+    """Returns the description in a TOML text. Raises DescriptionError if it is invalid."""
     if why := DESCRIPTION.refusal_of_text(text):
         raise DescriptionError([Problem(1, 1, why)])
     try:
@@ -71,7 +71,8 @@ def read(text: str) -> Description:
 
 
 def _description(values: Values, data: dict[str, Any]) -> Description:
-    """Placeholders for invalid values are never used, because there is always an error then."""
+    """Builds the description from TOML data. Invalid values are replaced by defaults, which are never used
+    because an error is recorded too."""
     values.keys(
         data,
         (),
@@ -112,34 +113,41 @@ def _description(values: Values, data: dict[str, Any]) -> Description:
         _rings(values, cluster)
         _instance_ids(values, cluster)
         _unique_ids(values, cluster)
-    probes = (f"tcp/{one.probe_port}" for one in cluster.all_addresses if one.probe_port)
+    probes = (
+        f"tcp/{floating.probe_port}" for floating in cluster.all_addresses if floating.probe_port
+    )
     return cluster._replace(
         open=(*cluster.open, *(probe for probe in probes if probe not in cluster.open))
     )
 
 
 def _platform(values: Values, data: dict[str, Any], fencing: Fencing) -> str:
-    """Only for a workload does it follow from the fence agent. Other descriptions may be older than
-    platforms, and lack what an address needs there."""
+    """Returns the cloud platform. It defaults to the fence agent's platform only if there is a workload:
+    other descriptions may have been written without a platform, and lack the keys that an address needs
+    there."""
     path = ("cluster", "platform")
     implied = platform_of(fencing)
     default = implied if WORKLOADS.keys() & data.keys() else NONE
     table = values.table(data.get("cluster", {}), ("cluster",))
     platform = values.word(table, path, (*PLATFORMS, NONE), default)
     if NONE not in (platform, implied) and platform != implied:
-        values.bad(path, f"{fencing.agent} fences on {implied}, not on {platform}")
+        values.report_value(path, f"{fencing.agent} fences on {implied}, not on {platform}")
     return platform
 
 
 def _rings(values: Values, cluster: Description) -> None:
     if cluster.corosync_2 and len({address.family for address in cluster.nodes[0].addresses}) > 1:
-        values.bad(("nodes", 0, "addresses"), "corosync 2 needs the same IP version on both rings")
+        values.report_value(
+            ("nodes", 0, "addresses"), "corosync 2 needs the same IP version on both rings"
+        )
     if cluster.transport == "udp" and {cluster.platform, platform_of(cluster.fencing)} != {NONE}:
-        values.bad(("cluster", "transport"), "udp needs multicast, which clouds lack; use udpu")
+        values.report_value(
+            ("cluster", "transport"), "udp needs multicast, which clouds lack; use udpu"
+        )
 
 
 def _instance_ids(values: Values, cluster: Description) -> None:
-    """AWS doesn't know the names of the nodes."""
+    """Checks that each node has an instance id for fencing on AWS, which does not know the node names."""
     for node in cluster.nodes if cluster.platform == platform_of(cluster.fencing) == "aws" else ():
         if not {"plug", "port"} & dict(dict(cluster.fencing.nodes).get(node.name, ())).keys():
             values.bad_key(
@@ -149,14 +157,18 @@ def _instance_ids(values: Values, cluster: Description) -> None:
 
 
 def _unique_ids(values: Values, cluster: Description) -> None:
-    """The names in the description must differ from those that are generated."""
+    """Checks that the names in the description differ from the generated ids."""
     ids = Counter(["op-options"] if cluster.workload else [])
-    ids.update(one.id for one in elements(cluster))
+    ids.update(element.id for element in elements(cluster))
     ids.update(node.name for node in cluster.nodes)
     names = [(("nodes", number), node.name) for number, node in enumerate(cluster.nodes)]
-    for number, one in enumerate(cluster.addresses):
-        own = (one.name, one.group, *(service.name for service in one.services))
-        names += [(("addresses", number), name) for name in own]
+    for number, floating in enumerate(cluster.addresses):
+        resource_names = (
+            floating.name,
+            floating.group,
+            *(service.name for service in floating.services),
+        )
+        names += [(("addresses", number), name) for name in resource_names]
     for path, name in names:
         if ids[name] > 1:
             values.bad_key(path, f"the name '{name}' is needed for a generated resource")
@@ -165,6 +177,7 @@ def _unique_ids(values: Values, cluster: Description) -> None:
 def _cluster(
     values: Values, table: dict[str, Any], corosync: Target
 ) -> tuple[str, Transport, bool]:
+    """Returns the cluster's name, its transport, and whether it is encrypted."""
     values.keys(
         table, ("cluster",), ("name", "transport", "encryption", "config_version", "platform")
     )
@@ -172,12 +185,14 @@ def _cluster(
         values.bad_key(("cluster",), "the cluster needs a name")
     name = values.text(table, ("cluster", "name"), ID, "cluster")
     if len(name) > LONGEST_NAME:
-        values.bad(("cluster", "name"), f"'{name}' is longer than {LONGEST_NAME} characters")
+        values.report_value(
+            ("cluster", "name"), f"'{name}' is longer than {LONGEST_NAME} characters"
+        )
     transport = _transport(values, table, corosync)
     path = ("cluster", "encryption")
     encryption = values.switch(table, path, default=transport.encrypts)
     if encryption and not transport.encrypts:
-        values.bad(path, f"{transport.name} cannot encrypt; knet can")
+        values.report_value(path, f"{transport.name} cannot encrypt; knet can")
     return name, transport, encryption
 
 
@@ -186,12 +201,14 @@ def _transport(values: Values, table: dict[str, Any], corosync: Target) -> Trans
     default = next(iter(usable))
     name = values.word(table, path, TRANSPORTS, default)
     if name not in usable:
-        values.bad(path, f"for corosync {corosync.name}, use {' or '.join(usable)}, not {name}")
+        values.report_value(
+            path, f"for corosync {corosync.name}, use {' or '.join(usable)}, not {name}"
+        )
     return usable.get(name, usable[default])
 
 
-def _device(values: Values, given: object, nodes: Sequence[Node]) -> Device | None:
-    table = values.table(given, ("quorum",))
+def _device(values: Values, value: object, nodes: Sequence[Node]) -> Device | None:
+    table = values.table(value, ("quorum",))
     values.keys(table, ("quorum",), ("device", "algorithm"))
     algorithm = "ffsplit" if len(nodes) % 2 == 0 else "lms"
     algorithm = values.word(table, ("quorum", "algorithm"), ("ffsplit", "lms"), algorithm)
@@ -203,14 +220,14 @@ def _device(values: Values, given: object, nodes: Sequence[Node]) -> Device | No
     if host in {node.name for node in nodes} | {
         str(address) for node in nodes for address in node.addresses
     }:
-        values.bad(
+        values.report_value(
             ("quorum", "device"),
             f"'{host}' is a node: a quorum device must be outside of the cluster",
         )
     return Device(host, algorithm)
 
 
-# Reads what the files are written for: the distribution, and the versions of its programs.
+# Reads the distribution and the program versions that the files are written for.
 
 
 class Release(NamedTuple):
@@ -219,7 +236,7 @@ class Release(NamedTuple):
     title: str
     distribution: str
     series: Mapping[str, tuple[str, ...]]
-    """Those of each program in its service packs; the first is the default."""
+    """The release series of each program across the service packs; the first is the default."""
 
 
 RELEASES = {
@@ -235,22 +252,22 @@ RELEASES = {
 
 
 def read_system(values: Values, host: dict[str, Any], versions: object) -> tuple[str, Targets]:
-    """The family of the distribution, which may be empty, and the targets."""
+    """Returns the family of the distribution, which may be empty, and the target releases."""
     name = ""
     if "distribution" in host:
         name = values.word(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "suse")
     release = RELEASES.get(name, Release(name, name, {}))
     if name in RELEASES and (firewall := host.get("firewall")) in ("ufw", "iptables"):
-        values.bad(
+        values.report_value(
             ("host", "firewall"),
             f"{release.title} has no service that loads {firewall} rules at boot; use firewalld",
         )
     return release.distribution, _targets(values, versions, release)
 
 
-def _targets(values: Values, given: object, release: Release) -> Targets:
+def _targets(values: Values, value: object, release: Release) -> Targets:
     targets = DEFAULTS
-    table = values.table(given, ("versions",))
+    table = values.table(value, ("versions",))
     values.keys(table, ("versions",), tuple(PROGRAMS))
     for program, known in PROGRAMS.items():
         path, shipped = ("versions", program), release.series.get(program, ())
@@ -259,14 +276,16 @@ def _targets(values: Values, given: object, release: Release) -> Targets:
         default = shipped[0] if shipped else getattr(DEFAULTS, program).name
         word = values.word(table, path, tuple(known), default)
         if shipped and word not in shipped:
-            values.bad(path, f"{release.title} has {program} {' or '.join(shipped)}, not {word}")
+            values.report_value(
+                path, f"{release.title} has {program} {' or '.join(shipped)}, not {word}"
+            )
             word = default
         targets = targets.with_(program, word)
     # The nodes may run any release of the series, and older ones ignore unknown names.
     return targets._replace(pacemaker=targets.pacemaker.first)
 
 
-# Finds the workload of a description, and has its module read it.
+# Finds the workload of a description, and calls its reader.
 
 WORKLOADS = {
     "hana": hana,
@@ -274,7 +293,7 @@ WORKLOADS = {
     "sqlserver": sqlserver,
     "drbd_postgresql": drbd_postgresql,
 }
-"""By the name of their table."""
+"""The reader of each workload, by the name of its TOML table."""
 
 
 def read_workload(

@@ -27,11 +27,11 @@ MOST_NODES = 32
 MOST_ID = 2**31 - 1
 
 
-def read_nodes(values: Values, given: object, transport: Transport) -> tuple[Node, ...]:
-    tables = values.tables(given, ("nodes",))
+def read_nodes(values: Values, value: object, transport: Transport) -> tuple[Node, ...]:
+    tables = values.tables(value, ("nodes",))
     if not 2 <= len(tables) <= MOST_NODES:
         values.bad_key(("nodes",), f"a cluster has 2 to {MOST_NODES} nodes, not {len(tables)}")
-    found: list[Node] = []
+    nodes: list[Node] = []
     for number, table in enumerate(tables):
         path: Path = ("nodes", number)
         values.keys(table, path, ("name", "id", "addresses"))
@@ -42,26 +42,28 @@ def read_nodes(values: Values, given: object, transport: Transport) -> tuple[Nod
         if name.lower() in ("localhost", "localhost.localdomain") or isinstance(
             parse(name), Literal
         ):
-            values.bad((*path, "name"), f"'{name}' is not the name of a single host")
-        identity = values.number(table, (*path, "id"), 1, MOST_ID, number + 1)
+            values.report_value((*path, "name"), f"'{name}' is not the name of a single host")
+        node_id = values.number(table, (*path, "id"), 1, MOST_ID, number + 1)
         listed = table.get("addresses", [])
         at = (*path, "addresses")
         if not isinstance(listed, list) or not listed:
-            (values.bad if listed else values.bad_key)(
+            (values.report_value if listed else values.bad_key)(
                 at, f"node '{name}' needs a list of addresses, one per link"
             )
             listed = []
         literals = [values.address(text, (*at, link)) for link, text in enumerate(listed)]
-        most = transport.links
-        if len(literals) > most:
-            few = f"{transport.name} has at most {most} link{'s' * (most > 1)}"
-            values.bad(at, f"{few}, but node '{name}' has {len(literals)} addresses")
-        known = tuple(literal for literal in literals if literal is not None)
+        max_links = transport.links
+        if len(literals) > max_links:
+            limit_text = f"{transport.name} has at most {max_links} link{'s' * (max_links > 1)}"
+            values.report_value(
+                at, f"{limit_text}, but node '{name}' has {len(literals)} addresses"
+            )
+        valid = tuple(literal for literal in literals if literal is not None)
         # If one address is invalid, the next one must not take its link.
-        found.append(Node(name, identity or number + 1, known if len(known) == len(listed) else ()))
-    _apart(values, found)
-    _alike(values, found)
-    return tuple(found)
+        nodes.append(Node(name, node_id or number + 1, valid if len(valid) == len(listed) else ()))
+    _apart(values, nodes)
+    _alike(values, nodes)
+    return tuple(nodes)
 
 
 def _apart(values: Values, nodes: Sequence[Node]) -> None:
@@ -72,15 +74,15 @@ def _apart(values: Values, nodes: Sequence[Node]) -> None:
     for number, node in enumerate(nodes):
         path: Path = ("nodes", number)
         if node.name.lower() in names:
-            values.bad((*path, "name"), f"there are two nodes '{node.name}'")
+            values.report_value((*path, "name"), f"there are two nodes '{node.name}'")
         if node.id in ids:
-            values.bad((*path, "id"), f"there are two nodes with id {node.id}")
+            values.report_value((*path, "id"), f"there are two nodes with id {node.id}")
         names.add(node.name.lower())
         ids.add(node.id)
         for link, literal in enumerate(node.addresses):
             if literal in addresses:
                 other = addresses[literal]
-                values.bad(
+                values.report_value(
                     (*path, "addresses", link), f"{literal} is already an address of '{other}'"
                 )
             addresses[literal] = node.name
@@ -93,17 +95,20 @@ def _alike(values: Values, nodes: Sequence[Node]) -> None:
         if first is None or not node.addresses:
             continue
         at: Path = ("nodes", number, "addresses")
-        own, others = len(node.addresses), len(first.addresses)
-        if own != others:
-            values.bad(
+        link_count, expected_count = len(node.addresses), len(first.addresses)
+        if link_count != expected_count:
+            values.report_value(
                 at,
-                f"the number of links differs: {others} of '{first.name}', {own} of '{node.name}'",
+                f"the number of links differs: {expected_count} of '{first.name}',"
+                f" {link_count} of '{node.name}'",
             )
-        for link, (mine, theirs) in enumerate(zip(node.addresses, first.addresses, strict=False)):
-            if mine.family != theirs.family:
-                values.bad(
+        for link, (address, reference) in enumerate(
+            zip(node.addresses, first.addresses, strict=False)
+        ):
+            if address.family != reference.family:
+                values.report_value(
                     (*at, link),
-                    f"link {link} has an IPv{mine.family} and an IPv{theirs.family} address",
+                    f"link {link} has an IPv{address.family} and an IPv{reference.family} address",
                 )
 
 
@@ -132,7 +137,7 @@ _PLATFORM_KEYS = {
     "aws": ("routing_table", "nic"),
     "gcp": ("probe_port", "nic"),
 }
-"""What an address needs on each platform."""
+"""The keys that an address needs on each platform."""
 
 
 class AddressReader:
@@ -156,17 +161,19 @@ class AddressReader:
         if literal is None:
             return None
         if literal in self._used:
-            values.bad((*path, "ip"), f"{literal} is {self._used[literal]}")
+            values.report_value((*path, "ip"), f"{literal} is {self._used[literal]}")
         self._used[literal] = f"'{name}' already"
         prefix = values.number(table, (*path, "prefix"), 1, BITS[literal.family], None)
         port = values.number(table, (*path, "probe_port"), 1, 65535, None)
         if port and self._ports.setdefault(port, name) != name:
-            values.bad((*path, "probe_port"), f"{port} is the probe port of '{self._ports[port]}'")
+            values.report_value(
+                (*path, "probe_port"), f"{port} is the probe port of '{self._ports[port]}'"
+            )
         if platform != NONE and literal.family != 4:
-            values.bad((*path, "ip"), f"only IPv4 addresses are supported on {platform}")
+            values.report_value((*path, "ip"), f"only IPv4 addresses are supported on {platform}")
         if platform in ("aws", "gcp"):
             if prefix not in (None, 32):
-                values.bad((*path, "prefix"), f"the prefix must be 32 on {platform}")
+                values.report_value((*path, "prefix"), f"the prefix must be 32 on {platform}")
             prefix = 32
         nic = values.text(table, (*path, "nic"), _NIC, "")
         tables = values.text(table, (*path, "routing_table"), _TABLES, "")
@@ -185,10 +192,10 @@ def _platform_keys(values: Values, table: dict[str, Any], path: Path, platform: 
 
 
 def read_addresses(
-    values: Values, given: object, nodes: Sequence[Node], reader: AddressReader
+    values: Values, value: object, nodes: Sequence[Node], reader: AddressReader
 ) -> tuple[Floating, ...]:
-    found: list[Floating] = []
-    tables = values.tables(given, ("addresses",))
+    addresses: list[Floating] = []
+    tables = values.tables(value, ("addresses",))
     # If a group has several addresses, it is enough to give the services for one of them.
     served = [table["group"] for table in tables if "group" in table and "services" in table]
     names = _Names(values, nodes)
@@ -204,14 +211,14 @@ def read_addresses(
             )
         services = _services(values, table.get("services", []), (*path, "services"))
         group = values.text(table, (*path, "group"), ID, f"{name}-group")
-        names.take(path, name, group, services)
+        names.register(path, name, group, services)
         if address := reader.read(table, path, name):
-            found.append(address._replace(services=services, group=group))
-    return tuple(found)
+            addresses.append(address._replace(services=services, group=group))
+    return tuple(addresses)
 
 
 _WORDS = frozenset(("params", "meta"))
-"""In a group's member list, the crm shell silently stops at these words."""
+"""The words at which the crm shell silently ends a group's member list."""
 
 
 class _Names:
@@ -226,9 +233,10 @@ class _Names:
         self._groups: set[str] = set()
         self._units: set[str] = set()
 
-    def take(self, path: Path, name: str, group: str, services: Sequence[Service]) -> None:
-        own = (name, *(service.name for service in services))
-        for identity in own if group in self._groups else (*own, group):
+    def register(self, path: Path, name: str, group: str, services: Sequence[Service]) -> None:
+        """Registers the names of an address, its group and its services, and reports any conflict."""
+        resource_names = (name, *(service.name for service in services))
+        for identity in resource_names if group in self._groups else (*resource_names, group):
             if identity in self._used:
                 self._values.bad_key(path, f"the name '{identity}' is used twice")
             if identity in _WORDS:
@@ -246,19 +254,19 @@ class _Names:
             self._units.add(unit)
 
 
-def _services(values: Values, given: object, path: Path) -> tuple[Service, ...]:
-    found = []
-    for number, table in enumerate(values.tables(given, path)):
-        here: Path = (*path, number)
-        values.keys(table, here, ("name", "agent", "parameters"))
+def _services(values: Values, value: object, path: Path) -> tuple[Service, ...]:
+    services = []
+    for number, table in enumerate(values.tables(value, path)):
+        service_path: Path = (*path, number)
+        values.keys(table, service_path, ("name", "agent", "parameters"))
         if "agent" not in table:
-            values.bad_key(here, "the service needs an agent, such as systemd:haproxy")
-        agent = values.text(table, (*here, "agent"), READ_ADDRESSES_AGENT, "systemd:none")
+            values.bad_key(service_path, "the service needs an agent, such as systemd:haproxy")
+        agent = values.text(table, (*service_path, "agent"), READ_ADDRESSES_AGENT, "systemd:none")
         default = re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
-        name = values.text(table, (*here, "name"), ID, default)
-        parameters = values.parameters(table.get("parameters", {}), (*here, "parameters"))
-        found.append(Service(name, agent, parameters))
-    return tuple(found)
+        name = values.text(table, (*service_path, "name"), ID, default)
+        parameters = values.parameters(table.get("parameters", {}), (*service_path, "parameters"))
+        services.append(Service(name, agent, parameters))
+    return tuple(services)
 
 
 # Reads the fencing of a description: an agent, and the parameters of each node's device.
@@ -269,71 +277,78 @@ READ_FENCING_AGENT = Form(
 )
 _PATH = ("fencing",)
 _BY_ITSELF = frozenset(("plug", "port", "action"))
-"""If these are not given, Pacemaker passes the node's name and the action to the agent."""
+"""The parameters that may be left out, because Pacemaker passes the node's name and the action to the
+agent."""
 
 
-def read_fencing(values: Values, given: object, nodes: Sequence[Node]) -> Fencing:
-    if given is None:
+def read_fencing(values: Values, value: object, nodes: Sequence[Node]) -> Fencing:
+    if value is None:
         values.bad_key(
             _PATH,
             'no fence agent given: set [fencing] agent = "fence_…", or "none" (a hung node can then corrupt'
             " shared data)",
         )
         return Fencing(NONE)
-    before = len(values.problems)
-    table = values.table(given, _PATH)
+    earlier_problems = len(values.problems)
+    table = values.table(value, _PATH)
     values.keys(table, _PATH, ("agent", "parameters", "nodes"))
     if "agent" not in table:
         values.bad_key(_PATH, 'the fencing needs an agent such as "fence_ipmilan", or "none"')
     agent = values.text(table, (*_PATH, "agent"), READ_FENCING_AGENT, NONE)
     common = values.parameters(table.get("parameters", {}), (*_PATH, "parameters"))
-    own = values.table(table.get("nodes", {}), (*_PATH, "nodes"))
-    values.keys(own, (*_PATH, "nodes"), tuple(node.name for node in nodes))
-    each = tuple(
-        (name, values.parameters(one, (*_PATH, "nodes", name))) for name, one in own.items()
+    node_tables = values.table(table.get("nodes", {}), (*_PATH, "nodes"))
+    values.keys(node_tables, (*_PATH, "nodes"), tuple(node.name for node in nodes))
+    by_node = tuple(
+        (name, values.parameters(node_table, (*_PATH, "nodes", name)))
+        for name, node_table in node_tables.items()
     )
-    found = Fencing(agent, common, each)
-    if table.get("agent") == NONE and (common or each):
-        values.bad((*_PATH, "agent"), "parameters without a fence agent")
+    fencing = Fencing(agent, common, by_node)
+    if table.get("agent") == NONE and (common or by_node):
+        values.report_value((*_PATH, "agent"), "parameters without a fence agent")
     # Invalid parameters are not missing.
-    for node in nodes if len(values.problems) == before else ():
-        _device(values, found, node.name)
-    return found
+    for node in nodes if len(values.problems) == earlier_problems else ():
+        _device(values, fencing, node.name)
+    return fencing
 
 
 def platform_of(fencing: Fencing) -> str:
-    """The platform whose API the agent calls, or none."""
+    """Returns the platform whose API the fence agent calls, or "none"."""
     return next(
-        (name for name, one in PLATFORMS.items() if fencing.agent in one.fence_agents), NONE
+        (name for name, platform in PLATFORMS.items() if fencing.agent in platform.fence_agents),
+        NONE,
     )
 
 
 def _device(values: Values, fencing: Fencing, name: str) -> None:
-    given = {key for key, _ in fencing.of(name)}
+    keys = {key for key, _ in fencing.parameters_for(name)}
     at = (*_PATH, "nodes", name)
-    if any(key.startswith("pcmk_host") for key in given):
+    if any(key.startswith("pcmk_host") for key in keys):
         values.bad_key(at, "remove pcmk_host_…: generate sets which node a device fences")
-    missing = [need for need in _needed(fencing.agent) if not given.intersection(need)]
+    missing = [aliases for aliases in _needed(fencing.agent) if not keys.intersection(aliases)]
     if missing:
-        names = " and ".join(f"'{need[0]}'" for need in missing)
+        names = " and ".join(f"'{aliases[0]}'" for aliases in missing)
         values.bad_key(at, f"{fencing.agent} needs {names} for '{name}'")
 
 
 def _needed(agent: str) -> Iterator[tuple[str, ...]]:
-    """The required parameters according to the agent's metadata, each with its old name. Many
-    agents do not mark an address as required there, but fail without one."""
-    known = known_agent("stonith", "", agent)
-    for one in known.parameters.values() if known else ():
-        needed = one.required or (one.name == "ip" and one.default is None)
+    """Yields the required parameters according to the agent's metadata, each with its old name. `ip` counts
+    as required: many agents do not mark it so, but fail without it."""
+    metadata = known_agent("stonith", "", agent)
+    for parameter in metadata.parameters.values() if metadata else ():
+        needed = parameter.required or (parameter.name == "ip" and parameter.default is None)
         if (
             needed
-            and not one.deprecated
-            and one.name not in _BY_ITSELF
-            and not _old(agent, one.name)
+            and not parameter.deprecated
+            and parameter.name not in _BY_ITSELF
+            and not _old(agent, parameter.name)
         ):
-            yield (one.name, one.obsoletes) if one.obsoletes else (one.name,)
+            yield (
+                (parameter.name, parameter.obsoletes) if parameter.obsoletes else (parameter.name,)
+            )
 
 
 def _old(agent: str, name: str) -> bool:
-    known = known_agent("stonith", "", agent)
-    return known is not None and any(p.obsoletes == name for p in known.parameters.values())
+    metadata = known_agent("stonith", "", agent)
+    return metadata is not None and any(
+        parameter.obsoletes == name for parameter in metadata.parameters.values()
+    )

@@ -1,4 +1,4 @@
-"""The README: the steps in order, each followed by a check."""
+"""Writes the README of a generated cluster: the setup steps in order, each followed by a check."""
 
 from __future__ import annotations
 
@@ -16,7 +16,8 @@ from hadoctor.generate.read_nodes import platform_of
 
 Lines = Iterator[str]
 EVERYWHERE = Shell.NONE
-"""Pacemaker's own commands, because a host may have either crmsh or pcs, but always these."""
+"""Builds commands with Pacemaker's own tools. Every node has these, but may have only one of crmsh and
+pcs."""
 MAINTENANCE = "maintenance-mode"
 
 
@@ -26,13 +27,14 @@ def readme(
     allowed: Sequence[Reported] = (),
     known: Sequence[str] = (),
 ) -> str:
-    """`allowed`: findings permitted by --allow; `known`: what diagnose will report on the healthy cluster."""
+    """Returns the README. `allowed` has the findings permitted by --allow, and `known` the codes that
+    `diagnose` will report on the healthy cluster."""
     steps: list[Lines] = [_copy(), _key(cluster), _install(cluster), _resources(cluster)]
     lines = [f"# Cluster {cluster.name}: {', '.join(node.name for node in cluster.nodes)}", ""]
     lines += [*_preface(cluster), *_preparations(cluster)]
     for number, step in enumerate([*steps, _prove(cluster, known)], 1):
-        first, *rest = step
-        lines += [f"{number}. {first}", *(f"   {line}".rstrip() for line in rest), ""]
+        first_line, *other_lines = step
+        lines += [f"{number}. {first_line}", *(f"   {line}".rstrip() for line in other_lines), ""]
     lines += [*_choices(chosen, allowed), *_LATER]
     return "\n".join([*lines, ""])
 
@@ -72,23 +74,27 @@ def _preparations(cluster: Description) -> Lines:
         "",
     )
     for item in items:
-        first, *rest = _wrapped(item)
-        yield from (f"* {first}", *(f"  {line}" for line in rest))
+        first_line, *other_lines = _wrapped(item)
+        yield from (f"* {first_line}", *(f"  {line}" for line in other_lines))
     yield from ("", "## Set up the cluster", "")
 
 
 def _wrapped(text: str) -> list[str]:
-    """Commands stay on one line, so that they can be copied."""
+    """Wraps a text, but keeps each command on one line so that it can be copied."""
     joined = re.sub(r"`[^`]*`", lambda command: command[0].replace(" ", "\0"), text)
     lines = textwrap.wrap(joined, 100, break_long_words=False, break_on_hyphens=False)
     return [line.replace("\0", " ") for line in lines]
 
 
 def _agents(cluster: Description) -> list[str]:
-    found = [one.agent for one in primitives(cluster) if not one.agent.startswith("stonith:")]
+    agents = [
+        primitive.agent
+        for primitive in primitives(cluster)
+        if not primitive.agent.startswith("stonith:")
+    ]
     if cluster.fenced:
-        found.append(cluster.fencing.agent)
-    return list(dict.fromkeys(found)) or ["none yet"]
+        agents.append(cluster.fencing.agent)
+    return list(dict.fromkeys(agents)) or ["none yet"]
 
 
 def _copy() -> Lines:
@@ -136,7 +142,7 @@ def _install(cluster: Description) -> Lines:
             ports = dict.fromkeys(f"tcp/{gate.ports('-')}" for gate in replication(cluster))
             yield f"Open between the nodes' addresses in cluster.toml: {', '.join(ports)}."
         if cluster.all_addresses:
-            names = ", ".join(one.name for one in cluster.all_addresses)
+            names = ", ".join(floating.name for floating in cluster.all_addresses)
             yield f"To make the services on {names} reachable, add their ports to host.open."
         if not cluster.pcsd:
             yield "To manage the cluster with pcs, set host.pcsd = true: it needs tcp/2224 between the nodes."
@@ -163,24 +169,27 @@ def _resources(cluster: Description) -> Lines:
     yield from _wrapped(
         f"Check: `crm_mon --one-shot --inactive` shows {healthy}, and no failed actions."
     )
-    for one in cluster.all_addresses:
-        show = sh("ip address show to {}", str(one.address))
-        yield f"`{show}` prints a line on the node that has {one.name}."
+    for floating in cluster.all_addresses:
+        show = sh("ip address show to {}", str(floating.address))
+        yield f"`{show}` prints a line on the node that has {floating.name}."
 
 
-def _prove(cluster: Description, known: Sequence[str]) -> Lines:
-    but = f" but {', '.join(known)}" if known else ""
-    yield f"Test it before you need it. `hadoctor diagnose` on every node finds nothing{but}."
+def _prove(cluster: Description, expected_codes: Sequence[str]) -> Lines:
+    exceptions = f" but {', '.join(expected_codes)}" if expected_codes else ""
+    yield f"Test it before you need it. `hadoctor diagnose` on every node finds nothing{exceptions}."
     if cluster.workload:
         yield from _wrapped(cluster.workload.takeover)
         yield f"`{EVERYWHERE.standby('NODE')}` moves everything off a node,"
         yield f"`{EVERYWHERE.online('NODE')}` brings it back online."
     elif cluster.addresses:
         name = cluster.nodes[0].name
-        ignored = f" --ignore {','.join(known)}" if known else ""
+        ignored = f" --ignore {','.join(expected_codes)}" if expected_codes else ""
         # Several addresses may be on different nodes, so one has to be named.
-        which = f" {name}" if len(cluster.addresses) > 1 else ""
-        yield f"`hadoctor drill{which}{ignored}` puts a node on standby, measures the outage, and brings it"
+        node_argument = f" {name}" if len(cluster.addresses) > 1 else ""
+        yield (
+            f"`hadoctor drill{node_argument}{ignored}` puts a node on standby, measures the outage,"
+            " and brings it"
+        )
         yield "back online."
         yield f"By hand: `{EVERYWHERE.standby(name)}` moves the resources of {name} to another node,"
         yield f"`{EVERYWHERE.online(name)}` brings {name} back online."
@@ -198,9 +207,9 @@ def _choices(chosen: Sequence[Choice], allowed: Sequence[Reported]) -> Lines:
     yield ""
     for choice in chosen:
         yield f"* {choice.words}: {choice.meaning} ({', '.join(sorted(choice.codes))})."
-    for one in allowed:
-        why = f": {one.finding.why}" if one.finding.why else ""
-        yield f"* --allow {one.code}: {one.finding.message}{why}."
+    for reported in allowed:
+        why = f": {reported.finding.why}" if reported.finding.why else ""
+        yield f"* --allow {reported.code}: {reported.finding.message}{why}."
     yield ""
     if any("FEN001" in choice.codes for choice in chosen):
         yield "Without fencing, a lost node may still write. Get a fence device and add it to cluster.toml"

@@ -58,20 +58,25 @@ def _statement(element: Element) -> str:
         case Colocation(name, score, resource, primary, role):
             other = f"{primary}:{role}" if role else primary
             return f"colocation {name} {score.replace(INFINITY, 'inf')}: {resource} {other}"
-        case Order(name, kind, first, then, options):
-            words = [":".join(first), ":".join(then), *assignments(options)]
+        case Order(name, kind, first_action, then_action, options):
+            words = [":".join(first_action), ":".join(then_action), *assignments(options)]
             return f"order {name} {kind}: {' '.join(words)}"
 
 
-def _primitive(one: Primitive) -> str:
-    if not all(map(_is_kept, one.parameters.values())):
-        return primitive_xml(one)
-    parts = [f"primitive {one.id} {one.agent}"]
-    if one.parameters:
-        quoted = (f"{key}={_crm_script_quoted(value)}" for key, value in one.parameters.items())
+def _primitive(primitive: Primitive) -> str:
+    if not all(map(_is_kept, primitive.parameters.values())):
+        return primitive_xml(primitive)
+    parts = [f"primitive {primitive.id} {primitive.agent}"]
+    if primitive.parameters:
+        quoted = (
+            f"{key}={_crm_script_quoted(value)}" for key, value in primitive.parameters.items()
+        )
         parts.append(f"params {' '.join(quoted)}")
-    parts += _meta(one.meta)
-    parts += [f"op {name} {' '.join(assignments(given))}" for name, given in one.operations]
+    parts += _meta(primitive.meta)
+    parts += [
+        f"op {name} {' '.join(assignments(attributes))}"
+        for name, attributes in primitive.operations
+    ]
     return _CONTINUED.join(parts)
 
 
@@ -96,21 +101,22 @@ _PLAIN = frozenset(string.ascii_letters + string.digits + "_-.:/@=+,")
 
 
 def primitive_xml(primitive: Primitive) -> str:
-    """The `xml` statement, with the ids that the shell itself would generate."""
+    """Returns the `xml` statement for a primitive, with the ids that the crm shell itself would
+    generate."""
     name, agent, parameters, actions, meta = primitive
     kind, _, type_ = agent.partition(":")
     provider, _, type_ = type_.rpartition(":")
     classes = [("class", kind), ("provider", provider), ("type", type_)]
     lines = [
-        f"xml <primitive {_attributes([('id', name), *(one for one in classes if one[1])])}>",
+        f"xml <primitive {_attributes([('id', name), *(pair for pair in classes if pair[1])])}>",
         *_set(name, "instance_attributes", parameters),
         *(_set(name, "meta_attributes", meta) if meta else ()),
         "  <operations>",
     ]
     for action, attributes in actions:
-        given = [("name", action), *attributes.items()]
-        given.append(("id", f"{name}-{action}-{attributes['interval']}"))
-        lines.append(f"    <op {_attributes(given)}/>")
+        pairs = [("name", action), *attributes.items()]
+        pairs.append(("id", f"{name}-{action}-{attributes['interval']}"))
+        lines.append(f"    <op {_attributes(pairs)}/>")
     return " \\\n".join([*lines, "  </operations>", "</primitive>"])
 
 
@@ -118,8 +124,8 @@ def _set(resource: str, tag: str, settings: Settings) -> list[str]:
     name = f"{resource}-{tag}"
     lines = [f"  <{tag} {_attributes([('id', name)])}>"]
     for key, value in settings.items():
-        given = [("id", f"{name}-{key}"), ("name", key), ("value", value)]
-        lines.append(f"    <nvpair {_attributes(given)}/>")
+        pairs = [("id", f"{name}-{key}"), ("name", key), ("value", value)]
+        lines.append(f"    <nvpair {_attributes(pairs)}/>")
     return [*lines, f"  </{tag}>"]
 
 
@@ -128,10 +134,10 @@ def _attributes(pairs: Pairs) -> str:
 
 
 def _crm_xml_quoted(value: str) -> str:
-    """Character references for everything except plain characters, because the shell merges several
-    blanks into one."""
-    plain = (c if c in _PLAIN else f"&#{ord(c)};" for c in value)
-    return f'"{"".join(plain)}"'
+    """Quotes an XML attribute value. Everything except plain characters becomes a character reference,
+    because the crm shell merges consecutive spaces."""
+    escaped = (char if char in _PLAIN else f"&#{ord(char)};" for char in value)
+    return f'"{"".join(escaped)}"'
 
 
 # The same configuration as the crm script, as pcs commands.
@@ -166,7 +172,7 @@ def commands(cluster: Description) -> list[Step]:
         Source("cluster.crm", crm_script(cluster).encode()), cluster.targets
     ).configuration
     for section in loaded.all("constraints"):
-        # Only without an id is the command for a ban the same in all releases of pcs.
+        # The pcs command for a ban is the same in all releases of pcs only if the ban has no id.
         section.children = [
             copy(child, id=None) if child.get("node") else child for child in section.children
         ]

@@ -27,19 +27,21 @@ _KEPT = frozenset(
     " quorum.provider quorum.two_node quorum.wait_for_all quorum.expected_votes"
     " quorum.auto_tie_breaker quorum.auto_tie_breaker_node".split()
 )
-"""What is generated anew from the description."""
+"""The corosync settings that are generated again from the description, and so are not lost."""
 _SECTIONS = ("totem.", "quorum.")
 
 
 class Start(NamedTuple):
+    """A description derived from an existing cluster."""
+
     data: dict[str, Any]
-    """As TOML data."""
+    """The description, as TOML data."""
     lost: tuple[str, ...]
-    """What the existing cluster has, but the description cannot keep."""
+    """The parts of the existing cluster that the description cannot keep."""
 
 
 def start_from(subjects: Iterable[Subject | Input], target: Target = DEFAULT) -> Start | str:
-    """The description for a release of corosync, or why there is none."""
+    """Returns the description of an existing cluster for a release of corosync, or an error message."""
     corosync: Corosync | None = None
     pacemaker: Pacemaker | None = None
     facts = Facts({})
@@ -49,12 +51,12 @@ def start_from(subjects: Iterable[Subject | Input], target: Target = DEFAULT) ->
         if isinstance(subject, Input):
             unused.append(f"{subject.path}: {subject.error}")
             continue
-        found = subject.facts.get(Corosync)
-        if isinstance(found, Corosync) and found.nodes and subject.language != "node":
+        candidate = subject.facts.get(Corosync)
+        if isinstance(candidate, Corosync) and candidate.nodes and subject.language != "node":
             if corosync is None:
-                corosync, facts = found, subject.facts
-            elif found.source.name != corosync.source.name:
-                unused.append(f"{found.source.name}: another cluster")
+                corosync, facts = candidate, subject.facts
+            elif candidate.source.name != corosync.source.name:
+                unused.append(f"{candidate.source.name}: another cluster")
         cib = subject.facts.get(Pacemaker)
         if pacemaker is None and isinstance(cib, Pacemaker):
             pacemaker = cib
@@ -65,9 +67,9 @@ def start_from(subjects: Iterable[Subject | Input], target: Target = DEFAULT) ->
         return "; ".join(("no corosync.conf with a nodelist found", *dict.fromkeys(templates)))
     lost: list[str] = []
     data: dict[str, Any] = {"cluster": {"name": _name(corosync, lost)}}
-    before = corosync.number("totem.config_version") or 0
-    if 0 < before < MOST_VERSION:
-        data["cluster"]["config_version"] = before + 1
+    old_version = corosync.number("totem.config_version") or 0
+    if 0 < old_version < MOST_VERSION:
+        data["cluster"]["config_version"] = old_version + 1
     data["nodes"] = [_node(number, node, facts, lost) for number, node in enumerate(corosync.nodes)]
     if corosync.text("quorum.device.model") == "net":
         data["quorum"] = {"device": corosync.text("quorum.device.net.host") or ""}
@@ -80,11 +82,11 @@ def start_from(subjects: Iterable[Subject | Input], target: Target = DEFAULT) ->
 
 
 def _decoded(value: Any) -> Any:
-    """The model of a corosync.conf has a character for each byte."""
+    """Decodes all strings in a value as UTF-8. The model of a corosync.conf has one character per byte."""
     if isinstance(value, dict):
-        return {key: _decoded(one) for key, one in value.items()}
+        return {key: _decoded(item) for key, item in value.items()}
     if isinstance(value, list):
-        return [_decoded(one) for one in value]
+        return [_decoded(item) for item in value]
     return shown(value.encode("latin-1", "replace")) if isinstance(value, str) else value
 
 
@@ -98,8 +100,8 @@ def _name(corosync: Corosync, lost: list[str]) -> str:
 
 
 def _transport(corosync: Corosync, target: Target, lost: list[str]) -> dict[str, str]:
-    """The setting for [cluster], if it needs one."""
-    usable = [one.name for one in transports(target).values() if one.encrypts]
+    """Returns the transport setting for [cluster]; empty if the default applies."""
+    usable = [transport.name for transport in transports(target).values() if transport.encrypts]
     name = corosync.transport or usable[0]
     if name not in usable:
         lost.append(
@@ -126,8 +128,12 @@ def _node(number: int, node: Node, facts: Facts, lost: list[str]) -> dict[str, A
     for entry in node.addresses.values():
         literal = parse(entry.text)
         if not isinstance(literal, Literal) and not isinstance(hosts, Unknown):
-            lines = [m.literal for m in hosts.mappings(entry.text) if not m.literal.loopback]
-            literal = lines[0] if lines else None
+            literals = [
+                mapping.literal
+                for mapping in hosts.mappings(entry.text)
+                if not mapping.literal.loopback
+            ]
+            literal = literals[0] if literals else None
         if isinstance(literal, Literal):
             addresses.append(str(literal))
         else:
@@ -152,16 +158,16 @@ _ADDRESS = frozenset(("ip", "cidr_netmask", "nic"))
 
 
 def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
-    """Floating IPs with the resources in their groups, and the fence devices. Disabled fencing is
-    not taken over: that has to be chosen again."""
+    """Returns the floating IPs with the resources in their groups, and the fence devices. Disabled fencing
+    is not carried over: the user has to choose it again."""
     addresses: list[Data] = []
     fencing: Data = {}
-    own = {fence_device.id for fence_device in pacemaker.fence_devices}
+    fence_ids = {fence_device.id for fence_device in pacemaker.fence_devices}
     for top in pacemaker.top:
         if top.kind == "primitive" and top.is_fencing:
             _fence(top, fencing, lost)
-        elif found := _floating(top, lost):
-            addresses += found
+        elif floating_ips := _floating(top, lost):
+            addresses += floating_ips
         else:
             lost.append(
                 f"resource '{top.id}': only floating IPs and resources in their groups are supported"
@@ -169,30 +175,35 @@ def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
     lost += [
         f"constraint '{constraint.id}'"
         for constraint in pacemaker.constraints
-        if constraint.element.get("rsc") not in own
+        if constraint.element.get("rsc") not in fence_ids
     ]
-    anew = {name for own_property in _OWN_PROPERTIES for name in pacemaker.spellings(own_property)}
+    generated = {
+        name for property_name in _OWN_PROPERTIES for name in pacemaker.spellings(property_name)
+    }
     lost += [
-        f"property {one.name} {one.value}" for one in pacemaker.properties if one.name not in anew
+        f"property {setting.name} {setting.value}"
+        for setting in pacemaker.properties
+        if setting.name not in generated
     ]
     data: Data = {"addresses": addresses} if addresses else {}
     return {**data, "fencing": fencing} if fencing else data
 
 
 def _floating(top: Resource, lost: list[str]) -> list[Data]:
-    """Empty for any other resource."""
-    members = [one for one in top.walk() if one.kind == "primitive"]
-    given = [member for member in members if _is_address(member)]
+    """Returns the floating IPs in a top-level resource; empty if it has none or is neither a primitive nor
+    a group."""
+    members = [resource for resource in top.walk() if resource.kind == "primitive"]
+    ip_resources = [member for member in members if _is_address(member)]
     if top.kind not in ("primitive", "group") or any(member.agent is None for member in members):
         return []
-    addresses = [_address(one, lost) for one in given]
+    addresses = [_address(resource, lost) for resource in ip_resources]
     if top.kind == "primitive" or not addresses:
-        # Which resources belong to it is unknown, so the user is asked.
+        # The services of a lone address are unknown, so the user is asked.
         return addresses
-    if members[: len(given)] != given:
+    if members[: len(ip_resources)] != ip_resources:
         lost.append(f"the order in group '{top.id}': addresses now come first")
     first, *others = ({**address, "group": top.id} for address in addresses)
-    services = [_service(member, lost) for member in members if member not in given]
+    services = [_service(member, lost) for member in members if member not in ip_resources]
     return [{**first, "services": services}, *others]
 
 
@@ -202,52 +213,57 @@ def _is_address(resource: Resource) -> bool:
 
 def _parameters(resource: Resource) -> dict[str, str]:
     return {
-        own_param.name: own_param.value
-        for own_param in resource.own_params
-        if own_param.value is not None
+        parameter.name: parameter.value
+        for parameter in resource.own_params
+        if parameter.value is not None
     }
 
 
 def _meta(resource: Resource, lost: list[str]) -> None:
-    lost += [f"{one.name} {one.value} of '{resource.id}'" for one in resource.own_meta]
+    lost += [
+        f"{attribute.name} {attribute.value} of '{resource.id}'" for attribute in resource.own_meta
+    ]
 
 
 def _address(resource: Resource, lost: list[str]) -> Data:
-    given = _parameters(resource)
-    found: Data = {"name": resource.id, "ip": given.get("ip", "")}
-    prefix = given.get("cidr_netmask", "")
+    parameters = _parameters(resource)
+    address: Data = {"name": resource.id, "ip": parameters.get("ip", "")}
+    prefix = parameters.get("cidr_netmask", "")
     if prefix.isascii() and prefix.isdecimal():
-        whole = int(prefix[:4]) == BITS[6 if ":" in found["ip"] else 4]
-        if whole and not given.get("nic"):
+        is_host_prefix = int(prefix[:4]) == BITS[6 if ":" in address["ip"] else 4]
+        if is_host_prefix and not parameters.get("nic"):
             lost.append(f"prefix {prefix} of '{resource.id}': replaced by that of its network")
         else:
-            found["prefix"] = int(prefix[:4])
-    if given.get("nic"):
-        found["nic"] = given["nic"]
-    lost += [f"{key} {given[key]} of '{resource.id}'" for key in given if key not in _ADDRESS]
+            address["prefix"] = int(prefix[:4])
+    if parameters.get("nic"):
+        address["nic"] = parameters["nic"]
+    lost += [
+        f"{key} {parameters[key]} of '{resource.id}'" for key in parameters if key not in _ADDRESS
+    ]
     _meta(resource, lost)
-    return found
+    return address
 
 
 def _service(resource: Resource, lost: list[str]) -> Data:
     _meta(resource, lost)
     agent = resource.agent.name if resource.agent else ""
-    found: Data = {"name": resource.id, "agent": agent}
+    service: Data = {"name": resource.id, "agent": agent}
     parameters = _parameters(resource)
-    return {**found, "parameters": parameters} if parameters else found
+    return {**service, "parameters": parameters} if parameters else service
 
 
 def _fence(resource: Resource, fencing: Data, lost: list[str]) -> None:
+    """Adds a fence device to `fencing`, or to `lost` if the description cannot express it."""
     agent = (resource.agent.name if resource.agent else "").partition(":")[2]
-    given = _parameters(resource)
-    name = given.pop("pcmk_host_list", "")
+    parameters = _parameters(resource)
+    name = parameters.pop("pcmk_host_list", "")
     if not name or " " in name or "," in name or fencing.get("agent", agent) != agent:
         lost.append(f"fence device '{resource.id}': each node needs one of its own")
         return
     if resource.id != f"fence-{name}":
         lost.append(f"name of fence device '{resource.id}': replaced by fence-{name}")
-    for key in [key for key in given if key.startswith("pcmk_host")]:
+    for key in [key for key in parameters if key.startswith("pcmk_host")]:
         lost.append(f"{key} of '{resource.id}'")
-        del given[key]
+        del parameters[key]
     fencing["agent"] = agent
-    fencing.setdefault("nodes", {})[name] = given
+    fencing.setdefault("nodes", {})[name] = parameters

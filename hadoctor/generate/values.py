@@ -1,4 +1,4 @@
-"""Reads single values of a description, and records every error with its place."""
+"""Reads single values of a description, and records every error with its position in the TOML file."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _MEANT = {
     "params": "parameters",
     "options": "parameters",
 }
-"""Names that people use for a key."""
+"""The correct key for each wrong name that people commonly use."""
 _PARAMETER = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,63}")
 # Characters that the crm shell and sh leave alone, and that XML allows.
 _VALUE = re.compile(r"[^\x00-\x1f\x7f\"'\\`$\ud800-\udfff\ufffe\uffff]{1,255}")
@@ -39,10 +39,12 @@ class Form(NamedTuple):
 
     fits: Callable[[str], object]
     words: str
-    """The same in words."""
+    """The valid form in words, for error messages."""
 
 
 class Problem(NamedTuple):
+    """An error in a description, with its position."""
+
     line: int
     column: int
     message: str
@@ -57,11 +59,16 @@ class DescriptionError(ValueError):
 
 
 class Values:
+    """Validates the values of a description and collects the errors in `problems`.
+
+    The reading methods return a default for an invalid value, so that reading can continue. `path` is the
+    TOML path of the value; where a method takes a table, the last part of `path` is the key."""
+
     def __init__(self, places: Places) -> None:
         self._places = places
         self.problems: list[Problem] = []
 
-    def bad(self, path: Path, message: str) -> None:
+    def report_value(self, path: Path, message: str) -> None:
         """Reports an invalid value."""
         if not self.full:
             self._note(Problem(*self._places.value(path), message))
@@ -72,7 +79,7 @@ class Values:
 
     @property
     def full(self) -> bool:
-        """There are more errors than anybody reads."""
+        """Returns whether the maximum number of errors has been reached."""
         return len(self.problems) >= MOST_PROBLEMS
 
     def _note(self, problem: Problem) -> None:
@@ -80,51 +87,54 @@ class Values:
             self.problems.append(problem)
 
     def keys(self, table: dict[str, Any], path: Path, known: tuple[str, ...]) -> None:
+        """Reports each key of a table that is not in `known`."""
         for key in table:
             if self.full:
                 return
             if key not in known:
-                other = _MEANT.get(key)
-                near = other if other in known else suggest(key, known)
-                hint = did_you_mean(near) or f"; known keys: {', '.join(known)}"
+                correct_key = _MEANT.get(key)
+                suggestion = correct_key if correct_key in known else suggest(key, known)
+                hint = did_you_mean(suggestion) or f"; known keys: {', '.join(known)}"
                 self.bad_key((*path, key), f"unknown key '{_short(key)}'{hint}")
 
     def table(self, value: object, path: Path) -> dict[str, Any]:
         if isinstance(value, dict):
             return value
-        self.bad(path, f"{named(path)} must be a table")
+        self.report_value(path, f"{named(path)} must be a table")
         return {}
 
     def tables(self, value: object, path: Path) -> list[dict[str, Any]]:
-        if isinstance(value, list) and all(isinstance(one, dict) for one in value):
+        if isinstance(value, list) and all(isinstance(item, dict) for item in value):
             return value
         form = f"[[{named(path)}]]" if len(path) == 1 else "[{ key = value }]"
-        self.bad(path, f"{named(path)} must be a list of tables: {form}")
+        self.report_value(path, f"{named(path)} must be a list of tables: {form}")
         return []
 
     def text(self, table: dict[str, Any], path: Path, form: Form, default: str) -> str:
         value = table.get(str(path[-1]), default)
         if isinstance(value, str) and (form.fits(value) or value == default):
             return value
-        self.bad(path, f"{named(path)} cannot be {shown(value)}; expected {form.words}")
+        self.report_value(path, f"{named(path)} cannot be {shown(value)}; expected {form.words}")
         return default
 
     def word(self, table: dict[str, Any], path: Path, words: tuple[str, ...], default: str) -> str:
+        """Returns a value that must be one of `words`."""
         value = table.get(str(path[-1]), default)
         if isinstance(value, str) and value in words:
             return value
         hint = did_you_mean(suggest(value, words)) if isinstance(value, str) else ""
-        self.bad(
+        self.report_value(
             path,
             f"{named(path)} must be {' or '.join(map(shown, words))}, not {shown(value)}{hint}",
         )
         return default
 
     def switch(self, table: dict[str, Any], path: Path, *, default: bool) -> bool:
+        """Returns a value that must be a boolean."""
         value = table.get(str(path[-1]), default)
         if isinstance(value, bool):
             return value
-        self.bad(path, f"{named(path)} must be true or false, not {shown(value)}")
+        self.report_value(path, f"{named(path)} must be true or false, not {shown(value)}")
         return default
 
     def texts(
@@ -132,65 +142,72 @@ class Values:
     ) -> tuple[str, ...]:
         value = table.get(str(path[-1]), list(default))
         if not isinstance(value, list):
-            self.bad(path, f"{named(path)} must be a list: [{shown(value)}]")
+            self.report_value(path, f"{named(path)} must be a list: [{shown(value)}]")
             return default
-        for number, one in enumerate(value):
-            if not isinstance(one, str) or not form.fits(one):
-                self.bad(
+        for number, item in enumerate(value):
+            if not isinstance(item, str) or not form.fits(item):
+                self.report_value(
                     (*path, number),
-                    f"{named(path)} cannot contain {shown(one)}; expected {form.words}",
+                    f"{named(path)} cannot contain {shown(item)}; expected {form.words}",
                 )
-        return tuple(str(one) for one in value)
+        return tuple(str(item) for item in value)
 
     def number(
         self, table: dict[str, Any], path: Path, low: int, high: int, default: int | None
     ) -> int | None:
         value = table.get(str(path[-1]), default)
-        whole = isinstance(value, int) and not isinstance(value, bool)
-        if value is None or (whole and low <= value <= high):
+        is_integer = isinstance(value, int) and not isinstance(value, bool)
+        if value is None or (is_integer and low <= value <= high):
             return value
-        self.bad(path, f"{named(path)} must be a number from {low} to {high}, not {shown(value)}")
+        self.report_value(
+            path, f"{named(path)} must be a number from {low} to {high}, not {shown(value)}"
+        )
         return default
 
     def address(self, value: object, path: Path) -> Literal | None:
-        found = literal(value) if isinstance(value, str) else None
-        if found is None:
-            length = isinstance(value, str) and is_address(value.partition("/")[0])
+        address = literal(value) if isinstance(value, str) else None
+        if address is None:
+            has_prefix = isinstance(value, str) and is_address(value.partition("/")[0])
             hint = (
                 "write it without the prefix"
-                if length
+                if has_prefix
                 else "write an IP address such as 10.0.0.1 or fd00::1"
             )
-            self.bad(path, f"{shown(value)} is not an address: {hint}")
-        elif found.loopback or found.unspecified or found.multicast or found.value == 2**32 - 1:
-            self.bad(path, f"{found} is not an address that other hosts can reach")
-        elif found.family == 6 and found.value >> 118 == 0xFE80 >> 6:
-            self.bad(path, f"{found} is link-local: it needs an interface")
+            self.report_value(path, f"{shown(value)} is not an address: {hint}")
+        elif (
+            address.loopback
+            or address.unspecified
+            or address.multicast
+            or address.value == 2**32 - 1
+        ):
+            self.report_value(path, f"{address} is not an address that other hosts can reach")
+        elif address.family == 6 and address.value >> 118 == 0xFE80 >> 6:
+            self.report_value(path, f"{address} is link-local: it needs an interface")
         else:
-            return found
+            return address
         return None
 
     def parameters(self, value: object, path: Path) -> Parameters:
-        found = []
-        for key, one in self.table(value, path).items():
-            text = one if isinstance(one, str) else shown(one).lower()
+        parameters = []
+        for key, raw_value in self.table(value, path).items():
+            text = raw_value if isinstance(raw_value, str) else shown(raw_value).lower()
             if not _PARAMETER.fullmatch(key):
                 self.bad_key((*path, key), f"'{_short(key)}' is not a parameter name")
-            elif not isinstance(one, (str, int)) or not _VALUE.fullmatch(text):
-                what = "this value" if is_secret(key) else shown(one)
-                self.bad(
+            elif not isinstance(raw_value, (str, int)) or not _VALUE.fullmatch(text):
+                display = "this value" if is_secret(key) else shown(raw_value)
+                self.report_value(
                     (*path, key),
-                    f"{key}: {what} cannot be used: quotes, backslashes, $ and control characters are"
+                    f"{key}: {display} cannot be used: quotes, backslashes, $ and control characters are"
                     " not allowed",
                 )
             elif _UNREADABLE.search(text):
-                self.bad(
+                self.report_value(
                     (*path, key),
                     f"{key}: Pacemaker cannot store '<' or '&' after a letter that is not ASCII",
                 )
             else:
-                found.append((key, text))
-        return tuple(found)
+                parameters.append((key, text))
+        return tuple(parameters)
 
 
 def is_secret(name: str) -> bool:
@@ -199,11 +216,11 @@ def is_secret(name: str) -> bool:
 
 
 def literal(text: str) -> Literal | None:
-    """An address in its usual notation: programs read 10.0.1 as 10.0.0.1, which is not what people
-    mean."""
-    found = parse(text)
-    usual = isinstance(found, Literal) and (found.family == 6 or str(found) == text)
-    return found if isinstance(found, Literal) and usual else None
+    """Returns the address in a text, but only in its usual notation: programs read 10.0.1 as 10.0.0.1,
+    which is not what people mean."""
+    address = parse(text)
+    usual = isinstance(address, Literal) and (address.family == 6 or str(address) == text)
+    return address if isinstance(address, Literal) and usual else None
 
 
 def is_address(text: str) -> bool:
@@ -245,12 +262,16 @@ _BARE_VALUE = re.compile(r"[^,\]}#\n]+")
 
 
 class At(NamedTuple):
+    """A position in the TOML text."""
+
     line: int
     column: int
-    """Both start at 1."""
+    """The column; like the line, it starts at 1."""
 
 
 class Places:
+    """The positions of all keys and values in a TOML text, by path."""
+
     def __init__(self, text: str) -> None:
         self._text = text
         self._at = 0
@@ -260,15 +281,16 @@ class Places:
         self._document()
 
     def key(self, path: Path) -> At:
-        """The position of a key or a table's head, otherwise of the enclosing table; the beginning
-        of the file if nothing is known."""
+        """Returns the position of a key or table header. Falls back to the enclosing table, then to the
+        beginning of the file."""
         return self._first((self._keys, self._values), path)
 
     def value(self, path: Path) -> At:
-        """The position of a key's value."""
+        """Returns the position of a key's value."""
         return self._first((self._values, self._keys), path)
 
     def _first(self, maps: tuple[dict[Path, int], ...], path: Path) -> At:
+        """Returns the position of the path, or of its nearest parent, in the first map that has it."""
         while path:
             for places in maps:
                 if path in places:
@@ -280,7 +302,7 @@ class Places:
         line = self._text.count("\n", 0, offset) + 1
         return At(line, offset - self._text.rfind("\n", 0, offset))
 
-    # --- the scanner: each step advances or ends the document
+    # The scanner. Each step either advances or ends the document.
 
     def _document(self) -> None:
         table: Path = ()
@@ -288,16 +310,16 @@ class Places:
         while self._at < len(self._text):
             start = self._at
             if self._text[start] == "[":
-                several = self._text.startswith("[[", start)
-                self._at += 2 if several else 1
+                is_array = self._text.startswith("[[", start)
+                self._at += 2 if is_array else 1
                 table = self._under(self._dotted())
-                if several:
+                if is_array:
                     self._keys.setdefault(table, start)
                     count = self._counts.get(table, 0)
                     self._counts[table] = count + 1
                     table = (*table, count)
                 self._keys.setdefault(table, start)
-                self._take("]]" if several else "]")
+                self._take("]]" if is_array else "]")
             else:
                 self._pair(table)
             self._skip(_SPACE)
@@ -305,13 +327,14 @@ class Places:
                 return
 
     def _under(self, path: Path) -> Path:
-        """A table below a list of tables belongs to the last table in that list."""
-        found: Path = ()
+        """Inserts array indexes into a table's path: a table below an array of tables belongs to the last
+        table in that array."""
+        resolved: Path = ()
         for part in path:
-            if found in self._counts:
-                found = (*found, self._counts[found] - 1)
-            found = (*found, part)
-        return found
+            if resolved in self._counts:
+                resolved = (*resolved, self._counts[resolved] - 1)
+            resolved = (*resolved, part)
+        return resolved
 
     def _pair(self, table: Path, depth: int = 0) -> None:
         start = self._at
@@ -326,11 +349,11 @@ class Places:
         parts: list[str] = []
         while True:
             self._skip(_BLANK)
-            found = _BARE_KEY.match(self._text, self._at) or _STRING.match(self._text, self._at)
-            if not found:
+            match = _BARE_KEY.match(self._text, self._at) or _STRING.match(self._text, self._at)
+            if not match:
                 return tuple(parts)
-            parts.append(_unquoted(found[0]) if found[0][0] in "\"'" else found[0])
-            self._at = found.end()
+            parts.append(_unquoted(match[0]) if match[0][0] in "\"'" else match[0])
+            self._at = match.end()
             self._skip(_BLANK)
             if not self._take("."):
                 return tuple(parts)
@@ -344,8 +367,8 @@ class Places:
         elif self._take("{"):
             self._inline(path, depth)
         else:
-            found = _STRING.match(self._text, self._at) or _BARE_VALUE.match(self._text, self._at)
-            self._at = found.end() if found else self._at
+            match = _STRING.match(self._text, self._at) or _BARE_VALUE.match(self._text, self._at)
+            self._at = match.end() if match else self._at
 
     def _array(self, path: Path, depth: int) -> None:
         number = 0
@@ -373,11 +396,12 @@ class Places:
             if self._at == start:
                 return
 
-    def _skip(self, form: re.Pattern[str]) -> None:
-        found = form.match(self._text, self._at)
-        self._at = found.end() if found else self._at
+    def _skip(self, pattern: re.Pattern[str]) -> None:
+        match = pattern.match(self._text, self._at)
+        self._at = match.end() if match else self._at
 
     def _take(self, word: str) -> bool:
+        """Skips `word` if it comes next, and returns whether it did."""
         if self._text.startswith(word, self._at):
             self._at += len(word)
             return True
@@ -385,7 +409,7 @@ class Places:
 
 
 def _unquoted(text: str) -> str:
-    """A quoted key; the library decodes the escapes."""
+    """Returns a quoted key without its quotes; the TOML library decodes the escapes."""
     from hadoctor.util.compat import tomllib
 
     try:

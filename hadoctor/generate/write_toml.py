@@ -15,12 +15,13 @@ Lines = Iterator[str]
 
 
 def toml(data: Mapping[str, Any], kind: Format = DESCRIPTION) -> str:
-    """Plain values first, then nested tables and lists of tables below their heads."""
+    """Returns the data as TOML: plain values first, then nested tables and arrays of tables."""
     return kind.comment + "\n".join(_table(data, ())).strip("\n") + "\n"
 
 
 def without_secrets(text: str) -> str:
-    """The description with its secrets empty. It is rejected until they are filled in."""
+    """Returns the description with its secrets emptied. Such a description is rejected until they are
+    filled in."""
     from hadoctor.util.compat import tomllib
 
     return toml(_emptied(tomllib.loads(text)))
@@ -28,9 +29,9 @@ def without_secrets(text: str) -> str:
 
 def _emptied(value: Any, key: str = "") -> Any:
     if isinstance(value, Mapping):
-        return {name: _emptied(one, name) for name, one in value.items()}
+        return {name: _emptied(item, name) for name, item in value.items()}
     if isinstance(value, list):
-        return [_emptied(one) for one in value]
+        return [_emptied(item) for item in value]
     return "" if is_secret(key) else value
 
 
@@ -39,23 +40,24 @@ def _table(data: Mapping[str, Any], path: tuple[str, ...]) -> Lines:
         if not _deep(value):
             yield f"{_key(key)} = {_value(value)}"
     for key, value in data.items():
-        here = (*path, key)
-        name = ".".join(map(_key, here))
+        child_path = (*path, key)
+        name = ".".join(map(_key, child_path))
         if isinstance(value, Mapping):
             if not value or not all(map(_deep, value.values())):
                 yield from ("", f"[{name}]")
-            yield from _table(value, here)
+            yield from _table(value, child_path)
         elif _deep(value):
-            for one in value:
+            for item in value:
                 yield from ("", f"[[{name}]]")
-                yield from _table(one, here)
+                yield from _table(item, child_path)
 
 
 def _deep(value: Any) -> bool:
+    """Returns whether a value is a table or an array of tables."""
     if isinstance(value, Mapping):
         return True
-    several = isinstance(value, (list, tuple)) and bool(value)
-    return several and all(isinstance(one, Mapping) for one in value)
+    is_filled_list = isinstance(value, (list, tuple)) and bool(value)
+    return is_filled_list and all(isinstance(item, Mapping) for item in value)
 
 
 def _key(key: str) -> str:
@@ -65,15 +67,16 @@ def _key(key: str) -> str:
 
 def _value(value: Any) -> str:
     if isinstance(value, Mapping):
-        pairs = (f"{_key(key)} = {_value(one)}" for key, one in value.items())
+        pairs = (f"{_key(key)} = {_value(item)}" for key, item in value.items())
         return "{" + ", ".join(pairs) + "}"
     if isinstance(value, (list, tuple)):
-        return "[" + ", ".join(_value(one) for one in value) + "]"
+        return "[" + ", ".join(_value(item) for item in value) + "]"
     return _string(value) if isinstance(value, str) else json.dumps(value)
 
 
 def _string(text: str) -> str:
-    """JSON writes characters beyond 16 bits as surrogate pairs, which TOML rejects."""
+    """Returns a TOML string. Non-ASCII characters are not escaped, because JSON would write those beyond 16
+    bits as surrogate pairs, which TOML rejects."""
     return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
@@ -83,7 +86,7 @@ Data = dict[str, Any]
 
 
 class Said(NamedTuple):
-    """The options as given."""
+    """The command line options of `generate` that describe the cluster."""
 
     name: str | None = None
     nodes: Sequence[str] = ()
@@ -97,37 +100,37 @@ class Said(NamedTuple):
     distribution: str | None = None
 
 
-def with_options(data: Data, said: Said) -> Data | str:
+def with_options(data: Data, options: Said) -> Data | str:
     """Adds the options to the description; they replace nodes and addresses with the same name.
     Returns an error text for an invalid option."""
-    found = {**data}
-    cluster = {"name": said.name, "transport": said.transport}
-    _into(found, "cluster", {key: value for key, value in cluster.items() if value})
-    for text in said.nodes:
-        name, equal, addresses = text.partition("=")
-        if not equal:
+    merged = {**data}
+    cluster = {"name": options.name, "transport": options.transport}
+    _into(merged, "cluster", {key: value for key, value in cluster.items() if value})
+    for text in options.nodes:
+        name, equals, addresses = text.partition("=")
+        if not equals:
             return f"--node '{text}' is not NAME=ADDRESS"
-        _by_name(found, "nodes", {"name": name, "addresses": addresses.split(",")})
-    for text in said.addresses:
-        name, equal, ip = text.partition("=")
+        _by_name(merged, "nodes", {"name": name, "addresses": addresses.split(",")})
+    for text in options.addresses:
+        name, equals, ip = text.partition("=")
         ip, slash, prefix = ip.partition("/")
-        if not equal or (slash and not (prefix.isascii() and prefix.isdecimal())):
+        if not equals or (slash and not (prefix.isascii() and prefix.isdecimal())):
             return f"--address '{text}' is not NAME=IP or NAME=IP/PREFIX"
         length = {"prefix": int(prefix[:9])} if slash else {}
-        _by_name(found, "addresses", {"name": name, "ip": ip, **length})
-    for text in said.services:
-        wrong = _service(found, text)
-        if wrong:
-            return wrong
-    _into(found, "quorum", {"device": said.device} if said.device else {})
-    _into(found, "fencing", {"agent": said.fencing} if said.fencing else {})
-    for text in said.fence_options:
-        wrong = _fence_option(found, text)
-        if wrong:
-            return wrong
-    host = {"firewall": said.firewall, "distribution": said.distribution}
-    _into(found, "host", {key: value for key, value in host.items() if value})
-    return found
+        _by_name(merged, "addresses", {"name": name, "ip": ip, **length})
+    for text in options.services:
+        error = _service(merged, text)
+        if error:
+            return error
+    _into(merged, "quorum", {"device": options.device} if options.device else {})
+    _into(merged, "fencing", {"agent": options.fencing} if options.fencing else {})
+    for text in options.fence_options:
+        error = _fence_option(merged, text)
+        if error:
+            return error
+    host = {"firewall": options.firewall, "distribution": options.distribution}
+    _into(merged, "host", {key: value for key, value in host.items() if value})
+    return merged
 
 
 def _into(data: Data, key: str, values: Data) -> None:
@@ -135,32 +138,37 @@ def _into(data: Data, key: str, values: Data) -> None:
         data[key] = {**data.get(key, {}), **values}
 
 
-def _by_name(data: Data, key: str, one: Data) -> None:
-    before = data.get(key, [])
-    known = [old["name"] for old in before]
-    if one["name"] in known:
-        data[key] = [{**old, **one} if old["name"] == one["name"] else old for old in before]
+def _by_name(data: Data, key: str, entry: Data) -> None:
+    """Adds an entry to the list `data[key]`, or merges it into the entry with the same name."""
+    entries = data.get(key, [])
+    known = [old["name"] for old in entries]
+    if entry["name"] in known:
+        data[key] = [{**old, **entry} if old["name"] == entry["name"] else old for old in entries]
     else:
-        data[key] = [*before, one]
+        data[key] = [*entries, entry]
 
 
 def _service(data: Data, text: str) -> str | None:
-    """ADDRESS=AGENT, or ADDRESS=none if there is no service."""
+    """Applies a --service option, which is ADDRESS=AGENT or ADDRESS=none. Returns an error message if it is
+    invalid."""
     name, equal, agent = text.partition("=")
     if not equal or not agent:
         return f"--service '{text}' is not ADDRESS=AGENT or ADDRESS=none"
-    for one in data.get("addresses", []):
-        if one["name"] == name:
-            more = [] if agent == "none" else [{"agent": agent}]
-            _by_name(data, "addresses", {**one, "services": [*one.get("services", []), *more]})
+    for address in data.get("addresses", []):
+        if address["name"] == name:
+            added = [] if agent == "none" else [{"agent": agent}]
+            _by_name(
+                data, "addresses", {**address, "services": [*address.get("services", []), *added]}
+            )
             return None
     return f"--service '{text}': unknown address '{name}'"
 
 
 def _fence_option(data: Data, text: str) -> str | None:
-    """KEY=VALUE for all nodes, NODE:KEY=VALUE for one."""
+    """Applies a --fence-option, which is KEY=VALUE for all nodes or NODE:KEY=VALUE for one. Returns an
+    error message if it is invalid."""
     key, equal, value = text.partition("=")
-    node, colon, own = key.partition(":")
+    node, colon, node_key = key.partition(":")
     if not equal:
         return "a --fence-option is not KEY=VALUE or NODE:KEY=VALUE"
     fencing = data.get("fencing", {})
@@ -169,6 +177,6 @@ def _fence_option(data: Data, text: str) -> str | None:
         _into(data, "fencing", {"parameters": common})
         return None
     nodes = fencing.get("nodes", {})
-    mine = {**nodes.get(node, {}), own: value}
-    _into(data, "fencing", {"nodes": {**nodes, node: mine}})
+    node_parameters = {**nodes.get(node, {}), node_key: value}
+    _into(data, "fencing", {"nodes": {**nodes, node: node_parameters}})
     return None

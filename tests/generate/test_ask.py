@@ -61,7 +61,7 @@ def test_a_cluster() -> None:
     assert (vip.prefix, vip.services[0].agent) == (22, "systemd:haproxy")
     assert description.firewall == "ufw"
     assert description.fencing.agent == "fence_ipmilan"
-    assert dict(description.fencing.of("n1"))["password"] == "b c"
+    assert dict(description.fencing.parameters_for("n1"))["password"] == "b c"
 
 
 def test_what_does_not_fit_is_asked_again() -> None:

@@ -1,8 +1,7 @@
-"""Applications whose vendors prescribe the cluster's configuration, one in each module.
+"""Applications whose vendors prescribe the cluster's configuration: `databases` and `sap`.
 
-A module reads its `section` of the description and returns a `Workload`, or None after an error that
-leaves nothing to build on. `read_workload` lists them.
-"""
+Each workload has a function that reads its table in the description and returns a `Workload`, or None after
+an error that prevents building one. `read.WORKLOADS` lists these functions."""
 
 from __future__ import annotations
 
@@ -25,24 +24,26 @@ from hadoctor.generate.read_nodes import AddressReader
 from hadoctor.generate.values import Form, Path, Values, named, shown
 from hadoctor.model.pacemaker.agents import agent as known_agent
 
-# The table of a workload in the description.
-
 
 class Section(NamedTuple):
+    """The TOML table of a workload, with methods that read and validate its keys."""
+
     values: Values
     table: dict[str, Any]
     path: Path
     addresses: AddressReader
 
     def allow(self, *keys: str) -> None:
+        """Reports every key of the table that is not in `keys`."""
         self.values.keys(self.table, self.path, keys)
 
     def inner(self, key: str) -> Section:
+        """Returns the nested table `key`."""
         path = (*self.path, key)
         return self._replace(table=self.values.table(self.table.get(key, {}), path), path=path)
 
     def required(self, key: str, form: Form) -> str:
-        """Empty after an error."""
+        """Returns the value of a required key; empty after an error."""
         if self.table.get(key, "") == "":
             self.values.bad_key(self.path, f"[{named(self.path)}] needs '{key}': {form.words}")
         return self.values.text(self.table, (*self.path, key), form, "")
@@ -54,17 +55,19 @@ class Section(NamedTuple):
         return self.addresses.read(self.table, self.path, name)
 
     def parameters(self, agent: str, fixed: dict[str, str], **defaults: str) -> dict[str, str]:
-        """The parameters of an OCF agent. The key `parameters` adds others, and overrides `defaults`."""
+        """Returns the parameters of an OCF agent. The table's key `parameters` can add parameters and
+        override `defaults`, but not `fixed`."""
         path = (*self.path, "parameters")
-        given = dict(self.values.parameters(self.table.get("parameters", {}), path))
-        known = known_agent(*agent.split(":"))
-        assert known is not None, "workloads use known agents"
-        self.values.keys(given, path, tuple(known.parameters))
-        for name in given.keys() & fixed.keys():
+        configured = dict(self.values.parameters(self.table.get("parameters", {}), path))
+        metadata = known_agent(*agent.split(":"))
+        assert metadata is not None, "workloads use known agents"
+        self.values.keys(configured, path, tuple(metadata.parameters))
+        for name in configured.keys() & fixed.keys():
             self.values.bad_key((*path, name), f"remove {name}: it follows from the other keys")
-        return {**fixed, **defaults, **given}
+        return {**fixed, **defaults, **configured}
 
     def require_nodes(self, cluster: Description, *, fits: bool, words: str) -> None:
+        """Reports an error unless the number of nodes `fits`. `words` describes the required number."""
         if cluster.nodes and not fits:
             message = f"[{named(self.path)}] needs {words}, not {len(cluster.nodes)}"
             self.values.bad_key(self.path, message)
@@ -81,7 +84,7 @@ class Section(NamedTuple):
 
 
 def promotable(resource: Primitive, cluster: Description, **meta: str) -> Clone:
-    """An instance on each node, one of them promoted."""
+    """Returns a promotable clone with an instance on each node, one of which is promoted."""
     counts = {"promoted-max": "1", "clone-max": str(len(cluster.nodes)), "clone-node-max": "1"}
     return Clone(resource.id, {"promotable": "true", **counts, "interleave": "true", **meta})
 
@@ -89,7 +92,8 @@ def promotable(resource: Primitive, cluster: Description, **meta: str) -> Clone:
 def with_promoted(
     clone: Clone, resources: Sequence[Primitive], cluster: Description, score: str = INFINITY
 ) -> Iterator[Element]:
-    """If the colocation is mandatory, the resources also wait for the promotion."""
+    """Yields the resources, and the constraints that place them with the promoted instance. If the
+    colocation is mandatory, the resources also wait for the promotion."""
     yield from resources
     name = resources[0].id
     if len(resources) > 1:

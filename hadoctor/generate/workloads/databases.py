@@ -91,7 +91,8 @@ def drbd_postgresql(section: Section, cluster: Description) -> Workload | None:
 
 
 def _layout(section: Section, cluster: Description) -> tuple[str, dict[str, str]]:
-    """The home of PostgreSQL in the distribution's packages, and the agent's parameters for it."""
+    """Returns the home directory of PostgreSQL in the distribution's packages, and the matching agent
+    parameters."""
     values, path = section.values, (*section.path, "version")
     if cluster.distribution != "debian":
         if cluster.distribution and "version" in section.table:
@@ -108,11 +109,11 @@ def _layout(section: Section, cluster: Description) -> tuple[str, dict[str, str]
 
 
 def _mount(section: Section, resource: str, home: str, data: str) -> dict[str, str]:
-    """The parameters of the file system."""
+    """Returns the parameters of the Filesystem resource."""
     values, table, path, _ = section
     directory = values.text(table, (*path, "directory"), _PATH, home)
     if not PurePosixPath(posixpath.normpath(data)).is_relative_to(directory):
-        values.bad(
+        values.report_value(
             (*path, "directory") if "directory" in table else (*path, "parameters", "pgdata"),
             f"parameters.pgdata ({data}) is outside of directory ({directory}): it would not be replicated",
         )

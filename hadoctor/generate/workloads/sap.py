@@ -38,7 +38,8 @@ OPERATION_DEFAULTS = {"timeout": "600s", "record-pending": "true"}
 
 
 def sap_provider(section: Section, cluster: Description) -> str:
-    """Red Hat ships SUSE's agents under another provider."""
+    """Returns the class and provider of the SAP agents. Red Hat ships SUSE's agents under another
+    provider."""
     section.require_distribution(cluster, ("suse", "rhel"))
     return "ocf:heartbeat" if cluster.distribution == "rhel" else "ocf:suse"
 
@@ -58,7 +59,8 @@ _AGENTS = Form(
 )
 _EVERYWHERE = {"clone-node-max": "1", "interleave": "true"}
 _SCORE = 2000
-"""For each resource of the address. With INFINITY, its stickiness would prevent the takeover."""
+"""The colocation score for each resource of the floating IP. With INFINITY, the address's stickiness would
+prevent the takeover."""
 
 
 def hana(section: Section, cluster: Description) -> Workload | None:
@@ -68,7 +70,7 @@ def hana(section: Section, cluster: Description) -> Workload | None:
     sid, number = section.required("sid", SID), section.required("instance", INSTANCE)
     angi = section.required("agents", _AGENTS) != "classic"
     if not angi and cluster.distribution == "suse" and not cluster.corosync_2:
-        section.values.bad(
+        section.values.report_value(
             (*section.path, "agents"),
             'SLES 16 no longer has the classic agents: use "angi", or [host] distribution = "sles15"',
         )
@@ -92,19 +94,22 @@ def hana(section: Section, cluster: Description) -> Workload | None:
     )
     database = Primitive("hana", agent, parameters, operations, {"priority": "100"})
     clone = promotable(database, cluster)
-    front = address_resources(cluster, address)
+    ip_resources = address_resources(cluster, address)
     return Workload(
         elements=(
             database,
             clone,
             *_helpers(provider, instance, clone, cluster, angi=angi),
-            *with_promoted(clone, front, cluster, str(_SCORE * len(front))),
+            *with_promoted(clone, ip_resources, cluster, str(_SCORE * len(ip_resources))),
         ),
         addresses=(address,),
         defaults=defaults(stickiness=1000, threshold=5000),
         operation_defaults=OPERATION_DEFAULTS,
         properties=PROPERTIES,
-        ports=tuple((int(f"{first}{number}00"), int(f"{first}{number}99")) for first in (3, 4)),
+        ports=tuple(
+            (int(f"{first_digit}{number}00"), int(f"{first_digit}{number}99"))
+            for first_digit in (3, 4)
+        ),
         preparations=tuple(_hana_preparations(sid, number, angi=angi)),
         healthy="hana promoted on the primary, hana-ip on the same node",
         takeover="Before each test, wait until `SAPHanaSR-showAttr` shows SOK for the secondary: there"
@@ -117,7 +122,7 @@ def hana(section: Section, cluster: Description) -> Workload | None:
 def _helpers(
     provider: str, instance: dict[str, str], database: Clone, cluster: Description, *, angi: bool
 ) -> Iterator[Element]:
-    """The agents that watch HANA on each node."""
+    """Yields the resources that watch HANA on each node, with their constraints."""
     operations = (monitor(50 if angi else 10, 600), *timeouts(start=600, stop=300))
     topology = Clone("hana-topology", _EVERYWHERE)
     yield Primitive(topology.resource, f"{provider}:SAPHanaTopology", instance, operations)
@@ -126,7 +131,7 @@ def _helpers(
     if cluster.distribution == "rhel":
         order = order._replace(kind="Mandatory", options={"symmetrical": "false"})
     yield order
-    # All that this agent can do about a failure is to have the node fenced.
+    # This agent can only react to a failure by having the node fenced.
     if angi and cluster.fenced:
         operations = (monitor(120, 120), *timeouts(start=10, stop=20))
         yield Primitive("hana-filesystem", f"{provider}:SAPHanaFilesystem", instance, operations)
@@ -167,7 +172,8 @@ _HOSTNAME = Form(
 )
 _AGENT = "ocf:heartbeat:SAPInstance"
 _PORTS = ("32{}", "36{}", "39{}", "5{}13", "5{}14", "5{}16")
-"""Enqueue server, message server, sapstartsrv and replication, by instance number."""
+"""The ports of the enqueue server, message server, sapstartsrv and replication. `{}` is the instance
+number."""
 
 
 class _Instance(NamedTuple):
@@ -191,8 +197,10 @@ def s4hana(section: Section, cluster: Description) -> Workload | None:
         ("hostname", ascs.hostname.lower() == ers.hostname.lower()),
     ):
         if same:
-            section.values.bad((*section.path, "ers", key), f"ASCS and ERS have the same {key}")
-    ports = [int(port.format(one.number)) for one in (ascs, ers) for port in _PORTS]
+            section.values.report_value(
+                (*section.path, "ers", key), f"ASCS and ERS have the same {key}"
+            )
+    ports = [int(port.format(instance.number)) for instance in (ascs, ers) for port in _PORTS]
     return Workload(
         elements=(
             *_group(ascs, provider, cluster),
@@ -225,7 +233,7 @@ def _instance(section: Section, key: str, sid: str, cluster: Description) -> _In
     number = section.required("instance", INSTANCE)
     hostname = section.required("hostname", _HOSTNAME)
     if hostname.lower() in (node.name.partition(".")[0].lower() for node in cluster.nodes):
-        section.values.bad(
+        section.values.report_value(
             (*section.path, "hostname"), f"'{hostname}' is a node: use the name of the floating IP"
         )
     name = f"{sid}_{key.upper()}{number}_{hostname}"
@@ -242,29 +250,29 @@ def _instance(section: Section, key: str, sid: str, cluster: Description) -> _In
     return _Instance(key, number, hostname, address, parameters)
 
 
-def _group(one: _Instance, provider: str, cluster: Description) -> Iterator[Element]:
-    central = one.id == "ascs"
+def _group(instance: _Instance, provider: str, cluster: Description) -> Iterator[Element]:
+    is_ascs = instance.id == "ascs"
     start, stop = (600, 600) if cluster.distribution == "rhel" else (180, 240)
     members = (
-        *address_resources(cluster, one.address),
+        *address_resources(cluster, instance.address),
         # No monitor: recovering sapstartsrv would also restart the instance, which loses its locks.
         Primitive(
-            f"{one.id}-sapstartsrv",
+            f"{instance.id}-sapstartsrv",
             f"{provider}:SAPStartSrv",
-            {"InstanceName": one.parameters["InstanceName"]},
+            {"InstanceName": instance.parameters["InstanceName"]},
             timeouts(start=60, stop=60),
         ),
         Primitive(
-            one.id,
+            instance.id,
             _AGENT,
-            one.parameters,
+            instance.parameters,
             (monitor(20, 60), *timeouts(start=start, stop=stop)),
-            {"resource-stickiness": "5000", "priority": "100"} if central else {},
+            {"resource-stickiness": "5000", "priority": "100"} if is_ascs else {},
         ),
     )
     yield from members
-    meta = {"resource-stickiness": "3000"} if central else {}
-    yield Group(f"{one.id}-group", tuple(member.id for member in members), meta)
+    meta = {"resource-stickiness": "3000"} if is_ascs else {}
+    yield Group(f"{instance.id}-group", tuple(member.id for member in members), meta)
 
 
 def _s4hana_preparations(sid: str, *instances: _Instance) -> Iterator[str]:
