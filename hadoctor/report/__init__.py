@@ -1,4 +1,9 @@
-"""Renderers: each turns a Report into text on a stream that it is given. They know no rules."""
+"""Writes reports as text. Each renderer writes a Report to a stream, and none depends on a rule.
+
+* `human`, `json`, `ci`, `monitoring` and `html` implement the choices of `--format`.
+* `diagnosis`, `board` and `cluster_board` show a diagnosis, and `repairs` and `jobs` its repair plans.
+* `drill`, `explain`, `forecast`, `history` and `why` show the results of other commands.
+* `entry`, `fold`, `gaps`, `summary`, `text` and `terminal` are shared by the renderers."""
 
 from __future__ import annotations
 

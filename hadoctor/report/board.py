@@ -1,5 +1,7 @@
-"""The board of `hadoctor diagnose`: a line for each layer, then what is wrong now, the likeliest cause first
-with its consequences, then what can wait. The last line says whether the node is healthy."""
+"""The board: the terminal report of `hadoctor diagnose` for one node.
+
+It has a status line for each layer (corosync, quorum, fencing and so on), then the current problems with
+the likeliest cause first, then the less urgent findings. The last line says whether the node is healthy."""
 
 from __future__ import annotations
 
@@ -37,10 +39,10 @@ BOARD_SIGNS = {
 }
 UNKNOWN = ("dim", "–")
 RUNNING = "RUN"
-"""The family of the rules that look at what runs."""
+"""The code prefix of the rules that check the running cluster."""
 DECISIVE = ("FW001", "TIM001", "TIM003")
-"""The rules that answer the question of their layer: do the cluster's packets pass, is the clock right. The
-others are about who looks after it."""
+"""The rules without which a layer cannot be called healthy: they check that cluster traffic passes and that
+the clock is right. The other rules of those layers check how the firewall and the clock are managed."""
 PARTS = {
     "corosync": (Part.CONFIGURATION, Part.MEMBERSHIP),
     "quorum": (Part.QUORUM,),
@@ -48,36 +50,36 @@ PARTS = {
     "resources": (Part.RESOURCES,),
     "fencing": (Part.FENCING,),
 }
-"""What has to be known before a layer is healthy."""
+"""The parts of a node's state that must be known before each layer is called healthy."""
 SECTIONS = {
     When.STATE: "in the current state:",
     When.SETUP: "in the configuration:",
     When.PAST: "in the logs:",
 }
-"""The titles of what disrupts nothing now."""
+"""The section titles for findings that do not disrupt the cluster now."""
 NAME = 10
-"""Columns for the name of a layer."""
+"""The width of the column with the layer names."""
 COLUMNS = 110
-"""Of a line of the board, where there is no terminal."""
+"""The width of the board if the output is not a terminal."""
 
 
 class Node(NamedTuple):
-    """What the board says besides the findings."""
+    """The information that the board shows about a node besides the findings."""
 
     head: str
-    """The node, in one line."""
+    """The first line, which describes the node."""
     state: str = ""
-    """What of the cluster is fine, for the last line of a healthy node."""
+    """A summary of the cluster's state, for the last line of a healthy node."""
     unused: tuple[str, ...] = ()
     """The layers that the node does not have: a cluster can do without Pacemaker."""
     selected: bool = False
-    """Whether only some rules were asked."""
+    """Whether only some rules were run."""
     plan: Plan | None = None
     """What `diagnose --fix` could do about the findings."""
     incomplete: bool = False
-    """Whether something was not checked that the caller reports itself."""
+    """Whether some checks were not possible. The caller reports which."""
     alone: bool = False
-    """Whether only this node was asked."""
+    """Whether only this node was diagnosed."""
     recent: str = ""
     """A line about the latest incident."""
     noted: tuple[Reported, ...] = ()
@@ -85,6 +87,7 @@ class Node(NamedTuple):
 
 
 def document(report: Report, node: Node, verbose: bool, columns: int = COLUMNS) -> Lines:
+    """Yields the lines of the whole board."""
     node = node._replace(noted=tuple(_noted(report, node)))
     yield [HANG, ("path", printable(node.head))]
     yield from _layers(report, node, columns)
@@ -93,7 +96,7 @@ def document(report: Report, node: Node, verbose: bool, columns: int = COLUMNS) 
 
 
 def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
-    """Everything below the layers."""
+    """Yields the lines below the status lines of the layers."""
     causes = folded(report.causes)
     offered = ""
     if node.plan is not None and causes:
@@ -102,7 +105,7 @@ def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
     yield from _problems(causes, verbose, columns)
     if node.noted and not verbose:
         yield [("plain", "for information:")]
-        yield from (line for one in node.noted for line in short(Shown(one)))
+        yield from (line for info in node.noted for line in short(Shown(info)))
         yield []
     if node.recent:
         yield [HANG, ("warning", printable(node.recent))]
@@ -112,7 +115,8 @@ def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
 
 
 def remainder(report: Report, verbose: bool, columns: int) -> Lines:
-    """Info findings, and what could not be checked."""
+    """Yields lines for failed rules and unreadable inputs, and with `verbose` for info findings and skipped
+    checks."""
     for reported in report.findings if verbose else ():
         if reported.severity is Severity.INFO:
             yield from finding(reported, columns)
@@ -129,8 +133,8 @@ def remainder(report: Report, verbose: bool, columns: int) -> Lines:
 def _layers(report: Report, node: Node, columns: int) -> Lines:
     causes = folded(report.causes)
     for name in LAYERS:
-        here = _listed_in(causes, name)
-        worst = max((r.severity for r in here), default=None)
+        findings = _listed_in(causes, name)
+        worst = max((reported.severity for reported in findings), default=None)
         if worst is None:
             why = "not used on this node" if name in node.unused else unknown(report, name)
             if why:
@@ -140,7 +144,7 @@ def _layers(report: Report, node: Node, columns: int) -> Lines:
             else:
                 yield [_sign(BOARD_SIGNS[None]), *_healthy(node, name, columns)]
             continue
-        first, *others = [r for r in here if r.severity is worst]
+        first, *others = [reported for reported in findings if reported.severity is worst]
         more = f" (+{len(others)} more)" if others else ""
         room = columns - NAME - 6 - len(first.code) - len(more)
         message = shortened(printable(first.finding.message), room)
@@ -154,19 +158,20 @@ def _layers(report: Report, node: Node, columns: int) -> Lines:
 
 
 def _listed_in(causes: Sequence[Folded], name: str) -> list[Reported]:
-    """The listed findings of a layer. If it has none, the listed findings that cover its own."""
-    own = [
+    """Returns the listed findings of a layer or, if it has none, the listed findings that cover its
+    findings."""
+    findings = [
         reported for cause in causes for reported in cause.findings if layer_of(reported) == name
     ]
-    return own or [
+    return findings or [
         cause.shown.reported
         for cause in causes
-        if any(layer_of(one) == name for one in cause.shown.covered)
+        if any(layer_of(covered) == name for covered in cause.shown.covered)
     ]
 
 
 def _noted(report: Report, node: Node) -> Iterator[Reported]:
-    """For each healthy layer, the first info finding that may well be a mistake."""
+    """Yields the first info finding of each healthy layer that probably points to a mistake."""
     taken = {
         layer_of(reported) for reported in report.findings if reported.severity > Severity.INFO
     }
@@ -178,26 +183,28 @@ def _noted(report: Report, node: Node) -> Iterator[Reported]:
 
 
 def _healthy(node: Node, name: str, columns: int) -> list[Piece]:
-    for one in node.noted:
-        if layer_of(one) == name:
-            text = printable(f"info {one.code} {one.finding.message}")
+    for info in node.noted:
+        if layer_of(info) == name:
+            text = printable(f"info {info.code} {info.finding.message}")
             return [("plain", f" {name:<{NAME}} "), ("dim", shortened(text, columns - NAME - 5))]
     return [("plain", f" {name}")]
 
 
 def unknown(report: Report, name: str) -> str:
-    """Returns why a layer cannot be called healthy, or nothing: a correct file says nothing about what
-    runs."""
-    gaps = [s for s in report.skipped if layer(s.code) == name]
+    """Returns why a layer cannot be called healthy, or an empty string. A correct configuration is not
+    enough: the live state must be known too."""
+    gaps = [skip for skip in report.skipped if layer(skip.code) == name]
     checked = any(layer(code) == name for code in report.checked)
-    unseen = next((u.why for u in report.unseen if u.part in PARTS.get(name, ())), None)
+    unseen = next((entry.why for entry in report.unseen if entry.part in PARTS.get(name, ())), None)
     if not checked:
         why = reason(unseen) if unseen else next((gap.why for gap in gaps), "no rule was selected")
         return f"not checked: {why}"
     if unseen is not None:
         return f"configuration checked, live state unavailable: {reason(unseen)}"
     live = next((gap for gap in gaps if gap.code.startswith(RUNNING)), None)
-    if live and not any(c.startswith(RUNNING) and layer(c) == name for c in report.checked):
+    if live and not any(
+        code.startswith(RUNNING) and layer(code) == name for code in report.checked
+    ):
         return f"configuration checked, live state unavailable: {live.why}"
     for gap in gaps:
         rule = rule_of(gap.code)
@@ -212,15 +219,17 @@ def _sign(sign: tuple[str, str]) -> Piece:
 
 
 def _problems(causes: Sequence[Folded], verbose: bool, columns: int) -> Lines:
-    """With the lines that show them. What is not wrong now is short if it is only a warning, or if
-    something else is wrong now."""
+    """Yields the current problems in full, then the other findings by section.
+
+    Without `verbose`, those others are shortened if they are only warnings or if there is a current
+    problem."""
     count = pressing([cause.findings for cause in causes])
     problems, causes = causes[:count], causes[count:]
     yield from in_full(problems, columns, verbose=verbose)
-    for time, title in SECTIONS.items():
+    for when, title in SECTIONS.items():
         brief = False
         for number, cause in enumerate(
-            cause for cause in causes if section(cause.findings) is time
+            cause for cause in causes if section(cause.findings) is when
         ):
             if not number:
                 yield [("plain", title)]
@@ -236,6 +245,7 @@ def _problems(causes: Sequence[Folded], verbose: bool, columns: int) -> Lines:
 
 
 def in_full(causes: Sequence[Folded], columns: int, *, verbose: bool) -> Lines:
+    """Yields each cause with its code frame, hints and consequences."""
     for number, cause in enumerate(causes):
         if number < 2:
             first = "probable cause" if cause.follows else "found"
@@ -252,7 +262,7 @@ def leads(cause: Folded, *, verbose: bool) -> Lines:
 
 
 class Folded(NamedTuple):
-    """A finding with all that need not be understood by itself: what it covers, and its consequences."""
+    """A cause with the findings that it covers, its consequences and its hints."""
 
     shown: Shown
     follows: tuple[Reported, ...]
@@ -264,7 +274,7 @@ class Folded(NamedTuple):
 
 
 def folded(causes: Sequence[Cause]) -> list[Folded]:
-    """A cause that another one covers becomes a part of it."""
+    """Returns the causes, with each cause that another one covers merged into that one."""
     by_finding = {id(cause.finding): cause for cause in causes}
     return [
         _with_consequences(shown, by_finding) for shown in fold(cause.finding for cause in causes)
@@ -272,12 +282,16 @@ def folded(causes: Sequence[Cause]) -> list[Folded]:
 
 
 def _with_consequences(shown: Shown, by_finding: dict[int, Cause]) -> Folded:
-    heads = [by_finding[id(r)] for r in (shown.reported, *shown.covered) if id(r) in by_finding]
-    found = [follow for head in heads for follow in head.follows]
-    same = tuple(one for one in found if covers(shown.reported, one))
-    left = tuple(one for one in found if one not in same)
+    heads = [
+        by_finding[id(reported)]
+        for reported in (shown.reported, *shown.covered)
+        if id(reported) in by_finding
+    ]
+    consequences = [follow for head in heads for follow in head.follows]
+    covered = tuple(reported for reported in consequences if covers(shown.reported, reported))
+    uncovered = tuple(reported for reported in consequences if reported not in covered)
     hints = tuple(dict.fromkeys(lead for head in heads for lead in head.leads))
-    return Folded(shown._replace(covered=(*shown.covered, *same)), left, hints)
+    return Folded(shown._replace(covered=(*shown.covered, *covered)), uncovered, hints)
 
 
 def _with_next_step(plan: Plan | None, cause: Folded) -> Folded:
@@ -286,54 +300,65 @@ def _with_next_step(plan: Plan | None, cause: Folded) -> Folded:
 
 
 def short(shown: Shown) -> Lines:
-    found, word = shown.reported.finding, shown.reported.severity.word
+    """Yields the short form of a finding, without a code frame."""
+    details, word = shown.reported.finding, shown.reported.severity.word
     yield [
         HANG,
         (word, word),
         ("plain", " "),
         ("code", shown.reported.code),
-        ("plain", f" {printable(found.message)}"),
+        ("plain", f" {printable(details.message)}"),
         ("dim", _place(shown.reported)),
     ]
     yield from _reason(shown.reported, "  ")
-    if found.fix:
-        yield [("gutter", "  = "), ("plain", "fix: "), HANG, ("plain", printable(found.fix.title))]
+    if details.fix:
+        yield [
+            ("gutter", "  = "),
+            ("plain", "fix: "),
+            HANG,
+            ("plain", printable(details.fix.title)),
+        ]
 
 
 def _reason(reported: Reported, indent: str) -> Lines:
-    """Even the short forms have the scheduler's reason for a stopped resource."""
-    found = reported.finding
-    if isinstance(found.data, KeptFromRunning) and found.data.explained:
-        yield [("gutter", f"{indent}= "), ("plain", "why: "), HANG, ("plain", printable(found.why))]
+    """Yields the scheduler's reason for a stopped resource, which even the short forms show."""
+    details = reported.finding
+    if isinstance(details.data, KeptFromRunning) and details.data.explained:
+        yield [
+            ("gutter", f"{indent}= "),
+            ("plain", "why: "),
+            HANG,
+            ("plain", printable(details.why)),
+        ]
 
 
 def _place(reported: Reported) -> str:
-    """Where in a file it is; what a command says in one line needs no place."""
+    """Returns the file and line of a finding. A command's output or a single line needs no location."""
     at = reported.finding.at
     in_file = at.source.name.startswith("/") and len(at.source.line_starts) > 2
     return f" ({printable(at.source.name)}:{at.line})" if in_file else ""
 
 
 def _consequences(findings: Iterable[Reported]) -> Lines:
-    for number, one in enumerate(findings):
+    for number, reported in enumerate(findings):
         if not number:
             yield [("plain", "  consequences:")]
         yield [
             ("plain", "      "),
-            (one.severity.word, one.severity.word),
+            (reported.severity.word, reported.severity.word),
             ("plain", " "),
-            ("code", one.code),
+            ("code", reported.code),
             ("plain", " "),
             HANG,
-            ("plain", printable(one.finding.message)),
+            ("plain", printable(reported.finding.message)),
         ]
-        yield from _reason(one, "        ")
+        yield from _reason(reported, "        ")
 
 
 def _end(
     report: Report, node: Node, shown: Counter[Severity], offered: str, verbose: bool
 ) -> Lines:
-    """The verdict comes last: it is what is left on the screen."""
+    """Yields the closing lines. The verdict comes last, so that it stays on the screen."""
     errors, warnings = shown[Severity.ERROR], shown[Severity.WARNING]
     infos = report.count(Severity.INFO) - len(node.noted)
     more = [f"hadoctor rule {report.findings[0].code}"] if errors or warnings else []
@@ -348,14 +373,16 @@ def _end(
     # A node that has lost its corosync.conf is still a cluster node.
     lost = any(reported.code == "RUN027" for reported in report.findings)
     unseen = list(
-        sentences(u for u in report.unseen if not lost or u.part is not Part.CONFIGURATION)
+        sentences(
+            entry for entry in report.unseen if not lost or entry.part is not Part.CONFIGURATION
+        )
     )
     counts = (plural(n, word) for n, word in ((errors, "error"), (warnings, "warning")) if n)
-    said = ", ".join(counts)
-    if said:
+    totals = ", ".join(counts)
+    if totals:
         yield from ([HANG, ("warning", sentence)] for sentence in unseen)
         next_step = f"; {offered}" if offered else ""
-        yield [HANG, ("error" if errors else "warning", said), ("plain", next_step)]
+        yield [HANG, ("error" if errors else "warning", totals), ("plain", next_step)]
         return
     if report.broken or report.unreadable or node.incomplete:
         yield [("warning", "no problems found, but not everything could be checked")]
@@ -363,72 +390,76 @@ def _end(
         yield [("good", "the selected rules found no problems")]
     elif not unseen:
         yield [HANG, ("good", f"healthy{f': {node.state}' if node.state else ''}")]
-    elif any(one.part is not Part.CONFIGURATION for one in report.unseen):
+    elif any(entry.part is not Part.CONFIGURATION for entry in report.unseen):
         yield [("warning", "no problems found, but the cluster was not seen completely")]
     for sentence in unseen:
         yield [HANG, ("warning", sentence)]
 
 
-# What changed before a problem and what differs, as the lines below its cause.
+# Hints below a cause: what changed before the problem, and what differs between the nodes.
 
 TITLES = {Kind.CHANGE: "what changed:", Kind.DIFFERENCE: "what differs:", Kind.ORIGIN: "origin:"}
 WORDS = {Kind.CHANGE: "changed", Kind.DIFFERENCE: "differs", Kind.ORIGIN: "origin"}
 LEADS_SIGNS = {"+": "fixed", "-": "mark"}
 """The styles of the lines of a diff."""
 PROMINENT, COMPACT = (3, 6), (1, 2)
-"""How many leads of each kind are shown without -v, and how many lines of each."""
+"""The maximum number of hints of each kind without -v, and of lines for each hint."""
 
 
 def unexplained(cause: Reported) -> bool:
-    """Returns whether it is only a symptom, so that the leads are the best that there is."""
+    """Returns whether the finding is only a symptom, so that the hints are the best explanation
+    available."""
     meaning = role(cause)
     return bool(meaning.shows) and not meaning.causes
 
 
-def discreet(lead: Lead) -> Lead:
-    """With stars instead of secrets. They are recognised in the lines of a file, so the signs of
-    a diff are set aside."""
-    signs = [line[:1] if line[:1] in LEADS_SIGNS else "" for line in lead.details]
-    lines = (line[len(sign) :] for sign, line in zip(signs, lead.details, strict=True))
+def discreet(hint: Lead) -> Lead:
+    """Returns the hint with its secrets replaced by asterisks.
+
+    Secrets are recognised in the lines of a file, so the leading + and - of a diff are removed first and
+    restored afterwards."""
+    signs = [line[:1] if line[:1] in LEADS_SIGNS else "" for line in hint.details]
+    lines = (line[len(sign) :] for sign, line in zip(signs, hint.details, strict=True))
     hidden = _masked("\n".join(line.replace("\n", "\\n") for line in lines)).split("\n")
     details = tuple(sign + line for sign, line in zip(signs, hidden, strict=False))
-    return lead._replace(text=_masked(lead.text), details=details)
+    return hint._replace(text=_masked(hint.text), details=details)
 
 
 def _masked(text: str) -> str:
     return shown(masked(text.encode(errors="backslashreplace")))
 
 
-def sentence(lead: Lead) -> str:
-    return printable(f"on {lead.node}: {lead.text}" if lead.node else lead.text)
+def sentence(hint: Lead) -> str:
+    return printable(f"on {hint.node}: {hint.text}" if hint.node else hint.text)
 
 
 def detail(line: str) -> Piece:
     return LEADS_SIGNS.get(line[:1], "dim"), printable(line.expandtabs(4))
 
 
-def lines(cause: Reported, leads: Sequence[Lead], *, verbose: bool) -> Iterator[list[Piece]]:
-    """Each kind under a title of its own for a symptom; otherwise as short as a `why`."""
-    for kind in dict.fromkeys(lead.kind for lead in leads):
+def lines(cause: Reported, hints: Sequence[Lead], *, verbose: bool) -> Iterator[list[Piece]]:
+    """Yields the lines for the hints of a cause. For a symptom each kind of hint gets a title; otherwise
+    hints are as short as a `why` line."""
+    for kind in dict.fromkeys(hint.kind for hint in hints):
         prominent = unexplained(cause) and kind is not Kind.ORIGIN
         many = prominent or kind is Kind.ORIGIN
-        most, most_lines = (None, None) if verbose else PROMINENT if many else COMPACT
-        some = [discreet(lead) for lead in leads if lead.kind is kind]
+        max_hints, max_lines = (None, None) if verbose else PROMINENT if many else COMPACT
+        redacted = [discreet(hint) for hint in hints if hint.kind is kind]
         label: list[Piece] = [("gutter", "  = "), ("plain", f"{WORDS[kind]}: ")]
         if prominent:
             yield [("plain", "  "), ("path", TITLES[kind])]
             label = [("plain", " " * 6)]
-        for number, one in enumerate(listed := some[:most], 1):
-            left = len(some) - number if number == len(listed) else 0
+        for number, entry in enumerate(listed := redacted[:max_hints], 1):
+            left = len(redacted) - number if number == len(listed) else 0
             more = f" (+{left} more with -v)" if left else ""
-            yield [*label, HANG, ("plain", sentence(one)), ("dim", more)]
-            yield from _details(one.details, most_lines)
+            yield [*label, HANG, ("plain", sentence(entry)), ("dim", more)]
+            yield from _details(entry.details, max_lines)
 
 
-def _details(details: Sequence[str], most: int | None) -> Iterator[list[Piece]]:
+def _details(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]:
     margin = ("plain", " " * 8)
     # A line that counts one hidden line would save nothing.
-    listed = details if most is None or len(details) <= most + 1 else details[:most]
+    listed = details if limit is None or len(details) <= limit + 1 else details[:limit]
     yield from ([margin, HANG, detail(line)] for line in listed)
     if left := len(details) - len(listed):
         yield [margin, ("dim", f"(+{left} lines with -v)")]
@@ -441,7 +472,8 @@ COMMAND = "hadoctor diagnose --fix"
 
 
 def offer(plan: Plan, first: Iterable[Reported]) -> str:
-    """`first`: the most likely cause, with its consequences."""
+    """Returns a phrase that says what `diagnose --fix` offers, or an empty string. `first` is the likeliest
+    cause with its consequences."""
     from hadoctor.repair.procedure import Turn
 
     cause = tuple(first)
@@ -451,25 +483,28 @@ def offer(plan: Plan, first: Iterable[Reported]) -> str:
     codes = ", ".join(
         dict.fromkeys(repair.cures[0].code for repair in plan.repairs if repair.cures)
     )
-    told = any(procedure.turn is not Turn.LATER for procedure in plan.procedures)
-    parts = ("shows what to do" if told else "", f"has {repairs} for {codes}" if repairs else "")
-    said = " and ".join(part for part in parts if part)
-    return f"{COMMAND} {said}" if said else ""
+    has_steps = any(procedure.turn is not Turn.LATER for procedure in plan.procedures)
+    parts = (
+        "shows what to do" if has_steps else "",
+        f"has {repairs} for {codes}" if repairs else "",
+    )
+    phrase = " and ".join(part for part in parts if part)
+    return f"{COMMAND} {phrase}" if phrase else ""
 
 
 def with_next_step(plan: Plan | None, reported: Reported) -> Reported:
-    """The finding with the most specific advice there is: its own fix, a repair or procedure, the
+    """Returns the finding with the most specific advice available: its own fix, a repair or procedure, the
     advice of its rule, or the rule's page."""
     fix, rule = reported.finding.fix, rule_of(reported.code)
     if fix is not None and (rule is None or fix.title != rule.advice):
         return reported
     offered: list[Repair | Procedure] = [*plan.repairs, *plan.procedures] if plan else []
-    planned = (f"{one.title}: {COMMAND}" for one in offered if _cures(one, (reported,)))
+    planned = (f"{remedy.title}: {COMMAND}" for remedy in offered if _cures(remedy, (reported,)))
     general = fix.title if fix else f"see the corrected example: hadoctor rule {reported.code}"
     step = guided(next(planned, general))
     return reported._replace(finding=reported.finding._replace(fix=step))
 
 
-def _cures(one: Repair | Procedure, found: Iterable[Reported]) -> bool:
-    keys = {symptom.key for symptom in one.cures}
-    return any((reported.code, reported.finding.about) in keys for reported in found)
+def _cures(remedy: Repair | Procedure, findings: Iterable[Reported]) -> bool:
+    keys = {symptom.key for symptom in remedy.cures}
+    return any((reported.code, reported.finding.about) in keys for reported in findings)

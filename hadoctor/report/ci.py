@@ -21,7 +21,7 @@ from hadoctor.source import Span
 if TYPE_CHECKING:
     from hadoctor.finding import Reported
 
-# One line a finding, as compilers write it: `file:line:column: severity CODE message`.
+# One line per finding, in the format of compilers: `file:line:column: severity CODE message`.
 
 
 def render_brief(report: Report, stream: TextIO) -> None:
@@ -36,7 +36,7 @@ def render_brief(report: Report, stream: TextIO) -> None:
         )
 
 
-# Annotations for GitHub Actions: workflow commands, one a finding.
+# Annotations for GitHub Actions: one workflow command per finding.
 
 GITHUB_LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "notice"}
 
@@ -107,10 +107,12 @@ def render_gitlab(report: Report, stream: TextIO) -> None:
 def _issues(report: Report) -> Iterator[_Issue]:
     for gap in gaps(report):
         yield _Issue(gap.check, gap.text, "critical", gap.path)
-    for one in (*report.findings, *as_infos(report)):
-        at = one.finding.at
-        level = "blocker" if one.finding.blocks else GITLAB_LEVELS[one.severity]
-        yield _Issue(one.code, str(one), level, at.source.name, at.line, fingerprint(one))
+    for reported in (*report.findings, *as_infos(report)):
+        at = reported.finding.at
+        level = "blocker" if reported.finding.blocks else GITLAB_LEVELS[reported.severity]
+        yield _Issue(
+            reported.code, str(reported), level, at.source.name, at.line, fingerprint(reported)
+        )
 
 
 # JUnit XML for CI systems: each file is a test suite, each finding a failed test.
@@ -131,8 +133,8 @@ def render_junit(report: Report, stream: TextIO) -> None:
     for case in _cases(report):
         suites.setdefault(case.path, []).append(case)
     stream.write('<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="hadoctor">\n')
-    for path, found in suites.items():
-        cases = found or [_Case(path, "no findings")]
+    for path, recorded in suites.items():
+        cases = recorded or [_Case(path, "no findings")]
         results = [case.result for case in cases]
         stream.write(
             f'  <testsuite name={_attribute(path)} tests="{len(cases)}"'
@@ -150,30 +152,31 @@ def _cases(report: Report) -> Iterator[_Case]:
         yield _Case(gap.path, name, "error", gap.text)
     # GitLab shows only one of the tests with the same name.
     seen: Counter[tuple[str, str]] = Counter()
-    for number, one in enumerate((*report.findings, *report.uncounted_findings)):
-        path, (line, column) = one.finding.at.source.name, one.finding.at.first
-        name = f"{one.code} {one.name}, line {line}, column {column}"
+    for number, reported in enumerate((*report.findings, *report.uncounted_findings)):
+        path, (line, column) = reported.finding.at.source.name, reported.finding.at.first
+        name = f"{reported.code} {reported.name}, line {line}, column {column}"
         seen[path, name] += 1
         name += f" ({seen[path, name]})" if seen[path, name] > 1 else ""
         if number < len(report.findings):
-            yield _Case(path, name, "failure", one.finding.message, one)
+            yield _Case(path, name, "failure", reported.finding.message, reported)
         else:
-            yield _Case(path, name, "skipped", marked(one))
+            yield _Case(path, name, "skipped", marked(reported))
     for part in report.unseen:
         yield _Case(part.node, part.part.value, "skipped", "; ".join(sentences([part])))
 
 
 def _element(case: _Case) -> str:
-    """GitLab shows `classname` and the text of the result, others its `message`."""
+    """Returns the `testcase` element. GitLab shows `classname` and the text of the result, while other
+    systems show its `message`."""
     head = f"<testcase name={_attribute(case.name)} classname={_attribute(case.path)}"
     if not case.result:
         return f"{head}/>"
     details, text = f"message={_attribute(case.message)}", case.message
     if case.finding:
-        found = case.finding.finding
-        head += f' line="{found.at.line}"'
+        finding = case.finding.finding
+        head += f' line="{finding.at.line}"'
         details = f'type="{case.finding.severity.word}" {details}'
-        text += f": {found.why}" if found.why else ""
+        text += f": {finding.why}" if finding.why else ""
     return f"{head}><{case.result} {details}>{escape(printable(text))}</{case.result}></testcase>"
 
 
@@ -181,7 +184,7 @@ def _attribute(value: object) -> str:
     return quoteattr(printable(str(value)))
 
 
-# SARIF 2.1.0: what code scanning services and editors read.
+# SARIF 2.1.0, for code scanning services and editors.
 
 SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/os/schemas/sarif-schema-2.1.0.json"
 SARIF_LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "note"}
@@ -193,7 +196,7 @@ def render_sarif(report: Report, stream: TextIO) -> None:
 
 
 def document(report: Report) -> dict[str, Any]:
-    codes = sorted({r.code for r in (*report.findings, *report.uncounted_findings)})
+    codes = sorted({reported.code for reported in (*report.findings, *report.uncounted_findings)})
     failures = [_notice("error", f"{gap.path}: {gap.text}") for gap in gaps(report)]
     unseen = [_notice("warning", text) for text in by_node(report.unseen)]
     return {
@@ -245,20 +248,20 @@ def _rule(code: str) -> dict[str, Any]:
 
 
 def _result(reported: Reported, codes: list[str]) -> dict[str, Any]:
-    found = reported.finding
+    finding = reported.finding
     result: dict[str, Any] = {
         "ruleId": reported.code,
         "ruleIndex": codes.index(reported.code),
         "level": SARIF_LEVELS[reported.severity],
-        "message": _message(found.message + (f": {found.why}" if found.why else "")),
-        "locations": [_location(found.at)],
+        "message": _message(finding.message + (f": {finding.why}" if finding.why else "")),
+        "locations": [_location(finding.at)],
         "partialFingerprints": {"hadoctor/v1": fingerprint(reported)},
-        "properties": {"blocks": found.blocks.value if found.blocks else None},
+        "properties": {"blocks": finding.blocks.value if finding.blocks else None},
     }
-    if found.notes:
+    if finding.notes:
         result["relatedLocations"] = [
             {**_location(note.at), "id": number, "message": _message(note.text)}
-            for number, note in enumerate(found.notes)
+            for number, note in enumerate(finding.notes)
         ]
     return result
 
@@ -274,12 +277,13 @@ def _notice(level: str, text: str) -> dict[str, Any]:
 
 
 def _message(text: str) -> dict[str, str]:
-    """A single brace would begin a placeholder (section 3.11.5 of the standard)."""
+    """Returns a SARIF message with doubled braces, as a single brace would begin a placeholder (section
+    3.11.5 of the standard)."""
     return {"text": text.replace("{", "{{").replace("}", "}}")}
 
 
 def _uri(path: str) -> str:
-    """A relative reference must not begin with a slash (section 3.4.3)."""
+    """Returns the URI of a path. A relative reference must not begin with a slash (section 3.4.3)."""
     return ("file://" if path.startswith("/") else "") + quote(path, errors="surrogateescape")
 
 

@@ -1,5 +1,5 @@
-"""The board of `diagnose --all`: a column for each node, then the causes as on the board of one
-node. What the nodes have in common is shown once. The last line says where to look first."""
+"""The terminal report of `diagnose --all`: a status table with a column for each node, then the causes as
+in `board`. Findings that the nodes share are shown once. The last line says where to look first."""
 
 from __future__ import annotations
 
@@ -49,17 +49,17 @@ LEGEND = {
 def document(
     diagnosis: Diagnosis, columns: int, *, verbose: bool = False, selected: bool = False
 ) -> Lines:
-    """`selected`: whether only some rules were asked."""
+    """Yields the lines of the whole report. `selected` says whether only some rules were run."""
     report, snapshots = diagnosis.report, diagnosis.snapshots
     members, unreachable = snapshots.members, snapshots.unreachable
-    names = [*(member.name for member in members), *(one.name for one in unreachable)]
+    names = [*(member.name for member in members), *(peer.name for peer in unreachable)]
     count = (f"{len(members)} of " if unreachable else "") + plural(len(names), "node")
     gaps = [*_unseen(diagnosis, names), *_unreachable(diagnosis)]
     when, background = f"checked in {snapshots.seconds:.1f} s", []
     if snapshots.origins:
         when = collected(diagnosis)
         background = list(bundles_background(diagnosis, verbose=verbose))
-        gaps += [[HANG, ("warning", printable(one))] for one in caveats(diagnosis)]
+        gaps += [[HANG, ("warning", printable(caveat))] for caveat in caveats(diagnosis)]
     yield [HANG, ("path", f"{count}: {judged_for(report)} ({when})")]
     yield from _layers(diagnosis, names, columns)
     yield []
@@ -67,7 +67,7 @@ def document(
     shown = report._replace(
         findings=tuple(_with_nodes(reported, names) for reported in report.findings),
         causes=tuple(with_nodes(cause, names, repeats=verbose) for cause in report.causes),
-        inputs=tuple(one for one in report.inputs if one.path not in names),
+        inputs=tuple(item for item in report.inputs if item.path not in names),
         unseen=(),
     )
     summary = Node("", state(diagnosis.facts), selected=selected, incomplete=bool(gaps))
@@ -95,94 +95,108 @@ def summary(diagnosis: Diagnosis) -> Lines:
 
 
 def with_nodes(cause: Cause, names: Sequence[str], *, repeats: bool) -> Cause:
-    """With messages that say where they are. `names`: all nodes."""
+    """Returns the cause with messages that name the nodes concerned. `names` lists all nodes."""
     follows = cause.follows if repeats else _without_repeats(cause.follows)
-    first, *others = (_with_nodes(one, names) for one in (cause.finding, *follows))
+    first, *others = (_with_nodes(reported, names) for reported in (cause.finding, *follows))
     return cause._replace(finding=first, follows=tuple(others))
 
 
 def _layers(diagnosis: Diagnosis, names: list[str], columns: int) -> Lines:
     report, members = diagnosis.report, diagnosis.snapshots.members
-    own = {member.name: _of_node(report, member) for member in members}
+    node_reports = {member.name: _of_node(report, member) for member in members}
     rows = {}
     for name in LAYERS:
-        signs = [_sign(own[member.name], member.name, name) for member in members]
+        signs = [_sign(node_reports[member.name], member.name, name) for member in members]
         gone = [
-            _worst(report, one.name, name) or UNREACHABLE for one in diagnosis.snapshots.unreachable
+            _worst(report, peer.name, name) or UNREACHABLE
+            for peer in diagnosis.snapshots.unreachable
         ]
         used = [name not in unused(member.facts) for member in members]
         signs = [
-            s if u or s != BOARD_SIGNS[None] else UNKNOWN for s, u in zip(signs, used, strict=True)
+            sign if in_use or sign != BOARD_SIGNS[None] else UNKNOWN
+            for sign, in_use in zip(signs, used, strict=True)
         ]
         if any(used) or set(signs) != {UNKNOWN}:
             rows[name] = signs + gone
     yield from grid(names, rows, columns)
-    legend = [f"{s[1]} {word}" for s, word in LEGEND.items() if any(s in r for r in rows.values())]
+    legend = [
+        f"{sign[1]} {word}"
+        for sign, word in LEGEND.items()
+        if any(sign in row for row in rows.values())
+    ]
     if legend:
         yield [("plain", "  "), HANG, ("dim", "  ".join(legend))]
 
 
 def _of_node(report: Report, member: Member) -> Report:
-    """The report with only what was skipped or unknown on this node."""
+    """Returns the report with its skipped checks and unknown state limited to this node."""
     prefix = member.subject.prefix
-    skipped = tuple(one for one in report.skipped if one.input.startswith(prefix))
+    skipped = tuple(skip for skip in report.skipped if skip.input.startswith(prefix))
     return report._replace(
         skipped=skipped,
-        checked=report.checked - {one.code for one in skipped if one.at is None},
-        unseen=tuple(one for one in report.unseen if one.node.startswith(prefix)),
+        checked=report.checked - {skip.code for skip in skipped if skip.at is None},
+        unseen=tuple(entry for entry in report.unseen if entry.node.startswith(prefix)),
     )
 
 
-def _sign(report: Report, name: str, of: str) -> Piece:
-    found = [
+def _sign(report: Report, name: str, layer_name: str) -> Piece:
+    findings = [
         reported
         for reported in report.findings
-        if layer_of(reported) == of and reported.severity > Severity.INFO
+        if layer_of(reported) == layer_name and reported.severity > Severity.INFO
     ]
-    if worst := _worst(report, name, of):
+    if worst := _worst(report, name, layer_name):
         return worst
-    if any(name in one.on or (name in one.affects and one.code.startswith("RUN")) for one in found):
+    if any(
+        name in reported.on or (name in reported.affects and reported.code.startswith("RUN"))
+        for reported in findings
+    ):
         return AFFECTED
-    return UNKNOWN if unknown(report, of) else BOARD_SIGNS[None]
+    return UNKNOWN if unknown(report, layer_name) else BOARD_SIGNS[None]
 
 
-def _worst(report: Report, name: str, of: str) -> Piece | None:
-    """The sign for the causes on a node in a layer."""
-    here = (r.severity for r, *_ in report.causes if name in r.on and layer_of(r) == of)
-    return BOARD_SIGNS.get(max(here, default=Severity.INFO))
+def _worst(report: Report, name: str, layer_name: str) -> Piece | None:
+    """Returns the sign for the worst cause on a node in a layer, or None if there is no cause."""
+    severities = (
+        reported.severity
+        for reported, *_ in report.causes
+        if name in reported.on and layer_of(reported) == layer_name
+    )
+    return BOARD_SIGNS.get(max(severities, default=Severity.INFO))
 
 
 def _without_repeats(findings: Sequence[Reported]) -> Iterator[Reported]:
-    """Consequences that differ only in each node's own details, such as its address, come once."""
+    """Yields the consequences, merging those that differ only in each node's own details, such as its
+    address."""
     alike: dict[Hashable, list[Reported]] = {}
-    for one in findings:
-        alike.setdefault((one.code, one.finding.about), []).append(one)
+    for reported in findings:
+        alike.setdefault((reported.code, reported.finding.about), []).append(reported)
     for first, *others in alike.values():
-        more = [name for one in others for name in one.on]
+        more = [name for other in others for name in other.on]
         if more and len({*first.on, *more}) == len(first.on) + len(more):
             yield _reworded(first, f"{first.finding.message} (likewise on {listed(more)})")
         else:
             yield from (first, *others)
 
 
-def _with_nodes(one: Reported, names: Sequence[str]) -> Reported:
-    """Says where it is, unless the finding is about these very nodes."""
-    if set(one.finding.about).issuperset(map(node, one.on)):
-        return one
-    return _reworded(one, f"on {_nodes(one.on, names)}: {one.finding.message}")
+def _with_nodes(reported: Reported, names: Sequence[str]) -> Reported:
+    """Returns the finding with its nodes named in the message, unless it is about exactly these nodes."""
+    if set(reported.finding.about).issuperset(map(node, reported.on)):
+        return reported
+    return _reworded(reported, f"on {_nodes(reported.on, names)}: {reported.finding.message}")
 
 
-def _reworded(one: Reported, message: str) -> Reported:
-    return one._replace(finding=one.finding._replace(message=message))
+def _reworded(reported: Reported, message: str) -> Reported:
+    return reported._replace(finding=reported.finding._replace(message=message))
 
 
-def _nodes(some: Sequence[str], names: Sequence[str]) -> str:
-    others = [name for name in names if name not in some]
+def _nodes(subset: Sequence[str], names: Sequence[str]) -> str:
+    others = [name for name in names if name not in subset]
     if not others and len(names) > 1:
         return "all nodes" if len(names) > 2 else "both nodes"
-    if others and len(some) > max(3, len(others)):
+    if others and len(subset) > max(3, len(others)):
         return f"all nodes but {listed(others, len(others))}"
-    return listed(some, len(some))
+    return listed(subset, len(subset))
 
 
 def _unseen(diagnosis: Diagnosis, names: Sequence[str]) -> Lines:
@@ -190,22 +204,22 @@ def _unseen(diagnosis: Diagnosis, names: Sequence[str]) -> Lines:
     for member in diagnosis.snapshots.members:
         for sentence in sentences(_of_node(diagnosis.report, member).unseen):
             nodes.setdefault(sentence, []).append(member.name)
-    for sentence, some in nodes.items():
-        yield [HANG, ("warning", f"{printable(_nodes(some, names))}: {sentence}")]
+    for sentence, subset in nodes.items():
+        yield [HANG, ("warning", f"{printable(_nodes(subset, names))}: {sentence}")]
 
 
 def _unreachable(diagnosis: Diagnosis) -> Lines:
     nodes: dict[tuple[str, str], list[str]] = {}
-    for one in diagnosis.snapshots.unreachable:
-        nodes.setdefault((one.why, one.hint), []).append(one.name)
-    for (why, hint), some in nodes.items():
-        yield [HANG, ("error", printable(f"{', '.join(some)}: not checked: {why}"))]
+    for peer in diagnosis.snapshots.unreachable:
+        nodes.setdefault((peer.why, peer.hint), []).append(peer.name)
+    for (why, hint), names in nodes.items():
+        yield [HANG, ("error", printable(f"{', '.join(names)}: not checked: {why}"))]
         if hint:
             yield [("gutter", "  = "), ("plain", "fix: "), HANG, ("plain", printable(hint))]
 
 
 def _first_cause(causes: Sequence[Cause], names: Sequence[str]) -> Lines:
-    """By now the first finding may have scrolled off the screen."""
+    """Yields a line that repeats the first cause, which may have scrolled off the screen."""
     for shown in fold(cause.finding for cause in causes)[:1]:
         first = shown.reported
         if first.affects or current((first,)):
@@ -214,7 +228,7 @@ def _first_cause(causes: Sequence[Cause], names: Sequence[str]) -> Lines:
             yield [HANG, (first.severity.word, printable(text))]
 
 
-# A table of signs with a column for each node, which fits the terminal however they are named.
+# A table of status signs with a column for each node. It fits the terminal even with long names.
 
 MARGIN = NAME + 2
 
@@ -237,16 +251,17 @@ def grid(names: Sequence[str], rows: Mapping[str, Sequence[Piece]], columns: int
 
 
 def _common(names: list[str]) -> str:
-    """The beginning that all have, without splitting a number."""
+    """Returns the common prefix of the names, without splitting a number."""
     return commonprefix(names).rstrip(digits)  # noqa: RUF071 not paths
 
 
 def _heads(names: list[str], room: int) -> tuple[list[str], str]:
-    """The names, the parts in which they differ, or numbers; and how to read them."""
+    """Returns the column headings and a legend for them. The headings are the first that fit of: the names,
+    the parts in which they differ, or numbers."""
     prefix = _common(names)
-    rests = [name.removeprefix(prefix) for name in names]
-    suffix = _common([rest[::-1] for rest in rests])[::-1]
-    short = [rest.removesuffix(suffix) for rest in rests]
+    tails = [name.removeprefix(prefix) for name in names]
+    suffix = _common([rest[::-1] for rest in tails])[::-1]
+    short = [rest.removesuffix(suffix) for rest in tails]
     for heads, key in ((names, ""), (short, f"nodes: {prefix}*{suffix}")):
         if all(heads) and (max(map(width, heads)) + 1) * len(heads) <= room:
             return heads, key
@@ -258,7 +273,7 @@ def _heads(names: list[str], room: int) -> tuple[list[str], str]:
 
 
 def state(facts: Facts) -> str:
-    """`2 of 2 nodes online, quorate, 5 resources running`."""
+    """Returns a summary such as `2 of 2 nodes online, quorate, 5 resources running`."""
     cluster, running = facts.get(ClusterState), facts.get(RunningMap)
     quorum = facts.get(QuorumState)
     words = []
@@ -280,60 +295,62 @@ def state(facts: Facts) -> str:
 
 
 def unused(facts: Facts) -> tuple[str, ...]:
-    """The layers that this node does not have."""
+    """Returns the layers that this node does not have."""
     if not clustered(facts):
         return "quorum", "pacemaker", "resources", "fencing"
     return () if uses_pacemaker(facts) else ("pacemaker", "resources", "fencing")
 
 
-# What the report on support bundles has in addition: where the facts are from, and their incident.
+# Additions for support bundles: where the facts come from, and the incident in their logs.
 
 UNEXPLAINED = Condition.NODE_ABSENT | Condition.LINK_DOWN
 
 
-def used(found: Diagnosis) -> list[Origin]:
-    return [origin for origin in found.snapshots.origins if origin.used]
+def used(diagnosis: Diagnosis) -> list[Origin]:
+    return [origin for origin in diagnosis.snapshots.origins if origin.used]
 
 
-def collected(found: Diagnosis) -> str:
-    return f"collected {date(max(one.taken for one in used(found)), used(found)[0].zone)}"
+def collected(diagnosis: Diagnosis) -> str:
+    return f"collected {date(max(origin.taken for origin in used(diagnosis)), used(diagnosis)[0].zone)}"
 
 
-def bundles_background(found: Diagnosis, *, verbose: bool) -> Lines:
-    zone = used(found)[0].zone
+def bundles_background(diagnosis: Diagnosis, *, verbose: bool) -> Lines:
+    zone = used(diagnosis)[0].zone
     bundles: dict[str, list[Origin]] = {}
-    for origin in found.snapshots.origins:
+    for origin in diagnosis.snapshots.origins:
         label, tool = (
             "from" if origin.used else "not used:",
             "cleaned " * origin.cleaned + origin.tool,
         )
         bundles.setdefault(f"{label} {origin.path}: {tool}", []).append(origin)
-    for bundle, some in bundles.items():
-        names, when = listed(one.node for one in some), date(some[0].taken, zone)
+    for bundle, origins in bundles.items():
+        names, when = listed(item.node for item in origins), date(origins[0].taken, zone)
         yield [HANG, ("dim", printable(f"{bundle} of {names}, {when}"))]
-    if any(one.tool == "supportconfig" for one in used(found)):
+    if any(item.tool == "supportconfig" for item in used(diagnosis)):
         yield [HANG, ("dim", "supportconfig drops comments, so line numbers differ on the node")]
     yield []
-    if found.history:
+    if diagnosis.history:
         from hadoctor.report.history.terminal import lines
 
-        yield from lines(found.history, found.snapshots, verbose=verbose)
+        yield from lines(diagnosis.history, diagnosis.snapshots, verbose=verbose)
 
 
-def caveats(found: Diagnosis) -> Iterator[str]:
-    """What limits the diagnosis of bundles, besides the facts that are unknown."""
-    snapshots = found.snapshots
+def caveats(diagnosis: Diagnosis) -> Iterator[str]:
+    """Yields the limitations of a diagnosis from bundles, other than unknown facts."""
+    snapshots = diagnosis.snapshots
     if snapshots.absent:
         yield f"{', '.join(snapshots.absent)}: not checked: no bundle has its data"
-    blind = [
+    no_firewall = [
         member.name for member in snapshots.members if member.facts.get(Firewall) is NOT_COLLECTED
     ]
-    if blind and any(role(cause.finding).shows & UNEXPLAINED for cause in found.report.causes):
+    if no_firewall and any(
+        role(cause.finding).shows & UNEXPLAINED for cause in diagnosis.report.causes
+    ):
         yield (
-            f"{listed(blind)}: not checked: the firewall, which may be the cause;"
+            f"{listed(no_firewall)}: not checked: the firewall, which may be the cause;"
             " 'hadoctor show facts' on the node saves its rules"
         )
-    times = [one.taken for one in used(found)]
+    times = [origin.taken for origin in used(diagnosis)]
     if times and max(times) - min(times) > TOGETHER:
         yield "the nodes were collected at different times, so they may show different states"
     if any(origin.cleaned and not origin.used for origin in snapshots.origins):

@@ -1,4 +1,5 @@
-"""A diagnosis for people: the board of this node, or that of a cluster."""
+"""Writes a diagnosis to the terminal: of one node, of a cluster, or of pasted text. Also writes the result
+of `diagnose --compare`."""
 
 from __future__ import annotations
 
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
 
 
 def render_diagnosis(
-    found: Diagnosis,
+    diagnosis: Diagnosis,
     stream: TextIO,
     *,
     color: bool = False,
@@ -34,25 +35,32 @@ def render_diagnosis(
     selected: bool = False,
     plan: Plan | None = None,
 ) -> None:
-    """`selected`: whether only some rules were asked. `plan`: what --fix could do."""
-    report, snapshots, columns = found.report, found.snapshots, columns_of(stream) or board.COLUMNS
+    """Writes the diagnosis. `selected` says whether only some rules were run, and `plan` is what --fix
+    could do."""
+    report, snapshots, columns = (
+        diagnosis.report,
+        diagnosis.snapshots,
+        columns_of(stream) or board.COLUMNS,
+    )
     if snapshots.pasted:
         lines = pasted_document(
-            found, snapshots.pasted, columns, verbose=verbose, selected=selected
+            diagnosis, snapshots.pasted, columns, verbose=verbose, selected=selected
         )
     elif snapshots.alone:
         name, seconds = snapshots.members[0].name, snapshots.seconds
         head = f"{name}: {judged_for(report)} (checked in {seconds:.1f} s)"
-        node = board.Node(head, state(found.facts), unused(found.facts), selected, plan, alone=True)
-        lines = board.document(report, node._replace(recent=found.recent), verbose, columns)
+        node = board.Node(
+            head, state(diagnosis.facts), unused(diagnosis.facts), selected, plan, alone=True
+        )
+        lines = board.document(report, node._replace(recent=diagnosis.recent), verbose, columns)
     else:
         from hadoctor.report.cluster_board import document
 
-        lines = document(found, columns, verbose=verbose, selected=selected)
+        lines = document(diagnosis, columns, verbose=verbose, selected=selected)
     write_terminal(lines, stream, color=color, piped=page_width())
 
 
-# The diagnosis of pasted text: what was recognised, the cause, and what would settle it.
+# The diagnosis of pasted text: the recognised input, the cause, and the output that is still needed.
 
 NORMAL = "this looks normal: it shows none of the problems that hadoctor knows"
 ONLY_PAST = "the logs show an incident; the rules found no other problem"
@@ -63,9 +71,11 @@ def recognised(pasted: Pasted) -> str:
     for what, node in pasted.recognised:
         nodes.setdefault(what, []).extend(filter(None, [node]))
     kinds: dict[str, list[str]] = {}
-    for what, some in nodes.items():
-        kinds.setdefault(f" from {listed(some)}" if some else "", []).append(what)
-    return "Recognised: " + "; ".join(listed(some, len(some)) + of for of, some in kinds.items())
+    for what, names in nodes.items():
+        kinds.setdefault(f" from {listed(names)}" if names else "", []).append(what)
+    return "Recognised: " + "; ".join(
+        listed(outputs, len(outputs)) + suffix for suffix, outputs in kinds.items()
+    )
 
 
 def wanted(pasted: Pasted) -> Iterator[str]:
@@ -74,41 +84,43 @@ def wanted(pasted: Pasted) -> Iterator[str]:
 
 
 def pasted_document(
-    found: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, selected: bool
+    diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, selected: bool
 ) -> Lines:
-    report, names = found.report, [member.name for member in found.snapshots.members]
+    report, names = diagnosis.report, [member.name for member in diagnosis.snapshots.members]
     yield [HANG, ("path", printable(recognised(pasted)))]
     yield []
     causes = folded([with_nodes(cause, names, repeats=verbose) for cause in report.causes])
     full = [
-        one
-        for number, one in enumerate(causes)
-        if verbose or not number or one.shown.reported.severity is Severity.ERROR or one.follows
+        cause
+        for number, cause in enumerate(causes)
+        if verbose or not number or cause.shown.reported.severity is Severity.ERROR or cause.follows
     ]
     yield from in_full(full, columns, verbose=verbose)
-    if rest := [cause for cause in causes if cause not in full]:
+    if others := [cause for cause in causes if cause not in full]:
         if len(full) == 1:
             yield [("plain", "also found:")]
-        yield from (line for one in rest for line in short(one.shown))
+        yield from (line for cause in others for line in short(cause.shown))
         yield []
     infos = (reported for reported in report.findings if reported.severity is Severity.INFO)
     stopped = [info for info in infos if isinstance(info.finding.data, KeptFromRunning)]
     if stopped and not verbose:
         yield from on_a_line(list(fold(stopped)), columns)
         yield []
-    if found.history:
+    if diagnosis.history:
         from hadoctor.report.history.terminal import lines
 
-        yield from lines(found.history, found.snapshots, verbose=verbose)
+        yield from lines(diagnosis.history, diagnosis.snapshots, verbose=verbose)
     yield from remainder(report, verbose, columns)
     shown = [reported.severity for cause in causes for reported in cause.findings]
     if shown:
         yield [("dim", f"more: hadoctor rule {report.findings[0].code}")]
-        counts = (plural(shown.count(one), one.word) for one in sorted(set(shown), reverse=True))
+        counts = (
+            plural(shown.count(level), level.word) for level in sorted(set(shown), reverse=True)
+        )
         yield [(max(shown).word, ", ".join(counts))]
     elif report.broken or report.unreadable:
         yield [("warning", "no problems found, but not everything could be checked")]
-    elif found.history:
+    elif diagnosis.history:
         yield [("warning", ONLY_PAST)]
     elif stopped:
         yield [("good", "no problems found, if that is on purpose")]
@@ -117,13 +129,13 @@ def pasted_document(
     if pasted.wanted:
         where = printable(pasted.wanted[0].node) or "the same node"
         yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
-        yield from ([("plain", f"  {one.command}")] for one in pasted.wanted)
+        yield from ([("plain", f"  {request.command}")] for request in pasted.wanted)
 
 
-# What `diagnose --compare` has found, for people and as JSON.
+# The result of `diagnose --compare`, for the terminal and as JSON.
 
 MOST = 15
-"""Differences of each node and kind without -v."""
+"""The maximum number of differences shown for each node and kind without -v."""
 
 
 def render_comparison(
@@ -136,9 +148,11 @@ def _lines(comparisons: Sequence[Comparison], verbose: bool) -> Iterator[list[Pi
     for comparison in comparisons:
         yield []
         yield [("path", printable(_head(comparison)))]
-        settings = [found.text for found in comparison.differences if not found.state]
+        settings = [
+            difference.text for difference in comparison.differences if not difference.state
+        ]
         yield from _list(settings, verbose)
-        if states := [found.text for found in comparison.differences if found.state]:
+        if states := [difference.text for difference in comparison.differences if difference.state]:
             yield [("dim", "  in the state of the cluster:")]
             yield from _list(states, verbose)
         if comparison.not_compared:
@@ -150,16 +164,24 @@ def _lines(comparisons: Sequence[Comparison], verbose: bool) -> Iterator[list[Pi
             ]
 
 
-def _head(one: Comparison) -> str:
-    if not one.path:
-        return f"{one.node} was not compared: it has no saved facts"
-    count = plural(len(one.differences), "difference") if one.differences else "no differences"
-    when = f" (saved {taken:%Y-%m-%d %H:%M} UTC)" if (taken := _taken(one)) else ""
-    return f"{one.node} compared with {one.path}{when}: {count}"
+def _head(comparison: Comparison) -> str:
+    if not comparison.path:
+        return f"{comparison.node} was not compared: it has no saved facts"
+    count = (
+        plural(len(comparison.differences), "difference")
+        if comparison.differences
+        else "no differences"
+    )
+    when = f" (saved {taken:%Y-%m-%d %H:%M} UTC)" if (taken := _taken(comparison)) else ""
+    return f"{comparison.node} compared with {comparison.path}{when}: {count}"
 
 
-def _taken(one: Comparison) -> datetime | None:
-    return datetime.fromtimestamp(one.taken, timezone.utc) if 0 < one.taken < 2**34 else None
+def _taken(comparison: Comparison) -> datetime | None:
+    return (
+        datetime.fromtimestamp(comparison.taken, timezone.utc)
+        if 0 < comparison.taken < 2**34
+        else None
+    )
 
 
 def _list(texts: Sequence[str], verbose: bool) -> Iterator[list[Piece]]:
@@ -175,7 +197,7 @@ def objects(comparisons: Sequence[Comparison]) -> list[dict[str, Any]]:
             "node": comparison.node,
             "path": comparison.path or None,
             "saved": taken.isoformat(timespec="seconds") if (taken := _taken(comparison)) else None,
-            "differences": [found._asdict() for found in comparison.differences],
+            "differences": [difference._asdict() for difference in comparison.differences],
             "not_compared": list(comparison.not_compared),
         }
         for comparison in comparisons

@@ -1,4 +1,4 @@
-"""A drill for people and for machines: the prediction and the result."""
+"""Shows the prediction and the result of a failover drill, for the terminal and as JSON."""
 
 from __future__ import annotations
 
@@ -45,9 +45,9 @@ def outcome_lines(outcome: Outcome) -> Lines:
             if gap.back is not None:
                 yield _gap(gap, gap.back, gap.seen_from.partition(",")[0])
         for move in outcome.elsewhere:
-            was = f" (was on {', '.join(move.origin)})" if move.origin else ""
+            previous = f" (was on {', '.join(move.origin)})" if move.origin else ""
             role = "promoted on" if move.promoted else "on"
-            stays = f"  {move.resource} stays {role} {', '.join(move.to)}{was}"
+            stays = f"  {move.resource} stays {role} {', '.join(move.to)}{previous}"
             yield [("plain", printable(stays)), ("dim", ": the cluster does not move it back")]
     for problem in outcome.problems:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
@@ -55,6 +55,7 @@ def outcome_lines(outcome: Outcome) -> Lines:
 
 
 def _leg(title: str, leg: Leg) -> Lines:
+    """Yields the lines for one half of the drill: going into standby, or coming back online."""
     yield [("code", title), ("plain", f": settled after {leg.seconds:.1f} s")]
     for move, seconds in leg.trips.items():
         after = "" if seconds is None else f" after {seconds:.1f} s"
@@ -64,14 +65,15 @@ def _leg(title: str, leg: Leg) -> Lines:
 
 
 def _gap(gap: Gap, silence: Silence | None, seen_from: str) -> list[Piece]:
+    """Returns the line that says how long a floating address did not answer."""
     head = f"  {gap.address} ({printable(gap.resource)}): "
     if silence is None:
         return [("plain", f"{head}not measured: {printable(gap.why)}")]
     longest = f"{silence.longest:.2f} s"
     end = "" if silence.ended else ", and still none"
-    said = f"no answer for {longest}{end}" if silence.seen else f"no gap above {longest}"
+    result = f"no answer for {longest}{end}" if silence.seen else f"no gap above {longest}"
     return [
-        ("plain", f"{head}{said}"),
+        ("plain", f"{head}{result}"),
         HANG,
         ("dim", f" (resolution {silence.resolution:.2f} s; from {printable(seen_from)})"),
     ]
@@ -109,7 +111,7 @@ def preview_object(expected: Preview) -> dict[str, Any]:
     return {
         "scheduler": expected.program,
         "moves": [move._asdict() for move in expected.moves],
-        "down": [one._asdict() for one in expected.down],
+        "down": [down._asdict() for down in expected.down],
     }
 
 
@@ -119,7 +121,7 @@ def outcome_object(outcome: Outcome) -> dict[str, Any]:
         "away": _leg_object(outcome.away),
         "back": _leg_object(outcome.back),
         "addresses": [_gap_object(gap) for gap in outcome.gaps],
-        "elsewhere": [one._asdict() for one in outcome.elsewhere],
+        "elsewhere": [move._asdict() for move in outcome.elsewhere],
         "aborted": outcome.aborted or None,
         "refused": [outcome.refused] if outcome.refused else [],
         "stuck": outcome.stuck or None,
@@ -137,19 +139,19 @@ def _leg_object(leg: Leg | None) -> dict[str, Any] | None:
     return {
         "seconds": round(leg.seconds, 2),
         "moves": trips,
-        "down": [one._asdict() for one in leg.down],
+        "down": [down._asdict() for down in leg.down],
         "failures": [failure._asdict() for failure in leg.failures],
     }
 
 
 def _gap_object(gap: Gap) -> dict[str, Any]:
-    def silence(found: Silence | None) -> dict[str, Any] | None:
-        if found is None:
+    def silence(measured: Silence | None) -> dict[str, Any] | None:
+        if measured is None:
             return None
         return {
-            "silent_seconds": round(found.longest, 3),
-            "resolution_seconds": round(found.resolution, 3),
-            "ended": found.ended,
+            "silent_seconds": round(measured.longest, 3),
+            "resolution_seconds": round(measured.resolution, 3),
+            "ended": measured.ended,
         }
 
     return {

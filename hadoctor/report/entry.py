@@ -1,4 +1,5 @@
-"""A finding in full: its place, the lines, why it matters, and the fix."""
+"""Formats findings for the terminal: in full (location, code frame, reason and fix), or as a compact
+list."""
 
 from __future__ import annotations
 
@@ -29,13 +30,13 @@ if TYPE_CHECKING:
     from hadoctor.source import Span
 
 MANY = 2
-"""So many repetitions of a note are too many to draw."""
+"""The number of repetitions of a note from which only its first location is drawn."""
 SIMPLE = 4
-"""A title with more words says more than a corrected line can show."""
+"""The maximum number of words in a fix title that a corrected line can replace."""
 MOST_FILES = 3
 MOST_LINES = 30
 NEAR = 65536
-"""Edits that span more bytes do not give one line that could be shown."""
+"""The maximum number of bytes that edits may span if their result is to be shown as one line."""
 OPTIONS = {Applicability.SAFE: "--fix", Applicability.UNSAFE: "--unsafe-fixes"}
 """The option that applies each kind of fix. Guided fixes have none."""
 
@@ -43,27 +44,30 @@ OPTIONS = {Applicability.SAFE: "--fix", Applicability.UNSAFE: "--unsafe-fixes"}
 def on_a_line(
     findings: Sequence[Shown], columns: int = 0, fixable: Container[str] = ()
 ) -> Iterator[list[Piece]]:
-    """The findings of one line, which is drawn once, below the first of them. `fixable`: the files that
-    `check --fix` can change."""
-    marks = [mark for one in findings for mark in marks_of(one.reported) if has_lines(mark.at)]
+    """Yields the findings of one source line in full. The line is drawn once, below the first finding.
+
+    `fixable` holds the files that `check --fix` can change."""
+    marks = [mark for entry in findings for mark in marks_of(entry.reported) if has_lines(mark.at)]
     margin = " " * gutter(marks)
-    for number, one in enumerate(findings):
-        found = one.reported.finding
-        fixed = corrected(found.fix) if found.fix and len(findings) == 1 else ""
-        yield _head(one.reported, fixable)
+    for number, entry in enumerate(findings):
+        details = entry.reported.finding
+        fixed = corrected(details.fix) if details.fix and len(findings) == 1 else ""
+        yield _head(entry.reported, fixable)
         if number == 0 and marks:
             yield from frame(marks, columns, fixed)
-        title = "" if found.fix is None or _says_all(fixed, found.fix.title) else found.fix.title
+        title = (
+            "" if details.fix is None or _says_all(fixed, details.fix.title) else details.fix.title
+        )
         for word, text in (
-            *(("seen", text) for text in all_seen(one.reported)),
-            ("why", found.why),
+            *(("seen", text) for text in all_seen(entry.reported)),
+            ("why", details.why),
             ("fix", title),
-            ("also", also(one.covered)),
-            ("also in", places(one.repeats)),
+            ("also", also(entry.covered)),
+            ("also in", places(entry.repeats)),
         ):
             if text:
-                said = ("plain", printable(text))
-                yield [("gutter", f"{margin} = "), ("plain", f"{word}: "), HANG, said]
+                piece = ("plain", printable(text))
+                yield [("gutter", f"{margin} = "), ("plain", f"{word}: "), HANG, piece]
 
 
 def finding(reported: Reported, columns: int = 0) -> Iterator[list[Piece]]:
@@ -73,10 +77,10 @@ def finding(reported: Reported, columns: int = 0) -> Iterator[list[Piece]]:
 
 
 def also(covered: Iterable[Reported]) -> str:
-    """The codes and lines of the findings that are a part of another one."""
+    """Returns the codes and line numbers of findings that another finding covers."""
     lines: dict[str, list[int]] = {}
-    for one in covered:
-        lines.setdefault(one.code, []).append(one.finding.at.line)
+    for reported in covered:
+        lines.setdefault(reported.code, []).append(reported.finding.at.line)
     return ", ".join(f"{code} {line_numbers(numbers)}" for code, numbers in lines.items())
 
 
@@ -86,19 +90,19 @@ def places(spans: Iterable[Span]) -> str:
 
 
 def line_numbers(numbers: Iterable[int]) -> str:
-    """`line 6`; `lines 6, 12 and 20`."""
+    """Returns text such as `line 6` or `lines 6, 12 and 20`."""
     words = [str(number) for number in sorted(set(numbers))]
     return f"line {words[0]}" if len(words) == 1 else f"lines {listed(words, MOST_LINES)}"
 
 
 def has_lines(at: Span) -> bool:
-    """Returns whether it is a place in a text file, not in the output of a command or in a file that is not
-    shown."""
+    """Returns whether the span is in a text file, rather than in the output of a command or in a file that
+    is not shown."""
     return bool(at.source.data) and not isinstance(at.source, Evidence)
 
 
 def all_seen(reported: Reported) -> Iterator[str]:
-    """What commands have shown, each output once: with its notes, if it has any."""
+    """Yields the command output that a finding cites, each output once and with its notes."""
     marks = [mark for mark in marks_of(reported) if not has_lines(mark.at)]
     explained = {_output(mark) for mark in marks if mark.text}
     yield from (_seen(mark) for mark in marks if mark.text or _output(mark) not in explained)
@@ -109,7 +113,7 @@ def _output(mark: Mark) -> tuple[str, bytes]:
 
 
 def _seen(mark: Mark) -> str:
-    """The output of a command, with its note; nothing for the file that the finding is about."""
+    """Returns the output of a command with its note. A file without text is only named if it has a note."""
     source = mark.at.source
     if not source.data:
         return f"{source.name}: {mark.text}" if mark.text else ""
@@ -117,17 +121,18 @@ def _seen(mark: Mark) -> str:
 
 
 def severity(reported: Reported) -> Piece:
-    """The word for how bad it is; `blocking` if the program rejects the file or does not start with it."""
+    """Returns the styled severity, with `blocking` if the program rejects the file or does not start with
+    it."""
     blocking = "blocking " if reported.finding.blocks else ""
     return reported.severity.word, f"{blocking}{reported.severity.word}"
 
 
 def marks_of(reported: Reported) -> Iterator[Mark]:
-    """The place of a finding and those of its notes. If a note is repeated, only one place is shown."""
-    found = reported.finding
-    yield Mark(found.at, "", True)
+    """Yields marks for a finding and its notes. A note that is repeated often gets only one mark."""
+    details = reported.finding
+    yield Mark(details.at, "", True)
     alike: dict[tuple[str, str], list[Span]] = {}
-    for note in found.notes:
+    for note in details.notes:
         alike.setdefault((note.at.source.name, note.text), []).append(note.at)
     for (_, text), (first, *others) in alike.items():
         if len(others) < MANY:
@@ -138,33 +143,33 @@ def marks_of(reported: Reported) -> Iterator[Mark]:
 
 
 def _head(reported: Reported, fixable: Container[str]) -> list[Piece]:
-    found = reported.finding
-    place = printable(found.at.source.name)
-    if has_lines(found.at):
-        place += ":{}:{}".format(*found.at.first)
+    details = reported.finding
+    place = printable(details.at.source.name)
+    if has_lines(details.at):
+        place += ":{}:{}".format(*details.at.first)
     kind = applicable(reported, fixable)
     option = OPTIONS.get(kind) if kind else None
     return [
         HANG,
-        *([] if isinstance(found.at.source, Evidence) else [("path", place), ("plain", ": ")]),
+        *([] if isinstance(details.at.source, Evidence) else [("path", place), ("plain", ": ")]),
         severity(reported),
         ("plain", " "),
         ("code", reported.code),
-        ("plain", f" {printable(found.message)}"),
+        ("plain", f" {printable(details.message)}"),
         ("dim", f" [{option}]" if option else ""),
     ]
 
 
 def applicable(reported: Reported, fixable: Container[str]) -> Applicability | None:
-    """What kind of fix `check --fix` has for a finding; None if it has none."""
-    found = reported.finding
-    if found.fix is None or not found.fix.edits or found.at.source.name not in fixable:
+    """Returns the kind of fix that `check --fix` has for a finding, or None if it has none."""
+    details = reported.finding
+    if details.fix is None or not details.fix.edits or details.at.source.name not in fixable:
         return None
-    return found.fix.applicability
+    return details.fix.applicability
 
 
 def corrected(fix: Fix) -> str:
-    """The line that the fix writes, if it is a single one, otherwise nothing."""
+    """Returns the line that the fix writes, or an empty string unless it writes exactly one."""
     if not fix.edits:
         return ""
     data = fix.edits[0].span.source.data
@@ -190,10 +195,12 @@ def corrected(fix: Fix) -> str:
     return near.copied(line_text(new[0].rstrip(b"\r")))
 
 
-def _alike(one: Sequence[bytes], other: Sequence[bytes]) -> int:
-    """How many lines at the beginning are the same."""
-    pairs = zip(one, other, strict=False)
-    return next((n for n, (a, b) in enumerate(pairs) if a != b), min(len(one), len(other)))
+def _alike(before: Sequence[bytes], after: Sequence[bytes]) -> int:
+    """Returns the number of equal lines at the beginning."""
+    pairs = zip(before, after, strict=False)
+    return next(
+        (n for n, (old, new) in enumerate(pairs) if old != new), min(len(before), len(after))
+    )
 
 
 def _says_all(line: str, title: str) -> bool:
@@ -202,12 +209,12 @@ def _says_all(line: str, title: str) -> bool:
     return bool(line) and len(words) <= SIMPLE and words[-1] in line.replace('"', "")
 
 
-# Many findings: a line for each, aligned, file by file.
+# The compact list: one aligned line for each finding, grouped by file.
 
 REPEATED = 3
-"""If a rule has so many findings in a file, they share one line."""
+"""The number of findings of one rule in one file from which they share a row."""
 LONG = 20
-"""In a longer list only errors have more than one line."""
+"""The number of rows above which messages are cut to one line, except for errors."""
 
 
 class Row(NamedTuple):
@@ -221,7 +228,8 @@ class Row(NamedTuple):
         return self.first.reported.finding
 
     def render(self, gutter: int, room: int) -> list[Piece]:
-        """`room`: the length of the text; 0 for no limit."""
+        """Returns the row. `gutter` is the width of the line number, and `room` that of the message (0 for
+        no limit)."""
         reported = self.first.reported
         message, more = printable(self.finding.message), self._more(bool(room))
         if room:
@@ -239,24 +247,24 @@ class Row(NamedTuple):
         ]
 
     def _more(self, short: bool) -> str:
-        """The other findings that share the row."""
+        """Returns a suffix that mentions the other findings of this row."""
         more = f"{len(self.others)} more" if self.others else ""
         if not short and self.others:
-            more += f": {line_numbers(one.reported.finding.at.line for one in self.others)}"
-        covered = [c for one in (self.first, *self.others) for c in one.covered]
+            more += f": {line_numbers(entry.reported.finding.at.line for entry in self.others)}"
+        covered = [reported for entry in (self.first, *self.others) for reported in entry.covered]
         parts = [more, f"also {also(covered)}" if covered and not short else ""]
-        if repeats := [at for one in (self.first, *self.others) for at in one.repeats]:
+        if repeats := [at for entry in (self.first, *self.others) for at in entry.repeats]:
             files = plural(len({at.source.name for at in repeats}), "other file")
             parts.append(f"also in {files if short else places(repeats)}")
         return "".join(f" ({part})" for part in parts if part)
 
 
 def listing(findings: Sequence[Shown], columns: int) -> Iterator[list[Piece]]:
-    """The findings, each file with a heading. They are in the order in which they are to be read."""
+    """Yields the compact list, with a heading for each file. `findings` must already be sorted."""
     files: dict[str, dict[str, list[Shown]]] = {}
-    for one in findings:
-        by_code = files.setdefault(one.reported.finding.at.source.name, {})
-        by_code.setdefault(one.reported.code, []).append(one)
+    for entry in findings:
+        by_code = files.setdefault(entry.reported.finding.at.source.name, {})
+        by_code.setdefault(entry.reported.code, []).append(entry)
     tables = {name: list(_rows(by_code)) for name, by_code in files.items()}
     gutter = max(len(str(row.finding.at.line)) for rows in tables.values() for row in rows)
     long = columns and sum(map(len, tables.values())) > LONG
@@ -271,8 +279,8 @@ def listing(findings: Sequence[Shown], columns: int) -> Iterator[list[Piece]]:
 
 
 def alone(findings: Sequence[Shown]) -> int:
-    """How many findings come before the first one that has a common line with others."""
-    rows = [(one.reported.finding.at.source.name, one.reported.code) for one in findings]
+    """Returns the number of findings before the first one that would share a row with others."""
+    rows = [(entry.reported.finding.at.source.name, entry.reported.code) for entry in findings]
     numbers = Counter(rows)
     return next((at for at, row in enumerate(rows) if numbers[row] >= REPEATED), len(rows))
 
@@ -282,4 +290,4 @@ def _rows(by_code: dict[str, list[Shown]]) -> Iterator[Row]:
         if len(same) >= REPEATED:
             yield Row(same[0], same[1:])
         else:
-            yield from (Row(one, ()) for one in same)
+            yield from (Row(entry, ()) for entry in same)

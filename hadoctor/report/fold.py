@@ -1,9 +1,8 @@
-"""One cause, one finding: combines findings for people. Formats for machines keep all of them.
+"""Combines findings that have one cause, for human readers. Machine-readable formats keep all findings.
 
-A rule says what its findings cover (`covers` of @rule). Several settings that no longer have an effect
-(`Obsolete`) become one finding for each file, and so does all that a current release says about a file
-for an older one.
-"""
+A rule declares which findings it covers (`covers` of @rule). Settings that no longer have an effect
+(`Obsolete`) become one finding per file. So do the objections of a current release to a file written for an
+older one."""
 
 from __future__ import annotations
 
@@ -22,15 +21,15 @@ from hadoctor.target import Targets, release
 from hadoctor.thing import Kind, Thing
 
 _ANYTHING = Thing(Kind.OPTION, "")
-"""Used as the thing of a finding that names none."""
+"""The placeholder for a finding that names no `Thing` in its `about`."""
 _FOLD_NAMED = 5
 
 NEW_WORDS = ("knet", "linknumber")
-"""Words that no file for corosync 2 has."""
+"""Words that never occur in a file for corosync 2."""
 
 
 class Shown(NamedTuple):
-    """A finding as people see it, with the findings that it covers."""
+    """A finding to display, with the findings that it covers."""
 
     reported: Reported
     covered: tuple[Reported, ...] = ()
@@ -45,96 +44,102 @@ class Shown(NamedTuple):
 
 
 def fold(findings: Iterable[Reported]) -> tuple[Shown, ...]:
-    """The findings to show, in the same order. Each finding is in the result once, perhaps as covered."""
-    given = tuple(findings)
-    found = tuple(one for one in given if not one.upgrade)
-    parents = _parents(found)
-    under: dict[int, list[Reported]] = {}
-    for number, one in enumerate(found):
+    """Returns the findings to show, in the same order. Each finding occurs once, possibly as a covered
+    one."""
+    all_findings = tuple(findings)
+    current = tuple(reported for reported in all_findings if not reported.upgrade)
+    parents = _parents(current)
+    covered: dict[int, list[Reported]] = {}
+    for number, reported in enumerate(current):
         if number in parents:
-            under.setdefault(_top(number, parents), []).append(one)
+            covered.setdefault(_top(number, parents), []).append(reported)
     shown = (
-        Shown(one, tuple(under.get(number, ())))
-        for number, one in enumerate(found)
+        Shown(reported, tuple(covered.get(number, ())))
+        for number, reported in enumerate(current)
         if number not in parents
     )
-    upgrades = [one for one in given if one.upgrade]
+    upgrades = [reported for reported in all_findings if reported.upgrade]
     return *(_upgrades(upgrades) if upgrades else ()), *_with_obsolete_together(shown)
 
 
 def once_for_all_files(shown: Iterable[Shown]) -> tuple[Shown, ...]:
-    """The files of several nodes, and the translations of a guide, repeat each other's findings. The
-    first one represents those in other files."""
+    """Returns the findings with repeats in other files merged into the first occurrence.
+
+    Such repeats come from the files of several nodes, or from the translations of a guide."""
 
     result: list[Shown] = []
     firsts: dict[object, int] = {}
     repeats: dict[int, list[Span]] = {}
-    for one in shown:
-        code, _, severity, finding, *_ = one.reported
-        same = code, severity, finding.message, frozenset(other.code for other in one.covered)
-        key = older(one.reported) if one.reported.upgrade else same
+    for entry in shown:
+        code, _, severity, finding, *_ = entry.reported
+        same = code, severity, finding.message, frozenset(other.code for other in entry.covered)
+        key = older(entry.reported) if entry.reported.upgrade else same
         first = firsts.setdefault(key, len(result))
-        at = _home(one.reported)
+        at = _home(entry.reported)
         if first < len(result) and _home(result[first].reported).source.name != at.source.name:
             repeats.setdefault(first, []).append(at)
         else:
-            result.append(one)
-    return tuple(one._replace(repeats=tuple(repeats.get(n, ()))) for n, one in enumerate(result))
+            result.append(entry)
+    return tuple(
+        entry._replace(repeats=tuple(repeats.get(n, ()))) for n, entry in enumerate(result)
+    )
 
 
-def _home(one: Reported) -> Span:
-    """A finding about a file without text, such as authkey, belongs to the configuration that it notes."""
-    at, notes = one.finding.at, one.finding.notes
+def _home(reported: Reported) -> Span:
+    """Returns the location by which a finding is grouped. A finding about a file without text, such as
+    authkey, belongs to the configuration in its first note."""
+    at, notes = reported.finding.at, reported.finding.notes
     return notes[0].at if notes and not at.source.data else at
 
 
 def _upgrades(findings: Iterable[Reported]) -> Iterator[Shown]:
-    """One finding for each file for an older release, with all that the current one says about it."""
+    """Yields one finding per file written for an older release, covering all objections of the current
+    release."""
 
     by_file: dict[tuple[str, str], list[Reported]] = {}
-    for one in findings:
-        by_file.setdefault((_home(one).source.name, older(one).old), []).append(one)
+    for reported in findings:
+        by_file.setdefault((_home(reported).source.name, older(reported).old), []).append(reported)
     for group in by_file.values():
         words = older(group[0])
-        blocking = [one for one in group if one.finding.blocks]
-        first, *others = blocking or sorted(group, key=lambda one: -one.severity)
+        blocking = [reported for reported in group if reported.finding.blocks]
+        first, *others = blocking or sorted(group, key=lambda reported: -reported.severity)
         verb = "would reject this file" if blocking else "would not work the same"
         finding = Finding(
             f"{words.new} {verb}: {first.finding.message}",
             first.finding.at,
-            tuple(Note(one.finding.at, one.finding.message) for one in others[:_FOLD_NAMED]),
+            tuple(Note(other.finding.at, other.finding.message) for other in others[:_FOLD_NAMED]),
             why=f"this matters only if the nodes run {words.new}, or are going to",
             blocks=first.finding.blocks,
             fix=guided(f"to see what has to change for {words.new}: {words.details}"),
             data=first.finding.data,
         )
-        severity = max(one.severity for one in group)
-        covered = tuple(one for one in group if one is not first)
+        severity = max(reported.severity for reported in group)
+        covered = tuple(reported for reported in group if reported is not first)
         yield Shown(first._replace(severity=severity, finding=finding), covered)
 
 
-def covers(cover: Reported, one: Reported) -> bool:
+def covers(cover: Reported, other: Reported) -> bool:
     """Returns whether the first finding says all that the second one does."""
     rule = rule_of(cover.code)
-    said = rule is not None and one.within(rule.covers) and _no_worse(one, cover)
-    return said and _says_no_more(one.finding, cover.finding)
+    may_cover = rule is not None and other.within(rule.covers) and _no_worse(other, cover)
+    return may_cover and _says_no_more(other.finding, cover.finding)
 
 
-def _parents(found: Sequence[Reported]) -> dict[int, int]:
-    """Which finding covers which: from the position of the covered one to that of the other."""
+def _parents(findings: Sequence[Reported]) -> dict[int, int]:
+    """Returns a map from the index of each covered finding to the index of the finding that covers it."""
     parents: dict[int, int] = {}
     candidates: dict[tuple[str, ...], _Candidates] = {}
-    for number, cover in enumerate(found):
+    for number, cover in enumerate(findings):
         rule = rule_of(cover.code)
         if rule is None or not rule.covers:
             continue
         if rule.covers not in candidates:
-            candidates[rule.covers] = _Candidates(found, rule.covers)
+            candidates[rule.covers] = _Candidates(findings, rule.covers)
         for other in dict.fromkeys(candidates[rule.covers].of(cover)):
             if (
                 other not in parents
-                and _says_no_more(found[other].finding, cover.finding)
-                and _no_worse(found[other], cover)
+                and _says_no_more(findings[other].finding, cover.finding)
+                and _no_worse(findings[other], cover)
                 and _top(number, parents) != other
             ):
                 parents[other] = number
@@ -142,38 +147,47 @@ def _parents(found: Sequence[Reported]) -> dict[int, int]:
 
 
 class _Candidates:
-    """The findings of some codes, by file and by what they are about: a file can have thousands."""
+    """An index of the findings with certain codes, by file and topic, as a file can have thousands."""
 
-    def __init__(self, found: Sequence[Reported], codes: tuple[str, ...]) -> None:
+    def __init__(self, findings: Sequence[Reported], codes: tuple[str, ...]) -> None:
         self.by_thing: dict[tuple[str, Thing | None], list[int]] = {}
-        for number, one in enumerate(found):
-            if one.within(codes):
-                for thing in (None, *(one.finding.about or (_ANYTHING,))):
-                    self.by_thing.setdefault((one.finding.at.source.name, thing), []).append(number)
+        for number, reported in enumerate(findings):
+            if reported.within(codes):
+                for topic in (None, *(reported.finding.about or (_ANYTHING,))):
+                    self.by_thing.setdefault((reported.finding.at.source.name, topic), []).append(
+                        number
+                    )
 
     def of(self, cover: Reported) -> Iterator[int]:
-        """The candidates in the files of this finding that are about the same things. A finding without
-        things fits all of them."""
+        """Yields the indexes of the candidates in the files of `cover` that share a topic with it. A
+        finding without topics matches every topic."""
         finding = cover.finding
-        things = (*finding.about, _ANYTHING) if finding.about else (None,)
+        topics = (*finding.about, _ANYTHING) if finding.about else (None,)
         for name in {at.source.name for at in (finding.at, *(note.at for note in finding.notes))}:
-            for thing in things:
-                yield from self.by_thing.get((name, thing), ())
+            for topic in topics:
+                yield from self.by_thing.get((name, topic), ())
 
 
-def _says_no_more(one: Finding, cover: Finding) -> bool:
-    """A finding that is also about other resources must stay visible, unless both are about the same
-    option: then it is the same defect."""
-    mine, its = set(one.about), set(cover.about)
-    return not its or mine <= its or any(thing.kind is Kind.OPTION for thing in mine & its)
+def _says_no_more(finding: Finding, cover: Finding) -> bool:
+    """Returns whether `finding` is about nothing beyond `cover`.
+
+    A finding that is also about other resources must stay visible, unless both are about the same option:
+    then it is the same defect."""
+    topics, cover_topics = set(finding.about), set(cover.about)
+    return (
+        not cover_topics
+        or topics <= cover_topics
+        or any(topic.kind is Kind.OPTION for topic in topics & cover_topics)
+    )
 
 
-def _no_worse(one: Reported, cover: Reported) -> bool:
-    """A finding that is worse than the one that would cover it must stay visible. So must one of
-    the same rule that is about more."""
-    blocks = one.finding.blocks is not None and cover.finding.blocks is None
-    more = one.code == cover.code and set(one.finding.about) > set(cover.finding.about)
-    return one.severity <= cover.severity and not blocks and not more
+def _no_worse(reported: Reported, cover: Reported) -> bool:
+    """Returns whether `reported` is no worse than `cover`.
+
+    A worse finding must stay visible, and so must a finding of the same rule that has more topics."""
+    blocks = reported.finding.blocks is not None and cover.finding.blocks is None
+    more = reported.code == cover.code and set(reported.finding.about) > set(cover.finding.about)
+    return reported.severity <= cover.severity and not blocks and not more
 
 
 def _top(number: int, parents: dict[int, int]) -> int:
@@ -185,31 +199,37 @@ def _top(number: int, parents: dict[int, int]) -> int:
 def _with_obsolete_together(findings: Iterable[Shown]) -> Iterator[Shown]:
     shown = tuple(findings)
     groups: dict[tuple[str, str], list[Shown]] = {}
-    for one in shown:
-        data = one.reported.finding.data
+    for entry in shown:
+        data = entry.reported.finding.data
         if isinstance(data, Obsolete):
-            groups.setdefault((one.reported.finding.at.source.name, data.program), []).append(one)
-    for one in shown:
-        data = one.reported.finding.data
+            groups.setdefault((entry.reported.finding.at.source.name, data.program), []).append(
+                entry
+            )
+    for entry in shown:
+        data = entry.reported.finding.data
         if not isinstance(data, Obsolete):
-            yield one
+            yield entry
             continue
-        group = groups[one.reported.finding.at.source.name, data.program]
+        group = groups[entry.reported.finding.at.source.name, data.program]
         if len(group) == 1:
-            yield one
-        elif group[0] is one:
+            yield entry
+        elif group[0] is entry:
             yield _together(group)
 
 
 def _together(group: Sequence[Shown]) -> Shown:
-    found = [one.reported for one in group]
-    settings = [one.finding.data for one in found if isinstance(one.finding.data, Obsolete)]
+    findings = [entry.reported for entry in group]
+    settings = [
+        reported.finding.data
+        for reported in findings
+        if isinstance(reported.finding.data, Obsolete)
+    ]
     program, since = settings[0].program, max((setting.since for setting in settings), key=release)
     names = ", ".join(
-        f"{setting.setting} (line {one.finding.at.line})"
-        for setting, one in zip(settings, found, strict=True)
+        f"{setting.setting} (line {reported.finding.at.line})"
+        for setting, reported in zip(settings, findings, strict=True)
     )
-    first = found[0]
+    first = findings[0]
     text = first.finding.at.source.text
     old = (
         program == "corosync"
@@ -217,19 +237,25 @@ def _together(group: Sequence[Shown]) -> Shown:
         and not any(word in text for word in NEW_WORDS)
     )
     finding = Finding(
-        f"{len(found)} settings have no effect since {program} {since}: {names}",
+        f"{len(findings)} settings have no effect since {program} {since}: {names}",
         first.finding.at,
-        blocks=next((one.finding.blocks for one in found if one.finding.blocks), None),
-        fix=_all_fixes(found),
+        blocks=next(
+            (reported.finding.blocks for reported in findings if reported.finding.blocks), None
+        ),
+        fix=_all_fixes(findings),
     )
-    severity = max(one.severity for one in found)
-    covered = (*found[1:], *(other for one in group for other in one.covered))
+    severity = max(reported.severity for reported in findings)
+    covered = (*findings[1:], *(other for entry in group for other in entry.covered))
     return Shown(first._replace(severity=severity, finding=finding), covered, old)
 
 
 def _all_fixes(findings: Iterable[Reported]) -> Fix | None:
-    """One fix for all that can be fixed."""
-    fixes = [one.finding.fix for one in findings if one.finding.fix and one.finding.fix.edits]
+    """Returns one fix that combines the edits of all findings, or None if they have none."""
+    fixes = [
+        reported.finding.fix
+        for reported in findings
+        if reported.finding.fix and reported.finding.fix.edits
+    ]
     if not fixes:
         return None
     safe = all(fix.applicability is Applicability.SAFE for fix in fixes)
@@ -240,8 +266,8 @@ def _all_fixes(findings: Iterable[Reported]) -> Fix | None:
     )
 
 
-# Files that were written for corosync 2 or Pacemaker 1. What only newer releases object to is true,
-# but would bury the other findings of a folder. Formats for machines keep all of it.
+# Files written for corosync 2 or Pacemaker 1. The objections of newer releases are valid, but would hide
+# the other findings of a folder. Machine-readable formats keep them all.
 
 _OLDER_NAMED = 3
 
@@ -267,52 +293,59 @@ _WORDS = {
 }
 
 
-def older(one: Reported) -> Older:
-    """For a finding with `upgrade`."""
-    return _WORDS[_program(one)]
+def older(reported: Reported) -> Older:
+    """Returns the release names for a finding that has `upgrade` set."""
+    return _WORDS[_program(reported)]
 
 
-def _program(one: Reported) -> str:
-    return one.finding.data.program if isinstance(one.finding.data, Dated) else "corosync"
+def _program(reported: Reported) -> str:
+    return reported.finding.data.program if isinstance(reported.finding.data, Dated) else "corosync"
 
 
 def marked(findings: Sequence[Reported], targets: Targets, *, least: int) -> tuple[Reported, ...]:
-    """With `upgrade` for what was right in the release that a file in its folder was evidently
-    written for, unless the user has chosen one.
-    `least`: so many findings are worth combining."""
+    """Returns the findings, with `upgrade` set on those that only apply to newer releases.
 
-    def key(one: Reported) -> tuple[str, str]:
-        return os.path.dirname(one.finding.at.source.name), _program(one)
+    That requires proof that a file in the same folder was written for the older release, and that the user
+    has not chosen a release. `least` is the minimum number of findings worth combining."""
+
+    def key(reported: Reported) -> tuple[str, str]:
+        return os.path.dirname(reported.finding.at.source.name), _program(reported)
 
     proven = {
-        key(one)
-        for one in findings
-        if one.upgrade or (isinstance(one.finding.data, Dated) and one.finding.data.proof)
+        key(reported)
+        for reported in findings
+        if reported.upgrade
+        or (isinstance(reported.finding.data, Dated) and reported.finding.data.proof)
     }
 
-    def is_dated(one: Reported) -> bool:
-        dated = isinstance(one.finding.data, Dated) and one.severity > Severity.INFO
-        chosen = getattr(targets, _program(one)).origin == "chosen"
-        return one.upgrade or (dated and key(one) in proven and not chosen)
+    def is_dated(reported: Reported) -> bool:
+        dated = isinstance(reported.finding.data, Dated) and reported.severity > Severity.INFO
+        chosen = getattr(targets, _program(reported)).origin == "chosen"
+        return reported.upgrade or (dated and key(reported) in proven and not chosen)
 
     numbers = Counter(map(_program, filter(is_dated, findings)))
     return tuple(
-        one._replace(upgrade=True) if is_dated(one) and numbers[_program(one)] >= least else one
-        for one in findings
+        reported._replace(upgrade=True)
+        if is_dated(reported) and numbers[_program(reported)] >= least
+        else reported
+        for reported in findings
     )
 
 
 def without_dated(
     findings: Sequence[Reported], targets: Targets
 ) -> tuple[tuple[Reported, ...], str]:
-    """For files that do not count: their other findings, and one line instead of these, if any."""
-    every = marked(findings, targets, least=1)
-    dated = [one for one in every if one.upgrade and one.severity > Severity.INFO]
+    """Returns the findings without those for newer releases, and a line that summarises the omitted ones,
+    if any. This is used for files whose findings do not count."""
+    flagged = marked(findings, targets, least=1)
+    dated = [
+        reported for reported in flagged if reported.upgrade and reported.severity > Severity.INFO
+    ]
     if not dated:
-        return every, ""
-    paths = list(dict.fromkeys(printable(one.finding.at.source.name) for one in dated))
-    releases = " or ".join(dict.fromkeys(older(one).old for one in dated))
-    return tuple(one for one in every if not one.upgrade), (
+        return flagged, ""
+    paths = list(dict.fromkeys(printable(reported.finding.at.source.name) for reported in dated))
+    releases = " or ".join(dict.fromkeys(older(reported).old for reported in dated))
+    return tuple(reported for reported in flagged if not reported.upgrade), (
         f"written for {releases}: {listed(paths, _OLDER_NAMED)};"
         f" -v shows {plural(len(dated), 'finding')} for newer releases"
     )

@@ -1,4 +1,5 @@
-"""What a run did not check or count. Every format shows it, so that a gap never looks like a pass."""
+"""Describes what a run did not check or count. Every format shows this, so that a gap never looks like a
+pass."""
 
 from __future__ import annotations
 
@@ -19,12 +20,14 @@ if TYPE_CHECKING:
     from hadoctor.facts.node.gaps import Unseen
     from hadoctor.finding import Reported
 
-# What a run could not check. Every format shows it, so that a gap never looks like a pass.
+# Inputs and rules that could not be checked.
 
 NOT_CHECKED = "not-checked"
 
 
 class Gap(NamedTuple):
+    """An input or a rule that could not be checked."""
+
     path: str
     check: str
     """The code of the rule, or NOT_CHECKED for a whole input."""
@@ -40,32 +43,35 @@ def gaps(report: Report) -> Iterator[Gap]:
 
 
 def cut_off(report: Report) -> Iterator[Gap]:
-    for one in report.cut_off:
-        yield Gap(one.input, one.code, f"{one.code} was {one.why}")
+    for skip in report.cut_off:
+        yield Gap(skip.input, skip.code, f"{skip.code} was {skip.why}")
 
 
 # Messages about unknown parts of a node's state. As long as there are any, it is not called healthy.
 
 
-def sentences(found: Iterable[Unseen]) -> Iterator[str]:
-    """A sentence for each reason: `not checked: quorum, fencing (permission denied; run as root)`."""
+def sentences(unseen: Iterable[Unseen]) -> Iterator[str]:
+    """Yields sentences with the parts grouped by reason: `not checked: quorum, fencing (permission denied;
+    run as root)`."""
     parts: dict[str, list[str]] = {}
-    for one in found:
-        if one.part is Part.CONFIGURATION and one.why.kind is Missing.NO_FILE:
+    for entry in unseen:
+        if entry.part is Part.CONFIGURATION and entry.why.kind is Missing.NO_FILE:
             yield f"not a cluster node: no {CONF}"
         else:
-            parts.setdefault(reason(one.why), []).append(one.part.value)
+            parts.setdefault(reason(entry.why), []).append(entry.part.value)
     if parts:
-        yield "not checked: " + "; ".join(f"{', '.join(p)} ({why})" for why, p in parts.items())
+        yield "not checked: " + "; ".join(
+            f"{', '.join(names)} ({why})" for why, names in parts.items()
+        )
 
 
-def by_node(found: Iterable[Unseen]) -> Iterator[str]:
-    """The same with the names of the nodes, for a report on several."""
+def by_node(unseen: Iterable[Unseen]) -> Iterator[str]:
+    """Yields the sentences about unchecked parts, each prefixed with the name of its node."""
     nodes: dict[str, list[Unseen]] = {}
-    for one in found:
+    for entry in unseen:
         # Over ssh and in bundles, the origin of the facts is the node itself.
-        origin, _, name = one.node.rpartition(":")
-        nodes.setdefault(name if origin == name else one.node, []).append(one)
+        origin, _, name = entry.node.rpartition(":")
+        nodes.setdefault(name if origin == name else entry.node, []).append(entry)
     for name, parts in nodes.items():
         yield from (f"{printable(name)}: {sentence}" for sentence in sentences(parts))
 
@@ -78,16 +84,17 @@ def reason(why: Unknown) -> str:
     return printable(why.why)
 
 
-# The findings that do not count, in words for people.
+# Findings that are shown but do not count towards the result.
 
 
-def marked(one: Reported) -> str:
-    """The message, for formats that must not show such a finding as an error or warning."""
-    return f"{one.finding.message} ({one.severity.word} that does not count)"
+def marked(reported: Reported) -> str:
+    """Returns the message with a note that it does not count, for formats that must not show it as an error
+    or warning."""
+    return f"{reported.finding.message} ({reported.severity.word} that does not count)"
 
 
 def as_infos(report: Report) -> Iterator[Reported]:
-    """These findings for formats that have only a severity and a message."""
+    """Yields the uncounted findings as infos, for formats that have only a severity and a message."""
     for uncounted_finding in report.uncounted_findings:
         finding = uncounted_finding.finding._replace(message=marked(uncounted_finding), blocks=None)
         yield uncounted_finding._replace(severity=Severity.INFO, finding=finding)
@@ -101,7 +108,7 @@ def lines(report: Report) -> Iterator[str]:
 
 
 def total(report: Report) -> str:
-    """Empty if there are no errors or warnings among them."""
+    """Returns `N findings not counted` for the uncounted errors and warnings, or an empty string."""
     number = sum(
         uncounted_finding.severity > Severity.INFO
         for uncounted_finding in report.uncounted_findings
@@ -112,7 +119,7 @@ def total(report: Report) -> str:
 # The files of a folder that look like configurations and were not read, a line for each reason.
 
 SHOWN = 3
-"""Names in a line; a folder can have hundreds of old CIBs."""
+"""The maximum number of file names in a line, as a folder can have hundreds of old CIBs."""
 
 
 def unread(files: tuple[Unread, ...], *, verbose: bool) -> Iterator[str]:
@@ -125,7 +132,7 @@ def unread(files: tuple[Unread, ...], *, verbose: bool) -> Iterator[str]:
         yield f"not read: {names}{f' and {more} more' if more > 0 else ''}: {printable(why)}"
 
 
-# What a baseline has hidden, and which of its findings are gone.
+# Findings that a baseline hides, and those of its findings that no longer occur.
 
 LISTED = 5
 

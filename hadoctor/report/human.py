@@ -1,7 +1,6 @@
-"""For people: the verdict, the findings in the order of their weight, and a summary.
+"""The default terminal report: the verdict, the findings with the worst first, and a summary.
 
-The first findings are shown in full, the others get a line each, so that the report fits on two screens.
-"""
+The first findings are shown in full, the others get a line each, so that the report fits on two screens."""
 
 from __future__ import annotations
 
@@ -30,25 +29,26 @@ if TYPE_CHECKING:
     from hadoctor.scheduler.verdict import Loss, Verdict
 
 ROOM = 38
-"""Lines for the findings: with the verdict and the summary they fill two screens of 24 lines."""
+"""The number of lines for the findings. With the verdict and the summary they fill two screens of 24
+lines."""
 BLOCKING = 3
-"""So many findings that block are shown in full, even if there is not enough room."""
+"""The number of blocking findings that are shown in full even if there is not enough room."""
 REJECTED = 5
-"""So many files that a program rejects are named at the beginning."""
+"""The maximum number of rejected files that are named at the beginning."""
 FOR_COROSYNC_2 = "this looks like a file for corosync 2; to check it as one: --target corosync=2.4"
 
 
 class View(NamedTuple):
-    """What is shown of a report, and how wide."""
+    """The options for how much of a report is shown, and how wide."""
 
     infos: bool = False
-    """Also the info findings."""
+    """Whether info findings are shown."""
     verbose: bool = False
-    """Also the info findings, and skipped checks."""
+    """Whether info findings and skipped checks are shown."""
     full: bool = False
-    """Every finding by itself, with its lines."""
+    """Whether every finding is shown separately, with its code frame."""
     columns: int = 0
-    """0 for no limit."""
+    """The width of the output; 0 for no limit."""
 
 
 def render(
@@ -60,7 +60,7 @@ def render(
     infos: bool = False,
     full: bool = False,
 ) -> None:
-    """The last three are explained in `View`."""
+    """Writes the report. `DisplayOptions` explains `verbose`, `infos` and `full`."""
     view = View(infos, verbose, full, columns_of(stream))
     write_terminal(document(report, view), stream, color=color)
 
@@ -75,33 +75,39 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
             ("plain", f": {printable(item.error)}"),
         ]
     infos = view.infos or view.verbose or view.full
-    causes, rest = _current_causes(report, view) if report.causes and not view.full else ([], None)
-    found = report.findings if rest is None else rest
+    causes, remaining = (
+        _current_causes(report, view) if report.causes and not view.full else ([], None)
+    )
+    findings = report.findings if remaining is None else remaining
     uncounted, dated = report.uncounted_findings, ""
     if report.searched and not infos:
-        from hadoctor.report import fold as older
+        from hadoctor.report.fold import marked, without_dated
 
-        found = older.marked(found, report.targets, least=2)
-        uncounted, dated = older.without_dated(uncounted, report.targets)
-    folded = _shown(found, view)
-    shown = [one for one in folded if infos or not _is_info(one)]
+        findings = marked(findings, report.targets, least=2)
+        uncounted, dated = without_dated(uncounted, report.targets)
+    folded = _shown(findings, view)
+    shown = [entry for entry in folded if infos or not _is_info(entry)]
     if not (view.full and report.causes):
         shown.sort(key=_weight)
-    first = [one for cause in causes for one in (cause.shown, *map(Shown, cause.follows))]
-    yield from _verdict(report, (*first, *shown))
+    current_entries = [
+        entry for cause in causes for entry in (cause.shown, *map(Shown, cause.follows))
+    ]
+    yield from _verdict(report, (*current_entries, *shown))
     if causes:
         from hadoctor.report.board import in_full
 
         yield from in_full(causes, view.columns, verbose=view.verbose)
         yield from [[("plain", "other findings:")]] if shown else ()
     fixable = fixable_files(report)
-    once = once_for_all_files if report.searched and not view.full else tuple
-    counting = once(shown)
+    merge = once_for_all_files if report.searched and not view.full else tuple
+    counting = merge(shown)
     framed = len(shown) if view.full else _framed(counting, view.columns, fixable)
     yield from _findings(counting, framed, view.columns, fixable)
-    aside = _shown(uncounted, view)
-    visible = sorted((one for one in aside if infos or not _is_info(one)), key=_weight)
-    others = once(visible)
+    uncounted_entries = _shown(uncounted, view)
+    visible = sorted(
+        (entry for entry in uncounted_entries if infos or not _is_info(entry)), key=_weight
+    )
+    others = merge(visible)
     drawn = len(visible) if view.full else 0 if shown else _framed(others, view.columns, ())
     if visible:
         yield [("warning", "these findings do not count:")]
@@ -126,13 +132,13 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     if view.verbose:
         yield from skipped(report)
     chosen = report.upgrade or report.targets.corosync.origin == "chosen"
-    if not chosen and any(one.old for one in folded):
+    if not chosen and any(entry.old for entry in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
     hidden = len(folded) - len(shown)
     in_list = framed < len(counting) or drawn < len(others)
     yield from summary(
         report,
-        first + shown,
+        current_entries + shown,
         hidden,
         visible,
         listed=in_list,
@@ -148,56 +154,61 @@ def _shown(findings: Sequence[Reported], view: View) -> tuple[Shown, ...]:
 
 
 def _current_causes(report: Report, view: View) -> tuple[list[Folded], list[Reported]]:
-    """What is wrong on saved nodes now, as `diagnose` shows it, and all other findings."""
+    """Returns the current problems of saved nodes, as `diagnose` shows them, and all other findings."""
     from hadoctor.diagnosis.graph import current
     from hadoctor.report.board import folded
     from hadoctor.report.cluster_board import with_nodes
 
-    now = [cause for cause in report.causes if current(cause.findings)]
-    told = {id(reported) for cause in now for reported in cause.findings}
-    causes = folded([with_nodes(one, (), repeats=view.verbose) for one in now])
-    return causes, [reported for reported in report.findings if id(reported) not in told]
+    active = [cause for cause in report.causes if current(cause.findings)]
+    active_ids = {id(reported) for cause in active for reported in cause.findings}
+    causes = folded([with_nodes(cause, (), repeats=view.verbose) for cause in active])
+    return causes, [reported for reported in report.findings if id(reported) not in active_ids]
 
 
 def _line(unused: Unused) -> tuple[str, int]:
     return unused.at.source.name, unused.at.line
 
 
-def _is_info(one: Shown) -> bool:
-    return one.reported.severity is Severity.INFO
+def _is_info(entry: Shown) -> bool:
+    return entry.reported.severity is Severity.INFO
 
 
-def _weight(one: Shown) -> tuple[bool, int]:
-    """First what blocks, then errors, then warnings."""
-    return one.reported.finding.blocks is None, -one.reported.severity
+def _weight(entry: Shown) -> tuple[bool, int]:
+    """Returns a sort key that puts blocking findings first, then errors, then warnings."""
+    return entry.reported.finding.blocks is None, -entry.reported.severity
 
 
 def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
-    """Which files a program rejects or does not start with, and the lines to look at."""
+    """Yields the files that a program rejects or does not start with, and the lines to look at."""
     # Of several configurations in a file, the first is the one that the file is about.
     kinds = {item.path: item.kind for item in reversed(report.inputs)}
     lines: dict[tuple[str, str], list[int]] = {}
     old: dict[Older, dict[str, None]] = {}
-    for one in shown:
-        at = one.reported.finding.at
-        if one.reported.upgrade:
+    for entry in shown:
+        at = entry.reported.finding.at
+        if entry.reported.upgrade:
             from hadoctor.report.fold import older
 
-            old.setdefault(older(one.reported), {})[at.source.name] = None
-        elif one.reported.finding.blocks and not one.reported.guessed:
-            of_conf = any(f.code == one.reported.code and f.scope == COROSYNC for f in files())
+            old.setdefault(older(entry.reported), {})[at.source.name] = None
+        elif entry.reported.finding.blocks and not entry.reported.guessed:
+            of_conf = any(
+                rule_file.code == entry.reported.code and rule_file.scope == COROSYNC
+                for rule_file in files()
+            )
             kind = CONF if of_conf else kinds.get(at.source.name, "")
-            said = NOTATIONS.get(kind, NOTATIONS[CONF]).rejects
-            lines.setdefault((at.source.name, said), []).append(at.line)
+            phrase = NOTATIONS.get(kind, NOTATIONS[CONF]).rejects
+            lines.setdefault((at.source.name, phrase), []).append(at.line)
     for words, paths in old.items():
         names = "this file" if len(kinds) == 1 else listed(list(map(printable, paths)), REJECTED)
-        said = f"{names} {'is' if len(paths) == 1 else 'are'} for {words.old}, not {words.new[-1]}"
-        yield [HANG, ("warning", said), ("plain", words.intended)]
+        phrase = (
+            f"{names} {'is' if len(paths) == 1 else 'are'} for {words.old}, not {words.new[-1]}"
+        )
+        yield [HANG, ("warning", phrase), ("plain", words.intended)]
     more = len(lines) - REJECTED
     named = REJECTED if more > 1 else len(lines)
-    for (name, said), numbers in list(lines.items())[:named]:
+    for (name, phrase), numbers in list(lines.items())[:named]:
         file = "this file" if len(kinds) == 1 else printable(name)
-        yield [HANG, ("error", f"{said} {file}"), ("plain", f": {line_numbers(numbers)}")]
+        yield [HANG, ("error", f"{phrase} {file}"), ("plain", f": {line_numbers(numbers)}")]
     if more > 1:
         yield [("error", f"{more} more files are rejected")]
     if lines or old:
@@ -205,20 +216,20 @@ def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
 
 
 def _framed(shown: Sequence[Shown], columns: int, fixable: Container[str]) -> int:
-    """How many findings are shown in full: as many as there is room for. The others are a list. Findings that
-    share a line of it stay together."""
+    """Returns how many findings fit in full. The others go into the compact list, where findings that share
+    a row stay together."""
     from hadoctor.report.entry import alone
     from hadoctor.report.terminal import wrapped
 
-    least = sum(one.reported.finding.blocks is not None for one in shown[:BLOCKING])
+    minimum = sum(entry.reported.finding.blocks is not None for entry in shown[:BLOCKING])
     # In full a finding takes at least three lines, in the list one.
-    most = min(len(shown), (ROOM - len(shown)) // 2)
-    for number in (len(shown), *range(min(alone(shown), len(shown) - 1), least, -1)):
-        if number <= most:
+    maximum = min(len(shown), (ROOM - len(shown)) // 2)
+    for number in (len(shown), *range(min(alone(shown), len(shown) - 1), minimum, -1)):
+        if number <= maximum:
             lines = wrapped(_findings(shown, number, columns, fixable), columns)
             if sum(1 for _ in lines) <= ROOM:
                 return number
-    return least
+    return minimum
 
 
 def _findings(
@@ -235,19 +246,19 @@ def _in_full(
     findings: Sequence[Shown], columns: int, fixable: Container[str]
 ) -> Iterator[list[Piece]]:
     lines: dict[object, list[Shown]] = {}
-    for number, one in enumerate(findings):
-        at = one.reported.finding.at
+    for number, entry in enumerate(findings):
+        at = entry.reported.finding.at
         line = (at.source.name, at.line) if has_lines(at) else number
-        lines.setdefault(line, []).append(one)
-    for here in lines.values():
-        yield from on_a_line(here, columns, fixable)
+        lines.setdefault(line, []).append(entry)
+    for entries in lines.values():
+        yield from on_a_line(entries, columns, fixable)
         yield []
 
 
-# The verdict for people: whether the cluster survives the loss of each node, and why not.
+# The verdict: whether the cluster survives the loss of each node, and why not.
 
 MOST = 8
-"""Only so many moves, and resources with the same reason, are shown without -v."""
+"""The maximum number of moves, and of resources with the same reason, shown without -v."""
 
 
 def verdict_lines(verdicts: Iterable[Verdict], verbose: bool) -> Iterator[list[Piece]]:
@@ -259,7 +270,7 @@ def verdict_lines(verdicts: Iterable[Verdict], verbose: bool) -> Iterator[list[P
         yield from _one(verdict, 1_000_000 if verbose else MOST)
 
 
-def _one(verdict: Verdict, most: int) -> Iterator[list[Piece]]:
+def _one(verdict: Verdict, limit: int) -> Iterator[list[Piece]]:
     path = printable(verdict.path)
     if verdict.unchecked:
         yield [
@@ -274,28 +285,28 @@ def _one(verdict: Verdict, most: int) -> Iterator[list[Piece]]:
         ("path", path),
         ("plain", f": verdict of {printable(verdict.program)}, with {nodes} online"),
     ]
-    for down in reasons(verdict.never, most):
+    for down in reasons(verdict.never, limit):
         yield [("warning", "  never starts"), ("plain", f": {printable(down)}")]
     for loss in verdict.losses:
-        yield from _loss(loss, most)
+        yield from _loss(loss, limit)
     if not verdict.losses:
         yield [("plain", "  nothing is running that could fail with a node")]
     for assumed in verdict.assumed:
         yield [("dim", f"  assumes: {printable(assumed)}")]
 
 
-def _loss(loss: Loss, most: int) -> Iterator[list[Piece]]:
+def _loss(loss: Loss, limit: int) -> Iterator[list[Piece]]:
     head: Piece = ("code", f"  without {printable(loss.node)}")
     if loss.unchecked:
         yield [head, ("plain", ": "), ("warning", "not checked")]
         yield [("plain", f"    {printable(loss.unchecked)}")]
         return
-    yield [head, ("plain", ": "), outcome(loss), ("plain", destinations(loss.moves, most))]
-    said = {one.why for one in loss.down}
-    for down in reasons(loss.down, most):
+    yield [head, ("plain", ": "), outcome(loss), ("plain", destinations(loss.moves, limit))]
+    explained = {down.why for down in loss.down}
+    for down in reasons(loss.down, limit):
         yield [("plain", f"    down: {printable(down)}")]
     for note in loss.notes:
-        if note not in said:
+        if note not in explained:
             yield [("dim", f"    {printable(note)}")]
 
 
@@ -307,37 +318,37 @@ def outcome(loss: Loss) -> Piece:
     return "error", f"{plural(len(loss.down), 'resource')} down"
 
 
-def destinations(moves: tuple[Move, ...], most: int) -> str:
-    ways: dict[tuple[tuple[str, ...], bool], list[str]] = {}
+def destinations(moves: tuple[Move, ...], limit: int) -> str:
+    by_target: dict[tuple[tuple[str, ...], bool], list[str]] = {}
     for move in moves:
-        ways.setdefault((move.to, move.promoted), []).append(move.resource)
+        by_target.setdefault((move.to, move.promoted), []).append(move.resource)
     words = [
-        f"{_names(names, most)} {'promoted on' if promoted else 'to'} {', '.join(to)}"
-        for (to, promoted), names in ways.items()
+        f"{_names(names, limit)} {'promoted on' if promoted else 'to'} {', '.join(to)}"
+        for (to, promoted), names in by_target.items()
     ]
-    if words[most:]:
-        words[most:] = [f"and to {len(words) - most} more places"]
+    if words[limit:]:
+        words[limit:] = [f"and to {len(words) - limit} more places"]
     return printable(f"; {'; '.join(words)}" if words else "")
 
 
-def reasons(down: tuple[Down, ...], most: int) -> Iterator[str]:
-    """Resources that are down for the same reason in one line."""
-    found: dict[str, list[str]] = {}
-    for one in down:
-        found.setdefault(one.why, []).append(one.resource)
-    for number, (why, names) in enumerate(found.items()):
-        if number == most:
-            yield f"and more, for {len(found) - most} other reasons (-v shows them)"
+def reasons(down: tuple[Down, ...], limit: int) -> Iterator[str]:
+    """Yields a line for each reason, with the resources that are down because of it."""
+    by_reason: dict[str, list[str]] = {}
+    for entry in down:
+        by_reason.setdefault(entry.why, []).append(entry.resource)
+    for number, (why, names) in enumerate(by_reason.items()):
+        if number == limit:
+            yield f"and more, for {len(by_reason) - limit} other reasons (-v shows them)"
             return
-        yield f"{_names(names, most)}: {why}"
+        yield f"{_names(names, limit)}: {why}"
 
 
-def _names(names: list[str], most: int) -> str:
-    shown = ", ".join(names[:most])
-    return f"{shown} and {len(names) - most} more" if names[most:] else shown
+def _names(names: list[str], limit: int) -> str:
+    shown = ", ".join(names[:limit])
+    return f"{shown} and {len(names) - limit} more" if names[limit:] else shown
 
 
-# The answer to "can I upgrade?", for people.
+# Whether the cluster is ready for an upgrade.
 
 _WHEN = {
     True: "can be changed before the upgrade:",
@@ -348,30 +359,31 @@ _STOP = "corosync 2 and 3 cannot form one cluster: stop it on all nodes for the 
 
 def verdict(upgrade: Upgrade) -> str:
     if upgrade.blockers:
-        said = f"not ready, {plural(len(upgrade.blockers), 'blocker')}"
-        said += f" ({', '.join(dict.fromkeys(blocker.code for blocker in upgrade.blockers))})"
+        answer = f"not ready, {plural(len(upgrade.blockers), 'blocker')}"
+        answer += f" ({', '.join(dict.fromkeys(blocker.code for blocker in upgrade.blockers))})"
     elif upgrade.missing:
-        said = f"cannot tell, because {upgrade.missing[0]}"
+        answer = f"cannot tell, because {upgrade.missing[0]}"
     elif upgrade.other_errors:
-        said = "nothing blocks it, but fix today's errors first"
+        answer = "nothing blocks it, but fix today's errors first"
     else:
-        said = "ready, as far as checked" if upgrade.unchecked else "ready"
-    return printable(f"upgrade to {DISTRIBUTIONS[upgrade.distribution].title}: {said}")
+        answer = "ready, as far as checked" if upgrade.unchecked else "ready"
+    return printable(f"upgrade to {DISTRIBUTIONS[upgrade.distribution].title}: {answer}")
 
 
 def upgrade_lines(upgrade: Upgrade, *, brief: bool, selected: bool) -> Iterator[list[Piece]]:
-    """`brief`: the findings were already shown. `selected`: only some rules were asked."""
+    """Yields the upgrade report. `brief` means that the findings were already shown, and `selected` that
+    only some rules were run."""
     from hadoctor.report.board import short
 
     yield []
     for before, heading in _WHEN.items():
-        here = [change.reported for change in upgrade.changes if change.before is before]
-        if here:
+        findings = [change.reported for change in upgrade.changes if change.before is before]
+        if findings:
             yield [HANG, ("path", heading)]
-        for one in fold(here):
-            first, *more = short(one)
+        for entry in fold(findings):
+            first, *more = short(entry)
             if brief:
-                at = one.reported.finding.at
+                at = entry.reported.finding.at
                 first[-1], more = ("dim", f" ({printable(at.source.name)}:{at.line})"), []
             yield from ([("plain", "  "), *line] for line in (first, *more))
     if upgrade.needs_stop:

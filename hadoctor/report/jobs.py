@@ -1,4 +1,4 @@
-"""Shows the plan of `diagnose --fix-cluster`, and that for files that differ between nodes."""
+"""Shows the plan of `diagnose --fix-cluster`, and the plan for files that differ between nodes."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from hadoctor.report.text import HANG, Piece, difference, plural, printable
 
 
 def choices(planned: RepairPlan) -> Lines:
-    """Says which version of each file is taken, unless a rollout settles that. The transfers are among
-    the jobs."""
+    """Yields which version of each file is chosen, unless a rollout settles that. The transfers are shown
+    with the jobs."""
     settled = {symptom.code for job in planned.jobs for symptom in job.cures}
     for proposal in planned.proposals:
         if proposal.code not in settled:
@@ -34,7 +34,7 @@ def name(job: Job) -> str:
 
 
 def jobs_document(jobs: Sequence[Job], first: int = 1) -> Lines:
-    """`first`: the number of the first one."""
+    """Yields the numbered plan. `first` is the number of the first job."""
     if not jobs:
         return
     yield [("plain", f"plan: {plural(len(jobs), 'more change' if first > 1 else 'change')}")]
@@ -60,7 +60,7 @@ def postponed(planned: RepairPlan) -> str:
 
 
 def nothing_planned(planned: RepairPlan) -> str:
-    """For a cluster that has problems."""
+    """Returns the message for a cluster that has problems but no planned repair."""
     if codes := postponed(planned):
         return f"nothing is planned: follow the 'fix' lines above, or add --select {codes}"
     return "--fix-cluster has no repair for this: follow the 'fix' lines above"
@@ -152,7 +152,7 @@ def still_to_do(title: str, steps: Iterable[Remaining]) -> Lines:
 
 
 def elsewhere(plans: Mapping[str, Plan]) -> Lines:
-    """The plans of single nodes. What several nodes have in common is shown once."""
+    """Yields the plans to carry out on individual nodes. A plan that several nodes share is shown once."""
     nodes: dict[tuple[tuple[Piece, ...], ...], list[str]] = {}
     for name, plan in plans.items():
         urgent = tuple(
@@ -183,7 +183,7 @@ def _described(version: Version, proposal: Proposal) -> str:
 
 
 def details(transfer: Transfer) -> Lines:
-    """What follows the title of a transfer."""
+    """Yields the lines below the title of a transfer."""
     node = transfer.node
     yield from _changes(transfer)
     if transfer.is_key:
@@ -207,7 +207,7 @@ def _commands(transfers: Iterable[Transfer]) -> Lines:
         groups.setdefault(commands(transfer), []).append(transfer)
     for lines, group in groups.items():
         yield from _changes(group[0])
-        names = ", then on ".join(one.node for one in group)
+        names = ", then on ".join(member.node for member in group)
         yield _distribution_line(
             "plain", f"As root on {names} (any secure way of copying can replace scp):"
         )
@@ -237,12 +237,12 @@ def _distribution_line(style: str, text: str, indent: int = 3) -> list[Piece]:
 
 
 def _command(text: str) -> list[Piece]:
-    """Never wrapped, so that it can be copied."""
+    """Returns the line for a command. It is never wrapped, so that it can be copied."""
     return [("plain", f"     $ {printable(text)}")]
 
 
 def distribution_machine(proposal: Proposal) -> dict[str, Any]:
-    """The same for machines."""
+    """Returns the proposal for a file as a JSON object."""
     choice = proposal.choice
     return {
         "file": proposal.file,
@@ -258,9 +258,13 @@ def distribution_machine(proposal: Proposal) -> dict[str, Any]:
         "chosen": choice.version.nodes if isinstance(choice, Chosen) else None,
         "why": choice.why,
         "transfers": [_transfer_object(transfer) for transfer in proposal.transfers],
-        "by_hand": [{**_transfer_object(one), "why": why} for one, why in proposal.manual],
-        "left_out": [one._asdict() for one in proposal.unfit],
-        "alternatives": [[*map(_transfer_object, some)] for some in proposal.alternatives],
+        "by_hand": [
+            {**_transfer_object(transfer), "why": why} for transfer, why in proposal.manual
+        ],
+        "left_out": [unfit._asdict() for unfit in proposal.unfit],
+        "alternatives": [
+            [*map(_transfer_object, transfers)] for transfers in proposal.alternatives
+        ],
     }
 
 

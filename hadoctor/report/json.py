@@ -1,5 +1,5 @@
-"""One JSON object for machines, described by report-v1.schema.json. Under one number the format is
-only ever added to."""
+"""Writes the report as JSON or JSON Lines. report-v1.schema.json describes the format. Within one version
+of it, fields are only added."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ SCHEMA = 1
 
 
 def render_json(report: Report, stream: TextIO, diagnosis: Diagnosis | None = None) -> None:
-    # ASCII only: names of files may hold bytes that no encoding likes.
+    # ASCII only, as file names may hold bytes that are not valid in any encoding.
     json.dump(document(report, diagnosis), stream, indent=2)
     stream.write("\n")
 
@@ -64,13 +64,15 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
         "findings": list(finding_objects(report.findings, report.causes)),
         **_uncounted(report),
         **_compared(report),
-        "skipped": [_skipped(s) for s in report.skipped],
+        "skipped": [_skipped(skip) for skip in report.skipped],
         "broken": [
-            {"code": b.code, "name": b.name, "path": b.input, "error": b.error}
-            for b in report.broken
+            {"code": broken.code, "name": broken.name, "path": broken.input, "error": broken.error}
+            for broken in report.broken
         ],
         "suppressed": report.suppressed,
-        "unused_suppressions": [{**_place(u.at), "why": u.why} for u in report.unused],
+        "unused_suppressions": [
+            {**_place(comment.at), "why": comment.why} for comment in report.unused
+        ],
         **_baseline(report),
         "summary": {
             "errors": report.count(Severity.ERROR),
@@ -151,36 +153,40 @@ def _compared(report: Report) -> dict[str, Any]:
 def _baseline(report: Report) -> dict[str, Any]:
     if report.baseline is None:
         return {}
-    gone = [{"path": p, "code": code, "message": text} for p, code, text in report.baseline.gone]
+    gone = [
+        {"path": path, "code": code, "message": text} for path, code, text in report.baseline.gone
+    ]
     return {"baseline": {**report.baseline._asdict(), "gone": gone}}
 
 
 def _uncounted(report: Report) -> dict[str, Any]:
-    """Apart from the others, as programs decide by `findings` and `summary`."""
+    """Returns the `uncounted` field. These findings are kept separate, as programs decide by `findings` and
+    `summary`."""
     if report.uncounted is None:
         return {}
-    inputs = [{"path": one.path, "kind": one.kind} for one in report.uncounted.inputs]
+    inputs = [{"path": item.path, "kind": item.kind} for item in report.uncounted.inputs]
     findings = [finding_object(reported) for reported in report.uncounted.findings]
     return {"uncounted": {"inputs": inputs, "findings": findings}}
 
 
 def _unread(report: Report) -> dict[str, Any]:
-    """Only where a folder has such files."""
-    return {"unread": [one._asdict() for one in report.unread]} if report.unread else {}
+    """Returns the `unread` field, if a folder has files that were not read."""
+    return {"unread": [file._asdict() for file in report.unread]} if report.unread else {}
 
 
 def _unseen(report: Report) -> dict[str, Any]:
-    """Only where something is not known without which nobody can say that a node is healthy."""
+    """Returns the `unseen` field, if state is unknown that is needed to call a node healthy."""
     if not report.unseen:
         return {}
     unseen = [
-        {"path": one.node, "part": one.part.value, "why": one.why.why} for one in report.unseen
+        {"path": entry.node, "part": entry.part.value, "why": entry.why.why}
+        for entry in report.unseen
     ]
     return {"unseen": unseen}
 
 
 def _clusters(report: Report) -> dict[str, Any]:
-    """Only where there are several files to compare."""
+    """Returns the `clusters` field, if there are several files to compare."""
     if not report.clusters:
         return {}
     return {
@@ -191,7 +197,7 @@ def _clusters(report: Report) -> dict[str, Any]:
 
 
 def _verdict(report: Report) -> dict[str, Any]:
-    """Only where it was asked for."""
+    """Returns the `verdict` field, if a verdict was requested."""
     if report.verdicts is None:
         return {}
     return {"verdict": {"clusters": [_cluster_verdict(verdict) for verdict in report.verdicts]}}
@@ -199,8 +205,12 @@ def _verdict(report: Report) -> dict[str, Any]:
 
 def _placement(placement: tuple[Placement, ...]) -> list[dict[str, Any]]:
     return [
-        {"resource": one.resource, "nodes": list(one.nodes), "promoted": list(one.promoted)}
-        for one in placement
+        {
+            "resource": placed.resource,
+            "nodes": list(placed.nodes),
+            "promoted": list(placed.promoted),
+        }
+        for placed in placement
     ]
 
 
@@ -242,16 +252,16 @@ def _cluster_verdict(verdict: Verdict) -> dict[str, Any]:
 def finding_objects(
     findings: Iterable[Reported], causes: Iterable[Cause] = ()
 ) -> Iterator[dict[str, Any]]:
-    leads = {id(cause.finding): cause.leads for cause in causes}
-    for one in findings:
-        own = [lead_object(lead) for lead in leads.get(id(one), ())]
-        yield {**finding_object(one), **({"leads": own} if own else {})}
+    hints = {id(cause.finding): cause.leads for cause in causes}
+    for reported in findings:
+        hint_objects = [lead_object(hint) for hint in hints.get(id(reported), ())]
+        yield {**finding_object(reported), **({"leads": hint_objects} if hint_objects else {})}
 
 
-def lead_object(lead: Lead) -> dict[str, Any]:
+def lead_object(hint: Lead) -> dict[str, Any]:
     from hadoctor.report.board import discreet
 
-    kind, text, node, details, time = discreet(lead)
+    kind, text, node, details, time = discreet(hint)
     return {
         "kind": kind.value,
         "text": text,
@@ -262,23 +272,23 @@ def lead_object(lead: Lead) -> dict[str, Any]:
 
 
 def finding_object(reported: Reported) -> dict[str, Any]:
-    found = reported.finding
-    fix, rule = found.fix, rule_of(reported.code)
+    finding = reported.finding
+    fix, rule = finding.fix, rule_of(reported.code)
     return {
         "code": reported.code,
         **({"group": reported.group} if reported.group else {}),
         "name": reported.name,
         **({"since": rule.since} if rule and rule.since else {}),
         "severity": reported.severity.word,
-        "message": found.message,
-        "why": found.why or None,
-        **_about(found),
-        "blocks": found.blocks.value if found.blocks else None,
+        "message": finding.message,
+        "why": finding.why or None,
+        **_about(finding),
+        "blocks": finding.blocks.value if finding.blocks else None,
         **({"upgrade": True} if reported.upgrade else {}),
         "follows_from": reported.follows_from or None,
         **({"on": list(reported.on), "affects": list(reported.affects)} if reported.on else {}),
-        **_place(found.at),
-        "notes": [{**_place(note.at), "message": note.text} for note in found.notes],
+        **_place(finding.at),
+        "notes": [{**_place(note.at), "message": note.text} for note in finding.notes],
         "fix": fix
         and {
             "title": fix.title,
@@ -291,10 +301,10 @@ def finding_object(reported: Reported) -> dict[str, Any]:
     }
 
 
-def _about(found: Finding) -> dict[str, Any]:
-    """Only where the rule names something."""
-    things = [{"kind": thing.kind.value, "name": thing.name} for thing in found.about]
-    return {"about": things} if things else {}
+def _about(finding: Finding) -> dict[str, Any]:
+    """Returns the `about` field, if the finding names what it is about."""
+    topics = [{"kind": topic.kind.value, "name": topic.name} for topic in finding.about]
+    return {"about": topics} if topics else {}
 
 
 def _skipped(skipped: Skipped) -> dict[str, Any]:
@@ -324,26 +334,26 @@ def _place(span: Span) -> dict[str, Any]:
 
 
 class Writer:
-    """Writes each finding once, whether it comes early or with the report."""
+    """Writes each finding once, whether it arrives before the report is complete or with the report."""
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
         self._early: set[Hashable] = set()
 
-    def early(self, found: list[Reported]) -> None:
-        self._findings(found)
-        self._early.update(map(identity, found))
+    def early(self, findings: list[Reported]) -> None:
+        self._findings(findings)
+        self._early.update(map(identity, findings))
 
     def finish(self, report: Report, diagnosis: Diagnosis | None = None) -> None:
         self._findings(report.findings, report.causes)
-        rest = document(report, diagnosis)
-        del rest["findings"]
-        print(json.dumps({"type": "summary", **rest}), file=self._stream, flush=True)
+        summary = document(report, diagnosis)
+        del summary["findings"]
+        print(json.dumps({"type": "summary", **summary}), file=self._stream, flush=True)
 
-    def _findings(self, found: Iterable[Reported], causes: Iterable[Cause] = ()) -> None:
-        new = (one for one in found if identity(one) not in self._early)
-        for one in finding_objects(new, causes):
-            print(json.dumps({"type": "finding", **one}), file=self._stream)
+    def _findings(self, findings: Iterable[Reported], causes: Iterable[Cause] = ()) -> None:
+        new = (reported for reported in findings if identity(reported) not in self._early)
+        for fields in finding_objects(new, causes):
+            print(json.dumps({"type": "finding", **fields}), file=self._stream)
         self._stream.flush()
 
 

@@ -16,7 +16,8 @@ from hadoctor.report.text import plural, printable
 # The line and the exit code of a monitoring plugin, for Nagios, Icinga and the like.
 
 LONGEST = 300
-"""Old agents cut the line off at 1024 bytes, and the performance data is at its end."""
+"""The maximum length of the message. Old agents cut the line off at 1024 bytes, and the performance data is
+at its end."""
 
 
 class State(IntEnum):
@@ -27,7 +28,8 @@ class State(IntEnum):
 
 
 def state(report: Report) -> State:
-    """A warning must not hide that the cluster could not be checked."""
+    """Returns the plugin state. UNKNOWN outranks WARNING, as a warning must not hide that the cluster could
+    not be checked."""
     if report.count(Severity.ERROR):
         return State.CRITICAL
     if _gaps(report):
@@ -36,25 +38,28 @@ def state(report: Report) -> State:
 
 
 def render_nagios(report: Report, stream: TextIO) -> None:
-    found = state(report)
-    data = " ".join(f"{one.word}s={report.count(one)};;;0" for one in reversed(Severity))
-    stream.write(f"{line(found, _text(report, found))} | {data}\n")
+    status = state(report)
+    data = " ".join(f"{level.word}s={report.count(level)};;;0" for level in reversed(Severity))
+    stream.write(f"{line(status, _text(report, status))} | {data}\n")
 
 
-def line(found: State, text: str) -> str:
-    return f"HADOCTOR {found.name} - {printable(text).replace('|', '/')[:LONGEST]}"
+def line(status: State, text: str) -> str:
+    return f"HADOCTOR {status.name} - {printable(text).replace('|', '/')[:LONGEST]}"
 
 
-def _text(report: Report, found: State) -> str:
-    if found is State.OK:
+def _text(report: Report, status: State) -> str:
+    if status is State.OK:
         return "; ".join(filter(None, ("no errors or warnings", total(report))))
-    if found is State.UNKNOWN:
+    if status is State.UNKNOWN:
         return _gaps(report)[0]
     levels = (Severity.ERROR, Severity.WARNING)
     counts = ", ".join(
         plural(report.count(level), level.word) for level in levels if report.count(level)
     )
-    worst = max(report.findings, key=lambda one: (one.severity, one.finding.blocks is not None))
+    worst = max(
+        report.findings,
+        key=lambda reported: (reported.severity, reported.finding.blocks is not None),
+    )
     return f"{counts}: {worst}"
 
 
@@ -71,7 +76,7 @@ def render_prometheus(report: Report, stream: TextIO) -> None:
         stream.writelines(f"hadoctor_{name}{labels} {n}\n" for labels, n in sorted(samples.items()))
 
     # No label comes from the input, so there is nothing to escape and the number of series is limited.
-    by_severity = {f'{{severity="{one.word}"}}': report.count(one) for one in Severity}
+    by_severity = {f'{{severity="{level.word}"}}': report.count(level) for level in Severity}
     by_rule = Counter(
         f'{{code="{reported.code}",rule="{reported.name}",severity="{reported.severity.word}"}}'
         for reported in report.findings

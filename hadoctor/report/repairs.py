@@ -53,10 +53,10 @@ Lines = Iterator[list[Piece]]
 
 
 def plan_document(plan: Plan) -> Lines:
-    """The whole plan, for people."""
-    for protocol in plan.procedures:
-        if protocol.turn is Turn.FIRST:
-            yield from _protocol(protocol)
+    """Yields the whole plan for the terminal."""
+    for procedure in plan.procedures:
+        if procedure.turn is Turn.FIRST:
+            yield from _protocol(procedure)
             yield []
     if plan.repairs:
         yield [("plain", f"plan: {plural(len(plan.repairs), 'repair')}")]
@@ -65,15 +65,15 @@ def plan_document(plan: Plan) -> Lines:
         yield [("code", f"{number}. {printable(repair.title)}")]
         yield from details(repair)
         yield []
-    for protocol in plan.procedures:
-        if protocol.turn is Turn.AFTER:
-            yield from _protocol(protocol)
+    for procedure in plan.procedures:
+        if procedure.turn is Turn.AFTER:
+            yield from _protocol(procedure)
             yield []
     later = [procedure for procedure in plan.procedures if procedure.turn is Turn.LATER]
-    for protocol in later:
-        codes = dict.fromkeys(symptom.code for symptom in protocol.cures)
+    for procedure in later:
+        codes = dict.fromkeys(symptom.code for symptom in procedure.cures)
         pages = "; ".join(f"hadoctor rule {code}" for code in codes)
-        yield [HANG, ("dim", f"can wait: {printable(protocol.title)} ({pages})")]
+        yield [HANG, ("dim", f"can wait: {printable(procedure.title)} ({pages})")]
     if later:
         yield [("dim", "for the steps: hadoctor diagnose --fix --select CODE")]
         yield []
@@ -87,7 +87,7 @@ def plan_document(plan: Plan) -> Lines:
 
 
 def details(repair: Repair) -> Lines:
-    """What follows the title of a repair."""
+    """Yields the lines below the title of a repair."""
     yield _plan_text("dim", f"for {_cures(repair.cures)}; disruption: {repair.disruption.word}")
     for step in repair.steps:
         if not (isinstance(step, Run) and step.do == NOTHING):
@@ -99,27 +99,27 @@ def details(repair: Repair) -> Lines:
     if repair.risk:
         yield _plan_text("warning", f"note: {printable(repair.risk)}")
     yield [("dim", f"   verification: diagnose again within {repair.settle:g} s")]
-    way = f"undo: {undoing(repair)}" if of_repair(repair).open else "cannot be undone"
-    yield [("dim", f"   {way}")]
+    undo_text = f"undo: {undoing(repair)}" if of_repair(repair).open else "cannot be undone"
+    yield [("dim", f"   {undo_text}")]
     if repair.cuts_off:
         yield [("dim", "   rolled back automatically if you lose the connection")]
 
 
 def undoing(repair: Repair) -> str:
-    """How to undo a repair, in words."""
-    way = of_repair(repair)
-    if not way.open:
+    """Returns a phrase that says how to undo a repair."""
+    reversal = of_repair(repair)
+    if not reversal.open:
         return "cannot be undone"
-    return "hadoctor undo" + (" (partly)" if way.lasting else "")
+    return "hadoctor undo" + (" (partly)" if reversal.lasting else "")
 
 
-def _protocol(protocol: Procedure) -> Lines:
-    yield [("code", f"by hand: {printable(protocol.title)}")]
-    yield _plan_text("dim", f"for {_cures(protocol.cures)}")
-    yield _plan_text("dim", f"why not automatic: {printable(protocol.why)}")
-    if protocol.rollouts or protocol.repair:
+def _protocol(procedure: Procedure) -> Lines:
+    yield [("code", f"by hand: {printable(procedure.title)}")]
+    yield _plan_text("dim", f"for {_cures(procedure.cures)}")
+    yield _plan_text("dim", f"why not automatic: {printable(procedure.why)}")
+    if procedure.rollouts or procedure.repair:
         yield _plan_text("note", "hadoctor diagnose --fix-cluster can do this for you")
-    for line in protocol.lines:
+    for line in procedure.lines:
         text = printable(_safe(line))
         # Commands stay whole, so that they can be copied.
         command = text.startswith(("$", " "))
@@ -142,14 +142,14 @@ def _step(step: Step) -> Lines:
 
 
 def colored_lines(texts: Iterable[str]) -> Lines:
-    """The lines of a difference, indented."""
+    """Yields the lines of a diff, indented and coloured."""
     for text in texts:
         style = {"+": "good", "-": "error", "@": "note"}.get(text[:1], "plain")
         yield [("plain", "     "), (style, text)]
 
 
 def step_lines(step: Step) -> list[str]:
-    """A step in words: the command, or the difference."""
+    """Returns a step as text: its command or its diff."""
     if isinstance(step, WriteFile):
         name = printable(step.path)
         old = "/dev/null" if step.before is None else name
@@ -169,8 +169,10 @@ def command_line(words: Argv) -> str:
 
 
 def _safe(text: str) -> str:
-    """Without secrets. Quotes and the start of a comment stay: a name can be made to look like a
-    secret, and without them the shell would run the rest of it."""
+    """Returns the text with secrets masked.
+
+    Quotes and the start of a comment are kept: a name can be made to look like a secret, and without them
+    the shell would run the rest of it."""
     data = text.encode("utf-8", "surrogateescape")
     shown = bytearray(masked(data))
     for kept in re.finditer(rb"""['"]|    # """, data):
@@ -179,7 +181,7 @@ def _safe(text: str) -> str:
 
 
 def machine(plan: Plan) -> dict[str, Any]:
-    """The same for machines."""
+    """Returns the plan as a JSON object."""
     return {
         "repairs": [repair_object(repair) for repair in plan.repairs],
         "protocols": [
@@ -220,7 +222,7 @@ def _step_object(step: Step) -> dict[str, Any]:
     return {"kind": type(step).__name__, "path": path, "shows": step_lines(step), "undo": undo}
 
 
-# A rollout for people: numbered steps in plain words, with the differences of its files.
+# A rollout as numbered steps in plain words, with the diffs of its files.
 
 _CHECKS = {
     Need.MEMBERS: "check that the cluster runs on {}",
@@ -235,43 +237,44 @@ class Told(NamedTuple):
 
 
 def rollout_document(rollout: Rollout) -> Lines:
-    """Indented, to follow a title."""
+    """Yields the numbered steps, indented to follow a title."""
     for number, step in enumerate(steps(rollout), 1):
         yield [("plain", f"   {number}. "), HANG, ("plain", step.text)]
         yield from colored_lines(step.difference)
 
 
 def steps(rollout: Rollout) -> list[Told]:
-    """Printable, and without secrets."""
-    told = _steps(rollout.actions, rollout.nodes)
-    return [one._replace(text=printable(one.text)) for one in told]
+    """Returns the steps of a rollout, printable and without secrets."""
+    descriptions = _steps(rollout.actions, rollout.nodes)
+    return [step._replace(text=printable(step.text)) for step in descriptions]
 
 
-def _steps(actions: Iterable[Action], every: tuple[str, ...]) -> Iterator[Told]:
+def _steps(actions: Iterable[Action], all_nodes: tuple[str, ...]) -> Iterator[Told]:
     for action in actions:
         if isinstance(action, InMaintenance):
             yield Told("turn on maintenance mode: resources keep running, but are not monitored")
-            yield from _steps(action.actions, every)
+            yield from _steps(action.actions, all_nodes)
             yield Told("set maintenance mode back to what it was")
         elif isinstance(action, OnStandby):
             yield Told(f"put {action.node} on standby, and wait until its resources have left")
-            yield from _steps(action.actions, every)
+            yield from _steps(action.actions, all_nodes)
             yield Told(f"set the standby of {action.node} back to what it was")
         elif isinstance(action, WhileStopped) and action.actions:
-            yield Told(f"stop {_listed(action.units[::-1])} on {_place(action.nodes, every)}")
-            yield from _steps([*action.actions, Start(action.nodes, action.units)], every)
+            yield Told(f"stop {_listed(action.units[::-1])} on {_place(action.nodes, all_nodes)}")
+            yield from _steps([*action.actions, Start(action.nodes, action.units)], all_nodes)
         elif isinstance(action, Install):
-            yield _file(action, _place(action.nodes, every))
+            yield _file(action, _place(action.nodes, all_nodes))
         elif isinstance(action, Expect):
             result = f"shows {action.text}" if action.text else "succeeds"
-            place = _place(action.nodes, every)
+            place = _place(action.nodes, all_nodes)
             yield Told(f"check on {place} that this {result}: {command_line(action.command)}")
         else:
-            yield Told(_rollout_text(action, every))
+            yield Told(_rollout_text(action, all_nodes))
 
 
 def _rollout_text(
-    action: Require | Reload | Start | SetProperty | Execute | WhileStopped, every: tuple[str, ...]
+    action: Require | Reload | Start | SetProperty | Execute | WhileStopped,
+    all_nodes: tuple[str, ...],
 ) -> str:
     if isinstance(action, Reload):
         return "make corosync reload its files on all nodes"
@@ -282,7 +285,7 @@ def _rollout_text(
             if value
             else f"delete the cluster property {name}"
         )
-    place = _place(action.nodes, every)
+    place = _place(action.nodes, all_nodes)
     if isinstance(action, Require):
         return _CHECKS[action.need].format(place)
     if isinstance(action, Execute):
@@ -308,8 +311,8 @@ def _file(file: Install, place: str) -> Told:
     )
 
 
-def _place(nodes: tuple[str, ...], every: tuple[str, ...]) -> str:
-    return "all nodes" if nodes == every and nodes[1:] else _listed(nodes)
+def _place(nodes: tuple[str, ...], all_nodes: tuple[str, ...]) -> str:
+    return "all nodes" if nodes == all_nodes and nodes[1:] else _listed(nodes)
 
 
 def _listed(names: Sequence[str]) -> str:

@@ -1,4 +1,4 @@
-"""The end of the report for people: counts, available fixes, hidden findings."""
+"""The end of the terminal report: counts, available fixes and hidden findings."""
 
 from __future__ import annotations
 
@@ -38,8 +38,10 @@ def summary(
     dated: bool,
     verbose: bool,
 ) -> Iterator[list[Piece]]:
-    """`hidden`: the number of info findings that are not in `shown`; `listed`: these got a line each;
-    `dated`: `uncounted` lacks the findings for newer releases."""
+    """Yields the summary.
+
+    `hidden` is the number of info findings that are not in `shown`. `listed` says whether some findings got
+    only one line, and `dated` whether `uncounted` lacks the findings for newer releases."""
     if report.searched and (read := _read(report)):
         yield [HANG, ("dim", read)]
     if report.inputs or not report.uncounted:
@@ -56,14 +58,14 @@ def summary(
 
         for line in baseline_lines(report.baseline, verbose=verbose):
             yield [HANG, ("plain", line)]
-    more = [f"hadoctor rule {one.reported.code}" for one in (shown or uncounted)[:1]]
+    more = [f"hadoctor rule {entry.reported.code}" for entry in (shown or uncounted)[:1]]
     if listed:
         more.append("--full (lines, reasons, fixes)")
-    rest = [plural(hidden, "info finding")] if hidden else []
+    omitted = [plural(hidden, "info finding")] if hidden else []
     if report.skipped and not verbose:
-        rest.append(plural(len(report.skipped), "skipped check"))
-    if rest:
-        more.append(f"-v ({', '.join(rest)})")
+        omitted.append(plural(len(report.skipped), "skipped check"))
+    if omitted:
+        more.append(f"-v ({', '.join(omitted)})")
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
     for line in failed_actions(report):
@@ -78,12 +80,15 @@ def summary(
 
 
 def _read(report: Report) -> str:
-    """How many files of each notation a search has found. A file can have several."""
-    aside = report.uncounted.inputs if report.uncounted else ()
-    read = [one for one in (*report.inputs, *aside) if not one.error and one.kind in NOTATIONS]
-    own = fixable_files(report) | {one.path for one in aside}
-    kinds = Counter(one.kind for one in read if one.path in own)
-    files = plural(len({one.path for one in read} & own), "file")
+    """Returns a line with the number of files that a search found in each notation. A file can have
+    several."""
+    uncounted = report.uncounted.inputs if report.uncounted else ()
+    read = [
+        item for item in (*report.inputs, *uncounted) if not item.error and item.kind in NOTATIONS
+    ]
+    paths = fixable_files(report) | {item.path for item in uncounted}
+    kinds = Counter(item.kind for item in read if item.path in paths)
+    files = plural(len({item.path for item in read} & paths), "file")
     numbers = ", ".join(f"{_NOTATIONS.get(kind, kind)} ({n})" for kind, n in kinds.most_common())
     return numbers and f"read {files}: {numbers}"
 
@@ -99,9 +104,9 @@ def _uncounted(report: Report, shown: Sequence[Shown], *, dated: bool) -> list[P
 
 def failed_actions(report: Report) -> Iterator[str]:
     by_file: dict[str, dict[str, list[str]]] = {}
-    for path, one in report.failed_actions:
-        by_file.setdefault(path, {}).setdefault(one.resource, []).append(
-            f"{one.task} on {one.node}"
+    for path, action in report.failed_actions:
+        by_file.setdefault(path, {}).setdefault(action.resource, []).append(
+            f"{action.task} on {action.node}"
         )
     for path, resources in by_file.items():
         from hadoctor.command import sh
@@ -117,51 +122,53 @@ def failed_actions(report: Report) -> Iterator[str]:
 
 def _counts(report: Report, shown: Sequence[Shown], hidden: int) -> list[Piece]:
     words = []
-    worst = max((one.reported.severity for one in shown), default=None)
+    worst = max((entry.reported.severity for entry in shown), default=None)
     for severity in (Severity.ERROR, Severity.WARNING, Severity.INFO):
-        here = [one.reported for one in shown if one.reported.severity is severity]
-        blocking = sum(one.finding.blocks is not None for one in here)
-        if here:
+        findings = [entry.reported for entry in shown if entry.reported.severity is severity]
+        blocking = sum(reported.finding.blocks is not None for reported in findings)
+        if findings:
             word = "info finding" if severity is Severity.INFO else severity.word
-            words.append(plural(len(here), word) + (f" ({blocking} blocking)" if blocking else ""))
+            words.append(
+                plural(len(findings), word) + (f" ({blocking} blocking)" if blocking else "")
+            )
     checked = _checked(report)
     if not checked and not words:
         return [("plain", "nothing was checked")]
     no = "no new" if report.baseline and report.baseline.hidden else "no"
-    said = ", ".join(words) or f"{no} {'errors or warnings' if hidden else 'problems found'}"
+    totals = ", ".join(words) or f"{no} {'errors or warnings' if hidden else 'problems found'}"
     if report.cut_off and not words:
         return [HANG, ("warning", f"the check of {checked} is incomplete")]
     clusters = f", {plural(len(report.clusters), 'cluster')}" if report.clusters else ""
     return [
         HANG,
-        ("good" if worst is None else worst.word, said),
+        ("good" if worst is None else worst.word, totals),
         ("plain", f" in {checked}{clusters}"),
         ("dim", f" (target: {judged_for(report)})"),
     ]
 
 
 def _checked(report: Report) -> str:
-    """`2 files`, or `2 nodes`: the files that a node has saved are a part of it."""
+    """Returns text such as `2 files` or `2 nodes`. Files saved from a node count as part of that node."""
     read = [item for item in report.inputs if not item.error]
-    own = fixable_files(report)
+    paths = fixable_files(report)
     numbers = {
-        "file": len({item.path for item in read} & own),
+        "file": len({item.path for item in read} & paths),
         "node": sum(item.kind == "node" for item in read),
     }
     return ", ".join(plural(number, word) for word, number in numbers.items() if number)
 
 
 def fixable_files(report: Report) -> frozenset[str]:
-    """The files that `check --fix` can change: not those of a node that has saved them."""
+    """Returns the files that `check --fix` can change, which excludes files saved from a node."""
     nodes = tuple(i.path.rpartition(":")[0] + ":" for i in report.inputs if i.kind == "node")
     return frozenset(i.path for i in report.inputs if not i.path.startswith(nodes))
 
 
 def _fixes(shown: Sequence[Shown], fixable: frozenset[str]) -> str:
-    """How many of the findings that are shown can be fixed, and how."""
+    """Returns a line that says how many of the shown findings can be fixed, and how."""
     safe = unsafe = 0
-    for one in shown:
-        kind = applicable(one.reported, fixable)
+    for entry in shown:
+        kind = applicable(entry.reported, fixable)
         safe += kind is Applicability.SAFE
         unsafe += kind is Applicability.UNSAFE
     parts = [f"{safe} can be fixed with --fix"] if safe else []
@@ -171,12 +178,14 @@ def _fixes(shown: Sequence[Shown], fixable: frozenset[str]) -> str:
 
 
 def judged_for(report: Report) -> str:
-    """The programs that the inputs are for, with their releases and where these come from. That is
-    obvious for a node's own releases, and for those that the user chose."""
+    """Returns the programs and releases that the inputs were checked for, and where each release comes
+    from.
+
+    The origin is left out for a node's own releases and for those that the user chose."""
     origins: dict[str, dict[str, list[str]]] = {}
     unknown = []
     for program, name in _PROGRAMS.items():
-        for target in (one for own, one in report.releases if own == program):
+        for target in (candidate for owner, candidate in report.releases if owner == program):
             programs = origins.setdefault(_ORIGINS.get(target.origin, ""), {})
             programs.setdefault(name, []).append(target.words)
             if not target.known:
@@ -189,15 +198,16 @@ def judged_for(report: Report) -> str:
 
 
 def skipped(report: Report) -> Iterator[list[Piece]]:
-    """Skipped checks with the same reason share a line: a daemon that does not answer affects many rules."""
+    """Yields the skipped checks. Those with the same reason share a line, as a daemon that does not answer
+    affects many rules."""
     if not report.skipped:
         return
-    together: dict[tuple[str, str], dict[str, str]] = {}
-    for one in report.skipped:
-        place = one.input if one.at is None else f"{one.at.source.name}:{one.at.line}"
-        together.setdefault((one.why, place), {})[one.code] = one.name
+    by_reason: dict[tuple[str, str], dict[str, str]] = {}
+    for skip in report.skipped:
+        place = skip.input if skip.at is None else f"{skip.at.source.name}:{skip.at.line}"
+        by_reason.setdefault((skip.why, place), {})[skip.code] = skip.name
     yield [("plain", "not checked:")]
-    for (why, place), rules in together.items():
+    for (why, place), rules in by_reason.items():
         code, name = next(iter(rules.items()))
         yield [
             ("plain", "  "),

@@ -1,4 +1,4 @@
-"""Writes lines for people: as wide as the terminal, and in ASCII where it has no other characters."""
+"""Writes styled lines to a terminal: wrapped to its width, in colour, and in ASCII if it lacks Unicode."""
 
 from __future__ import annotations
 
@@ -16,13 +16,14 @@ ASCII = str.maketrans(
     {"✓": "+", "✗": "x", "–": "-", "│": "|", "┆": ":", "→": "->", "…": "...", "—": "-", "•": "*"}
 )
 SOURCE = str.maketrans({**ASCII, ord("…"): "~"})
-"""In a line of a file, where the marks below have to stay in their columns."""
+"""The translation for source lines. It keeps `…` one column wide, so that the marks below stay aligned."""
 
 
 def write_terminal(
     lines: Iterable[list[Piece]], stream: TextIO, *, color: bool = False, piped: int = 0
 ) -> None:
-    """`piped`: the width of a file or pipe. Without it, their lines stay whole and can be searched."""
+    """Writes the lines. `piped` is the width to use for a file or pipe; with 0, their lines stay whole and
+    can be searched."""
     shown = lines if speaks_unicode(stream) else map(in_ascii, lines)
     if columns := columns_of(stream) or piped:
         shown = _fitted(shown, columns)
@@ -42,13 +43,13 @@ def _fitted(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[Piece]]
 
 
 def page_width() -> int:
-    """For a report that people read in a pager or a ticket. 0 for no limit."""
-    given = os.environ.get("HADOCTOR_WIDTH", "")[:9]
-    return int(given) if given.isascii() and given.isdecimal() else PAGE
+    """Returns the width for a report that is read in a pager or a ticket; 0 means no limit."""
+    setting = os.environ.get("HADOCTOR_WIDTH", "")[:9]
+    return int(setting) if setting.isascii() and setting.isdecimal() else PAGE
 
 
 def columns_of(stream: TextIO) -> int:
-    """The width of a terminal; 0 for a file or a pipe."""
+    """Returns the width of a terminal, or 0 for a file or a pipe."""
     if not stream.isatty():
         return 0
     from shutil import get_terminal_size
@@ -129,7 +130,7 @@ def _page(code: str) -> str:
 # word is broken: it can always be pasted.
 
 LEFT = 4
-"""The margin of further lines, if they would get too narrow below the text."""
+"""The indentation of continuation lines, if aligning them with the text would leave too little room."""
 CONTINUED = " \\"
 _SHELL_WORD = r"""(?:\\.|'[^']*'|"[^"]*"|[^ ])+"""
 _OWN = r"(?<![\w/.-])hadoctor(?= (?:history|plan|rule|show|why)\b)"
@@ -137,7 +138,7 @@ Place = tuple[int, int]
 
 
 def wrapped(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[Piece]]:
-    """The lines, none longer than `columns` if words allow it; 0 for no limit."""
+    """Yields the lines, wrapped to `columns` where the words allow it; 0 means no limit."""
     for line in lines:
         if columns and HANG in line and sum(width(text) for _, text in line) > columns:
             yield from _wrapped(line, columns)
@@ -153,9 +154,9 @@ def _wrapped(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
     used = sum(width(text) for _, text in row)
     margin = used if 0 < used < columns * 2 // 5 else LEFT
     begun = continued = False
-    for (start, end), goes_on in _units(text, columns - margin):
+    for (start, end), continues in _units(text, columns - margin):
         length = width(text[start:end])
-        if begun and used + 1 + length + goes_on * len(CONTINUED) > columns:
+        if begun and used + 1 + length + continues * len(CONTINUED) > columns:
             yield [*row, ("plain", CONTINUED * continued)]
             row, used, begun = [("plain", " " * margin)], margin, False
         if begun:
@@ -163,29 +164,30 @@ def _wrapped(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
             used += 1
         row += _cut(pieces, start, end)
         used += length
-        begun, continued = True, goes_on
+        begun, continued = True, continues
     yield row
 
 
 def _units(text: str, room: int) -> Iterator[tuple[Place, bool]]:
-    """The places of what must not be broken, and whether a command goes on after each."""
-    starts = [one.start() for one in re.finditer(f"{PROGRAM}|{_OWN}", text)]
-    done = 0
+    """Yields the range of each unbreakable part of the text, and whether a command continues after it."""
+    starts = [match.start() for match in re.finditer(f"{PROGRAM}|{_OWN}", text)]
+    position = 0
     for word in re.finditer(r"[^ ]+", text):
         start, end = word.span()
-        if start < done:
+        if start < position:
             continue
-        program = next((one for one in starts if start <= one < end), None)
+        program = next((offset for offset in starts if start <= offset < end), None)
         words = [(start, end)] if program is None else _command(text, start, program)
-        done = words[-1][1]
-        if width(text[start:done]) <= room:
-            yield (start, done), False
+        position = words[-1][1]
+        if width(text[start:position]) <= room:
+            yield (start, position), False
         else:
-            yield from ((word, word[1] < done) for word in words)
+            yield from ((word, word[1] < position) for word in words)
 
 
 def _command(text: str, start: int, program: int) -> list[Place]:
-    """Its words, with the punctuation around it. It ends where the sentence goes on."""
+    """Returns the ranges of a command's words, including adjacent punctuation. The command ends where the
+    sentence resumes."""
     closing = {"'": "'", "(": ")"}.get(text[start], "")
     end = text.find(closing, program) if closing else -1
     words = []
@@ -202,7 +204,7 @@ def _command(text: str, start: int, program: int) -> list[Place]:
 
 
 def _cut(pieces: Iterable[Piece], start: int, end: int) -> Iterator[Piece]:
-    """A part of their text, with its styles."""
+    """Yields the styled pieces for the text from `start` to `end`."""
     for style, text in pieces:
         if part := text[max(0, start) : max(0, end)]:
             yield style, part

@@ -17,11 +17,11 @@ from hadoctor.util.secrets import masked
 
 
 def printable(text: str) -> str:
-    """Shows characters that are not printable (control characters, text direction marks, odd blanks) as
-    `\\x1b` or `\\u202e`; the rest unchanged."""
+    """Returns the text with unprintable characters (control characters, text direction marks, unusual
+    spaces) replaced by hexadecimal escapes."""
     if text.isprintable():
         return text
-    return "".join(c if c.isprintable() else _escaped(c) for c in text)
+    return "".join(char if char.isprintable() else _escaped(char) for char in text)
 
 
 def _escaped(character: str) -> str:
@@ -32,16 +32,18 @@ def _escaped(character: str) -> str:
 
 
 def width(text: str) -> int:
-    """How many columns a terminal takes for the text."""
+    """Returns the number of terminal columns that the text takes."""
     if text.isascii():
         return len(text)
     from unicodedata import combining, east_asian_width
 
-    return sum(0 if combining(c) else 2 if east_asian_width(c) in ("W", "F") else 1 for c in text)
+    return sum(
+        0 if combining(char) else 2 if east_asian_width(char) in ("W", "F") else 1 for char in text
+    )
 
 
 def shortened(text: str, columns: int) -> str:
-    """As many whole words as fit."""
+    """Returns the text cut to as many whole words as fit."""
     if width(text) <= columns:
         return text
     words = text.split(" ")
@@ -54,67 +56,72 @@ def plural(number: int, word: str) -> str:
     return f"{number} {word}" if number == 1 else f"{number} {word}s"
 
 
-# Code frames: the lines of a finding, its places marked below them.
+# Code frames: the source lines of a finding, with marks below them.
 
 TAB = "    "
 LONGEST = 160
-"""Longer lines are shown in part, around the mark."""
+"""The default width of a source line. Longer lines are shown in part, around the mark."""
 CUT = "…"
 SHORTEST = 20
 
 Piece = tuple[str, str]
-"""A style and a text; `color.py` has the colour of each style."""
+"""A style and a text. `terminal.STYLES` has the colour of each style."""
 HANG: Piece = ("hang", "")
-"""If a line has to be broken, its further lines begin here (`wrap.py`). Others are never broken."""
+"""The marker for a hanging indent: if a line is wrapped, its continuation lines begin here. Lines without
+it are never wrapped."""
 
 
 class Mark(NamedTuple):
+    """A span to underline in a code frame, with its note. `main` is true for the finding's own location."""
+
     at: Span
     text: str
     main: bool
 
 
 def gutter(marks: Sequence[Mark]) -> int:
-    """How wide the numbers of the lines are."""
+    """Returns the width of the line numbers."""
     return max((len(str(mark.at.line)) for mark in marks), default=1)
 
 
 def frame(marks: Sequence[Mark], columns: int = 0, fixed: str = "") -> Iterator[list[Piece]]:
-    """The lines of a frame. Marks in several files give a part for each, the main one first. `columns`: how
-    wide it may be, 0 for the usual; `fixed`: what the fix would write, shown below the main part."""
+    """Yields the lines of a code frame, with a part for each file and the main file first.
+
+    `columns` is the maximum width, or 0 for the default. `fixed` is the line that the fix would write,
+    which is shown below the main part."""
     sources: list[Source] = []
-    for mark in sorted(marks, key=lambda m: not m.main):
+    for mark in sorted(marks, key=lambda mark: not mark.main):
         if mark.at.source not in sources:
             sources.append(mark.at.source)
-    wide = gutter(marks)
-    room = max(SHORTEST, columns - wide - len(" │ ")) if columns else LONGEST
+    digits = gutter(marks)
+    room = max(SHORTEST, columns - digits - len(" │ ")) if columns else LONGEST
     for number, source in enumerate(sources):
-        here = [mark for mark in marks if mark.at.source is source]
-        if number or not any(mark.main for mark in here):
-            yield [("gutter", " " * wide + " ┆ "), HANG, ("path", printable(source.name))]
-        yield from _part(here, wide, room)
+        file_marks = [mark for mark in marks if mark.at.source is source]
+        if number or not any(mark.main for mark in file_marks):
+            yield [("gutter", " " * digits + " ┆ "), HANG, ("path", printable(source.name))]
+        yield from _part(file_marks, digits, room)
         if fixed and not number and width(fixed) <= room:
-            yield [("gutter", " " * wide + " + "), ("fixed", fixed)]
+            yield [("gutter", " " * digits + " + "), ("fixed", fixed)]
 
 
 def line_text(data: bytes) -> str:
-    """A line of a file as it is shown: without secrets, and safe to print."""
+    """Returns a line of a file for display: without secrets, and safe to print."""
     return _flat(masked(data))
 
 
-def _part(marks: list[Mark], wide: int, room: int) -> Iterator[list[Piece]]:
+def _part(marks: list[Mark], digits: int, room: int) -> Iterator[list[Piece]]:
     lines: dict[int, list[Mark]] = {}
-    for mark in sorted(marks, key=lambda m: (m.at.start, not m.main)):
+    for mark in sorted(marks, key=lambda mark: (mark.at.start, not mark.main)):
         lines.setdefault(mark.at.line, []).append(mark)
     before = 0
-    for line, here in lines.items():
+    for line, line_marks in lines.items():
         if before and line > before + 1:
-            yield [("gutter", " " * wide + " …")]
+            yield [("gutter", " " * digits + " …")]
         before = line
-        yield from _line(line, here, wide, room)
+        yield from _line(line, line_marks, digits, room)
 
 
-def _line(line: int, marks: list[Mark], wide: int, room: int) -> Iterator[list[Piece]]:
+def _line(line: int, marks: list[Mark], digits: int, room: int) -> Iterator[list[Piece]]:
     source = marks[0].at.source
     start = source.line_starts[line - 1]
     data = source.masked(start, start + len(source.line_bytes(line)))
@@ -122,7 +129,7 @@ def _line(line: int, marks: list[Mark], wide: int, room: int) -> Iterator[list[P
     begin, end = _part_shown(data, min(places)[0], max(end for _, end in places), room)
     left_out, data, right_out = data[:begin], data[begin:end], data[end:]
     text = (CUT if left_out else "") + _flat(data) + (CUT if right_out else "")
-    yield [("gutter", f"{line:>{wide}} │ "), ("source", text)]
+    yield [("gutter", f"{line:>{digits}} │ "), ("source", text)]
     shift = len(CUT) if left_out else 0
     row: list[Piece] = []
     used = 0
@@ -136,7 +143,7 @@ def _line(line: int, marks: list[Mark], wide: int, room: int) -> Iterator[list[P
             yield row
             row = []
         if not row:
-            row, used = [("gutter", " " * wide + " │ ")], 0
+            row, used = [("gutter", " " * digits + " │ ")], 0
         style, sign = ("mark", "^") if mark.main else ("note", "-")
         length = max(1, width(_flat(data[first:last])))
         row.append((style, " " * (left - used) + sign * length))
@@ -148,19 +155,19 @@ def _line(line: int, marks: list[Mark], wide: int, room: int) -> Iterator[list[P
 
 def _superfluous(mark: Mark, before: Sequence[Mark], marks: Sequence[Mark]) -> bool:
     """Returns whether the other marks of the line show all that this one does."""
-    if any(m.at == mark.at and mark.text in ("", m.text) for m in before):
+    if any(other.at == mark.at and mark.text in ("", other.text) for other in before):
         return True
-    return not mark.text and any(m.main and _inside(mark.at, m.at) for m in marks)
+    return not mark.text and any(other.main and _inside(mark.at, other.at) for other in marks)
 
 
-def _inside(one: Span, other: Span) -> bool:
-    """Returns whether a place is a part of a larger one."""
-    return one != other and other.start <= one.start and one.end <= other.end
+def _inside(inner: Span, outer: Span) -> bool:
+    """Returns whether `inner` is a proper part of `outer`."""
+    return inner != outer and outer.start <= inner.start and inner.end <= outer.end
 
 
 def _part_shown(data: bytes, first: int, last: int, room: int) -> tuple[int, int]:
-    """The part of a line that is shown: all of it if there is room, otherwise what is around the marks, which
-    are between `first` and `last`."""
+    """Returns the byte range of a line to show: all of it if it fits, otherwise the part around the marks,
+    which are between `first` and `last`."""
     if width(_flat(data)) <= room:
         return 0, len(data)
     begin = max(0, first - room // 3) if last > room - len(CUT) else 0
@@ -175,11 +182,11 @@ def _flat(data: bytes) -> str:
     return printable(shown(data).replace("\t", TAB))
 
 
-# The difference of two texts, safe to show and without the secrets in them.
+# Diffs that are safe to show and contain no secrets.
 
 
 def difference(before: bytes, after: bytes, old: str, new: str) -> list[str]:
-    """As `diff -u` shows it, and `patch` takes it; `old` and `new` are the names of the texts."""
+    """Returns a unified diff that `patch` accepts. `old` and `new` are the names of the texts."""
     # A tab does no harm, and files are indented by them.
     return [
         "\t".join(map(printable, line.split("\t")))
@@ -205,11 +212,11 @@ _WITH_A_WORD = (
     r"(?:crm|pcs)(?= (?:configure|resource|node|cluster|property|constraint|stonith) )",
     r"hadoctor(?= (?:check|diagnose|drill|undo|generate|rule trust) )",
 )
-"""Programs whose name also occurs in sentences."""
+"""Patterns for programs whose names also occur in ordinary sentences, so that the next word decides."""
 PROGRAM = rf"(?<![\w/.-])(?:{'|'.join((*_ALONE, *_WITH_A_WORD))})(?= )"
 
 
-# Where the web page of a rule is.
+# The URL of a rule's documentation.
 
 BASE_URL = "HADOCTOR_DOCS_URL"
 INSTALLED = "/usr/share/hadoctor"
@@ -217,8 +224,9 @@ INSTALLED = "/usr/share/hadoctor"
 
 
 def page_url(code: str, host: str = "") -> str:
-    """The web page, or else the rule's own file, which begins with the same text; empty if neither
-    exists. `host` is for the address of a local file."""
+    """Returns the URL of a rule's web page, or else of its source file, which begins with the same text.
+
+    The result is empty if neither exists. `host` goes into the URL of a local file."""
     source = next((file.path for file in files() if file.code == code), "")
     if not source.startswith(tuple(rules.__path__)):
         return ""
@@ -229,7 +237,8 @@ def page_url(code: str, host: str = "") -> str:
 
 
 def terminal_url(code: str) -> str:
-    """The host name tells a terminal whether the file is on its own machine."""
+    """Returns the URL of a rule's page with the host name, which tells a terminal whether the file is on
+    its own machine."""
     return page_url(code, os.uname().nodename)
 
 

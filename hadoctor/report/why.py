@@ -1,4 +1,4 @@
-"""The answer of `hadoctor why`, for people and as JSON."""
+"""Writes the answer of `hadoctor why`, for the terminal and as JSON."""
 
 from __future__ import annotations
 
@@ -17,11 +17,13 @@ Line = list[Piece]
 
 
 class Past(NamedTuple):
+    """The information in the logs about a resource or node."""
+
     history: History
     incident: Incident | None
-    """The last one that concerned the resource or node."""
+    """The last incident that concerned the resource or node."""
     named: bool
-    """Whether the logs know the name at all."""
+    """Whether the logs mention the name at all."""
 
 
 def _line(indent: int, text: str, style: str = "plain", at: Span | None = None) -> Line:
@@ -31,13 +33,13 @@ def _line(indent: int, text: str, style: str = "plain", at: Span | None = None) 
 
 def lines(answer: Answer) -> Iterator[Line]:
     style = "good" if answer.well else "error"
-    said = answer.topics and answer.topics[0].claim == answer.text
+    repeats_claim = answer.topics and answer.topics[0].claim == answer.text
     if answer.assumed:
         yield from (_line(0, f"assumed: {'; '.join(answer.assumed)}", "warning"), [])
-    if not said:
+    if not repeats_claim:
         yield _line(0, answer.text, style if answer.well or not answer.topics else "plain")
     for number, topic in enumerate(answer.topics):
-        yield from [[]] * bool(number or not said)
+        yield from [[]] * bool(number or not repeats_claim)
         yield from _topic(topic, "code" if answer.well else style, answer.scheduler)
     yield from [[]] * bool(answer.notes)
     yield from (_line(0, note) for note in answer.notes)
@@ -63,8 +65,8 @@ def past_lines(past: Past, *, alone: bool) -> Iterator[Line]:
 
 
 def _topic(topic: Topic, style: str, scheduler: str) -> Iterator[Line]:
-    claim, found = topic
-    reasons = found.reasons
+    claim, explanation = topic
+    reasons = explanation.reasons
     if not reasons:
         yield _line(0, f"{claim}; no reason found", style)
     elif reasons[1:]:
@@ -74,30 +76,30 @@ def _topic(topic: Topic, style: str, scheduler: str) -> Iterator[Line]:
             yield from _reason(f"{number}. ", reason.summary, reason.facts, "code", 3)
     else:
         yield from _reason(f"{claim} because ", reasons[0].summary, reasons[0].facts, style, 2)
-    yield from _remedies(found, scheduler)
-    if found.limit:
-        yield from ([], _line(0, f"the search is incomplete: {found.limit}", "warning"))
+    yield from _remedies(explanation, scheduler)
+    if explanation.limit:
+        yield from ([], _line(0, f"the search is incomplete: {explanation.limit}", "warning"))
 
 
 def _reason(
-    lead: str, summary: str, facts: tuple[Fact, ...], style: str, indent: int
+    prefix: str, summary: str, facts: tuple[Fact, ...], style: str, indent: int
 ) -> Iterator[Line]:
     alone = [fact.text for fact in facts] == [summary]
-    subject = lead.partition(" ")[0]
+    subject = prefix.partition(" ")[0]
     if summary.startswith(f"{subject} "):
         summary = "it" + summary.removeprefix(subject)
     if alone:
-        yield _line(0, lead + summary, style, facts[0].at)
+        yield _line(0, prefix + summary, style, facts[0].at)
         yield from (_line(indent, detail) for detail in facts[0].details)
         return
-    yield _line(0, lead + summary, style)
+    yield _line(0, prefix + summary, style)
     for fact in facts:
         yield _line(indent, fact.text, at=fact.at)
         yield from (_line(indent + 4, detail) for detail in fact.details)
 
 
-def _remedies(found: Explanation, scheduler: str) -> Iterator[Line]:
-    for number, remedy in enumerate(found.remedies):
+def _remedies(explanation: Explanation, scheduler: str) -> Iterator[Line]:
+    for number, remedy in enumerate(explanation.remedies):
         together = ", do all of this" if remedy.steps[1:] else ""
         title = (
             f"or{together}:" if number else f"to change that{together} (checked with {scheduler}):"
@@ -117,25 +119,26 @@ def _result(remedy: Remedy) -> str:
 
 
 def as_json(name: str, answer: Answer | None, past: Past | None, stream: TextIO) -> None:
-    """Without an answer, the fields about the present are null or empty."""
+    """Writes the answer as JSON. Without an answer, the fields about the current state are null or
+    empty."""
     import json
 
     from hadoctor import __version__
 
-    found: dict[str, Any] = {
+    document: dict[str, Any] = {
         "format": WHY.mark,
         "tool": {"name": "hadoctor", "version": __version__},
     }
-    found |= (
+    document |= (
         dict.fromkeys(Answer._fields) | Answer._field_defaults | {"name": name, "incident": None}
     )
     if answer:
-        found |= answer._asdict() | {"topics": [*map(_topic_data, answer.topics)]}
+        document |= answer._asdict() | {"topics": [*map(_topic_data, answer.topics)]}
     if past and past.incident:
         from hadoctor.report.history import incident_object
 
-        found["incident"] = incident_object(past.incident, past.history)
-    stream.write(json.dumps(found, indent=2) + "\n")
+        document["incident"] = incident_object(past.incident, past.history)
+    stream.write(json.dumps(document, indent=2) + "\n")
 
 
 def _topic_data(topic: Topic) -> dict[str, Any]:

@@ -1,4 +1,5 @@
-"""What a word of a configuration means: an option of Corosync or Pacemaker, or an agent."""
+"""Builds the help pages for options of corosync and Pacemaker. The module `agents` builds those for
+agents."""
 
 from __future__ import annotations
 
@@ -7,9 +8,9 @@ from collections.abc import Iterator
 
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.options import OPTIONS
-from hadoctor.model.pacemaker.option import Option as PacemakerOptionOption
+from hadoctor.model.pacemaker.option import Option as PacemakerOption
 from hadoctor.model.pacemaker.option import Place, Type
-from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER_OPTIONS_OPTIONS
+from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER_OPTIONS
 from hadoctor.model.pacemaker.options.resource import INSTEAD
 from hadoctor.model.reload import in_general
 from hadoctor.report.explain import agents
@@ -17,11 +18,11 @@ from hadoctor.source import suggest
 from hadoctor.target import PACEMAKERS, TARGETS, release_range
 
 _ENOUGH = 5
-"""So many letters of a beginning say which word was meant."""
+"""The minimum length of a prefix from which a word is suggested."""
 
 
 def explain_text(word: str) -> str:
-    """The pages of everything that the word may mean; empty when it means nothing."""
+    """Returns the pages for all meanings of the word, or an empty string if it is unknown."""
     word = word.strip()
     pages = [*sections(word), *pacemaker_pages(word), *agents.pages(word)]
     rows = find_corosync(word)
@@ -31,23 +32,27 @@ def explain_text(word: str) -> str:
 
 
 def known() -> list[str]:
-    """Everything that has a page."""
+    """Returns all words that have a page."""
     return [*corosync_words(), *pacemaker_words(), *agents.words()]
 
 
 def near(word: str) -> str | None:
-    """The word that was probably meant, of everything that has a page."""
-    every = known()
-    longer = [w for w in every if len(word) >= _ENOUGH and w.lower().startswith(word.lower())]
+    """Returns the known word that was probably meant, or None."""
+    candidates = known()
+    longer = [
+        name
+        for name in candidates
+        if len(word) >= _ENOUGH and name.lower().startswith(word.lower())
+    ]
     if longer:
         return min(longer, key=len)
-    return suggest(word, every) or suggest(word.rpartition(".")[2], every)
+    return suggest(word, candidates) or suggest(word.rpartition(".")[2], candidates)
 
 
 # The page of an option of corosync.conf, made from its rows in the option table.
 
 KEY = 27
-"""Columns for the keys of a section; a few are longer."""
+"""The width of the key column on the page of a section. A few keys are longer."""
 _NUMBER = re.compile(r"\.\d+(?=\.|$)")
 _SECTIONS = tuple(
     dict.fromkeys(
@@ -59,8 +64,9 @@ _SECTIONS = tuple(
 
 
 def find_corosync(text: str) -> list[Option]:
-    """The rows of a path, or of a key in whatever sections know it. Numbers of links and nodes in a
-    path are passed over: nodelist.node.0.ring1_addr is nodelist.node.ringX_addr."""
+    """Returns the rows of the option table for a path, or for a key in any section.
+
+    Numbers of links and nodes are ignored: nodelist.node.0.ring1_addr means nodelist.node.ringX_addr."""
     path = _NUMBER.sub("", text.strip().strip("."))
     path = re.sub(r"\bring\d+_addr$", "ringX_addr", path)
     path = re.sub(r"\bexec_(?!NAME)\w+$", "exec_NAME", path)
@@ -69,7 +75,7 @@ def find_corosync(text: str) -> list[Option]:
 
 
 def sections(word: str) -> Iterator[str]:
-    """The pages of the sections with this path or name, each with its options and the sections in it."""
+    """Yields a page for each section with this path or name, listing its options and subsections."""
     path = _NUMBER.sub("", word.strip().strip("."))
     for name in _SECTIONS:
         if path in (name, name.rpartition(".")[2]):
@@ -92,7 +98,7 @@ def _section(path: str) -> Iterator[str]:
 
 
 def corosync_words() -> Iterator[str]:
-    """Everything that can be asked for: sections, paths, then keys."""
+    """Yields the corosync words that have a page: sections, paths, then keys."""
     yield from _SECTIONS
     yield from dict.fromkeys(option.path for option in OPTIONS)
     yield from sorted({option.key for option in OPTIONS})
@@ -104,13 +110,13 @@ def corosync_text(rows: list[Option]) -> str:
 
 
 def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
-    mine = [row for row in rows if row.path == path]
+    versions = [row for row in rows if row.path == path]
     yield path
     meaning = ""
-    for row in mine:
-        if len(mine) > 1:
+    for row in versions:
+        if len(versions) > 1:
             yield f"  corosync {release_range(row.since, row.until)}:"
-        margin = "    " if len(mine) > 1 else "  "
+        margin = "    " if len(versions) > 1 else "  "
         if row.meaning != meaning:
             yield margin + row.meaning
             meaning = row.meaning
@@ -124,12 +130,14 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
             yield f"{margin}counts for transport: {row.transports.replace(' ', ', ')}"
         if not row.dead:
             yield f"{margin}a change needs: {in_general(row)}"
-    if len(mine) == 1 and (mine[0].since or mine[0].until):
-        yield f"  known to: corosync {release_range(mine[0].since, mine[0].until)}"
-    judged = [name for name, target in TARGETS.items() if any(o.known_to(target) for o in mine)]
-    if len(judged) < len(TARGETS):
-        yield f"  for --target corosync={'|'.join(judged)}; an unknown, ignored key for the others"
-    yield f"  source: {mine[-1].source}"
+    if len(versions) == 1 and (versions[0].since or versions[0].until):
+        yield f"  known to: corosync {release_range(versions[0].since, versions[0].until)}"
+    supported = [
+        name for name, target in TARGETS.items() if any(row.known_to(target) for row in versions)
+    ]
+    if len(supported) < len(TARGETS):
+        yield f"  for --target corosync={'|'.join(supported)}; an unknown, ignored key for the others"
+    yield f"  source: {versions[-1].source}"
 
 
 def _takes(row: Option) -> str:
@@ -185,7 +193,7 @@ _FORMS = {
 
 def pacemaker_pages(word: str) -> Iterator[str]:
     place = _PLACES.get(word)
-    if place is not None and any(o.place is place for o in PACEMAKER_OPTIONS_OPTIONS):
+    if place is not None and any(option.place is place for option in PACEMAKER_OPTIONS):
         yield _lines(_all_of(word, place))
     rows = find_pacemaker(word)
     for path in dict.fromkeys(row.path for row in rows):
@@ -198,64 +206,68 @@ def pacemaker_pages(word: str) -> Iterator[str]:
 
 
 def _all_of(word: str, place: Place) -> Iterator[str]:
-    """Every option of a place; of one with several rows, the last is for the newest releases."""
+    """Yields a page that lists all options of a place. If an option has several rows, the last one is used,
+    which is for the newest releases."""
     yield f"{word}: {_WHERE[place]}"
-    rows = {o.name: o for o in PACEMAKER_OPTIONS_OPTIONS if o.place is place}
-    wide = max(map(len, rows))
+    rows = {option.name: option for option in PACEMAKER_OPTIONS if option.place is place}
+    width = max(map(len, rows))
     for name, row in rows.items():
-        yield f"  {name:{wide}}  {row.meaning}"
+        yield f"  {name:{width}}  {row.meaning}"
 
 
-def find_pacemaker(word: str) -> list[PacemakerOptionOption]:
-    """The rows of a path, or of a name at whatever places know it; older names count too."""
+def find_pacemaker(word: str) -> list[PacemakerOption]:
+    """Returns the rows of the option table for a path, or for a name in any place. Legacy names match
+    too."""
     return [
-        o
-        for o in PACEMAKER_OPTIONS_OPTIONS
-        if any(_asks_for(word, o.place, n) for n in (o.name, *o.legacy))
+        option
+        for option in PACEMAKER_OPTIONS
+        if any(_asks_for(word, option.place, n) for n in (option.name, *option.legacy))
     ]
 
 
 def pacemaker_words() -> Iterator[str]:
-    """Everything that can be asked for: names, then paths."""
-    yield from dict.fromkeys(n for o in PACEMAKER_OPTIONS_OPTIONS for n in (o.name, *o.legacy))
-    yield from dict.fromkeys(o.path for o in PACEMAKER_OPTIONS_OPTIONS)
+    """Yields the Pacemaker words that have a page: names, then paths."""
+    yield from dict.fromkeys(
+        n for option in PACEMAKER_OPTIONS for n in (option.name, *option.legacy)
+    )
+    yield from dict.fromkeys(option.path for option in PACEMAKER_OPTIONS)
     yield from (
         word
         for word, place in _PLACES.items()
-        if any(o.place is place for o in PACEMAKER_OPTIONS_OPTIONS)
+        if any(option.place is place for option in PACEMAKER_OPTIONS)
     )
     yield from (name for _, name in INSTEAD)
 
 
 def _asks_for(word: str, place: Place, name: str) -> bool:
-    start, dot, rest = word.partition(".")
-    return word == name or bool(dot and _PLACES.get(start) is place and rest == name)
+    prefix, dot, suffix = word.partition(".")
+    return word == name or bool(dot and _PLACES.get(prefix) is place and suffix == name)
 
 
-def _pacemaker_page(path: str, rows: list[PacemakerOptionOption]) -> Iterator[str]:
+def _pacemaker_page(path: str, rows: list[PacemakerOption]) -> Iterator[str]:
     yield path
     yield f"  {_WHERE[rows[0].place]}"
-    said = ("", "")
+    previous = ("", "")
     for row in rows:
         if len(rows) > 1:
             yield f"  pacemaker {release_range(row.since, row.until)}:"
         margin = "    " if len(rows) > 1 else "  "
-        if (row.meaning, row.note) != said:
+        if (row.meaning, row.note) != previous:
             yield margin + row.meaning
             if row.note:
                 yield margin + row.note
-            said = (row.meaning, row.note)
+            previous = (row.meaning, row.note)
         yield from (margin + line for line in _facts(row))
     if len(rows) == 1 and (rows[0].since or rows[0].until):
         yield f"  known to: pacemaker {release_range(rows[0].since, rows[0].until)}"
-    judged = [
+    supported = [
         name for name, target in PACEMAKERS.items() if any(row.known_to(target) for row in rows)
     ]
-    if len(judged) < len(PACEMAKERS):
-        yield f"  for --target pacemaker={'|'.join(judged)}; an unknown, ignored name for the others"
+    if len(supported) < len(PACEMAKERS):
+        yield f"  for --target pacemaker={'|'.join(supported)}; an unknown, ignored name for the others"
 
 
-def _facts(row: PacemakerOptionOption) -> Iterator[str]:
+def _facts(row: PacemakerOption) -> Iterator[str]:
     if row.words:
         yield f"takes: {', '.join(row.words)}"
     else:

@@ -1,4 +1,4 @@
-"""The page of an agent: `ocf:heartbeat:IPaddr2`, `IPaddr2`, `fence_ipmilan`."""
+"""Builds the help page of an agent such as `ocf:heartbeat:IPaddr2`, `IPaddr2` or `fence_ipmilan`."""
 
 from __future__ import annotations
 
@@ -29,13 +29,14 @@ _WIDTH = 92
 
 def pages(word: str) -> Iterator[str]:
     for name in [word] if word.count(":") == 2 else _matches(word):
-        found = agent(*_parts(name))
-        if found is not None:
-            yield "".join(line + "\n" for line in _page(found))
+        metadata = agent(*_parts(name))
+        if metadata is not None:
+            yield "".join(line + "\n" for line in _page(metadata))
 
 
 def _matches(word: str) -> Iterator[str]:
-    """Without aliases: the page of the original names them."""
+    """Yields the full names of the matching agents. Aliases are left out, as the page of the original lists
+    them."""
     for name in names():
         cls, _, type = _parts(name)
         if word in (type, f"{cls}:{type}") and name not in ALIASES:
@@ -43,37 +44,41 @@ def _matches(word: str) -> Iterator[str]:
 
 
 def _parts(name: str) -> tuple[str, str, str]:
-    """Class, provider and type."""
+    """Returns the class, provider and type of an agent name."""
     cls, *provider, type = name.split(":")
     return cls, "".join(provider), type
 
 
 def words() -> Iterator[str]:
-    """Everything that can be asked for: types, then whole names."""
+    """Yields the agent names that have a page: types, then full names."""
     known = list(names())
     yield from dict.fromkeys(name.rpartition(":")[2] for name in known)
     yield from known
 
 
-def _page(found: Agent) -> Iterator[str]:
-    original = found.original or found.name
+def _page(metadata: Agent) -> Iterator[str]:
+    original = metadata.original or metadata.name
     description = described(original)
-    yield found.name
+    yield metadata.name
     if description.summary:
         yield f"  {description.summary}"
-    if found.presumed:
+    if metadata.presumed:
         yield f"  unknown provider: this page describes {original}, and a copy may differ"
-    elif found.original:
+    elif metadata.original:
         yield f"  the same agent as {original}"
-    yield from (f"  also shipped as {alias}" for alias in ALIASES if ALIASES[alias] == found.name)
+    yield from (
+        f"  also shipped as {alias}" for alias in ALIASES if ALIASES[alias] == metadata.name
+    )
     yield from _requirements(traits(original))
-    if found.promotable:
+    if metadata.promotable:
         yield "  can be promoted"
-    if found.migratable:
+    if metadata.migratable:
         yield "  can move without a stop (allow-migrate)"
-    if found.unfencing:
+    if metadata.unfencing:
         yield "  turns nodes on before they may do anything (unfencing)"
-    parameters = [p for p in found.parameters.values() if not p.deprecated]
+    parameters = [
+        parameter for parameter in metadata.parameters.values() if not parameter.deprecated
+    ]
     if parameters:
         yield "  parameters:"
         width = max(len(parameter.name) for parameter in parameters)
@@ -81,49 +86,49 @@ def _page(found: Agent) -> Iterator[str]:
             yield f"    {parameter.name:{width}}  {summary(parameter)}"
             if meaning := description.of(parameter.name):
                 yield from (f"        {line}" for line in textwrap.wrap(meaning, _WIDTH))
-    old = [p.name for p in found.parameters.values() if p.deprecated]
+    old = [parameter.name for parameter in metadata.parameters.values() if parameter.deprecated]
     if old:
         yield f"  deprecated parameters: {', '.join(old)}"
-    actions = [action for action in found.actions if action.name not in _ACTIONS_FOR_TOOLS]
+    actions = [action for action in metadata.actions if action.name not in _ACTIONS_FOR_TOOLS]
     if actions:
         yield "  actions, with the advised times:"
         yield from (f"    {_action(action)}" for action in actions)
-    for release in releases(*_parts(found.name)):
+    for release in releases(*_parts(metadata.name)):
         file = f" ({' '.join(release.source.split())})" if release.source else ""
         yield f"  source: meta-data of {release.package}{file}"
 
 
-def _requirements(found: Traits) -> Iterator[str]:
-    if found.runs_as:
-        yield f"  must run as a {found.runs_as}"
-    for need in found.needs:
+def _requirements(agent_traits: Traits) -> Iterator[str]:
+    if agent_traits.runs_as:
+        yield f"  must run as a {agent_traits.runs_as}"
+    for need in agent_traits.needs:
         waived = f", or {need.waived_by} is set" if need.waived_by else ""
         yield f"  refuses to run unless the clone's {need.name} is {' or '.join(need.values)}{waived}"
-    if found.monitor == "forbidden":
+    if agent_traits.monitor == "forbidden":
         yield "  must not have a recurring monitor"
 
 
-def summary(found: Parameter) -> str:
-    facts = [found.type or "text"]
-    if found.words:
-        facts = [" | ".join(found.words)]
-    if found.required:
+def summary(parameter: Parameter) -> str:
+    facts = [parameter.type or "text"]
+    if parameter.words:
+        facts = [" | ".join(parameter.words)]
+    if parameter.required:
         facts.append("required")
-    if found.unique:
+    if parameter.unique:
         facts.append("unique")
-    if found.default:
-        facts.append("default " + found.default.replace("\n", " "))
-    if found.since:
-        facts.append(f"since {found.since}")
-    if found.obsoletes:
-        facts.append(f"once {found.obsoletes}")
+    if parameter.default:
+        facts.append("default " + parameter.default.replace("\n", " "))
+    if parameter.since:
+        facts.append(f"since {parameter.since}")
+    if parameter.obsoletes:
+        facts.append(f"once {parameter.obsoletes}")
     return ", ".join(facts)
 
 
-def _action(found: Action) -> str:
-    facts = [found.name]
+def _action(action: Action) -> str:
+    facts = [action.name]
     for name in ("role", "interval", "timeout", "depth"):
-        value = getattr(found, name)
+        value = getattr(action, name)
         if value and not (name == "depth" and value == "0"):
             facts.append(f"{name} {value}")
     return " ".join(facts)
@@ -133,7 +138,7 @@ def _action(found: Action) -> str:
 #
 # Each entry of the files in `descriptions/` has the `names` of agents, and a `summary`, `parameters` or both.
 # Names of agents and parameters may be shell patterns, and later entries override earlier ones. Patterns
-# apply only to agents that have a summary: in any other, a parameter of the same name may mean something else.
+# apply only to agents that have a summary: in others, a parameter of the same name may mean something else.
 
 
 class AgentDescription(NamedTuple):
@@ -141,13 +146,13 @@ class AgentDescription(NamedTuple):
     parameters: Mapping[str, str]
 
     def of(self, parameter: str) -> str:
-        """Empty if the parameter isn't described."""
+        """Returns the description of a parameter, or an empty string."""
         texts = [text for name, text in self.parameters.items() if fnmatchcase(parameter, name)]
         return texts[-1] if texts else ""
 
 
 def described(agent: str) -> AgentDescription:
-    """`agent`: the full name. The result is empty if the agent isn't described."""
+    """Returns the description of the agent with this full name. It is empty if the agent has none."""
     summary, parameters = "", dict[str, str]()
     for entry in entries():
         if any(fnmatchcase(agent, name) for name in entry["names"]):
@@ -160,4 +165,4 @@ def described(agent: str) -> AgentDescription:
 def entries() -> tuple[Mapping[str, Any], ...]:
     folder = Path(__file__).with_name("descriptions")
     texts = (read_text(str(folder / n)) for n in list_folder(str(folder)) if n.endswith(".toml"))
-    return tuple(one for text in texts for one in tomllib.loads(text)["agents"])
+    return tuple(entry for text in texts for entry in tomllib.loads(text)["agents"])

@@ -1,7 +1,7 @@
-"""The result of `hadoctor plan`, for the terminal, as JSON and as Markdown.
+"""Writes the result of `hadoctor plan` for the terminal, as JSON and as Markdown.
 
-Each part of a forecast has a module with its name, and in it `lines`, `document` and `markdown`.
-"""
+The modules `corosync` and `pacemaker` each format one part of a forecast. They are imported by name, and
+both provide `lines`, `document` and `markdown`."""
 
 from __future__ import annotations
 
@@ -27,30 +27,40 @@ def for_people(forecast: Forecast, stream: TextIO, *, color: bool, verbose: bool
 def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
     for program, part in forecast.parts.items():
         yield from _module(program).lines(part, verbose)
-    for title, found in _findings(forecast, infos=verbose):
+    for title, findings in _findings(forecast, infos=verbose):
         yield from ([], [("plain", f"{title}:")])
-        for one in found:
+        for reported in findings:
             yield [
-                ("path", f"  {printable(place(one.finding.at))}  "),
-                (one.severity.word, f"{one.severity.word} "),
-                ("code", one.code),
-                ("plain", f" {printable(one.finding.message)}"),
+                ("path", f"  {printable(place(reported.finding.at))}  "),
+                (reported.severity.word, f"{reported.severity.word} "),
+                ("code", reported.code),
+                ("plain", f" {printable(reported.finding.message)}"),
             ]
 
 
 def _findings(forecast: Forecast, *, infos: bool) -> Iterator[tuple[str, list[Reported]]]:
-    for title, every in (("new findings", forecast.added), ("resolved findings", forecast.removed)):
-        if shown := [one for one in every if infos or one.severity > Severity.INFO]:
+    for title, findings in (
+        ("new findings", forecast.added),
+        ("resolved findings", forecast.removed),
+    ):
+        if shown := [
+            reported for reported in findings if infos or reported.severity > Severity.INFO
+        ]:
             yield title, shown
 
 
-def _finding(one: Reported) -> dict[str, object]:
-    named = {"code": one.code, "severity": one.severity.word, "message": one.finding.message}
-    return {**named, **place_object(one.finding.at)}
+def _finding(reported: Reported) -> dict[str, object]:
+    named = {
+        "code": reported.code,
+        "severity": reported.severity.word,
+        "message": reported.finding.message,
+    }
+    return {**named, **place_object(reported.finding.at)}
 
 
 def as_json(forecast: Forecast, stream: TextIO) -> None:
-    """Described by plan-v1.schema.json. Under one number the format is only ever added to."""
+    """Writes the JSON that plan-v1.schema.json describes. Within one version of the format, fields are only
+    added."""
     document = {
         "format": PLAN.mark,
         "change": forecast.change,
@@ -70,11 +80,11 @@ def as_markdown(forecast: Forecast, stream: TextIO) -> None:
     lines = [f"### Plan for {code(forecast.change)} against {code(forecast.against)}"]
     for program, part in forecast.parts.items():
         lines += "", *_module(program).markdown(part)
-    for title, found in _findings(forecast, infos=False):
+    for title, findings in _findings(forecast, infos=False):
         lines += "", f"{title.capitalize()}:", ""
-        for one in found:
-            at, text = code(place(one.finding.at)), code(one.finding.message)
-            lines.append(f"* {at} {one.severity.word} {code(one.code)} {text}")
+        for reported in findings:
+            at, text = code(place(reported.finding.at)), code(reported.finding.message)
+            lines.append(f"* {at} {reported.severity.word} {code(reported.code)} {text}")
     stream.write("\n".join(lines).replace("\n\n\n", "\n\n") + "\n")
 
 
@@ -82,7 +92,7 @@ def _module(program: str) -> ModuleType:
     return import_module(f"hadoctor.report.forecast.{program}")
 
 
-# Places, and Markdown in which names from a configuration stay text.
+# Helpers for locations, and for Markdown that shows names from a configuration literally.
 
 
 def place(at: Span) -> str:
@@ -94,15 +104,18 @@ def place_object(at: Span | None) -> dict[str, str | int | None]:
 
 
 def code(text: str) -> str:
-    """Only in a code span do forges leave mentions, references, links and emoji alone."""
+    """Returns the text as a Markdown code span. Only there do sites such as GitHub leave mentions,
+    references, links and emoji alone."""
     text = printable(text)
     ticks = "`" * (1 + max(map(len, re.findall("`+", text)), default=0))
     return f"{ticks} {text} {ticks}" if "`" in text or not text else f"`{text}`"
 
 
 def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> Iterator[str]:
-    """The cells are Markdown. In a table, `|` ends a cell even inside a code span, and some parsers
-    let a backslash escape the backslash before it."""
+    """Yields the lines of a Markdown table whose cells are Markdown.
+
+    In a table, `|` ends a cell even inside a code span, and some parsers let a backslash escape the
+    backslash before it."""
     for cells in (head, ["---"] * len(head), *rows):
         escaped = (cell.replace("\\|", "\\ |").replace("|", "\\|") for cell in cells)
         yield f"| {' | '.join(escaped)} |"

@@ -33,7 +33,7 @@ NEEDS = {
         "Corosync must be stopped on all nodes at once. Do not reload, or restart them in turn.",
     ),
 }
-"""The style, the label of an edit, and the summary."""
+"""For each way of applying a change: the style, the label of an edit, and the summary."""
 STEPS = {
     Action.COPY_KEY: "Make sure that the same key is on {}.",
     Action.COPY: "Copy the new file to {}.",
@@ -148,7 +148,9 @@ def _what(edit: Edit, quote: Quote) -> str:
     key = quote(edit.key)
     if edit.node:
         key = f"{quote(edit.key.removeprefix(f'{NODE}.'))} of {quote(edit.node)}"
-    old, new = ("not set" if v is None else quote(v) for v in map(_value, (edit.old, edit.new)))
+    old, new = (
+        "not set" if value is None else quote(value) for value in map(_value, (edit.old, edit.new))
+    )
     return f"{key}: {old} → {new}"
 
 

@@ -1,4 +1,4 @@
-"""What a change would make Pacemaker do: each edit, with the actions that it causes."""
+"""Formats the Pacemaker part of a forecast: each edit, with the actions that it causes."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from hadoctor.scheduler.plan.pacemaker import (
 )
 
 MOST = 8
-"""Only so many names and harmless edits are shown without -v."""
+"""The maximum number of names and harmless edits shown without -v."""
 _ALL = 1_000_000
 _MODES = {
     Mode.REPLACE: "it replaces the whole configuration",
@@ -43,8 +43,9 @@ class _Row(NamedTuple):
     link: str
 
 
-def _rows(actions: Iterable[Action], cause: Cause | None, most: int) -> list[_Row]:
-    """Resources with the same action on the same nodes share a row."""
+def _rows(actions: Iterable[Action], cause: Cause | None, limit: int) -> list[_Row]:
+    """Returns the rows of the action table. Resources with the same action on the same nodes share a
+    row."""
     places: dict[tuple[Kind, str, bool, str], list[str]] = {}
     for action in actions:
         later = cause is not None and action in cause.later
@@ -59,12 +60,15 @@ def _rows(actions: Iterable[Action], cause: Cause | None, most: int) -> list[_Ro
             ", ".join(filter(None, ("afterwards" if later else "", link))),
         )
         names.setdefault(key, []).append(resource or ", ".join(nodes))
-    rows = [_Row(kind, listed(own, most), *rest) for (kind, *rest), own in names.items()]
+    rows = [
+        _Row(kind, listed(resources, limit), *columns)
+        for (kind, *columns), resources in names.items()
+    ]
     return sorted(rows, key=lambda row: (list(Kind).index(row.kind), row.link))
 
 
 def _counts(actions: Sequence[Action]) -> str:
-    """Actions on the very same resources share their subject."""
+    """Returns a summary such as `2 resources restart`. Actions on the same resources share one phrase."""
     verbs: dict[tuple[str, frozenset[str]], list[str]] = {}
     for kind in Kind:
         if names := frozenset(
@@ -74,7 +78,7 @@ def _counts(actions: Sequence[Action]) -> str:
             noun = "node" if kind is Kind.FENCE else "resource"
             verbs.setdefault((noun, names), []).append(forms[len(names) > 1])
     return ", ".join(
-        f"{plural(len(names), noun)} {listed(own)}" for (noun, names), own in verbs.items()
+        f"{plural(len(names), noun)} {listed(words)}" for (noun, names), words in verbs.items()
     )
 
 
@@ -83,28 +87,33 @@ def _edits(effects: Effects) -> list[Edit]:
     return list(dict.fromkeys((*caused, *effects.harmless)))
 
 
-def _headline(one: Prediction) -> Piece:
-    number = len({edit for commit in one.commits for edit in _edits(commit)})
-    said = _counts(one.actions)
-    if deferred := _counts(one.deferred.actions):
-        said = f"{said or 'nothing happens now'}; after maintenance {deferred}"
-    if one.rejected or one.unknown:
-        head = "the change would be rejected" if one.rejected else "the prediction is incomplete"
-        return "error", f"{head}; without those parts: {said}" if said else head
-    if not number and not said:
+def _headline(prediction: Prediction) -> Piece:
+    number = len({edit for commit in prediction.commits for edit in _edits(commit)})
+    summary = _counts(prediction.actions)
+    if deferred := _counts(prediction.deferred.actions):
+        summary = f"{summary or 'nothing happens now'}; after maintenance {deferred}"
+    if prediction.rejected or prediction.unknown:
+        head = (
+            "the change would be rejected"
+            if prediction.rejected
+            else "the prediction is incomplete"
+        )
+        return "error", f"{head}; without those parts: {summary}" if summary else head
+    if not number and not summary:
         return "good", "no edits: the configuration stays as it is"
-    style = "error" if one.outcome else "good"
-    rest = "" if one.outcome else "nothing that runs is disturbed"
-    return style, f"{plural(number, 'edit')}: {'; '.join(filter(None, (said, rest)))}"
+    style = "error" if prediction.outcome else "good"
+    reassurance = "" if prediction.outcome else "nothing that runs is disturbed"
+    return style, f"{plural(number, 'edit')}: {'; '.join(filter(None, (summary, reassurance)))}"
 
 
-def _notes(one: Prediction) -> Iterator[tuple[str, str, Note]]:
-    yield from (("error", "rejected", note) for note in one.rejected)
-    yield from (("error", "not predicted", note) for note in one.unknown)
-    yield from (("warning", "warning", note) for note in one.warnings)
+def _notes(prediction: Prediction) -> Iterator[tuple[str, str, Note]]:
+    yield from (("error", "rejected", note) for note in prediction.rejected)
+    yield from (("error", "not predicted", note) for note in prediction.unknown)
+    yield from (("warning", "warning", note) for note in prediction.warnings)
 
 
 def _doubt(cause: Cause) -> str:
+    """Returns a heading for a cause that is not exactly one edit, or an empty string."""
     if cause.minimal:
         return "these edits together:" if cause.edits[1:] else ""
     if not cause.edits:
@@ -112,86 +121,94 @@ def _doubt(cause: Cause) -> str:
     return "the search for causes reached its limit, and did not tell these edits apart:"
 
 
-def _losses(one: Prediction, most: int) -> Iterator[tuple[str, str]]:
-    """Each line with its style."""
-    if one.verdict is None:
+def _losses(prediction: Prediction, limit: int) -> Iterator[tuple[str, str]]:
+    """Yields the style and text of each line about surviving the loss of a node."""
+    if prediction.verdict is None:
         return
-    losses = one.verdict.losses
-    if one.verdict.unchecked:
-        yield "warning", f"loss of a node: not checked: {one.verdict.unchecked}"
+    losses = prediction.verdict.losses
+    if prediction.verdict.unchecked:
+        yield "warning", f"loss of a node: not checked: {prediction.verdict.unchecked}"
     elif losses and all(loss.survived for loss in losses):
         yield "good", "afterwards, the cluster survives the loss of each node (if all are online)"
     for loss in (loss for loss in losses if not loss.survived):
-        was = "" if loss.node in (one.survived or ()) else " (as before)"
+        as_before = "" if loss.node in (prediction.survived or ()) else " (as before)"
         if loss.unchecked:
             yield "warning", f"loss of {loss.node}: not checked: {loss.unchecked}"
             continue
-        verb = "does not survive" if was else "no longer survives"
-        yield "warning" if was else "error", f"the cluster {verb} the loss of {loss.node}{was}"
-        yield from (("plain", f"  {down}") for down in human.reasons(loss.down, most))
+        verb = "does not survive" if as_before else "no longer survives"
+        yield (
+            "warning" if as_before else "error",
+            f"the cluster {verb} the loss of {loss.node}{as_before}",
+        )
+        yield from (("plain", f"  {down}") for down in human.reasons(loss.down, limit))
 
 
-def _basis(one: Prediction) -> Iterator[str]:
-    if one.program:
-        yield f"predicted by {one.program}; {_MODES[one.mode]}"
-        yield from (f"assumes: {text}" for text in ("all actions succeed", *one.assumed))
+def _basis(prediction: Prediction) -> Iterator[str]:
+    if prediction.program:
+        yield f"predicted by {prediction.program}; {_MODES[prediction.mode]}"
+        yield from (f"assumes: {text}" for text in ("all actions succeed", *prediction.assumed))
 
 
-# For people
+# For the terminal
 
 
-def lines(one: Prediction, verbose: bool) -> Iterator[list[Piece]]:
-    most = _ALL if verbose else MOST
-    yield [_headline(one)]
-    for number, (style, label, note) in enumerate(_notes(one)):
+def lines(prediction: Prediction, verbose: bool) -> Iterator[list[Piece]]:
+    limit = _ALL if verbose else MOST
+    yield [_headline(prediction)]
+    for number, (style, label, note) in enumerate(_notes(prediction)):
         yield from [] if number else [[]]
         at = f"{place(note.at)}  " if note.at else ""
         yield [("path", printable(at)), (style, label), ("plain", f": {printable(note.text)}")]
-    for cause in (cause for commit in one.commits for cause in commit.causes):
-        yield from _cause(cause, most)
-    if one.deferred.causes:
+    for cause in (cause for commit in prediction.commits for cause in commit.causes):
+        yield from _cause(cause, limit)
+    if prediction.deferred.causes:
         yield from ([], [("warning", f"{_DEFERRED}:")])
-        yield from (line for cause in one.deferred.causes for line in _cause(cause, most))
-    harmless = _harmless(one)
+        yield from (line for cause in prediction.deferred.causes for line in _cause(cause, limit))
+    harmless = _harmless(prediction)
     if harmless:
-        yield from ([], [("good", f"{_without_action(one)}:")])
-        yield from (_edit(edit, "  ") for edit in harmless[:most])
-    if harmless[most:]:
-        yield [("dim", f"  and {len(harmless) - most} more (-v shows them)")]
-    if one.pending:
+        yield from ([], [("good", f"{_without_action(prediction)}:")])
+        yield from (_edit(edit, "  ") for edit in harmless[:limit])
+    if harmless[limit:]:
+        yield [("dim", f"  and {len(harmless) - limit} more (-v shows them)")]
+    if prediction.pending:
         yield from ([], [("warning", "the cluster would do this even without the change:")])
-        yield from _table(_rows(one.pending, None, most))
-    if one.program:
+        yield from _table(_rows(prediction.pending, None, limit))
+    if prediction.program:
         yield []
-    yield from ([(style, printable(text))] for style, text in _losses(one, most))
-    yield from ([("dim", printable(text))] for text in _basis(one))
+    yield from ([(style, printable(text))] for style, text in _losses(prediction, limit))
+    yield from ([("dim", printable(text))] for text in _basis(prediction))
 
 
-def _harmless(one: Prediction) -> list[Edit]:
-    """An edit that is made during maintenance may act later."""
-    causes = (cause for effects in (*one.commits, one.deferred) for cause in effects.causes)
+def _harmless(prediction: Prediction) -> list[Edit]:
+    """Returns the edits that cause no action, neither now nor after maintenance ends."""
+    causes = (
+        cause for effects in (*prediction.commits, prediction.deferred) for cause in effects.causes
+    )
     acting = {edit for cause in causes for edit in cause.edits}
-    edits = (edit for commit in one.commits for edit in commit.harmless)
+    edits = (edit for commit in prediction.commits for edit in commit.harmless)
     return [edit for edit in dict.fromkeys(edits) if edit not in acting]
 
 
-def _without_action(one: Prediction) -> str:
-    """A new password would restart a resource, but adds nothing if that moves anyway."""
-    return f"these edits cause no {'further ' * bool(one.actions)}action"
+def _without_action(prediction: Prediction) -> str:
+    """Returns the heading for the harmless edits.
+
+    It says "further" if there are actions: a new password would restart a resource, but adds nothing if
+    that resource moves anyway."""
+    return f"these edits cause no {'further ' * bool(prediction.actions)}action"
 
 
 def _edit(edit: Edit, indent: str = "") -> list[Piece]:
     return [("path", indent + printable(place(edit.at))), ("plain", f"  {printable(edit.text)}")]
 
 
-def _cause(cause: Cause, most: int) -> Iterator[list[Piece]]:
+def _cause(cause: Cause, limit: int) -> Iterator[list[Piece]]:
     yield []
-    if doubt := _doubt(cause):
-        yield [("dim", doubt)]
-    yield from map(_edit, cause.edits[:most])
-    if cause.edits[most:]:
-        yield [("dim", f"and {len(cause.edits) - most} more (-v shows them)")]
-    yield from _table(_rows(cause.actions, cause, most))
+    if heading := _doubt(cause):
+        yield [("dim", heading)]
+    yield from map(_edit, cause.edits[:limit])
+    if cause.edits[limit:]:
+        yield [("dim", f"and {len(cause.edits) - limit} more (-v shows them)")]
+    yield from _table(_rows(cause.actions, cause, limit))
 
 
 def _table(rows: Sequence[_Row]) -> Iterator[list[Piece]]:
@@ -208,26 +225,26 @@ def _table(rows: Sequence[_Row]) -> Iterator[list[Piece]]:
 # As Markdown
 
 
-def markdown(one: Prediction) -> Iterator[str]:
-    yield from (f"**Pacemaker: {_headline(one)[1]}**", "")
-    for _, label, note in _notes(one):
+def markdown(prediction: Prediction) -> Iterator[str]:
+    yield from (f"**Pacemaker: {_headline(prediction)[1]}**", "")
+    for _, label, note in _notes(prediction):
         yield f"* **{label}**: {f'{code(place(note.at))} ' if note.at else ''}{code(note.text)}"
-    causes = [cause for commit in one.commits for cause in commit.causes]
-    for title, own in (("", causes), (f"{_DEFERRED.capitalize()}:", one.deferred.causes)):
-        if own:
+    causes = [cause for commit in prediction.commits for cause in commit.causes]
+    for title, group in (("", causes), (f"{_DEFERRED.capitalize()}:", prediction.deferred.causes)):
+        if group:
             yield from ("", title, "") if title else ("",)
-            cells = (row for cause in own for row in _cells(cause))
+            cells = (row for cause in group for row in _cells(cause))
             yield from table(("edit", "action", "resources", "where", "through"), cells)
-    if harmless := _harmless(one):
-        yield from ("", f"{_without_action(one).capitalize()}:", "")
+    if harmless := _harmless(prediction):
+        yield from ("", f"{_without_action(prediction).capitalize()}:", "")
         yield from (f"* {code(place(edit.at))} {code(edit.text)}" for edit in harmless)
-    if one.pending:
+    if prediction.pending:
         yield from ("", "The cluster would do this even without the change:", "")
-        for row in _rows(one.pending, None, _ALL):
+        for row in _rows(prediction.pending, None, _ALL):
             yield f"* {row.kind.value} {code(f'{row.names} {row.where}'.strip())}"
-    said = (*(text for _, text in _losses(one, MOST)), *_basis(one))
-    yield from ("", "Notes:", "") if said else ()
-    yield from (f"* {code(text.strip())}" for text in said)
+    notes = (*(text for _, text in _losses(prediction, MOST)), *_basis(prediction))
+    yield from ("", "Notes:", "") if notes else ()
+    yield from (f"* {code(text.strip())}" for text in notes)
 
 
 def _cells(cause: Cause) -> Iterator[list[str]]:
@@ -244,40 +261,42 @@ def _cells(cause: Cause) -> Iterator[list[str]]:
 # As JSON
 
 
-def document(one: Prediction) -> dict[str, Any]:
-    losses = one.verdict.losses if one.verdict else ()
+def document(prediction: Prediction) -> dict[str, Any]:
+    losses = prediction.verdict.losses if prediction.verdict else ()
     return {
-        "outcome": one.outcome.word,
-        "mode": one.mode.value,
-        "program": one.program or None,
-        "actions": list(map(_action, one.actions)),
-        "commits": list(map(_effects, one.commits)),
-        "after_maintenance": _effects(one.deferred),
-        "pending": list(map(_action, one.pending)),
-        "rejected": list(map(_remark, one.rejected)),
-        "unknown": list(map(_remark, one.unknown)),
-        "warnings": list(map(_remark, one.warnings)),
-        "assumed": list(one.assumed),
+        "outcome": prediction.outcome.word,
+        "mode": prediction.mode.value,
+        "program": prediction.program or None,
+        "actions": list(map(_action, prediction.actions)),
+        "commits": list(map(_effects, prediction.commits)),
+        "after_maintenance": _effects(prediction.deferred),
+        "pending": list(map(_action, prediction.pending)),
+        "rejected": list(map(_remark, prediction.rejected)),
+        "unknown": list(map(_remark, prediction.unknown)),
+        "warnings": list(map(_remark, prediction.warnings)),
+        "assumed": list(prediction.assumed),
         "losses": [
             {
                 "node": loss.node,
                 "survived": None if loss.unchecked else loss.survived,
-                "survived_before": None if one.survived is None else loss.node in one.survived,
+                "survived_before": None
+                if prediction.survived is None
+                else loss.node in prediction.survived,
                 "down": [down._asdict() for down in loss.down],
             }
             for loss in losses
         ],
-        "losses_unchecked": (one.verdict and one.verdict.unchecked) or None,
+        "losses_unchecked": (prediction.verdict and prediction.verdict.unchecked) or None,
     }
 
 
-def _action(one: Action) -> dict[str, Any]:
+def _action(action: Action) -> dict[str, Any]:
     return {
-        "action": one.kind.value,
-        "resource": one.resource or None,
-        "node": one.node,
-        "to": one.to or None,
-        "disturbs": one.kind.disturbs,
+        "action": action.kind.value,
+        "resource": action.resource or None,
+        "node": action.node,
+        "to": action.to or None,
+        "disturbs": action.kind.disturbs,
     }
 
 
@@ -296,5 +315,5 @@ def _effects(effects: Effects) -> dict[str, Any]:
     }
 
 
-def _remark(one: Edit | Note) -> dict[str, Any]:
-    return {"message": one.text, **place_object(one.at)}
+def _remark(remark: Edit | Note) -> dict[str, Any]:
+    return {"message": remark.text, **place_object(remark.at)}

@@ -1,9 +1,9 @@
-"""The reports of `hadoctor history`. The page is in `report/html/incidents.py`.
+"""Writes the reports of `hadoctor history`, and builds their JSON form.
 
-* `terminal` is the report for people, and `json` the one for programs.
-* `diagnosed` is the part that a diagnosis shows.
-* `words` has the sentences that terminal and page share; `repeats` finds incidents that recur.
-"""
+* `terminal` is the text report, and the incident that a diagnosis shows.
+* `words` has the phrases that the text report and the HTML page share, and finds recurring incidents.
+
+The HTML page is in `report/html/incidents.py`."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def render_history(
         write_terminal(document(account, verbose=verbose), stream, color=color)
 
 
-# Incidents for programs, described by history-v1.schema.json.
+# Incidents as JSON, described by history-v1.schema.json.
 
 
 def render_json(account: Account, stream: TextIO) -> None:
@@ -66,9 +66,12 @@ def document(account: Account) -> dict[str, Any]:
         },
         "incidents": incidents(history),
         "repeated": [
-            {"incidents": [number - 1 for number in one.numbers], "pattern": one.pattern or None}
-            for one in series(history)
-            if one.words
+            {
+                "incidents": [number - 1 for number in group.numbers],
+                "pattern": group.pattern or None,
+            }
+            for group in series(history)
+            if group.words
         ],
     }
 
@@ -104,20 +107,20 @@ def incident_object(incident: Incident, history: History) -> dict[str, Any]:
     }
 
 
-def _outage(one: Outage, history: History) -> dict[str, Any]:
-    least, most = (
-        None if one.end is None else round(max(0, one.end - start), 3)
-        for start in (one.latest, one.earliest)
+def _outage(outage: Outage, history: History) -> dict[str, Any]:
+    shortest, longest = (
+        None if outage.end is None else round(max(0, outage.end - start), 3)
+        for start in (outage.latest, outage.earliest)
     )
     return {
-        "resource": one.resource,
-        "start": _time(one.earliest, history),
-        "latest_start": _time(one.latest, history),
-        "end": _time(one.end, history),
-        "min_seconds": least,
-        "max_seconds": most,
-        "from": one.before or None,
-        "to": one.after or None,
+        "resource": outage.resource,
+        "start": _time(outage.earliest, history),
+        "latest_start": _time(outage.latest, history),
+        "end": _time(outage.end, history),
+        "min_seconds": shortest,
+        "max_seconds": longest,
+        "from": outage.before or None,
+        "to": outage.after or None,
     }
 
 

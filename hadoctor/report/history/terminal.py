@@ -1,4 +1,5 @@
-"""Incidents for people: a line for each, and one in full, with its cause before its chain."""
+"""Shows incidents on the terminal: a line for each, and one in full with its cause and its chain of
+events."""
 
 from __future__ import annotations
 
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
 
 LABEL = len("evidence: ")
 STEPS, ROWS, OUTAGES = 16, 30, 6
-"""What is shown without -v."""
+"""The maximum numbers of steps, listed incidents and outages shown without -v."""
 
 
 def document(account: Account, *, verbose: bool = False) -> Lines:
@@ -36,10 +37,10 @@ def document(account: Account, *, verbose: bool = False) -> Lines:
     yield from ([HANG, ("warning", printable(gap))] for gap in account.gaps)
     if not incidents:
         return
-    every = series(history)
+    all_series = series(history)
     if incidents[1:]:
         yield []
-        yield from _list(every if verbose else every[-ROWS:], history)
+        yield from _list(all_series if verbose else all_series[-ROWS:], history)
     chosen = account.chosen or len(incidents)
     for number in range(1, chosen + 1) if verbose and not account.chosen else [chosen]:
         yield []
@@ -54,7 +55,7 @@ def document(account: Account, *, verbose: bool = False) -> Lines:
 
 
 def short(incident: Incident, history: History, *, verbose: bool = False) -> Lines:
-    """The cause, the chain and the outages."""
+    """Yields the cause, the chain of events and the outages of an incident."""
     yield [HANG, ("path", printable(words.headline(incident, history)))]
     yield []
     yield from _chain(incident, history, verbose)
@@ -68,29 +69,29 @@ def short(incident: Incident, history: History, *, verbose: bool = False) -> Lin
 
 def in_full(incident: Incident, history: History, *, verbose: bool = False) -> Lines:
     yield from short(incident, history, verbose=verbose)
-    rest: list[list[Piece]] = []
+    details: list[list[Piece]] = []
     for number, line in enumerate(words.evidence(incident)):
-        rest += _quoted(line, ("" if number else "evidence:").ljust(LABEL))
-    rest += _labelled("unknown", incident.unknown)
-    rest += _labelled("next", words.next_steps(incident))
-    if rest and not incident.outages:
+        details += _quoted(line, ("" if number else "evidence:").ljust(LABEL))
+    details += _labelled("unknown", incident.unknown)
+    details += _labelled("next", words.next_steps(incident))
+    if details and not incident.outages:
         yield []
-    yield from rest
+    yield from details
 
 
 def _list(shown: Sequence[Series], history: History) -> Lines:
-    if earlier := len(history.incidents) - sum(len(one.numbers) for one in shown):
+    if earlier := len(history.incidents) - sum(len(group.numbers) for group in shown):
         yield [("dim", f"  -v shows {plural(earlier, 'earlier incident')}")]
     digits = len(str(len(history.incidents)))
-    for one in shown:
-        first, last = (history.incidents[one.numbers[end] - 1] for end in (0, -1))
-        repeats = f" ({one.words}; first on {words.moment(first.start, history)})"
+    for group in shown:
+        first, last = (history.incidents[group.numbers[end] - 1] for end in (0, -1))
+        repeats = f" ({group.words}; first on {words.moment(first.start, history)})"
         yield [
-            ("plain", f"  {one.numbers[-1]:>{digits}}  "),
+            ("plain", f"  {group.numbers[-1]:>{digits}}  "),
             ("dim", f"{words.moment(last.start, history)}  "),
             HANG,
             ("plain", printable(last.cause)),
-            ("warning", repeats if one.words else ""),
+            ("warning", repeats if group.words else ""),
         ]
 
 
@@ -135,9 +136,11 @@ def lines(history: History, snapshots: Snapshots, *, verbose: bool) -> Lines:
     more = _pointer(history, snapshots)
     yield [("plain", f"{TITLE}:")]
     yield from ([HANG, ("warning", printable(words.skew(skew)))] for skew in history.skews)
-    for one in history.incidents if verbose else [foremost(history)]:
+    for incident in history.incidents if verbose else [foremost(history)]:
         yield from (
-            short(one, history) if more and not verbose else in_full(one, history, verbose=verbose)
+            short(incident, history)
+            if more and not verbose
+            else in_full(incident, history, verbose=verbose)
         )
         yield []
     if not more and not verbose and history.incidents[1:]:
@@ -148,7 +151,7 @@ def lines(history: History, snapshots: Snapshots, *, verbose: bool) -> Lines:
 
 
 def _pointer(history: History, snapshots: Snapshots) -> str:
-    """Empty for pasted text, whose incident is shown in full."""
+    """Returns the command that shows more. It is empty for pasted text, whose incident is shown in full."""
     paths = bundles(snapshots)
     what = f"all {words.total(history)}" if history.incidents[1:] else "evidence and next steps"
     return f"{what}: " + sh("hadoctor history -- {}", paths) if paths else ""
@@ -162,5 +165,5 @@ def timeline(history: History) -> list[dict[str, str]]:
             "node": step.lines[0].node if step.lines else step.node,
             "message": f"{step.node}: {step.text}",
         }
-        for step in sorted(steps, key=lambda one: one.time)
+        for step in sorted(steps, key=lambda step: step.time)
     ]

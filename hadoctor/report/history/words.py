@@ -1,4 +1,5 @@
-"""Times, outages and evidence in words. All times are shown in the zone of the history."""
+"""Formats the times, outages and evidence of incidents, and finds recurring incidents. All times are shown
+in the time zone of the history."""
 
 from __future__ import annotations
 
@@ -22,6 +23,8 @@ EVIDENCE = 4
 
 
 def dated(seconds: float, zone: int | None) -> datetime:
+    """Returns a Unix time as a datetime. `zone` is the UTC offset in seconds. Values out of range count as
+    0."""
     east = timedelta(seconds=zone if zone and abs(zone) < 86400 else 0)
     return datetime.fromtimestamp(seconds if 0 < seconds < 2**36 else 0, timezone(east))
 
@@ -31,7 +34,7 @@ def moment(seconds: float, history: History) -> str:
 
 
 def clock_time(seconds: float, incident: Incident, history: History) -> str:
-    """With the day, if the incident spans several."""
+    """Returns the time of day, with the date if the incident spans several days."""
     times = (incident.start, incident.end, seconds)
     days = {dated(time, history.zone).date() for time in times}
     return moment(seconds, history)[7 if len(days) == 1 else 0 :]
@@ -42,7 +45,7 @@ def headline(incident: Incident, history: History) -> str:
 
 
 def period(history: History) -> str:
-    first, last = (dated(one, history.zone) for one in (history.first, history.last))
+    first, last = (dated(time, history.zone) for time in (history.first, history.last))
     day = "" if first.date() == last.date() else f"{last:%Y-%m-%d} "
     return f"from {first:%Y-%m-%d %H:%M:%S} to {day}{last:%H:%M:%S}"
 
@@ -60,74 +63,79 @@ def clock(history: History) -> str:
     return f"times are {zone}" + (f", by the clock of {history.clock}" if several else "")
 
 
-def skew(one: Skew) -> str:
-    side = "ahead" if one.seconds > 0 else "behind"
+def skew(clock_skew: Skew) -> str:
+    side = "ahead" if clock_skew.seconds > 0 else "behind"
     return (
-        f"the clock of {one.node} was {duration(abs(one.seconds))} {side}; its times are"
+        f"the clock of {clock_skew.node} was {duration(abs(clock_skew.seconds))} {side}; its times are"
         " corrected here, except in quoted lines. Check its time synchronisation"
     )
 
 
 def duration(seconds: float) -> str:
-    whole = round(seconds)
-    if whole < 120:
-        return f"{whole} s" if seconds >= 1 else "less than 1 s"
+    rounded = round(seconds)
+    if rounded < 120:
+        return f"{rounded} s" if seconds >= 1 else "less than 1 s"
     for size, unit, part, small in ((86400, "d", 3600, "h"), (3600, "h", 60, "min")):
-        if whole >= size:
-            return f"{whole // size} {unit} {whole % size // part} {small}"
-    return f"{whole // 60} min {whole % 60} s"
+        if rounded >= size:
+            return f"{rounded // size} {unit} {rounded % size // part} {small}"
+    return f"{rounded // 60} min {rounded % 60} s"
 
 
 def by_resource(incident: Incident) -> dict[str, list[Outage]]:
-    """The outages of each, oldest first."""
-    found: dict[str, list[Outage]] = {outage.resource: [] for outage in incident.outages}
-    for outage in sorted(incident.outages, key=lambda one: one.earliest):
-        found[outage.resource].append(outage)
-    return found
+    """Returns the outages of each resource, oldest first."""
+    grouped: dict[str, list[Outage]] = {outage.resource: [] for outage in incident.outages}
+    for outage in sorted(incident.outages, key=lambda outage: outage.earliest):
+        grouped[outage.resource].append(outage)
+    return grouped
 
 
-def length(*some: Outage) -> str:
-    """Of all together. A range, if the logs don't show exactly when they began."""
-    least = most = 0.0
-    for one in some:
-        if one.end is None:
+def length(*periods: Outage) -> str:
+    """Returns the total duration of the outages, as a range if the logs don't show exactly when they
+    began."""
+    shortest = longest = 0.0
+    for outage in periods:
+        if outage.end is None:
             return "not started again in these logs"
-        least, most = least + max(0, one.end - one.latest), most + one.end - one.earliest
-    if most - least < 1 or duration(least) == duration(most):
-        return duration(most)
-    if least < 1:
-        return f"up to {duration(ceil(most))}"
-    if most < 119:
-        return f"{floor(least)} to {ceil(most)} s"
-    return f"{duration(floor(least))} to {duration(ceil(most))}"
+        shortest, longest = (
+            shortest + max(0, outage.end - outage.latest),
+            longest + outage.end - outage.earliest,
+        )
+    if longest - shortest < 1 or duration(shortest) == duration(longest):
+        return duration(longest)
+    if shortest < 1:
+        return f"up to {duration(ceil(longest))}"
+    if longest < 119:
+        return f"{floor(shortest)} to {ceil(longest)} s"
+    return f"{duration(floor(shortest))} to {duration(ceil(longest))}"
 
 
 def outages(incident: Incident, history: History) -> Iterator[str]:
-    """Resources with the same outage share a sentence."""
+    """Returns a sentence for each outage. Resources with the same outage share a sentence."""
     alike: dict[str, list[str]] = {}
-    for name, own in by_resource(incident).items():
-        ended = [one for one in own if one.end is not None]
+    for name, periods in by_resource(incident).items():
+        ended = [outage for outage in periods if outage.end is not None]
         parts = [f"{len(ended)} times, in all" if ended[1:] else ""]
         if ended:
             before, after = ended[0].before, ended[-1].after
             parts.append(f"for {length(*ended)}")
             parts.append(f"({before} → {after})" if before and after and before != after else "")
-        if own[-1].end is None:
-            since = clock_time(own[-1].latest, incident, history)
-            parts.append(f"{'and ' if ended else ''}since {since}, {length(own[-1])}")
+        if periods[-1].end is None:
+            since = clock_time(periods[-1].latest, incident, history)
+            parts.append(f"{'and ' if ended else ''}since {since}, {length(periods[-1])}")
         alike.setdefault(" ".join(filter(None, parts)), []).append(f"'{name}'")
     return (f"{listed(names, 8)} {words}" for words, names in alike.items())
 
 
 def evidence(incident: Incident) -> list[Line]:
-    """The first line of each decisive step has priority over their other lines."""
+    """Returns the log lines to quote for the cause. The first line of each decisive step has priority over
+    the other lines."""
     lines = [
         (rank, order, line)
         for order, step in enumerate(incident.steps)
         if step.decisive
         for rank, line in enumerate(step.lines)
     ]
-    chosen = sorted(sorted(lines)[:EVIDENCE], key=lambda one: one[1])
+    chosen = sorted(sorted(lines)[:EVIDENCE], key=lambda entry: entry[1])
     return list(dict.fromkeys(line for *_, line in chosen))
 
 
@@ -137,7 +145,7 @@ def place(line: Line) -> str:
 
 
 def quoted(line: Line) -> str:
-    """Pacemaker's own log has tabs."""
+    """Returns the text of a log line with spaces for tabs, which Pacemaker's own log contains."""
     return line.text.replace("\t", " ")
 
 
@@ -156,36 +164,42 @@ def total(history: History) -> str:
 
 MINUTE, HOUR, DAY, WEEK = 60, 3600, 86400, 7 * 86400
 PATTERN = 3
-"""Fewer times than these fit some pattern by chance."""
+"""The minimum number of occurrences for a pattern. Fewer would fit some pattern by chance."""
 
 
 class Series(NamedTuple):
+    """Incidents with the same cause."""
+
     numbers: tuple[int, ...]
-    """Of its incidents, counted from 1."""
+    """The numbers of the incidents, counted from 1."""
     pattern: str
 
     @property
     def words(self) -> str:
-        """Empty for an incident that happened once."""
+        """Returns how often and in which pattern the incident recurred, or an empty string if it happened
+        once."""
         count = len(self.numbers)
         return ", ".join(filter(None, (f"{count} times", self.pattern))) if count > 1 else ""
 
 
 def series(history: History) -> list[Series]:
-    """In the order of their latest incidents. One sentence describes a whole series, so its
-    causes may differ only in measurements."""
+    """Returns the incidents grouped into series, ordered by their latest incident.
+
+    One sentence describes a whole series, so its causes may differ only in measurements."""
     alike: dict[Hashable, list[int]] = {}
-    for number, one in enumerate(history.incidents, 1):
-        shape = re.sub(r"\b\d[\d.]{0,20} (m?s|min|h|times)\b|\d\d:\d\d:\d\d", "", one.cause)
-        alike.setdefault((one.trigger, one.node, shape), []).append(number)
+    for number, incident in enumerate(history.incidents, 1):
+        shape = re.sub(r"\b\d[\d.]{0,20} (m?s|min|h|times)\b|\d\d:\d\d:\d\d", "", incident.cause)
+        alike.setdefault((incident.trigger, incident.node, shape), []).append(number)
     return [
-        Series(tuple(some), pattern([history.incidents[n - 1].start for n in some], history.zone))
-        for some in sorted(alike.values(), key=max)
+        Series(
+            tuple(numbers), pattern([history.incidents[n - 1].start for n in numbers], history.zone)
+        )
+        for numbers in sorted(alike.values(), key=max)
     ]
 
 
 def pattern(times: Sequence[float], zone: int | None) -> str:
-    """`times` are in order. Empty if they have no pattern."""
+    """Returns a description of the pattern in the sorted `times`, or an empty string if there is none."""
     if len(times) < PATTERN:
         return ""
     local = [time + (zone or 0) for time in times]
@@ -208,7 +222,8 @@ def pattern(times: Sequence[float], zone: int | None) -> str:
 
 
 def _phase(times: Sequence[float], cycle: int, spread: int) -> float | None:
-    """The point in a cycle near which all times are, if they are in enough different cycles."""
+    """Returns the offset in a cycle around which all times cluster, or None. They must fall in enough
+    different cycles."""
     offsets = [(time - times[0] + cycle / 2) % cycle - cycle / 2 for time in times]
     cycles = {round((time - times[0]) / cycle) for time in times}
     if len(cycles) < PATTERN or max(offsets) - min(offsets) > spread:
@@ -225,10 +240,9 @@ def _interval(seconds: float) -> str:
     return "few seconds"
 
 
-# What a report on incidents starts from.
-
-
 class Account(NamedTuple):
+    """The input of a report on incidents."""
+
     history: History
     logs: Sequence[NodeLog] = ()
     gaps: Sequence[str] = ()
@@ -238,8 +252,8 @@ class Account(NamedTuple):
 
     @property
     def origins(self) -> dict[str, list[str]]:
-        """The files and commands that were read for each node."""
-        found: dict[str, list[str]] = {node: [] for node in self.history.nodes}
+        """Returns the files and commands that were read for each node."""
+        by_node: dict[str, list[str]] = {node: [] for node in self.history.nodes}
         for log in self.logs:
-            found[log.node] = list(dict.fromkeys(one.origin for one in log.covered))
-        return found
+            by_node[log.node] = list(dict.fromkeys(coverage.origin for coverage in log.covered))
+        return by_node

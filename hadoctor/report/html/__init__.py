@@ -1,12 +1,10 @@
 """`--format html`: one self-contained page, with a picture of each cluster and the findings.
 
-* `clusters` finds the clusters of a run; `rows` orders their resources; `views` says what is in each
-  cell now, with all nodes online, and without each node.
-* `headline`, `table`, `losses` and `findings` write the parts of the page, and `document` joins them.
-* `incidents` writes what happened according to the logs, and `lanes` draws it.
-* `shell` surrounds every page, and `markup` escapes all text.
-  `page.js` only switches between views and filters: it computes nothing.
-"""
+* This module assembles the page and writes its headline.
+* `clusters` finds the clusters of a run, orders their resources and computes the table cells.
+* `table` draws a cluster, `findings` writes the findings, and `incidents` the events in the logs.
+* `markup` escapes all text and provides the frame of every page.
+* `page.js` only switches between views and filters: it computes nothing."""
 
 from __future__ import annotations
 
@@ -36,10 +34,13 @@ from hadoctor.thing import node
 def render(
     report: Report, stream: TextIO, diagnosis: Diagnosis | None = None, *, selected: bool = False
 ) -> None:
-    verdicts = {one.path: one for one in report.verdicts or ()}
-    found = [one._replace(verdict=verdicts.get(one.path)) for one in clusters_of(report.subjects)]
+    verdicts = {verdict.path: verdict for verdict in report.verdicts or ()}
+    clusters = [
+        cluster._replace(verdict=verdicts.get(cluster.path))
+        for cluster in clusters_of(report.subjects)
+    ]
     written = time.strftime("%Y-%m-%d %H:%M %Z")
-    stream.write(document(report, found, written, diagnosis, selected=selected))
+    stream.write(document(report, clusters, written, diagnosis, selected=selected))
 
 
 # The page of `check` and `diagnose`.
@@ -53,8 +54,8 @@ def document(
     *,
     selected: bool,
 ) -> str:
-    """`selected`: whether only some rules ran."""
-    parts = findings.sections(report, live=any(cluster.witnesses for cluster in clusters))
+    """Returns the whole page. `selected` says whether only some rules ran."""
+    parts = findings.sections(report, live=any(cluster.observers for cluster in clusters))
     clusters = [cluster._replace(troubled=bool(parts.get(findings.NOW))) for cluster in clusters]
     gaps = list(_gaps(report, diagnosis))
     incomplete = bool(gaps) or not report.inputs
@@ -68,13 +69,13 @@ def document(
             tone, headline = (
                 ("warning", ONLY_PAST.capitalize()) if past else (tone, NORMAL.capitalize())
             )
-        others = [("plain", recognised(pasted)), *(("warning", one) for one in wanted(pasted))]
+        others = [("plain", recognised(pasted)), *(("warning", text) for text in wanted(pasted))]
     when = collected(diagnosis) if diagnosis and used(diagnosis) else f"page written {written}"
     about = (f"hadoctor {report.version}", judged_for(report), when)
     header = tag(
         "header",
         tag("h1", headline, class_=tone),
-        *(tag("p", styled([one])) for one in others),
+        *(tag("p", styled([piece])) for piece in others),
         bullets([*gaps, diagnosis.recent] if diagnosis and diagnosis.recent else gaps, "warning"),
         bullets(filter(None, [total(report)])),
         bullets(baseline_lines(report.baseline, verbose=False) if report.baseline else ()),
@@ -85,51 +86,53 @@ def document(
     drawn = tag("div", *pictures, id="pictures") if any(pictures) else ""
     incident = diagnosed(diagnosis.history) if diagnosis and diagnosis.history else ""
     cards, infos = findings.cards(parts)
-    rest = join(infos, *_background(report, diagnosis))
+    appendix = join(infos, *_background(report, diagnosis))
     main: list[str]
     if parts.get(findings.NOW) or incident:
         problems = tag("section", cards, id="findings")
         main = [problems, drawn] if parts.get(findings.NOW) else [drawn, problems]
         main.insert(2 if report.causes else 0, incident)
-        main.append(tag("section", rest, class_="wide"))
+        main.append(tag("section", appendix, class_="wide"))
     else:
-        main = [drawn, tag("section", cards, rest, id="findings")]
+        main = [drawn, tag("section", cards, appendix, id="findings")]
     name = clusters[0].name if len(clusters) == 1 else "hadoctor"
     return page(f"{name}: {headline}", header, *main)
 
 
 def _flagged(report: Report, cluster: Cluster) -> dict[str, Severity]:
-    """The worst finding about each resource of this cluster."""
-    places = (cluster.path, *(witness.prefix for witness in cluster.witnesses))
+    """Returns the worst severity among the findings about each resource of this cluster."""
+    places = (cluster.path, *(observer.prefix for observer in cluster.observers))
     return {
         name: reported.severity
-        for reported in sorted(report.findings, key=lambda one: one.severity)
+        for reported in sorted(report.findings, key=lambda reported: reported.severity)
         if reported.finding.at.source.name.startswith(places)
         for name in findings.resources(reported)
     }
 
 
 def _gaps(report: Report, diagnosis: Diagnosis | None) -> Iterator[str]:
-    yield from (f"{one.path}: not checked: {one.error}" for one in report.unreadable)
+    yield from (f"{item.path}: not checked: {item.error}" for item in report.unreadable)
     yield from by_node(report.unseen)
     yield from caveats(diagnosis) if diagnosis else ()
-    for one in report.broken:
-        yield f"{one.code} failed on {one.input}, which is a bug in hadoctor: {one.error}"
+    for broken in report.broken:
+        yield f"{broken.code} failed on {broken.input}, which is a bug in hadoctor: {broken.error}"
 
 
 def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
-    inputs = [one.path for one in report.inputs if not one.error]
+    inputs = [item.path for item in report.inputs if not item.error]
     if diagnosis and used(diagnosis):
         inputs = [
-            f"{one.path}: {one.tool} of {one.node}, collected {date(one.taken, one.zone)}"
-            for one in used(diagnosis)
+            f"{origin.path}: {origin.tool} of {origin.node}, collected {date(origin.taken, origin.zone)}"
+            for origin in used(diagnosis)
         ]
     if total(report):
         yield folded(total(report), bullets(uncounted(report)))
     yield folded("Inputs", bullets([*inputs, *unread(report.unread, verbose=True)]))
     _, *reasons = [styled(line) for line in skipped(report) if line] or [Html()]
     yield folded(plural(len(report.skipped), "skipped check"), bullets(reasons))
-    notes = [f"{one.at.source.name}:{one.at.line}: {one.why}" for one in report.unused]
+    notes = [
+        f"{comment.at.source.name}:{comment.at.line}: {comment.why}" for comment in report.unused
+    ]
     if report.suppressed:
         notes.append(f"{plural(report.suppressed, 'finding')} suppressed by comments")
     yield bullets(notes, "dim")
@@ -143,49 +146,52 @@ RANKS = ("error", "warning", "good")
 def statements(
     parts: Sections, clusters: Sequence[Cluster], *, incomplete: bool, selected: bool
 ) -> list[Piece]:
-    """The first one is the headline."""
-    found = [
+    """Returns the styled statements for the top of the page. The first one is the headline."""
+    pieces = [
         (style, f"{cluster.name}: {words}" if len(clusters) > 1 else words)
         for cluster in clusters
         for style, words in _survival(cluster)
     ]
     if urgent := _urgent(parts):
         # Predictions assume a cluster that works.
-        return [urgent, *(one for one in found if one[0] != "good")]
-    problems = {one: words for one, words in counts(parts).items() if one > Severity.INFO}
+        return [urgent, *(piece for piece in pieces if piece[0] != "good")]
+    problems = {level: words for level, words in counts(parts).items() if level > Severity.INFO}
     if incomplete:
-        found.append(("warning", "Not everything could be checked"))
+        pieces.append(("warning", "Not everything could be checked"))
     if problems:
         words, worst = " and ".join(problems.values()), max(problems).word
-        if [style for style, _ in found] == ["good"]:
-            return [(worst, f"{found[0][1]}, but has {words}")]
-        found.append((worst, words))
+        if [style for style, _ in pieces] == ["good"]:
+            return [(worst, f"{pieces[0][1]}, but has {words}")]
+        pieces.append((worst, words))
     elif selected:
-        found.append(("good", "The selected rules found no problems"))
+        pieces.append(("good", "The selected rules found no problems"))
     elif not incomplete:
-        witnesses = clusters[0].witnesses if len(clusters) == 1 else ()
-        if witnesses:
-            found.insert(0, ("good", f"Healthy: {state(witnesses[0].facts)}"))
+        observers = clusters[0].observers if len(clusters) == 1 else ()
+        if observers:
+            pieces.insert(0, ("good", f"Healthy: {state(observers[0].facts)}"))
         else:
-            found.append(("good", "No errors or warnings"))
-    return sorted(found, key=lambda one: RANKS.index(one[0]))
+            pieces.append(("good", "No errors or warnings"))
+    return sorted(pieces, key=lambda piece: RANKS.index(piece[0]))
 
 
 def _urgent(parts: Sections) -> Piece | None:
     for title, causes in parts.items():
         for cause in causes:
-            one = cause.shown.reported
+            first = cause.shown.reported
             if title == NOW:
                 label = "Probable cause" if cause.follows else "Problem"
                 where = (
-                    f" on {listed(one.on)}"
-                    if set(map(node, one.on)) - set(one.finding.about)
+                    f" on {listed(first.on)}"
+                    if set(map(node, first.on)) - set(first.finding.about)
                     else ""
                 )
                 worst = max(reported.severity for reported in cause.findings)
-                return worst.word, f"{label}{where}: {one.finding.message}"
-            if one.finding.blocks:
-                return "error", f"{one.finding.at.source.name} does not work: {one.finding.message}"
+                return worst.word, f"{label}{where}: {first.finding.message}"
+            if first.finding.blocks:
+                return (
+                    "error",
+                    f"{first.finding.at.source.name} does not work: {first.finding.message}",
+                )
     return None
 
 
@@ -193,7 +199,9 @@ def _survival(cluster: Cluster) -> Iterator[Piece]:
     verdict, pacemaker = cluster.verdict, cluster.pacemaker
     if verdict is None or verdict.unchecked or pacemaker is None:
         return
-    never = [one.resource for one in verdict.never if not pacemaker.resources[one.resource].passive]
+    never = [
+        down.resource for down in verdict.never if not pacemaker.resources[down.resource].passive
+    ]
     fatal = [loss.node for loss in verdict.losses if loss.down]
     unknown = [loss.node for loss in verdict.losses if loss.unchecked]
     if never:

@@ -1,4 +1,4 @@
-"""The clusters of a run, each with everything that its picture shows."""
+"""Finds the clusters of a run, and computes the rows and cells of the table that shows each."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ T = TypeVar("T")
 class Cluster(NamedTuple):
     files: tuple[Subject, ...]
     """Its Pacemaker configuration and its corosync.conf, if they are known."""
-    witnesses: tuple[Subject, ...] = ()
+    observers: tuple[Subject, ...] = ()
     """The nodes whose state is known. The picture shows what the first one sees."""
     verdict: Verdict | None = None
     troubled: bool = False
-    """Whether there is a current problem, which Pacemaker may not know of: a lost quorum device."""
+    """Whether there is a current problem. Pacemaker may be unaware of it, as with a lost quorum device."""
 
     @property
     def corosync(self) -> Corosync | None:
@@ -44,14 +44,14 @@ class Cluster(NamedTuple):
 
     @property
     def state(self) -> ClusterState | None:
-        return fact(ClusterState, *self.witnesses[:1])
+        return fact(ClusterState, *self.observers[:1])
 
     @property
     def degraded(self) -> bool:
-        """Returns whether it may be in a worse state than predictions assume."""
+        """Returns whether the cluster may be in a worse state than the predictions assume."""
         state = self.state
         if state is None or self.troubled:
-            return bool(self.witnesses)
+            return bool(self.observers)
         fit = all(node.steady and not node.standby for node in state.nodes)
         return not (fit and state.quorate) or bool(
             state.failures or state.fail_counts or state.unfit
@@ -59,16 +59,16 @@ class Cluster(NamedTuple):
 
     @property
     def path(self) -> str:
-        return (*self.files, *self.witnesses)[0].input.path
+        return (*self.files, *self.observers)[0].input.path
 
     @property
     def name(self) -> str:
         setting = self.pacemaker.property("cluster-name") if self.pacemaker else None
-        own = self.corosync.text("totem.cluster_name") if self.corosync else None
-        return own or (setting.value if setting else None) or self.path
+        configured = self.corosync.text("totem.cluster_name") if self.corosync else None
+        return configured or (setting.value if setting else None) or self.path
 
     def members(self) -> dict[str, Node | None]:
-        """The nodes that run corosync by their names in Pacemaker, with their nodelist entries."""
+        """Returns the nodelist entry of each node that runs corosync, by its name in Pacemaker."""
         ids = (
             {member.name: member.id for member in self.pacemaker.members if member.name}
             if self.pacemaker
@@ -78,32 +78,32 @@ class Cluster(NamedTuple):
             ids |= {node.name: node.id for node in self.state.nodes if node.type == "member"}
         by_id = {id_: name for name, id_ in ids.items()}
         spelled = {name.lower(): name for name in ids}
-        found: dict[str, Node | None] = {}
+        entries: dict[str, Node | None] = {}
         for node in sorted(self.corosync.nodes if self.corosync else (), key=lambda n: n.position):
             unnamed = None if node.name else by_id.get(str(node.nodeid))
-            found.setdefault(spelled.get(node.label.lower()) or unnamed or node.label, node)
+            entries.setdefault(spelled.get(node.label.lower()) or unnamed or node.label, node)
         others = (*ids, *(self.verdict.nodes if self.verdict else ()))
-        return found | {name: None for name in others if name not in found}
+        return entries | {name: None for name in others if name not in entries}
 
 
 def fact(kind: type[T], *subjects: Subject) -> T | None:
-    found = (subject.facts.get(kind) for subject in subjects)
-    return next((one for one in found if isinstance(one, kind)), None)
+    candidates = (subject.facts.get(kind) for subject in subjects)
+    return next((value for value in candidates if isinstance(value, kind)), None)
 
 
 def clusters_of(subjects: Sequence[Subject]) -> Iterator[Cluster]:
     nodes = [subject for subject in subjects if subject.language == NODE]
     files = [subject for subject in subjects if subject.whole]
     for peers in _peers(nodes):
-        witnesses = sorted(peers, key=_knowledge, reverse=True)
-        own = [file for file in files if file.saved == witnesses[0].saved]
-        own.sort(key=lambda one: one.language != PACEMAKER)
-        yield Cluster(tuple(own), tuple(witnesses))
+        observers = sorted(peers, key=_knowledge, reverse=True)
+        node_files = [file for file in files if file.saved == observers[0].saved]
+        node_files.sort(key=lambda file: file.language != PACEMAKER)
+        yield Cluster(tuple(node_files), tuple(observers))
     saved = {node.saved for node in nodes}
     seen: set[bytes] = set()
     for corosync, cib in pairs(file for file in files if file.saved not in saved):
-        pair = tuple(one for one in (cib, corosync) if one is not None)
-        texts = {one.source.data for one in pair if one.source}
+        pair = tuple(file for file in (cib, corosync) if file is not None)
+        texts = {file.source.data for file in pair if file.source}
         # Each node has a copy of the same files.
         if not texts <= seen:
             seen |= texts
@@ -113,13 +113,14 @@ def clusters_of(subjects: Sequence[Subject]) -> Iterator[Cluster]:
 def _peers(nodes: Sequence[Subject]) -> Iterator[list[Subject]]:
     left = {node.saved: node for node in nodes}
     for peers in gather(nodes).clusters if len(nodes) > 1 else ():
-        files = (one.file for one in (*peers.members, *peers.unconfigured))
+        files = (member.file for member in (*peers.members, *peers.unconfigured))
         yield [left.pop(file) for file in files if file in left]
-    yield from ([one] for one in left.values())
+    yield from ([node] for node in left.values())
 
 
 def _knowledge(node: Subject) -> tuple[bool, bool, int, bool]:
-    """The largest partition with quorum knows best what runs."""
+    """Returns a sort key for how reliable a node's view is. The largest partition with quorum knows best
+    what runs."""
     quorum = fact(QuorumState, node) or QuorumState(quorate=False)
     state = fact(ClusterState, node)
     return bool(state), (state or quorum).quorate, quorum.total, bool(fact(Corosync, node))
@@ -131,7 +132,8 @@ CONTAINERS = (":docker", ":podman", ":rkt")
 
 
 class Mark(Enum):
-    """The value is shown; the name is the CSS class."""
+    """The state of a resource in a table cell. The value is the text shown, and the name is the CSS
+    class."""
 
     RUNS = "runs"
     PROMOTED = "promoted"
@@ -156,22 +158,30 @@ class Cells(NamedTuple):
 
 
 class View(NamedTuple):
+    """One state of the table: now, with all nodes online, or without one node."""
+
     key: str
-    """Its name in the address of the page."""
+    """The name of the view in the URL of the page."""
     cells: dict[str, Cells]
     loss: Loss | None = None
 
 
 def views(cluster: Cluster) -> Iterator[View]:
-    """The page opens with the first."""
-    if cluster.witnesses:
+    """Yields the views of a cluster. The page opens with the first."""
+    if cluster.observers:
         yield View("now", _now(cluster.state) if cluster.state else {})
     verdict = cluster.verdict
     if verdict is None or verdict.unchecked:
         return
     resources = cluster.pacemaker.resources if cluster.pacemaker else {}
-    passive = {id_ for id_, one in resources.items() if one.passive}
-    yield View("online", {p.resource: _online(p, p.resource in passive) for p in verdict.placement})
+    passive = {id_ for id_, resource in resources.items() if resource.passive}
+    yield View(
+        "online",
+        {
+            placed.resource: _online(placed, placed.resource in passive)
+            for placed in verdict.placement
+        },
+    )
     for loss in verdict.losses:
         yield View(f"without-{loss.node}", dict(_without(loss, verdict, passive)), loss)
 
@@ -185,7 +195,7 @@ def _online(placed: Placement, passive: bool) -> Cells:
 
 
 def _without(loss: Loss, verdict: Verdict, passive: set[str]) -> Iterator[tuple[str, Cells]]:
-    before = {one.resource: one for one in verdict.placement}
+    before = {placed.resource: placed for placed in verdict.placement}
     for new in loss.placement:
         old = before.get(new.resource, Placement(new.resource))
         marks, status = _online(new, new.resource in passive and not old.nodes)
@@ -209,7 +219,7 @@ def _now(state: ClusterState) -> dict[str, Cells]:
         if resource.around == "bundle" and resource.nodes
     }
     sure = state.sure
-    found: dict[str, Cells] = {}
+    cells: dict[str, Cells] = {}
     for copies in by_resource(state):
         name, first = copies.id, copies.first
         if first.around == "bundle" and first.parents:
@@ -218,28 +228,28 @@ def _now(state: ClusterState) -> dict[str, Cells]:
                 name = bundle
             elif first.agent.endswith(":remote") or name.startswith(f"{bundle}-ip-"):
                 continue
-        marks = found[name].nodes if name in found else {}
+        marks = cells[name].nodes if name in cells else {}
         for instance in copies.instances:
             for node in instance.nodes:
                 host = hosts.get(node, node)
                 marks[host] = _mark(instance) if host in sure else Mark.UNKNOWN
         idle = Mark.DOWN if copies.wanted else Mark.STOPPED
-        found[name] = Cells(marks, None if marks else idle)
-    return found
+        cells[name] = Cells(marks, None if marks else idle)
+    return cells
 
 
-def _mark(one: ResourceState) -> Mark:
-    if one.failed:
+def _mark(instance: ResourceState) -> Mark:
+    if instance.failed:
         return Mark.FAILED
-    if one.role.endswith("ing"):
+    if instance.role.endswith("ing"):
         return Mark.BUSY
-    return Mark.PROMOTED if is_promoted(one.role) else Mark.RUNS
+    return Mark.PROMOTED if is_promoted(instance.role) else Mark.RUNS
 
 
 # The resources as rows: related ones next to each other, and in the order in which they start.
 
 LANES = 4
-"""How many lines fit beside the names. Further constraints are only shown in words."""
+"""The number of constraint lines that fit next to the names. Further constraints are only shown as text."""
 TIES_MAX = 20_000
 
 
@@ -250,15 +260,18 @@ class Row(NamedTuple):
     names: tuple[str, ...] = ()
     """The ids of the clones that this row also represents."""
     heading: bool = False
-    """A group: only its members have cells."""
+    """Whether this is a group, of which only the members have cells."""
     inner: bool = False
     ties: tuple[str, ...] = ()
-    """Its constraints in words."""
+    """The constraints of the resource as text."""
     lines: tuple[str, ...] = ()
-    """The CSS classes of each piece of a line in this row."""
+    """The CSS classes of each segment of a constraint line in this row."""
 
 
 class Tie(NamedTuple):
+    """An order or colocation between two resources. `line` is the CSS class of its line, or empty if none
+    is drawn."""
+
     dependent: Resource
     primary: Resource
     words: str
@@ -267,9 +280,14 @@ class Tie(NamedTuple):
 
 def rows(pacemaker: Pacemaker) -> list[Row]:
     ties = list(dict.fromkeys(islice(_ties(pacemaker), TIES_MAX)))
-    found = [_row(r) for top in _ordered(pacemaker, ties) for r in top.walk() if not _is_clone(r)]
-    index = {name: n for n, row in enumerate(found) for name in (row.id, *row.names)}
-    words: list[list[str]] = [[] for _ in found]
+    table_rows = [
+        _row(resource)
+        for top in _ordered(pacemaker, ties)
+        for resource in top.walk()
+        if not _is_clone(resource)
+    ]
+    index = {name: n for n, row in enumerate(table_rows) for name in (row.id, *row.names)}
+    words: list[list[str]] = [[] for _ in table_rows]
     spans = set()
     for tie in ties:
         if tie.dependent.id in index and tie.primary.id in index:
@@ -282,12 +300,13 @@ def rows(pacemaker: Pacemaker) -> list[Row]:
         _draw(lanes, start, end, style)
     return [
         row._replace(ties=tuple(words[n]), lines=tuple(lane[n] for lane in lanes if n in lane))
-        for n, row in enumerate(found)
+        for n, row in enumerate(table_rows)
     ]
 
 
 def _draw(lanes: list[dict[int, str]], start: int, end: int, style: str) -> None:
-    """Each row has its own piece of a line, so that lines survive wrapped text and page breaks."""
+    """Draws a line in the first free lane. Each row has its own segment, so that lines survive wrapped text
+    and page breaks."""
     span = range(min(start, end), max(start, end) + 1)
     for number, lane in enumerate(lanes):
         if not any(row in lane for row in span):
@@ -318,21 +337,21 @@ def _row(resource: Resource) -> Row:
 def _ties(pacemaker: Pacemaker) -> Iterator[Tie]:
     named = few(pacemaker)
     for order in pacemaker.orders:
-        for first, then in relations_pairs(order):
-            for one, other in product(named(then.name), named(first.name)):
-                yield Tie(one, other, *_order(order, first, then))
+        for first, second in relations_pairs(order):
+            for later, earlier in product(named(second.name), named(first.name)):
+                yield Tie(later, earlier, *_order(order, first, second))
     for colocation in pacemaker.colocations:
         for dependent, primary in relations_pairs(colocation) if colocation.score else ():
-            for one, other in product(named(dependent.name), named(primary.name)):
-                yield Tie(one, other, *_colocation(colocation, dependent, primary))
+            for follower, leader in product(named(dependent.name), named(primary.name)):
+                yield Tie(follower, leader, *_colocation(colocation, dependent, primary))
 
 
-def _order(order: Order, first: Member, then: Member) -> tuple[str, str]:
+def _order(order: Order, first: Member, second: Member) -> tuple[str, str]:
     mode = order.mode.lower()
     action = (first.role or "start").lower()
-    own = (then.role or action).lower()
+    then_action = (second.role or action).lower()
     words = f"after {first.name}" if action == "start" else f"after {action} of {first.name}"
-    words = words if own == "start" else f"{own} {words}"
+    words = words if then_action == "start" else f"{then_action} {words}"
     return (words, "order") if mode == "mandatory" else (f"{words} ({mode})", "")
 
 
@@ -357,22 +376,25 @@ def _role(member: Member) -> str:
 
 
 def _ordered(pacemaker: Pacemaker, ties: Sequence[Tie]) -> Iterator[Resource]:
-    """Each resource after those that it needs, and followed by those that need it. Cycles are cut."""
+    """Yields each top-level resource after those that it needs, followed by those that need it. Cycles are
+    cut."""
     needs: dict[Resource, list[Resource]] = {}
     needed: dict[Resource, list[Resource]] = {}
     for tie in ties:
-        one, other = tie.dependent.top, tie.primary.top
+        dependent, primary = tie.dependent.top, tie.primary.top
         # Orders come first, and win against a colocation in the other direction.
-        if tie.line and one not in needs.get(other, ()):
-            needs.setdefault(one, []).append(other)
-            needed.setdefault(other, []).append(one)
-    waiting = sorted(pacemaker.top, key=lambda one: one.is_fencing)[::-1]
+        if tie.line and dependent not in needs.get(primary, ()):
+            needs.setdefault(dependent, []).append(primary)
+            needed.setdefault(primary, []).append(dependent)
+    waiting = sorted(pacemaker.top, key=lambda resource: resource.is_fencing)[::-1]
     seen: set[Resource] = set()
     while waiting:
         path = [] if (first := waiting.pop()) in seen else [first]
         while path:
             seen.add(path[-1])
-            earlier = next((one for one in needs.get(path[-1], ()) if one not in seen), None)
+            earlier = next(
+                (resource for resource in needs.get(path[-1], ()) if resource not in seen), None
+            )
             if earlier is None:
                 waiting += reversed(needed.get(path[-1], ()))
                 yield path.pop()

@@ -26,16 +26,20 @@ TITLES = {
 INFO = "For information"
 COLUMNS = 64
 FRAMED = 10
-"""Later findings of the same rule have no code frame, to keep the page small."""
+"""The number of findings of one rule that get a code frame, to keep the page small. Also limits the marks
+in a frame."""
 Sections = dict[str, list[Folded]]
 
 
 def sections(report: Report, *, live: bool) -> Sections:
-    """`live`: whether the state of a node is known, and not only files."""
+    """Returns the findings by section title. `live` says whether the state of a node is known, and not only
+    files."""
     if not live:
-        found = [Folded(one, ()) for one in fold(report.findings)]
-        found.sort(key=lambda c: (not c.findings[0].finding.blocks, -c.findings[0].severity))
-        return {"": found}
+        causes = [Folded(shown, ()) for shown in fold(report.findings)]
+        causes.sort(
+            key=lambda cause: (not cause.findings[0].finding.blocks, -cause.findings[0].severity)
+        )
+        return {"": causes}
     known = {id(reported) for cause in report.causes for reported in cause.findings}
     # `check` may have been given files besides the saved nodes.
     files = [
@@ -51,27 +55,28 @@ def sections(report: Report, *, live: bool) -> Sections:
 
 
 def resources(*findings: Reported) -> list[str]:
-    things = (thing for one in findings for thing in one.finding.about)
-    return list(dict.fromkeys(thing.name for thing in things if thing.kind is Kind.RESOURCE))
+    topics = (topic for reported in findings for topic in reported.finding.about)
+    return list(dict.fromkeys(topic.name for topic in topics if topic.kind is Kind.RESOURCE))
 
 
 def counts(parts: Sections) -> dict[Severity, str]:
-    """`2 errors`, the worst first."""
-    found = Counter(cause.shown.reported.severity for part in parts.values() for cause in part)
+    """Returns a phrase such as `2 errors` for each severity, the worst first."""
+    totals = Counter(cause.shown.reported.severity for part in parts.values() for cause in part)
     return {
-        one: plural(found[one], "info finding" if one is Severity.INFO else one.word)
-        for one in sorted(found, reverse=True)
+        level: plural(totals[level], "info finding" if level is Severity.INFO else level.word)
+        for level in sorted(totals, reverse=True)
     }
 
 
 def cards(parts: Sections) -> tuple[Html, Html]:
-    """The info findings of a node are separate, so that the pictures can come before them."""
+    """Returns the cards of the problems and those of a node's info findings. They are separate so that the
+    pictures can go between them."""
     heading = tag("h2", "Findings")
     if not any(parts.values()):
         return join(heading, tag("p", "No findings.")), Html()
     buttons = (
-        tag("button", words, data_severity=one.word, class_=one.word)
-        for one, words in counts(parts).items()
+        tag("button", words, data_severity=level.word, class_=level.word)
+        for level, words in counts(parts).items()
     )
     search = tag("input", type="search", placeholder="Search", aria_label="Search findings")
     reset = tag("button", "Show all", id="reset", hidden=True)
@@ -92,73 +97,78 @@ def cards(parts: Sections) -> tuple[Html, Html]:
 def _by_rule(causes: Sequence[Folded], numbers: Counter[str]) -> Iterator[Html]:
     rules: dict[tuple[str, Severity], list[Html]] = {}
     for cause in causes:
-        one = cause.shown.reported
-        numbers[one.code] += 1
-        rules.setdefault((one.code, one.severity), []).append(_card(cause, numbers[one.code]))
-    for (code, _), found in rules.items():
-        shown = 1 if len(found) > 3 else len(found)
-        yield from found[:shown]
-        yield folded(f"{len(found) - shown} more of {code}", *found[shown:])
+        reported = cause.shown.reported
+        numbers[reported.code] += 1
+        rules.setdefault((reported.code, reported.severity), []).append(
+            _card(cause, numbers[reported.code])
+        )
+    for (code, _), rule_cards in rules.items():
+        shown = 1 if len(rule_cards) > 3 else len(rule_cards)
+        yield from rule_cards[:shown]
+        yield folded(f"{len(rule_cards) - shown} more of {code}", *rule_cards[shown:])
 
 
 def _card(cause: Folded, number: int) -> Html:
-    one, found = cause.shown.reported, cause.shown.reported.finding
-    anchor = f"{one.code}-{number}"
-    place = found.at.source.name + (f":{found.at.line}" if entry.has_lines(found.at) else "")
-    seen = list(entry.all_seen(one))
+    reported, finding = cause.shown.reported, cause.shown.reported.finding
+    anchor = f"{reported.code}-{number}"
+    place = finding.at.source.name + (f":{finding.at.line}" if entry.has_lines(finding.at) else "")
+    seen = list(entry.all_seen(reported))
     facts = (
         *(("Seen", text) for text in seen),
-        ("Why", found.why),
-        ("Fix", found.fix.title if found.fix else ""),
+        ("Why", finding.why),
+        ("Fix", finding.fix.title if finding.fix else ""),
         ("Also", entry.also(cause.shown.covered)),
     )
     follows = (
         join(_label(other), f"{_on(other)}: {other.finding.message}") for other in cause.follows
     )
-    link = tag("a", f"{one.code} {one.name}", href=f"#{anchor}")
+    link = tag("a", f"{reported.code} {reported.name}", href=f"#{anchor}")
     return tag(
         "article",
-        tag("p", styled([entry.severity(one)]), " ", link, _on(one), class_="label"),
-        tag("h4", found.message),
-        tag("p", place, class_="dim") if entry.has_lines(found.at) or not seen else "",
-        _frame(one) if number <= FRAMED else "",
+        tag("p", styled([entry.severity(reported)]), " ", link, _on(reported), class_="label"),
+        tag("h4", finding.message),
+        tag("p", place, class_="dim") if entry.has_lines(finding.at) or not seen else "",
+        _frame(reported) if number <= FRAMED else "",
         *(tag("p", tag("b", f"{word}: "), text) for word, text in facts if text),
         *_leads(cause),
         join(tag("p", tag("b", "Consequences:")), bullets(follows)) if cause.follows else "",
         id=anchor,
-        data_severity=one.severity.word,
+        data_severity=reported.severity.word,
         data_about=" ".join(resources(*cause.findings, *cause.shown.covered)),
     )
 
 
 def _leads(cause: Folded) -> Iterator[Html]:
-    """Open if they are all that there is, otherwise folded."""
-    for kind in dict.fromkeys(lead.kind for lead in cause.leads):
-        items = bullets(_lead(board.discreet(lead)) for lead in cause.leads if lead.kind is kind)
+    """Yields the hints of a cause. They are expanded if they are the only explanation, otherwise
+    collapsed."""
+    for kind in dict.fromkeys(hint.kind for hint in cause.leads):
+        items = bullets(_lead(board.discreet(hint)) for hint in cause.leads if hint.kind is kind)
         title = tag("summary", tag("b", board.TITLES[kind].capitalize()))
         yield tag("details", title, items, open=board.unexplained(cause.shown.reported))
 
 
-def _lead(lead: Lead) -> Html:
-    lines = Html("\n".join(styled([board.detail(line)]) for line in lead.details))
-    return join(board.sentence(lead), tag("pre", lines, tabindex=0) if lines else "")
+def _lead(hint: Lead) -> Html:
+    lines = Html("\n".join(styled([board.detail(line)]) for line in hint.details))
+    return join(board.sentence(hint), tag("pre", lines, tabindex=0) if lines else "")
 
 
-def _label(one: Reported) -> Html:
-    return join(styled([entry.severity(one)]), f" {one.code}")
+def _label(reported: Reported) -> Html:
+    return join(styled([entry.severity(reported)]), f" {reported.code}")
 
 
-def _on(one: Reported) -> str:
-    return f" on {', '.join(one.on)}" if one.on else ""
+def _on(reported: Reported) -> str:
+    return f" on {', '.join(reported.on)}" if reported.on else ""
 
 
-def _frame(one: Reported) -> Html:
-    marks = [mark for mark in entry.marks_of(one) if entry.has_lines(mark.at)]
+def _frame(reported: Reported) -> Html:
+    marks = [mark for mark in entry.marks_of(reported) if entry.has_lines(mark.at)]
     if not marks:
         return Html()
     # A finding may list hundreds of places.
     lines = frame(
-        marks[:FRAMED], COLUMNS, entry.corrected(one.finding.fix) if one.finding.fix else ""
+        marks[:FRAMED],
+        COLUMNS,
+        entry.corrected(reported.finding.fix) if reported.finding.fix else "",
     )
     more = tag("p", "Further places are not shown.") if marks[FRAMED:] else ""
     return join(tag("pre", Html("\n".join(map(styled, lines))), tabindex=0), more)

@@ -21,7 +21,7 @@ from hadoctor.report.html.markup import Html, bullets, folded, join, page, tag
 ROW, RADIUS, MARGIN = 30, 11, 34
 """In pixels. The height of a row is also in page.css."""
 SPREAD = 380
-"""Pixels that are shared in proportion to time."""
+"""The width in pixels that is divided in proportion to time."""
 LETTER = 6.5
 
 
@@ -31,6 +31,8 @@ class Lane(NamedTuple):
 
 
 class Mark(NamedTuple):
+    """A numbered event on the timeline."""
+
     lane: Lane
     time: float
     number: int
@@ -50,12 +52,13 @@ class Bar(NamedTuple):
 
 
 class _Axis:
-    """Proportional to time, except that marks get room and no wait takes most of the picture."""
+    """The time axis. It is proportional to time, except that marks do not overlap and long pauses are
+    shortened."""
 
     def __init__(self, marks: Sequence[Mark], bars: Sequence[Bar]) -> None:
         ends = {time for bar in bars for time in (bar.start, bar.end) if time is not None}
         points = sorted(
-            [(m.time, n) for n, m in enumerate(marks)] + [(end, len(marks)) for end in ends]
+            [(mark.time, n) for n, mark in enumerate(marks)] + [(end, len(marks)) for end in ends]
         )
         gaps = sorted(later[0] - earlier[0] for earlier, later in pairwise(points))
         longest = max(sum(gaps[:-2]) / 2, 8)
@@ -74,6 +77,7 @@ class _Axis:
         self.width = x + MARGIN + 10
 
     def share(self, x: float) -> str:
+        """Returns a horizontal position as a percentage of the width."""
         return f"{100 * x / self.width:.2f}%"
 
 
@@ -85,23 +89,30 @@ def picture(
     *,
     chained: bool,
 ) -> Html:
-    """Needs at least one mark. `chained`: whether a line joins the marks."""
+    """Returns the timeline, which needs at least one mark. `chained` says whether a line joins the
+    marks."""
     axis = _Axis(marks, bars)
     middle = {lane: ROW * row + ROW * 3 // 2 for row, lane in enumerate(lanes)}
     height = ROW * (len(lanes) + 1)
-    places = [(axis.share(axis.marks[n]), middle[one.lane]) for n, one in enumerate(marks)]
+    places = [(axis.share(axis.marks[n]), middle[mark.lane]) for n, mark in enumerate(marks)]
     links = pairwise(places) if chained else ()
     drawing = tag(
         "svg",
         *_ticks(axis, clock, height),
         *(tag("line", x2="100%", y1=y, y2=y) for lane, y in middle.items() if not lane.of_resource),
         *_lanes_bars(bars, axis, middle),
-        *(tag("line", x1=a[0], y1=a[1], x2=b[0], y2=b[1], class_="chain") for a, b in links),
-        *(_mark(one, *place) for one, place in zip(marks, places, strict=True)),
+        *(
+            tag("line", x1=start[0], y1=start[1], x2=end[0], y2=end[1], class_="chain")
+            for start, end in links
+        ),
+        *(_mark(mark, *place) for mark, place in zip(marks, places, strict=True)),
         width=round(axis.width),
         height=height,
     )
-    names = (tag("li", tag("span" if of else "b", name), title=name) for name, of in lanes)
+    names = (
+        tag("li", tag("span" if is_resource else "b", name), title=name)
+        for name, is_resource in lanes
+    )
     return tag("div", tag("ul", *names), tag("div", drawing), class_="lanes")
 
 
@@ -135,19 +146,19 @@ def _lanes_bars(bars: Sequence[Bar], axis: _Axis, middle: dict[Lane, int]) -> It
     yield from labels
 
 
-def _mark(one: Mark, x: str, y: int) -> Html:
+def _mark(mark: Mark, x: str, y: int) -> Html:
     return tag(
         "a",
-        tag("title", one.title),
+        tag("title", mark.title),
         tag("circle", cx=x, cy=y, r=RADIUS),
-        tag("text", str(one.number), x=x, y=y),
-        href=f"#{one.target}",
-        class_=one.style,
+        tag("text", str(mark.number), x=x, y=y),
+        href=f"#{mark.target}",
+        class_=mark.style,
     )
 
 
 FULL, RESOURCES = 100, 12
-"""Maximum numbers of incidents with their chains, and of resources in a picture."""
+"""The maximum numbers of incidents shown in full, and of resources in a picture."""
 UNKNOWN = Lane("unknown")
 LEGEND = {
     "decisive": "shows the cause",
@@ -174,13 +185,14 @@ def document(account: Account) -> str:
     parts = [_in_full(chosen, history)] if alone else []
     if incidents[1:]:
         parts = [_overview(history, _shown(chosen, history)), _several(chosen, history)]
-    logs = (f"{node}: {', '.join(some)}" for node, some in account.origins.items() if some)
+    logs = (f"{node}: {', '.join(origins)}" for node, origins in account.origins.items() if origins)
     clocks = (_quoted(line) for skew in history.skews for line in skew.lines)
     parts += folded("Inputs", bullets(logs)), folded("How the clocks were compared", *clocks)
     return page(f"hadoctor: {headline}", header, tag("section", *parts, class_="wide"))
 
 
 def diagnosed(history: History) -> Html:
+    """Returns the section about incidents for the page of a diagnosis."""
     return tag(
         "section",
         tag("h3", TITLE.capitalize(), class_="dim"),
@@ -192,7 +204,7 @@ def diagnosed(history: History) -> Html:
 
 
 def _shown(chosen: int, history: History) -> list[int]:
-    """The numbers of the incidents that appear in full."""
+    """Returns the numbers of the incidents that appear in full."""
     return sorted({chosen, *range(1, len(history.incidents) + 1)[-FULL:]})
 
 
@@ -214,22 +226,22 @@ def _closed(number: int, history: History) -> Html:
 def _overview(history: History, shown: Sequence[int]) -> Html:
     marks = [
         Mark(
-            Lane(one.node) if one.node else UNKNOWN,
-            one.start,
+            Lane(incident.node) if incident.node else UNKNOWN,
+            incident.start,
             number,
-            words.headline(one, history),
+            words.headline(incident, history),
             f"incident-{number}",
-            "decisive" if one.fenced else "",
+            "decisive" if incident.fenced else "",
         )
-        for number, one in enumerate(history.incidents, 1)
+        for number, incident in enumerate(history.incidents, 1)
         if number in shown
     ]
     rows = []
-    for one in reversed(series(history)):
-        last = one.numbers[-1]
+    for group in reversed(series(history)):
+        last = group.numbers[-1]
         text = words.headline(history.incidents[last - 1], history)
         link = tag("a", text, href=f"#incident-{last}") if last in shown else text
-        repeats = tag("b", f" ({one.words})", class_="warning") if one.words else ""
+        repeats = tag("b", f" ({group.words})", class_="warning") if group.words else ""
         rows.append(join(_badge(last), tag("span", link, repeats)))
     cut = f"Only the latest {FULL} are shown in full; --incident N adds another one."
     lanes = _lanes(history, marks, ())
@@ -242,13 +254,13 @@ def _overview(history: History, shown: Sequence[int]) -> Html:
 
 
 def _in_full(number: int, history: History) -> Html:
-    one = history.incidents[number - 1]
+    incident = history.incidents[number - 1]
 
     def clock(time: float) -> str:
-        return words.clock_time(time, one, history)
+        return words.clock_time(time, incident, history)
 
     marks, steps = [], []
-    for n, step in enumerate(one.steps, 1):
+    for n, step in enumerate(incident.steps, 1):
         target, style = f"incident-{number}-{n}", "decisive" if step.decisive else ""
         title = f"{clock(step.time)} {step.node}: {step.text}"
         marks.append(Mark(Lane(step.node), step.time, n, title, target, style))
@@ -256,16 +268,18 @@ def _in_full(number: int, history: History) -> Html:
         lines = [*map(_quoted, step.lines)] or [tag("p", "Concluded from the other steps.")]
         summary = tag("summary", _badge(n, style), what)
         steps.append(tag("details", summary, *lines, id=target, open=step.decisive))
-    bars = list(_incidents_bars(one))
+    bars = list(_incidents_bars(incident))
     used = {mark.style for mark in marks} | {bar.style for bar in bars}
     drawn = marks and picture(_lanes(history, marks, bars), marks, bars, clock, chained=True)
     notes = (
-        _titled("Outage", words.outages(one, history)),
-        _titled("What the logs cannot show", one.unknown),
-        _titled("Next steps", words.next_steps(one)),
+        _titled("Outage", words.outages(incident, history)),
+        _titled("What the logs cannot show", incident.unknown),
+        _titled("Next steps", words.next_steps(incident)),
     )
     return join(
-        join(drawn, _legend({k: v for k, v in LEGEND.items() if k in used})) if drawn else "",
+        join(drawn, _legend({key: text for key, text in LEGEND.items() if key in used}))
+        if drawn
+        else "",
         tag(
             "div",
             tag("div", tag("h3", "What happened"), *steps, class_="steps"),
@@ -278,24 +292,26 @@ def _in_full(number: int, history: History) -> Html:
 def _lanes(history: History, marks: Sequence[Mark], bars: Sequence[Bar]) -> list[Lane]:
     used = dict.fromkeys([*(mark.lane for mark in marks), *(bar.lane for bar in bars)])
     return sorted(
-        {**dict.fromkeys(map(Lane, history.nodes)), **used}, key=lambda one: one.of_resource
+        {**dict.fromkeys(map(Lane, history.nodes)), **used}, key=lambda lane: lane.of_resource
     )
 
 
 def _incidents_bars(incident: Incident) -> Iterator[Bar]:
-    for name, own in list(words.by_resource(incident).items())[:RESOURCES]:
+    for name, outages in list(words.by_resource(incident).items())[:RESOURCES]:
         lane = Lane(name, of_resource=True)
-        if own[0].before:
-            yield Bar(Lane(own[0].before), None, own[0].earliest, "runs")
-        for one, until in zip(own, [*(one.earliest for one in own[1:]), None], strict=True):
-            unsure, label = one.latest - one.earliest >= 1, words.length(one)
+        if outages[0].before:
+            yield Bar(Lane(outages[0].before), None, outages[0].earliest, "runs")
+        for outage, until in zip(
+            outages, [*(later.earliest for later in outages[1:]), None], strict=True
+        ):
+            unsure, label = outage.latest - outage.earliest >= 1, words.length(outage)
             if unsure:
-                yield Bar(lane, one.earliest, one.end, "maybe", label)
-                yield Bar(lane, one.latest, one.end, "out")
+                yield Bar(lane, outage.earliest, outage.end, "maybe", label)
+                yield Bar(lane, outage.latest, outage.end, "out")
             else:
-                yield Bar(lane, one.earliest, one.end, "out", label)
-            if one.after and one.end is not None:
-                yield Bar(Lane(one.after), one.end, until, "runs")
+                yield Bar(lane, outage.earliest, outage.end, "out", label)
+            if outage.after and outage.end is not None:
+                yield Bar(Lane(outage.after), outage.end, until, "runs")
 
 
 def _legend(styles: dict[str, str]) -> Html:

@@ -25,7 +25,8 @@ def join(*parts: str) -> Html:
 
 
 def tag(name: str, /, *children: str, **attributes: str | int | bool) -> Html:
-    """`class_` is written as `class`, `data_x` as `data-x`. Empty and false attributes are left out."""
+    """Returns an element. `class_` is written as `class`, and `data_x` as `data-x`. Empty and false
+    attributes are left out."""
     head = name
     for key, value in attributes.items():
         if value is not False and value != "":
@@ -35,8 +36,8 @@ def tag(name: str, /, *children: str, **attributes: str | int | bool) -> Html:
 
 
 def bullets(items: Iterable[str], style: str = "") -> Html:
-    found = [tag("li", item) for item in items]
-    return tag("ul", *found, class_=style) if found else Html()
+    elements = [tag("li", item) for item in items]
+    return tag("ul", *elements, class_=style) if elements else Html()
 
 
 def folded(title: str, *children: str) -> Html:
@@ -44,7 +45,7 @@ def folded(title: str, *children: str) -> Html:
 
 
 def styled(line: Iterable[Piece]) -> Html:
-    """A line of a report for the terminal."""
+    """Returns a line of a terminal report as HTML, with its styles as CSS classes."""
     return join(
         *(
             text if style in ("plain", "source") else tag("span", text, class_=style)
@@ -54,11 +55,11 @@ def styled(line: Iterable[Piece]) -> Html:
     )
 
 
-# What all pages share. Their security policy allows only their own style and script, and no requests.
+# The frame of every page. Its security policy allows only its own style and script, and no requests.
 
 
 def page(title: str, header: Html, *main: str) -> str:
-    """In ASCII, so that no locale can damage it."""
+    """Returns a complete page in ASCII, so that no locale can damage it."""
     style, script = _shipped("page.css"), _shipped("page.js")
     policy = (
         "default-src 'none'; base-uri 'none'; form-action 'none'; img-src data:;"

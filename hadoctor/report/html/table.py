@@ -22,7 +22,7 @@ from hadoctor.scheduler.verdict import Loss
 CELLS_MAX = 200_000
 TIES = 6
 LETTERS = {None: "-"} | {mark: chr(ord("a") + number) for number, mark in enumerate(Mark)}
-"""For the script, a row is a letter for its status and one for each node."""
+"""The letter for each mark. page.js gets a row as one letter for its status and one for each node."""
 BUTTONS = {"now": "Now", "online": "All nodes online"}
 LEGEND = {
     Mark.STARTS: "here instead",
@@ -34,21 +34,22 @@ NOWHERE = Cells({})
 
 
 def picture(cluster: Cluster, flagged: Mapping[str, Severity]) -> Html:
-    """`flagged`: the resources that have findings."""
-    found = list(views(cluster))
+    """Returns the section for a cluster. `flagged` has the worst severity of each resource with
+    findings."""
+    all_views = list(views(cluster))
     columns = cluster.members()
     listed = rows(cluster.pacemaker) if cluster.pacemaker else []
-    first = found[0].cells if found else {}
+    first = all_views[0].cells if all_views else {}
     known = {row.id for row in listed}
     listed += [Row(id_, "") for id_ in first if id_ not in known]
-    used = (node for view in found for cells in view.cells.values() for node in cells.nodes)
+    used = (node for view in all_views for cells in view.cells.values() for node in cells.nodes)
     columns |= {node: None for node in used if node not in columns}
     if not columns and not listed:
         return Html()
     if len(columns) * (len(listed) + len(columns)) > CELLS_MAX:
         return join(tag("p", "This cluster is too large to draw."), details(cluster))
     names = list(columns)
-    heads = (_node(name, found, degraded=cluster.degraded) for name in names)
+    heads = (_node(name, all_views, degraded=cluster.degraded) for name in names)
     body = (_table_row(row, first.get(row.id, NOWHERE), names, flagged) for row in listed)
     table = tag(
         "table",
@@ -57,15 +58,17 @@ def picture(cluster: Cluster, flagged: Mapping[str, Severity]) -> Html:
         tag("tbody", *body, class_="resources"),
         aria_label=f"Resources and nodes of {cluster.name}",
     )
-    captions = (tag("div", caption(view, cluster), hidden=view is not found[0]) for view in found)
+    captions = (
+        tag("div", caption(view, cluster), hidden=view is not all_views[0]) for view in all_views
+    )
     return tag(
         "section",
-        tag("div", tag("h2", cluster.name), _controls(found), class_="bar"),
+        tag("div", tag("h2", cluster.name), _controls(all_views), class_="bar"),
         tag("div", *captions, class_="captions", aria_live="polite"),
         tag("div", table, class_="scroll", tabindex=0, role="group", aria_label="Table"),
-        _legend(found, listed),
+        _legend(all_views, listed),
         details(cluster),
-        _data(found, listed, names),
+        _data(all_views, listed, names),
         class_="cluster",
     )
 
@@ -74,18 +77,21 @@ def _button(number: int, *children: str) -> Html:
     return tag("button", *children, data_view=number, disabled=True)
 
 
-def _controls(found: Sequence[View]) -> Html:
-    if len(found) < 2:
+def _controls(all_views: Sequence[View]) -> Html:
+    if len(all_views) < 2:
         return Html()
-    buttons = (_button(n, BUTTONS[view.key]) for n, view in enumerate(found) if not view.loss)
-    hint = tag("small", "or choose a node to lose") if found[-1].loss else ""
+    buttons = (_button(n, BUTTONS[view.key]) for n, view in enumerate(all_views) if not view.loss)
+    hint = tag("small", "or choose a node to lose") if all_views[-1].loss else ""
     only = tag("label", tag("input", type="checkbox"), " only changes", hidden=True)
     return tag("div", *buttons, hint, only, class_="controls", hidden=True)
 
 
-def _node(name: str, found: Sequence[View], *, degraded: bool) -> Html:
-    """Above the last node that is left, "survives" would invite someone to reboot it."""
-    for number, view in enumerate(found):
+def _node(name: str, all_views: Sequence[View], *, degraded: bool) -> Html:
+    """Returns the column heading of a node.
+
+    A degraded cluster gets no prediction there: "survives" above the last remaining node would invite
+    someone to reboot it."""
+    for number, view in enumerate(all_views):
         if view.loss and view.loss.node == name:
             result = tag("small", "if lost: ", styled([losses_result(view.loss)]))
             return tag(
@@ -131,8 +137,10 @@ def _mark(element: str, mark: Mark | None) -> Html:
     return tag(element, mark.value, class_=mark.name.lower()) if mark else tag(element)
 
 
-def _legend(found: Sequence[View], listed: Sequence[Row]) -> Html:
-    used = {m for view in found for cells in view.cells.values() for m in cells.nodes.values()}
+def _legend(all_views: Sequence[View], listed: Sequence[Row]) -> Html:
+    used = {
+        mark for view in all_views for cells in view.cells.values() for mark in cells.nodes.values()
+    }
     items = [
         join(_mark("span", mark), " ", words) for mark, words in LEGEND.items() if mark in used
     ]
@@ -144,7 +152,7 @@ def _legend(found: Sequence[View], listed: Sequence[Row]) -> Html:
     return bullets(items, "legend")
 
 
-def _data(found: Sequence[View], listed: Sequence[Row], columns: Sequence[str]) -> Html:
+def _data(all_views: Sequence[View], listed: Sequence[Row], columns: Sequence[str]) -> Html:
     def letters(cells: Cells) -> str:
         marks = (cells.status, *map(cells.nodes.get, columns))
         return "".join(LETTERS[mark] for mark in marks).rstrip("-")
@@ -157,7 +165,7 @@ def _data(found: Sequence[View], listed: Sequence[Row], columns: Sequence[str]) 
                 "lost": columns.index(view.loss.node) + 1 if view.loss else None,
                 "rows": [letters(view.cells.get(row.id, NOWHERE)) for row in listed],
             }
-            for view in found
+            for view in all_views
         ],
     }
     text = json.dumps(data, separators=(",", ":")).replace("<", "\\u003c")
@@ -170,8 +178,10 @@ EMPTY = tag("td")
 
 
 def membership(cluster: Cluster, columns: Mapping[str, Node | None]) -> Iterator[Html]:
-    if cluster.witnesses:
-        yield _membership_row("state now", "", (_state(cluster, *one) for one in columns.items()))
+    if cluster.observers:
+        yield _membership_row(
+            "state now", "", (_state(cluster, *column) for column in columns.items())
+        )
     corosync = cluster.corosync
     if corosync is None or not corosync.nodes:
         return
@@ -206,9 +216,9 @@ def _quorum(votes: Votes) -> str:
 
 
 def _cut(cluster: Cluster) -> Iterator[tuple[int, int, int]]:
-    """Each link that a node reports as down, with the ids of its ends in both orders."""
-    for witness in cluster.witnesses:
-        links, running = fact(KnetLinks, witness), fact(RunningMap, witness)
+    """Yields each link that a node reports as down, with the ids of its ends in both orders."""
+    for observer in cluster.observers:
+        links, running = fact(KnetLinks, observer), fact(RunningMap, observer)
         if links and running and running.own:
             for link in links.links:
                 if link.enabled and not link.connected:
@@ -217,25 +227,29 @@ def _cut(cluster: Cluster) -> Iterator[tuple[int, int, int]]:
 
 
 def _state(cluster: Cluster, name: str, node: Node | None) -> Html:
-    quorums = [fact(QuorumState, witness) for witness in cluster.witnesses]
-    own = (
+    quorums = [fact(QuorumState, observer) for observer in cluster.observers]
+    status = (
         next((node for node in cluster.state.nodes if node.name == name), None)
         if cluster.state
         else None
     )
-    if own is None and node and node.nodeid and quorums[0] and quorums[0].voters:
-        own = NodeState(name, any(voter.nodeid == node.nodeid for voter in quorums[0].voters))
-    if own is None:
+    if status is None and node and node.nodeid and quorums[0] and quorums[0].voters:
+        status = NodeState(name, any(voter.nodeid == node.nodeid for voter in quorums[0].voters))
+    if status is None:
         return tag("td", "unknown", class_="dim")
     errors = {
-        "unclean": own.unclean,
-        "offline": not own.online and not own.unclean,
+        "unclean": status.unclean,
+        "offline": not status.online and not status.unclean,
         "no quorum": any(
             quorum and node and quorum.nodeid == node.nodeid and not quorum.quorate
             for quorum in quorums
         ),
     }
-    warnings = {"pending": own.pending, "standby": own.standby, "maintenance": own.maintenance}
+    warnings = {
+        "pending": status.pending,
+        "standby": status.standby,
+        "maintenance": status.maintenance,
+    }
     words = [word for word, holds in (errors | warnings).items() if holds]
     style = "error" if any(errors.values()) else "warning" if words else "good"
     return tag("td", ", ".join(words) or "online", class_=style)
@@ -261,14 +275,14 @@ def losses_result(loss: Loss) -> Piece:
 def caption(view: View, cluster: Cluster) -> Html:
     loss = view.loss
     if view.key == "now":
-        witness = cluster.witnesses[0]
-        name = witness.input.path.removeprefix(witness.prefix)
-        doubt = ""
+        observer = cluster.observers[0]
+        name = observer.input.path.removeprefix(observer.prefix)
+        caveat = ""
         if cluster.pacemaker and not cluster.state:
-            doubt = " Where resources run is unknown."
+            caveat = " Where resources run is unknown."
         elif cluster.state and not cluster.state.quorate:
-            doubt = " It has no quorum, so resources may be running on nodes that it cannot see."
-        return tag("p", f"As {name} sees it.", doubt)
+            caveat = " It has no quorum, so resources may be running on nodes that it cannot see."
+        return tag("p", f"As {name} sees it.", caveat)
     if loss is None:
         never = cluster.verdict.never if cluster.verdict else ()
         return join(tag("p", "Predicted with all nodes online."), _down(never))
@@ -287,11 +301,11 @@ def details(cluster: Cluster) -> Html:
         why = verdict.unchecked if verdict else "no Pacemaker configuration is known"
         return tag("p", f"The loss of a node was not simulated: {why}.", class_="dim")
     assumed = ["all nodes are online and nothing has failed", *verdict.assumed]
-    each = (_loss(loss, destinations(loss.moves, ALL)) for loss in verdict.losses)
+    losses = (_loss(loss, destinations(loss.moves, ALL)) for loss in verdict.losses)
     return join(
         tag("p", f"Predictions are by {verdict.program}, and assume:", class_="dim"),
         bullets(assumed, "dim"),
-        folded("The loss of each node, as text", _warning(cluster), *each),
+        folded("The loss of each node, as text", _warning(cluster), *losses),
     )
 
 
@@ -301,8 +315,8 @@ def _warning(cluster: Cluster) -> Html:
 
 
 def _loss(loss: Loss, more: str) -> Html:
-    said = {one.why for one in loss.down}
-    notes = [note for note in (loss.unchecked, *loss.notes) if note and note not in said]
+    explained = {down.why for down in loss.down}
+    notes = [note for note in (loss.unchecked, *loss.notes) if note and note not in explained]
     head = tag("b", f"Without {loss.node}: ", styled([losses_result(loss)]))
     return join(tag("p", head, more), _down(loss.down), bullets(notes))
 
