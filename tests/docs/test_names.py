@@ -73,5 +73,6 @@ def test_environment_variables():
 def test_counts(page):
     """Numbers below 100 are about some of them."""
     counts = {"rules": len(all_rules()), "agents": len(list(agents.names()))}
-    said = re.findall(r"\b(\d{3,})\s+(?:[a-z-]+\s+){0,3}?(rules|agents)\b", text_of(page))
-    assert said == [(str(counts[what]), what) for _, what in said]
+    pattern = r"(?i)(more than )?\b(\d{3,})\s+(?:[a-z-]+\s+){0,3}?(rules|agents)\b"
+    for at_least, number, what in re.findall(pattern, text_of(page)):
+        assert int(number) < counts[what] if at_least else int(number) == counts[what]
