@@ -8,8 +8,8 @@ from pathlib import Path
 
 from bench.measure import beside, cpu
 from bench.verdict import cluster
-from hadoctor.cli.cluster_input import Cluster, read_cluster
-from hadoctor.scheduler.preview import situation
+from hadoctor.cli.cluster_input import ClusterInput, read_cluster
+from hadoctor.scheduler.preview import build_situation
 
 STOPPED = "location nowhere app1 rule -inf: not_defined storage\n"
 """It stops 'app1-web' through an order."""
@@ -21,9 +21,9 @@ def runs(folder: Path) -> dict[str, Callable[[], float]]:
         return {}
     (folder / "why.crm").write_text(cluster(100, 3) + STOPPED)
     given, cib = read_cluster([str(folder / "why.crm")]), folder / "why.xml"
-    assert isinstance(given, Cluster)
+    assert isinstance(given, ClusterInput)
     with given.scheduler(120) as scheduler:
-        cib.write_bytes(situation(scheduler, given.pacemaker, given.file, given.facts).cib)
+        cib.write_bytes(build_situation(scheduler, given.pacemaker, given.file, given.facts).cib)
     why, tool = [*beside("hadoctor"), "why"], ["crm_resource", "--why", "--resource", "app1-web"]
     return {
         "hadoctor why": lambda: cpu([*why, "app1-web", str(cib)]),

@@ -31,14 +31,14 @@ def check(
     corosync; the releases installed on this machine are not looked up. Raises KeyError for an
     unknown release, ValueError for invalid settings.
     """
-    from hadoctor.collect.inputs.files import given, subjects
-    from hadoctor.collect.inputs.folders import Search
-    from hadoctor.engine.config import config_of
-    from hadoctor.engine.registry import chosen
+    from hadoctor.collect.inputs.files import subjects, subjects_in_text
+    from hadoctor.collect.inputs.folders import SearchOptions
+    from hadoctor.engine.config import parse_config
+    from hadoctor.engine.registry import select_rules
     from hadoctor.engine.run import run, with_uncounted
-    from hadoctor.facts.subject import counted
+    from hadoctor.facts.subject import split_uncounted
 
-    config = config_of("settings", settings or {})
+    config = parse_config("settings", settings or {})
     targets = config.targets
     releases = {"corosync": target, "pacemaker": pacemaker, "crmsh": crmsh, "pcs": pcs}
     for program, release in releases.items():
@@ -48,25 +48,28 @@ def check(
     paths = [paths] if isinstance(paths, str) else list(paths)
     subject_groups = [
         subjects(
-            paths, targets, unread, Search(counted=config.counted, uncounted=True, named=paths)
+            paths,
+            targets,
+            unread,
+            SearchOptions(counted=config.counted, uncounted=True, named=paths),
         )
     ]
     if text is not None:
         data = text.encode("utf-8", "surrogateescape") if isinstance(text, str) else text
-        subject_groups.append(given(name, data, targets))
+        subject_groups.append(subjects_in_text(name, data, targets))
     site_rules = []
     if config.rules:
-        from hadoctor.engine.site_rules import in_folders
+        from hadoctor.engine.site_rules import load_rule_folders
 
-        site_rules = in_folders(config.rules)
+        site_rules = load_rule_folders(config.rules)
     run_arguments = (
-        chosen(config.select, config.ignore, site_rules),
+        select_rules(config.select, config.ignore, site_rules),
         targets,
         config.settings(fixes=True),
     )
     uncounted: list[Subject] = []
     report = run(
-        counted((subject for group in subject_groups for subject in group), uncounted),
+        split_uncounted((subject for group in subject_groups for subject in group), uncounted),
         *run_arguments,
     )
     report = with_uncounted(report, uncounted, *run_arguments)._replace(unread=tuple(unread))

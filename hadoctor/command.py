@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-HOST = r"[\w:][\w.:%-]{0,252}"
+HOST_PATTERN = r"[\w:][\w.:%-]{0,252}"
 
 
 class Command(str):
@@ -26,7 +26,9 @@ def sh(form: str, *values: str | int | Sequence[str]) -> Command:
     A value becomes one word, and a list one word for each item. A Command is inserted unchanged. Write `--`
     where a name could be read as an option: it is only printed if a value begins with `-`. Four spaces and
     `#` begin a comment, in which values are kept on one line but are not quoted."""
-    word_lists = [[str(value)] if isinstance(value, int) else _listed(value) for value in values]
+    word_lists = [
+        [str(value)] if isinstance(value, int) else _as_sequence(value) for value in values
+    ]
     if not any(
         word[:1] == "-" and not isinstance(word, Command) for words in word_lists for word in words
     ):
@@ -36,7 +38,9 @@ def sh(form: str, *values: str | int | Sequence[str]) -> Command:
 
     def fill(placeholder: re.Match[str]) -> str:
         words = word_lists[int(placeholder[1])] if placeholder[1] else next(remaining)
-        return " ".join(map(_word if placeholder.start() < comment_start else _on_one_line, words))
+        return " ".join(
+            map(_quote_word if placeholder.start() < comment_start else _escape_unprintable, words)
+        )
 
     return Command(re.sub(r"\{(\d?)\}", fill, form))
 
@@ -48,24 +52,24 @@ def joined(separator: str, commands: Iterable[Command]) -> Command:
 
 def as_word(command: Command) -> Command:
     """Quotes a whole command as one word, for a program that passes it to another shell, as ssh does."""
-    return Command(_word(str(command)))
+    return Command(_quote_word(str(command)))
 
 
 def is_host(text: str) -> bool:
     """Returns whether a name is safe to give to ssh, which may pass it to a shell (ProxyCommand)."""
-    return re.fullmatch(HOST, text, re.ASCII) is not None
+    return re.fullmatch(HOST_PATTERN, text, re.ASCII) is not None
 
 
 def is_plain(name: str) -> bool:
     """Returns whether a name needs no quotes, and cannot be read as an option."""
-    return _word(name) == name and not name.startswith("-")
+    return _quote_word(name) == name and not name.startswith("-")
 
 
-def _listed(value: str | Sequence[str]) -> Sequence[str]:
+def _as_sequence(value: str | Sequence[str]) -> Sequence[str]:
     return [value] if isinstance(value, str) else value
 
 
-def _word(text: str) -> str:
+def _quote_word(text: str) -> str:
     """Quotes a text as one shell word, unless it needs no quotes or is a Command."""
     if isinstance(text, Command) or re.fullmatch(r"[\w@%+=:,./-]+", text, re.ASCII):
         return text
@@ -73,15 +77,15 @@ def _word(text: str) -> str:
         return "'" + text.replace("'", "'\"'\"'") + "'"
     # Reports don't print control characters. A quote is \x27 because a shell that does not know
     # $'…' would end the word at \'.
-    return "$'" + _on_one_line(text.replace("\\", "\\\\")).replace("'", "\\x27") + "'"
+    return "$'" + _escape_unprintable(text.replace("\\", "\\\\")).replace("'", "\\x27") + "'"
 
 
-def _on_one_line(text: str) -> str:
+def _escape_unprintable(text: str) -> str:
     """Replaces unprintable characters, such as newlines, with hexadecimal escapes."""
-    return "".join(char if char.isprintable() else _escaped(char) for char in text)
+    return "".join(char if char.isprintable() else _hex_escape(char) for char in text)
 
 
-def _escaped(character: str) -> str:
+def _hex_escape(character: str) -> str:
     undecoded = "\udc80" <= character <= "\udcff"
     data = character.encode("utf-8", "surrogateescape" if undecoded else "surrogatepass")
     return "".join(f"\\x{byte:02x}" for byte in data)

@@ -35,7 +35,7 @@ class UnitSetting(NamedTuple):
     """The name in `systemctl show`, e.g. KillMode."""
 
 
-class SetAside(NamedTuple):
+class TransientNodeState(NamedTuple):
     """A node on standby or in maintenance until its Pacemaker restarts."""
 
     node: str
@@ -55,7 +55,7 @@ class Intent(NamedTuple):
     """Whether the cluster ignores what happens to the resources meanwhile, as in maintenance."""
 
 
-STOPS = {
+STOP_INTENTS = {
     "corosync": Intent("corosync.service", "corosync"),
     "pacemaker": Intent("pacemaker.service", "Pacemaker"),
 }
@@ -89,7 +89,7 @@ class Obsolete(NamedTuple):
     program: str = "corosync"
 
 
-class Dated(NamedTuple):
+class ForOlderRelease(NamedTuple):
     """A setting that was correct for corosync 2 or Pacemaker 1; see `report/fold.py`."""
 
     program: str
@@ -98,13 +98,13 @@ class Dated(NamedTuple):
     """Whether the setting alone proves that the file was written for that release or an older one."""
 
 
-class Early(NamedTuple):
+class ForNewerRelease(NamedTuple):
     """A setting that is only valid in a newer release than the target."""
 
     program: str
 
 
-class Strange(NamedTuple):
+class NotInNodelist(NamedTuple):
     """This host is not in the nodelist."""
 
 

@@ -59,14 +59,17 @@ def rename(pair: Pair, key: str) -> Edit:
 
 def insert_above(node: Pair | Section, line: str) -> Edit:
     """Inserts a line before a node, with the same indentation."""
-    return Edit(Span(node.source, node.start, node.start), _indent(node) + line + _newline(node))
+    return Edit(
+        Span(node.source, node.start, node.start), _indent(node) + line + _line_ending_of(node)
+    )
 
 
 def append(section: Section, line: str) -> Edit:
     """Appends a line to a section, indented like its other content."""
     offset = section.close_start if section.closed else section.end
     return Edit(
-        Span(section.source, offset, offset), _content_indent(section) + line + _newline(section)
+        Span(section.source, offset, offset),
+        _content_indent(section) + line + _line_ending_of(section),
     )
 
 
@@ -74,7 +77,8 @@ def prepend(section: Section, line: str) -> Edit:
     """Inserts a line at the beginning of a section."""
     offset = section.end
     return Edit(
-        Span(section.source, offset, offset), _content_indent(section) + line + _newline(section)
+        Span(section.source, offset, offset),
+        _content_indent(section) + line + _line_ending_of(section),
     )
 
 
@@ -95,5 +99,5 @@ def newline(source: Source) -> str:
     return "\r\n" if b"\r\n" in source.data else "\n"
 
 
-def _newline(node: Pair | Section) -> str:
+def _line_ending_of(node: Pair | Section) -> str:
     return "\r\n" if node.source.data[: node.end].endswith(b"\r\n") else "\n"

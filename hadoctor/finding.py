@@ -192,18 +192,18 @@ class Reported(NamedTuple):
 # nodes.
 
 
-class Kind(Enum):
+class HintKind(Enum):
     CHANGE = "change"
     DIFFERENCE = "difference"
     ORIGIN = "origin"
     """Who set something that may be intended, and when."""
 
 
-class Lead(NamedTuple):
+class Hint(NamedTuple):
     """A change or difference that may explain a problem. Unlike a finding, it does not affect the exit
     code."""
 
-    kind: Kind
+    kind: HintKind
     text: str
     """One short line, e.g. '/etc/hosts was edited 40 s before'."""
     node: str = ""
@@ -214,7 +214,7 @@ class Lead(NamedTuple):
     """The time of a change, in seconds since the epoch."""
 
 
-class Changed(NamedTuple):
+class FactDifference(NamedTuple):
     """One difference between a node and its saved facts."""
 
     text: str
@@ -229,7 +229,7 @@ class Comparison(NamedTuple):
     path: str = ""
     """The path of the saved facts; empty if there are none."""
     taken: float = 0.0
-    differences: tuple[Changed, ...] = ()
+    differences: tuple[FactDifference, ...] = ()
     """The differences, with the likeliest cause of the current problems first."""
     not_compared: tuple[str, ...] = ()
     """The parts that are known on only one side of the comparison."""

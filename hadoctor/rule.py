@@ -226,7 +226,7 @@ def rule(
             optional,
             check.__module__,
             explains,
-            layer or FAMILIES.get(_letters(code), LAYERS[0]),
+            layer or FAMILIES.get(_code_prefix(code), LAYERS[0]),
             when,
             covers,
             _samples(check.__annotations__),
@@ -251,7 +251,7 @@ def _samples(annotations: dict[str, Any]) -> tuple[tuple[str, Sampler], ...]:
     )
 
 
-def _letters(code: str) -> str:
+def _code_prefix(code: str) -> str:
     return code[: next((index for index, char in enumerate(code) if char.isdecimal()), len(code))]
 
 
@@ -263,14 +263,14 @@ def fact_kinds(annotations: dict[str, Any]) -> tuple[dict[str, type], frozenset[
     for parameter, annotation in annotations.items():
         if parameter == "return":
             continue
-        kind, is_optional = _fact(annotation)
+        kind, is_optional = _parse_annotation(annotation)
         needs[parameter] = kind
         if is_optional:
             optional.add(parameter)
     return needs, frozenset(optional)
 
 
-def _fact(annotation: Any) -> tuple[type, bool]:
+def _parse_annotation(annotation: Any) -> tuple[type, bool]:
     """Returns the type of fact that an annotation names, and whether the fact is optional."""
     if hasattr(annotation, "__metadata__"):
         return annotation.__origin__, False

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from hadoctor.util.secrets import secrets, starred
 
-LARGE = 1_000_000
+LARGE_TEXT_BYTES = 1_000_000
 """The size in bytes above which line offsets are kept in an array. For smaller texts, the saved memory is
 not worth importing `array`."""
 
@@ -48,7 +48,7 @@ class Source:
     @cached_property
     def line_starts(self) -> MutableSequence[int]:
         starts: MutableSequence[int] = [0]
-        if len(self.data) > LARGE:
+        if len(self.data) > LARGE_TEXT_BYTES:
             from array import array
 
             starts = array("I", starts)
@@ -157,7 +157,7 @@ def suggest(word: str, candidates: tuple[str, ...] | list[str], distance: int = 
         # Each letter that the other word lacks takes an edit.
         if len(letters.difference(candidate.lower())) >= allowed:
             continue
-        edits = _edits(word.lower(), candidate.lower())
+        edits = _edit_distance(word.lower(), candidate.lower())
         if edits < allowed and candidate != word:
             best, allowed = candidate, edits
             if allowed == 0:
@@ -165,7 +165,7 @@ def suggest(word: str, candidates: tuple[str, ...] | list[str], distance: int = 
     return best
 
 
-def _edits(left: str, right: str) -> int:
+def _edit_distance(left: str, right: str) -> int:
     """Returns the optimal string alignment distance: the number of insertions, deletions, replacements and
     swaps of neighbours."""
     previous_row: list[int] = []

@@ -101,19 +101,19 @@ DEFAULT = TARGETS["3.1"]._replace(origin="default")
 COROSYNC_2 = TARGETS["2.4"]._replace(origin="file")
 """For a file that shows by itself that it is for corosync 2."""
 
-PACEMAKERS = {
+PACEMAKER_TARGETS = {
     "2.0": Target("2.0", (2, 0, 5)),
     "2.1": Target("2.1", (2, 1, 5)),
     "3.0": Target("3.0", (3, 0, 2)),
 }
 """The tested releases of Pacemaker; 2.1.5 is in Debian 12."""
-CRMSHS = {
+CRMSH_TARGETS = {
     "4.4": Target("4.4", (4, 4, 1)),
     "4.5": Target("4.5", (4, 5, 1)),
     "4.6": Target("4.6", (4, 6, 2)),
     "5": Target("5", (5, 1, 0)),
 }
-PCSS = {
+PCS_TARGETS = {
     "0.9": Target("0.9", (0, 9, 169)),
     "0.10": Target("0.10", (0, 10, 18)),
     "0.11": Target("0.11", (0, 11, 5)),
@@ -121,8 +121,13 @@ PCSS = {
 }
 
 
-PROGRAMS = {"corosync": TARGETS, "pacemaker": PACEMAKERS, "crmsh": CRMSHS, "pcs": PCSS}
-_LATER = {
+PROGRAMS = {
+    "corosync": TARGETS,
+    "pacemaker": PACEMAKER_TARGETS,
+    "crmsh": CRMSH_TARGETS,
+    "pcs": PCS_TARGETS,
+}
+_NEWEST_RELEASES = {
     ("corosync", "3.1"): (3, 1, 10),
     ("pacemaker", "2.1"): (2, 1, 11),
     ("crmsh", "4.4"): (4, 4, 2),
@@ -130,7 +135,7 @@ _LATER = {
 """The newest known release of a series, where it is newer than the release in PROGRAMS."""
 
 
-class Shipped(NamedTuple):
+class DistributionRelease(NamedTuple):
     """A release of a distribution, with the cluster programs that it ships."""
 
     title: str
@@ -141,25 +146,29 @@ class Shipped(NamedTuple):
 
 
 DISTRIBUTIONS = {
-    "sles15": Shipped("SLES 15", "corosync=2.4 pacemaker=2.1 crmsh=4.6"),
-    "sles16": Shipped("SLES 16", "corosync=3.1 pacemaker=3.0.0 crmsh=5.0", "sles15"),
-    "rhel8": Shipped("RHEL 8", "corosync=3.1 pacemaker=2.1 pcs=0.10"),
-    "rhel9": Shipped("RHEL 9", "corosync=3.1 pacemaker=2.1.10 pcs=0.11", "rhel8"),
-    "rhel10": Shipped("RHEL 10", "corosync=3.1.10 pacemaker=3.0.1 pcs=0.12", "rhel9"),
-    "debian11": Shipped("Debian 11", "corosync=3.1.2 pacemaker=2.0.5 pcs=0.10"),
-    "debian12": Shipped(
+    "sles15": DistributionRelease("SLES 15", "corosync=2.4 pacemaker=2.1 crmsh=4.6"),
+    "sles16": DistributionRelease("SLES 16", "corosync=3.1 pacemaker=3.0.0 crmsh=5.0", "sles15"),
+    "rhel8": DistributionRelease("RHEL 8", "corosync=3.1 pacemaker=2.1 pcs=0.10"),
+    "rhel9": DistributionRelease("RHEL 9", "corosync=3.1 pacemaker=2.1.10 pcs=0.11", "rhel8"),
+    "rhel10": DistributionRelease("RHEL 10", "corosync=3.1.10 pacemaker=3.0.1 pcs=0.12", "rhel9"),
+    "debian11": DistributionRelease("Debian 11", "corosync=3.1.2 pacemaker=2.0.5 pcs=0.10"),
+    "debian12": DistributionRelease(
         "Debian 12", "corosync=3.1.7 pacemaker=2.1.5 crmsh=4.4.1 pcs=0.11", "debian11"
     ),
-    "debian13": Shipped(
+    "debian13": DistributionRelease(
         "Debian 13", "corosync=3.1.9 pacemaker=3.0.0 crmsh=5.0.0 pcs=0.12", "debian12"
     ),
-    "ubuntu22.04": Shipped("Ubuntu 22.04", "corosync=3.1 pacemaker=2.1 pcs=0.10"),
-    "ubuntu24.04": Shipped("Ubuntu 24.04", "corosync=3.1 pacemaker=2.1.6 pcs=0.11", "ubuntu22.04"),
-    "ubuntu26.04": Shipped("Ubuntu 26.04", "corosync=3.1 pacemaker=3.0.1 pcs=0.12", "ubuntu24.04"),
+    "ubuntu22.04": DistributionRelease("Ubuntu 22.04", "corosync=3.1 pacemaker=2.1 pcs=0.10"),
+    "ubuntu24.04": DistributionRelease(
+        "Ubuntu 24.04", "corosync=3.1 pacemaker=2.1.6 pcs=0.11", "ubuntu22.04"
+    ),
+    "ubuntu26.04": DistributionRelease(
+        "Ubuntu 26.04", "corosync=3.1 pacemaker=3.0.1 pcs=0.12", "ubuntu24.04"
+    ),
     # Proxmox VE builds its own corosync; a Pacemaker there would be Debian's.
-    "pve7": Shipped("Proxmox VE 7", "corosync=3.1.2 pacemaker=2.0.5"),
-    "pve8": Shipped("Proxmox VE 8", "corosync=3.1.7 pacemaker=2.1.5", "pve7"),
-    "pve9": Shipped("Proxmox VE 9", "corosync=3.1.9 pacemaker=3.0.0", "pve8"),
+    "pve7": DistributionRelease("Proxmox VE 7", "corosync=3.1.2 pacemaker=2.0.5"),
+    "pve8": DistributionRelease("Proxmox VE 8", "corosync=3.1.7 pacemaker=2.1.5", "pve7"),
+    "pve9": DistributionRelease("Proxmox VE 9", "corosync=3.1.9 pacemaker=3.0.0", "pve8"),
 }
 """The known distribution releases. `model/pacemaker/agent_history.py` lists the agents that each has
 dropped."""
@@ -173,7 +182,7 @@ def nearest(program: str, exact: Release, origin: Origin) -> Target:
     if not older:
         return released[0]._replace(origin=origin, exact=exact)
     name = older[-1].name
-    newest = _LATER.get((program, name), older[-1].release)
+    newest = _NEWEST_RELEASES.get((program, name), older[-1].release)
     return Target(name, min((*exact, 0)[:3], newest), origin, exact)
 
 
@@ -189,9 +198,9 @@ class Targets(NamedTuple):
     """The versions that a run checks against."""
 
     corosync: Target = DEFAULT
-    pacemaker: Target = PACEMAKERS["2.1"]._replace(origin="default")
-    crmsh: Target = CRMSHS["4.4"]._replace(origin="default")
-    pcs: Target = PCSS["0.11"]._replace(origin="default")
+    pacemaker: Target = PACEMAKER_TARGETS["2.1"]._replace(origin="default")
+    crmsh: Target = CRMSH_TARGETS["4.4"]._replace(origin="default")
+    pcs: Target = PCS_TARGETS["0.11"]._replace(origin="default")
 
     @property
     def distribution(self) -> str:

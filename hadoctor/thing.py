@@ -9,7 +9,7 @@ from enum import Enum
 from typing import NamedTuple
 
 
-class Kind(Enum):
+class ThingKind(Enum):
     NODE = "node"
     """A node, by its name."""
     RESOURCE = "resource"
@@ -34,52 +34,52 @@ class Thing(NamedTuple):
     """A part of the cluster or of a node, e.g. the node named "db1". Create one with the functions
     below."""
 
-    kind: Kind
+    kind: ThingKind
     name: str
 
 
 def node(name: str) -> Thing:
-    return Thing(Kind.NODE, name)
+    return Thing(ThingKind.NODE, name)
 
 
 def resources(*identities: str) -> tuple[Thing, ...]:
-    return tuple(Thing(Kind.RESOURCE, identity) for identity in identities)
+    return tuple(Thing(ThingKind.RESOURCE, identity) for identity in identities)
 
 
 def daemon(name: str) -> Thing:
-    return Thing(Kind.DAEMON, name)
+    return Thing(ThingKind.DAEMON, name)
 
 
 def links(*numbers: int) -> tuple[Thing, ...]:
-    return tuple(Thing(Kind.LINK, str(number)) for number in numbers)
+    return tuple(Thing(ThingKind.LINK, str(number)) for number in numbers)
 
 
 def port(protocol: str, number: int, *, out: bool = False) -> Thing:
-    return Thing(Kind.PORT, f"{protocol}/{number}" + (" out" if out else ""))
+    return Thing(ThingKind.PORT, f"{protocol}/{number}" + (" out" if out else ""))
 
 
 def interface(name: str) -> Thing:
-    return Thing(Kind.INTERFACE, name)
+    return Thing(ThingKind.INTERFACE, name)
 
 
 def address(text: str) -> Thing:
-    return Thing(Kind.ADDRESS, text)
+    return Thing(ThingKind.ADDRESS, text)
 
 
 def file(path: str) -> Thing:
-    return Thing(Kind.FILE, path)
+    return Thing(ThingKind.FILE, path)
 
 
 def log(kind: str) -> Thing:
-    return Thing(Kind.LOG, kind)
+    return Thing(ThingKind.LOG, kind)
 
 
 def unit(name: str) -> Thing:
-    return Thing(Kind.UNIT, name)
+    return Thing(ThingKind.UNIT, name)
 
 
 def option(name: str) -> Thing:
-    return Thing(Kind.OPTION, name)
+    return Thing(ThingKind.OPTION, name)
 
 
 def related(cause: tuple[Thing, ...], symptom: tuple[Thing, ...]) -> bool:
@@ -90,6 +90,8 @@ def related(cause: tuple[Thing, ...], symptom: tuple[Thing, ...]) -> bool:
     for kind in {thing.kind for thing in cause} & {thing.kind for thing in symptom}:
         cause_names = {thing.name for thing in cause if thing.kind is kind}
         symptom_names = {thing.name for thing in symptom if thing.kind is kind}
-        if not (symptom_names <= cause_names if kind is Kind.LINK else symptom_names & cause_names):
+        if not (
+            symptom_names <= cause_names if kind is ThingKind.LINK else symptom_names & cause_names
+        ):
             return False
     return True

@@ -6,8 +6,8 @@ from typing import Any, NamedTuple
 
 from typer.main import get_command
 
-from hadoctor.cli import _whole
-from hadoctor.cli.help import Page, entry_of, page_of
+from hadoctor.cli import _full_app
+from hadoctor.cli.help import HelpPage, entry_of, page_of
 
 FROM_THE_CIB = {("why", "name"), ("why", "not_on")}
 """These would be completed with the resources and nodes of the machine that builds the packages."""
@@ -24,13 +24,13 @@ class Parameter(NamedTuple):
 
 class Command(NamedTuple):
     name: str
-    page: Page
+    page: HelpPage
     parameters: tuple[Parameter, ...]
 
 
 def describe() -> list[Command]:
     """First hadoctor itself, without a name."""
-    group: Any = get_command(_whole())
+    group: Any = get_command(_full_app())
     return [_command(name, command) for name, command in {"": group, **group.commands}.items()]
 
 

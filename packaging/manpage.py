@@ -12,7 +12,7 @@ from string import Template
 from commands import Command
 
 from hadoctor import __version__
-from hadoctor.cli.help import EXITS, UNGROUPED, Page
+from hadoctor.cli.help import EXIT_MEANINGS, UNGROUPED, HelpPage
 
 HERE = Path(__file__).resolve().parent
 
@@ -26,17 +26,19 @@ def compressed(described: list[Command]) -> bytes:
         overview="\n".join(_sections(main.page)),
         examples="\n".join(_examples(main.page)),
         commands="\n".join(line for one in commands for line in _command(one.page)),
-        exits="\n".join(f".TP\n.B {code}\n{_roff(meaning)}" for code, meaning in EXITS.items()),
+        exits="\n".join(
+            f".TP\n.B {code}\n{_roff(meaning)}" for code, meaning in EXIT_MEANINGS.items()
+        ),
     )
     return gzip.compress(text.encode(), mtime=0)
 
 
-def _command(page: Page) -> Iterator[str]:
+def _command(page: HelpPage) -> Iterator[str]:
     yield from (f".SS {_roff(page.usage)}", _roff(page.help), *_sections(page))
     yield from (".PP", "Examples:", ".RS 2", *_examples(page), ".RE")
 
 
-def _sections(page: Page) -> Iterator[str]:
+def _sections(page: HelpPage) -> Iterator[str]:
     for heading, entries in page.sections.items():
         if heading == UNGROUPED:
             continue  # The synopsis has --help.
@@ -49,7 +51,7 @@ def _sections(page: Page) -> Iterator[str]:
         yield ".RE"
 
 
-def _examples(page: Page) -> Iterator[str]:
+def _examples(page: HelpPage) -> Iterator[str]:
     for purpose, line in page.examples.items():
         yield from (".TP 4", _roff(purpose), rf"\fB{_roff(line)}\fR")
 

@@ -15,7 +15,7 @@ from markdown_it import MarkdownIt
 
 from hadoctor import __version__
 from hadoctor.engine import registry
-from hadoctor.engine.registry import parse
+from hadoctor.engine.registry import parse_page
 from hadoctor.model.options import OPTIONS as COROSYNC
 from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER
 from hadoctor.report import explain
@@ -60,7 +60,7 @@ def write(folder: Path) -> None:
 
 
 def _rules() -> Iterator[Page]:
-    files = registry.files()
+    files = registry.rule_files()
     for file in files:
         rule = registry.load(file)
         severity = f'<span class="badge {rule.severity.word}">{rule.severity.word}</span>'
@@ -73,7 +73,7 @@ def _rules() -> Iterator[Page]:
 
 
 def _rule(family: str, code: str, text: str, badge: str, end: str) -> Page:
-    page = parse(text)
+    page = parse_page(text)
     lead, _, more = page.lead.partition("\n\n")
     summary = f"{badge} {MARKDOWN.renderInline(lead)}"
     sections = "".join(

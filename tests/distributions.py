@@ -7,7 +7,7 @@ import json
 import re
 from pathlib import Path
 
-from hadoctor.collect.probe.world import LIMIT, Ran
+from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult
 from hadoctor.facts import Missing, Unknown
 from hadoctor.util.compat import tomllib
 from tests.collect.probe.frozen import Frozen
@@ -52,12 +52,14 @@ class Constructed(Frozen):
     def processes(self, names):
         return tuple(one for one in super().processes(names) if not self._lacks(one.name))
 
-    def run(self, *command, limit=LIMIT):
+    def run(self, *command, limit=COMMAND_TIMEOUT):
         if command[:2] == ("systemctl", "show"):
             units = (word for word in command[2:] if not word.startswith("-"))
-            return Ran(0, "\n".join(map(self._shown, units)), "")
+            return CommandResult(0, "\n".join(map(self._shown, units)), "")
         if command[0] == self.given["database"]:
-            return Ran(0, "".join(self._package(command[3], name) for name in command[4:]), "")
+            return CommandResult(
+                0, "".join(self._package(command[3], name) for name in command[4:]), ""
+            )
         return super().run(*command, limit=limit)
 
     def _shown(self, unit):

@@ -6,12 +6,12 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from hadoctor.engine import Report
-from hadoctor.engine.examples import Example, run_example, saved
-from hadoctor.engine.registry import chosen, given
+from hadoctor.engine.examples import Example, run_example, saved_node_subjects
+from hadoctor.engine.registry import select_rules, selection_of
 from hadoctor.rule import Rule
 from hadoctor.target import DEFAULTS, Targets
 
-__all__ = ["blocks", "check", "codes", "saved"]
+__all__ = ["blocks", "check", "codes", "saved_node_subjects"]
 
 
 def check(
@@ -34,7 +34,7 @@ def check(
         targets = targets.with_("corosync", target)
     text = data if isinstance(data, str) else data.decode("utf-8", "surrogateescape")
     example = Example(text, name, targets, dict(files or {}), facts, peers)
-    return run_example(example, chosen() if rules is None else given(rules), folder)
+    return run_example(example, select_rules() if rules is None else selection_of(rules), folder)
 
 
 def codes(report: Report) -> list[str]:

@@ -12,7 +12,7 @@ import pytest
 
 from hadoctor.model.cib.text import canonical
 from hadoctor.model.crm.dump import dump
-from hadoctor.model.crm.load import Loaded, load
+from hadoctor.model.crm.load import LoadedCrm, load
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS, Targets
 from tests.shell.fixtures import CORPUS
@@ -52,7 +52,7 @@ def recorded() -> Iterator[Any]:
 CASES = list(recorded())
 
 
-def loaded(name: str, targets: Targets) -> Loaded:
+def loaded(name: str, targets: Targets) -> LoadedCrm:
     return load(Source(name, (CORPUS / name).read_bytes()), targets)
 
 

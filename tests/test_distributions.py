@@ -7,16 +7,16 @@ import re
 
 import pytest
 
-from hadoctor.collect.inputs.corosync import SETTINGS
-from hadoctor.collect.probe.host import LOCKS, upgrades
+from hadoctor.collect.inputs.corosync import SETTINGS_FOLDERS
+from hadoctor.collect.probe.host import ZYPPER_LOCKS, upgrades
 from hadoctor.collect.probe.identity import identity
 from hadoctor.facts.node.files import CONF as SHARED
 from hadoctor.facts.node.files import LOCAL
 from hadoctor.facts.node.identity import Identity
 from hadoctor.model import distributions
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.managers import obstacles
-from hadoctor.repair.planners.site import for_host
+from hadoctor.model.firewall.managers import blocking_chains
+from hadoctor.repair.planners.site import distribution_lines
 
 from .distributions import Constructed
 from .model.firewall.recorded import KNET
@@ -104,7 +104,7 @@ def test_automatic_updates_of_suse() -> None:
     ],
 )
 def test_locks_of_zypper(locks, excluded) -> None:
-    assert upgrades(Constructed("sles", files={LOCKS: locks})).excluded == excluded
+    assert upgrades(Constructed("sles", files={ZYPPER_LOCKS: locks})).excluded == excluded
 
 
 def test_the_timer_of_dnf_that_always_installs() -> None:
@@ -115,8 +115,8 @@ def test_the_timer_of_dnf_that_always_installs() -> None:
 
 def test_derivatives_and_unknown_distributions() -> None:
     derived = identity(Constructed("rhel", files={"/etc/os-release": 'ID=x\nID_LIKE="y rhel"\n'}))
-    assert for_host(derived, lambda row: row.install) == ["$ dnf install"]
-    assert for_host(Identity("n1", os_id="arch"), lambda row: row.install) == [
+    assert distribution_lines(derived, lambda row: row.install) == ["$ dnf install"]
+    assert distribution_lines(Identity("n1", os_id="arch"), lambda row: row.install) == [
         "On Debian and Ubuntu: apt-get install",
         "On RHEL: dnf install",
         "On SUSE: zypper install",
@@ -163,12 +163,12 @@ def test_rules_of_the_proxmox_firewall_are_left_to_it() -> None:
         "*filter\n:INPUT ACCEPT [0:0]\n:PVEFW-INPUT - [0:0]\n"
         "-A INPUT -j PVEFW-INPUT\n-A PVEFW-INPUT -j DROP\nCOMMIT\n"
     )
-    ((place, _), *_) = obstacles(iptables.read(shown, 4), KNET)
-    assert "pve-firewall" in place.keeper.hopeless
+    ((place, _), *_) = blocking_chains(iptables.read(shown, 4), KNET)
+    assert "pve-firewall" in place.keeper.why_impossible
 
 
 def test_there_is_no_second_list() -> None:
-    entries = distributions.anywhere(
+    entries = distributions.from_all_distributions(
         lambda row: (f"{row.settings}/", row.install, row.create_account, row.chrony.conf)
     )
     entries += (
@@ -186,4 +186,6 @@ def test_there_is_no_second_list() -> None:
             if isinstance(n, ast.Constant) and n not in docs
         ]
     assert [(name, entry) for name, text in texts for entry in entries if entry in text] == []
-    assert distributions.settings_files("sbd") == tuple(f"/etc/{one}/sbd" for one in SETTINGS)
+    assert distributions.settings_files("sbd") == tuple(
+        f"/etc/{one}/sbd" for one in SETTINGS_FOLDERS
+    )

@@ -42,7 +42,7 @@ def test_the_demo() -> None:
     make = ["make", "demo", f"BIN={programs}", f"--assume-old={programs}/hadoctor"]
     done = subprocess.run(make, cwd=ROOT, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
-    expected = answers(scheduler=bool(simulate.program()))
+    expected = answers(scheduler=bool(simulate.find_program()))
     screens = "…".join(f"$ {line}\n{shown}" for line, shown in expected.items())
     assert shows(f"…{screens}…", done.stdout), done.stdout
 

@@ -4,12 +4,18 @@ from pathlib import Path
 
 import pytest
 
-LIST = Path(__file__).parent.parent / "fixtures" / "released" / "rule-imports.txt"
-ROWS = [line.split() for line in LIST.read_text().splitlines() if not line.startswith("#")]
+from hadoctor.engine import old_names
+
+RELEASED = Path(__file__).parent.parent / "fixtures" / "released"
+LINES = {
+    line for path in RELEASED.rglob("rule-imports.txt") for line in path.read_text().splitlines()
+}
+ROWS = sorted(line.split() for line in LINES if not line.startswith("#"))
 
 
 @pytest.mark.parametrize("row", ROWS, ids=[row[0] for row in ROWS])
 def test_still_importable(row):
+    old_names.install()
     module, *names = row
     found = __import__(module, fromlist=names)
     assert [name for name in names if not hasattr(found, name)] == []

@@ -17,8 +17,8 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from hadoctor.cli.exit import Exit, Failed
-from hadoctor.cli.output import outlast_reader
-from hadoctor.util.compat import exhausted
+from hadoctor.cli.output import ignore_broken_pipes
+from hadoctor.util.compat import is_out_of_memory
 
 if TYPE_CHECKING:
     import typer
@@ -38,12 +38,12 @@ COMMANDS = {
     "explain": "Explain an option of corosync.conf or Pacemaker, a section, or an agent.",
     "lsp": "Run the language server, which shows findings and fixes in your editor.",
 }
-UNWRITTEN = frozenset((errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO))
+DISK_ERRORS = frozenset((errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO))
 """The errors of a write to a full or broken disk."""
-_STOP_UNSEEN = frozenset(("--ask", "--fix", "--watch", "drill", "lsp", "undo"))
+_NEED_A_READER = frozenset(("--ask", "--fix", "--watch", "drill", "lsp", "undo"))
 """The commands and options that must stop when nobody reads their output. All others finish, and keep their
 exit code."""
-COMPLETE = "_HADOCTOR_COMPLETE"
+COMPLETE_VARIABLE = "_HADOCTOR_COMPLETE"
 """The variable by which a shell asks for completions."""
 
 
@@ -57,18 +57,18 @@ def main(argv: list[str] | None = None) -> None:
         reconfigure = getattr(stream, "reconfigure", None)
         if reconfigure is not None:
             reconfigure(errors="backslashreplace")
-    if not _STOP_UNSEEN.intersection(arguments):
-        outlast_reader()
+    if not _NEED_A_READER.intersection(arguments):
+        ignore_broken_pipes()
     try:
         if _is_plugin(arguments):
-            from hadoctor.cli.exit import as_plugin
+            from hadoctor.cli.exit import run_as_plugin
 
-            as_plugin(lambda: _guarded(arguments))
+            run_as_plugin(lambda: _run_guarded(arguments))
         else:
-            _guarded(arguments)
+            _run_guarded(arguments)
     except SystemExit as end:
         if argv is None and (end.code is None or isinstance(end.code, int)):
-            _leave(end.code or 0)
+            _exit_at_once(end.code or 0)
         raise
 
 
@@ -79,7 +79,7 @@ def _is_plugin(arguments: list[str]) -> bool:
     return " --format nagios " in words and "--fix" not in arguments
 
 
-def _guarded(arguments: list[str]) -> None:
+def _run_guarded(arguments: list[str]) -> None:
     """Runs the command, and turns every error into a message and an exit code."""
     try:
         # Without free memory, Python cannot even report that it has none, so some is set aside.
@@ -94,17 +94,17 @@ def _guarded(arguments: list[str]) -> None:
     except KeyboardInterrupt:
         sys.exit(130)
     except Exception as error:
-        if isinstance(error, OSError) and error.errno in UNWRITTEN:
-            _last_words(f"the output cannot be written: {error.strerror}", Exit.USAGE)
-        if exhausted(error):
-            _last_words("not enough memory for this input", Exit.INPUT)
-        from hadoctor.engine.judge import describe
+        if isinstance(error, OSError) and error.errno in DISK_ERRORS:
+            _report_and_exit(f"the output cannot be written: {error.strerror}", Exit.USAGE)
+        if is_out_of_memory(error):
+            _report_and_exit("not enough memory for this input", Exit.INPUT)
+        from hadoctor.engine.judge import describe_exception
 
         fault = "this is a fault of hadoctor; please report it"
-        _last_words(f"internal error: {describe(error)}\n{fault}", Exit.INTERNAL)
+        _report_and_exit(f"internal error: {describe_exception(error)}\n{fault}", Exit.INTERNAL)
 
 
-def _last_words(message: str, code: int) -> NoReturn:
+def _report_and_exit(message: str, code: int) -> NoReturn:
     """Prints an error and exits. A write error is ignored, as standard error may be on the same full
     disk."""
     with suppress(OSError):
@@ -121,7 +121,7 @@ def _open_streams() -> None:
             setattr(sys, name, stream)
 
 
-def _leave(code: int) -> NoReturn:
+def _exit_at_once(code: int) -> NoReturn:
     """Ends the process without cleanup, which would take as long as running many rules."""
     import os
 
@@ -134,15 +134,15 @@ def _leave(code: int) -> NoReturn:
 def _run(arguments: list[str]) -> None:
     import os
 
-    if os.environ.get(COMPLETE) == "complete_bash":
+    if os.environ.get(COMPLETE_VARIABLE) == "complete_bash":
         _complete_for_bash()
-    if arguments and arguments[0] in COMMANDS and COMPLETE not in os.environ:
+    if arguments and arguments[0] in COMMANDS and COMPLETE_VARIABLE not in os.environ:
         name, *command_arguments = arguments
-        app = _app(add_completion=False)
-        _add(app, name)
+        app = _new_app(add_completion=False)
+        _add_command(app, name)
         app(command_arguments, prog_name=f"hadoctor {name}")
     else:
-        _whole()(arguments, prog_name="hadoctor")
+        _full_app()(arguments, prog_name="hadoctor")
 
 
 def _complete_for_bash() -> NoReturn:
@@ -151,24 +151,24 @@ def _complete_for_bash() -> NoReturn:
     from contextlib import redirect_stdout
     from io import StringIO
 
-    from hadoctor.cli.options import whole_words
+    from hadoctor.cli.options import join_bash_words
 
-    prefix = whole_words(os.environ)
+    prefix = join_bash_words(os.environ)
     with redirect_stdout(StringIO()) as captured, suppress(SystemExit):
-        _whole()([], prog_name="hadoctor")
+        _full_app()([], prog_name="hadoctor")
     print(*(line.removeprefix(prefix) for line in captured.getvalue().splitlines()), sep="\n")
     sys.exit(Exit.CLEAN)
 
 
-def _add(app: typer.Typer, name: str) -> None:
+def _add_command(app: typer.Typer, name: str) -> None:
     """Imports the module of a command, and adds its function to `app`."""
-    from hadoctor.cli.help import Command
+    from hadoctor.cli.help import GuidedCommand
 
     function = getattr(import_module(f"hadoctor.cli.{name}"), name)
-    app.command(name, cls=Command, help=COMMANDS[name], short_help=COMMANDS[name])(function)
+    app.command(name, cls=GuidedCommand, help=COMMANDS[name], short_help=COMMANDS[name])(function)
 
 
-def _app(**options: Any) -> typer.Typer:
+def _new_app(**options: Any) -> typer.Typer:
     import typer
 
     return typer.Typer(
@@ -181,17 +181,17 @@ def _app(**options: Any) -> typer.Typer:
     )
 
 
-def _whole() -> typer.Typer:
+def _full_app() -> typer.Typer:
     """Returns the application with all commands, for the help and for completion."""
     import typer
 
     from hadoctor import __version__
-    from hadoctor.cli.help import Group
+    from hadoctor.cli.help import GuidedGroup
 
-    app = _app(
+    app = _new_app(
         help="Config linter and diagnostics toolkit for Corosync and Pacemaker clusters.",
         no_args_is_help=True,
-        cls=Group,
+        cls=GuidedGroup,
     )
 
     def version(value: bool) -> None:
@@ -208,5 +208,5 @@ def _whole() -> typer.Typer:
         pass
 
     for name in COMMANDS:
-        _add(app, name)
+        _add_command(app, name)
     return app

@@ -13,20 +13,27 @@ from typing import NamedTuple, NoReturn
 from hadoctor.cli.exit import say
 from hadoctor.cli.terminal import is_yes, read_answer
 from hadoctor.collect.inputs.files import from_bytes
-from hadoctor.collect.inputs.folders import is_own_conf
+from hadoctor.collect.inputs.folders import is_local_conf
 from hadoctor.collect.inputs.language import CONF, is_template
 from hadoctor.collect.probe.local_releases import with_installed
-from hadoctor.engine.fix import checker, fix, usable, without_unused_suppressions
-from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.fix import fix, fixable_findings, make_checker, without_unused_suppressions
+from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.subject import Input, Subject, counted, never, not_counting, with_guesses
+from hadoctor.facts.subject import (
+    Input,
+    Subject,
+    allow_no_edit,
+    mark_uncounted,
+    split_uncounted,
+    with_assumptions,
+)
 from hadoctor.finding import Applicability, Reported
 from hadoctor.report.text import difference, plural, printable
 from hadoctor.target import DEFAULTS, Targets
-from hadoctor.util.files import STOPS, ChangedError, replace, undisturbed
+from hadoctor.util.files import STOP_SIGNALS, ChangedError, deferred_signals, replace
 
 
-class Wanted(NamedTuple):
+class FixOptions(NamedTuple):
     """The options --unsafe-fixes, --diff and --ask."""
 
     unsafe: bool
@@ -34,15 +41,15 @@ class Wanted(NamedTuple):
     ask: bool
 
 
-Write = Callable[[str, bytes, bytes, str], bool]
+TextWriter = Callable[[str, bytes, bytes, str], bool]
 """A function that stores a fixed text. It takes the path, the old text, the new text and its language, and
 returns whether it has written the text."""
 
 
-def _too_early(path: str, targets: Targets) -> bool:
+def _precedes_upgrade(path: str, targets: Targets) -> bool:
     """Returns whether `path` is this machine's own corosync.conf, and the installed corosync may be older
     than the target."""
-    if not targets.distribution or not is_own_conf(path):
+    if not targets.distribution or not is_local_conf(path):
         return False
     installed = with_installed(DEFAULTS).corosync
     return installed.origin != "installed" or installed.name != targets.corosync.name
@@ -61,7 +68,7 @@ class Fixer:
     """Applies fixes to the subjects that pass through it, and records what it has done."""
 
     def __init__(
-        self, rules: RuleSet, targets: Targets, settings: Settings, options: Wanted
+        self, rules: RuleSelection, targets: Targets, settings: Settings, options: FixOptions
     ) -> None:
         self.rules = rules
         self.targets = targets
@@ -78,7 +85,7 @@ class Fixer:
         """Fixes the subjects, writes the fixes to their files, and yields each subject as it is
         afterwards."""
         for subject in subjects:
-            yield self._fixed(subject, self._write)
+            yield self._fix_subject(subject, self._write)
 
     def fix_stdin(
         self, subjects: Iterable[Subject | Input], data: bytes
@@ -87,7 +94,7 @@ class Fixer:
         output."""
         self.output = data
         for subject in subjects:
-            yield self._fixed(subject, self._keep_for_stdout)
+            yield self._fix_subject(subject, self._keep_for_stdout)
 
     def print_text(self) -> bool:
         """Prints the text of standard input, including the part that was too large to read. Returns False if
@@ -115,7 +122,7 @@ class Fixer:
         return f"changed {plural(len(self.changed), 'file')}"
 
     @contextmanager
-    def until_stopped(self) -> Iterator[None]:
+    def handling_stops(self) -> Iterator[None]:
         """Prints the text of standard input if the block ends early. After a signal, it also reports how
         many files were changed, and exits."""
 
@@ -123,7 +130,9 @@ class Fixer:
             raise _StoppedError(number)
 
         # nohup ignores SIGHUP, and that must stay so.
-        signals = [number for number in STOPS if signal.getsignal(number) is not signal.SIG_IGN]
+        signals = [
+            number for number in STOP_SIGNALS if signal.getsignal(number) is not signal.SIG_IGN
+        ]
         handlers = {number: signal.signal(number, stop) for number in signals}
         try:
             yield
@@ -139,23 +148,23 @@ class Fixer:
             for number, handler in handlers.items():
                 signal.signal(number, handler)
 
-    def _fixed(self, subject: Subject | Input, write: Write) -> Subject | Input:
+    def _fix_subject(self, subject: Subject | Input, write: TextWriter) -> Subject | Input:
         """Applies the fixes to one subject, stores them with `write`, and returns the subject as it is
         afterwards."""
         if isinstance(subject, Input) or subject.source is None or subject.saved:
             return subject
-        if not any(counted([subject], [])):
+        if not any(split_uncounted([subject], [])):
             return subject
         path, kind = subject.source.name, subject.input.kind
         data = subject.read or subject.source.file.data
-        if subject.allows is never:
+        if subject.allows is allow_no_edit:
             self.lines.append(
                 f"{printable(path)}: not fixed: compressed files and files in another"
                 " encoding are never changed, nor is pasted output, an excerpt"
                 " or a file that a script fills in"
             )
             return subject
-        check = checker(
+        check = make_checker(
             path,
             self.rules,
             self.targets,
@@ -177,7 +186,7 @@ class Fixer:
             title = dropped.finding.fix and dropped.finding.fix.title
             why = f"'{title}' would not help, or cause a new error"
             self.lines.append(printable(f"{path}: {dropped.code}: not fixed: {why}"))
-        unfixed = {reported.code for reported in usable(fixed.report, frozenset(allowed))}
+        unfixed = {reported.code for reported in fixable_findings(fixed.report, frozenset(allowed))}
         if not self.options.ask and (
             unfixed := unfixed.difference(dropped.code for dropped in fixed.dropped)
         ):
@@ -191,7 +200,7 @@ class Fixer:
             self.lines += difference(data, fixed.data, path, path)
             self.changed.append(kind)
             return subject
-        if _too_early(path, self.targets):
+        if _precedes_upgrade(path, self.targets):
             self.failed.append(
                 f"{printable(path)}: not fixed: the corosync of this machine may not start with the"
                 " result; convert a copy, and install it during the upgrade"
@@ -200,13 +209,13 @@ class Fixer:
         if not write(path, data, fixed.data, "template" if is_template(path) else kind):
             return subject
         after = from_bytes(path, fixed.data, self.targets, subject.beside, kind)
-        after = with_guesses(after, subject.guesses) if isinstance(after, Subject) else after
-        return not_counting(after, subject.uncounted)
+        after = with_assumptions(after, subject.guesses) if isinstance(after, Subject) else after
+        return mark_uncounted(after, subject.uncounted)
 
     def _write(self, path: str, before: bytes, after: bytes, kind: str) -> bool:
         try:
             # Even if a signal arrives, a file that was written is counted.
-            with undisturbed():
+            with deferred_signals():
                 links = replace(path, after, before)
                 self.changed.append(kind)
         except ChangedError:

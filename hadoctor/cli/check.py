@@ -14,12 +14,12 @@ from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 
-from hadoctor.cli.exit import Exit, fail, name_ineffective, say
+from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
 from hadoctor.cli.options import (
     COLOR_CHOICES,
+    DEFAULT_OPTIONS,
     DEFAULT_PATHS,
     FAIL_ON_CHOICES,
-    PARSED_DEFAULTS,
     Color,
     ConfigFile,
     FailOn,
@@ -35,16 +35,16 @@ from hadoctor.cli.options import (
     Target,
     Verbose,
     codes_option,
-    for_files,
+    targets_for_files,
 )
 from hadoctor.cli.output import (
     Destination,
-    destination,
-    outlast_reader,
-    say_the_rest,
-    streaming,
-    write,
+    ignore_broken_pipes,
+    print_side_notes,
+    streaming_writer,
+    watch_destination,
     write_outputs,
+    write_report,
 )
 from hadoctor.collect.inputs.folders import Unread
 from hadoctor.engine import Report
@@ -57,7 +57,7 @@ from hadoctor.engine.baseline import (
     without_known,
 )
 from hadoctor.engine.config import Config
-from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.registry import RuleSelection
 from hadoctor.facts.subject import SCOPES, Input, Subject
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
@@ -67,7 +67,7 @@ if TYPE_CHECKING:
     from hadoctor.cli.apply_fixes import Fixer
     from hadoctor.facts.node.cluster import Failure
 
-WITH_VERDICT = ("human", "html", "json", "json-lines")
+VERDICT_FORMATS = ("human", "html", "json", "json-lines")
 """The formats that can show the result of `--verdict`."""
 
 
@@ -79,7 +79,7 @@ def check(
             help="Files or folders, or - for standard input (default: this node's corosync.conf).",
         ),
     ] = None,
-    format_: Format = PARSED_DEFAULTS.format,
+    format_: Format = DEFAULT_OPTIONS.format,
     output: Output = None,
     open_: Open = False,
     select: Select = None,
@@ -101,7 +101,7 @@ def check(
     no_baseline: Annotated[
         bool, typer.Option("--no-baseline", help="Ignore the baseline that the settings name.")
     ] = False,
-    fail_on: FailOn = PARSED_DEFAULTS.fail_on,
+    fail_on: FailOn = DEFAULT_OPTIONS.fail_on,
     counted: Annotated[
         list[str] | None,
         typer.Option(
@@ -146,7 +146,7 @@ def check(
     stdin_name: Annotated[
         str,
         typer.Option("--stdin-name", metavar="NAME", help="Name for standard input in the report."),
-    ] = PARSED_DEFAULTS.stdin_name,
+    ] = DEFAULT_OPTIONS.stdin_name,
     config: ConfigFile = None,
     no_config: NoConfig = False,
     show_files: Annotated[
@@ -160,7 +160,7 @@ def check(
             " those that do not count, and pass if there is nothing to check.",
         ),
     ] = False,
-    color: Color = PARSED_DEFAULTS.color,
+    color: Color = DEFAULT_OPTIONS.color,
     full: Annotated[
         bool,
         typer.Option("--full", help="Show every finding, also info ones, with its source lines."),
@@ -209,16 +209,16 @@ def check(
 def run_check(options: Options) -> NoReturn:
     """Checks, prints, and ends the program with the exit code."""
     from hadoctor.engine.run import run
-    from hadoctor.facts.subject import counted, noted
+    from hadoctor.facts.subject import record_subjects, split_uncounted
 
     if options.pre_commit and options.paths is DEFAULT_PATHS:
         options = options._replace(paths=(".",))
     try:
-        destinations = outputs(options)
+        destinations = parse_outputs(options)
         _refuse_clashes(options, destinations)
-        config, rules = rule_set(options)
-        targets = for_files(options.target, config.targets)
-        baseline = _baseline(options, config)
+        config, rules = load_config_and_rules(options)
+        targets = targets_for_files(options.target, config.targets)
+        baseline = _open_baseline(options, config)
         _refuse_overwriting(options, destinations)
     except SystemExit:
         if options.fix and not options.diff and "-" in options.paths and not sys.stdin.isatty():
@@ -228,7 +228,7 @@ def run_check(options: Options) -> NoReturn:
             copyfileobj(sys.stdin.buffer, sys.stdout.buffer)
         raise
     if not options.ask:
-        outlast_reader()
+        ignore_broken_pipes()
     # All objects so far are needed until the end, and the number of new ones depends on the input. A run
     # creates almost no reference cycles, so it is enough to collect garbage rarely.
     gc.freeze()
@@ -236,22 +236,22 @@ def run_check(options: Options) -> NoReturn:
     gc.enable()
     unread: list[Unread] = []
     if options.show_files:
-        show_files(config, _subjects(options, config, targets, unread, None), unread)
+        show_files(config, _read_subjects(options, config, targets, unread, None), unread)
     settings = config.settings(fixes=True)
     fixer = None
     if options.fix or options.diff:
-        from hadoctor.cli.apply_fixes import Fixer, Wanted
+        from hadoctor.cli.apply_fixes import Fixer, FixOptions
 
-        fix_options = Wanted(options.unsafe_fixes, options.diff, options.ask)
+        fix_options = FixOptions(options.unsafe_fixes, options.diff, options.ask)
         fixer = Fixer(rules, targets, settings, fix_options)
-    subjects = _subjects(options, config, targets, unread, fixer)
+    subjects = _read_subjects(options, config, targets, unread, fixer)
     checked: list[Subject] = []
     uncounted: list[Subject] = []
-    subjects = noted(counted(subjects, uncounted), checked)
+    subjects = record_subjects(split_uncounted(subjects, uncounted), checked)
     # Findings are not streamed with a baseline, which needs all of them to recognize renamed files, or with
     # a fixer, which may print the text.
-    streamed = None if baseline or fixer or targets.distribution else streaming(options)
-    with fixer.until_stopped() if fixer else nullcontext(), _working("checking", options):
+    streamed = None if baseline or fixer or targets.distribution else streaming_writer(options)
+    with fixer.handling_stops() if fixer else nullcontext(), _progress("checking", options):
         report = run(subjects, rules, targets, settings, early=streamed.early if streamed else None)
         if uncounted:
             from hadoctor.engine.run import with_uncounted
@@ -264,7 +264,7 @@ def run_check(options: Options) -> NoReturn:
     if options.verdict:
         from hadoctor.scheduler.verdict.survive import verdicts
 
-        with _working("simulating the loss of each node", options):
+        with _progress("simulating the loss of each node", options):
             report = report._replace(verdicts=verdicts(checked))
     if baseline:
         report = baseline.apply(report, options.names)
@@ -283,24 +283,24 @@ def run_check(options: Options) -> NoReturn:
     if streamed:
         streamed.finish(report)
     else:
-        write(report, options, stream)
-    say_the_rest(report, options)
+        write_report(report, options, stream)
+    print_side_notes(report, options)
     write_outputs(report, options, destinations)
     sys.exit(exit_code(report, options, fixer))
 
 
-def _working(activity: str, options: Options) -> AbstractContextManager[None]:
+def _progress(activity: str, options: Options) -> AbstractContextManager[None]:
     """Shows progress, except between streamed lines and while the user may be typing: a command before the
     pipe can ask for a password."""
     busy = options.ask or "-" in options.paths or options.format == "json-lines"
     if busy or not sys.stderr.isatty():
         return nullcontext()
-    from hadoctor.cli.terminal import working
+    from hadoctor.cli.terminal import showing_progress
 
-    return working(activity)
+    return showing_progress(activity)
 
 
-def _baseline(options: Options, config: Config) -> BaselineFile | None:
+def _open_baseline(options: Options, config: Config) -> BaselineFile | None:
     configured = "" if options.no_baseline else options.baseline or config.baseline
     if not (path := options.write_baseline or configured):
         return None
@@ -325,9 +325,9 @@ def _refuse_clashes(options: Options, destinations: list[Destination]) -> None:
         fail("--ask asks for each fix: it needs --fix or --diff", Exit.USAGE)
     if options.ask and "-" in options.paths:
         fail("--ask reads the answers from standard input, so '-' cannot be a file", Exit.USAGE)
-    has_stdin_name = options.stdin_name != PARSED_DEFAULTS.stdin_name
+    has_stdin_name = options.stdin_name != DEFAULT_OPTIONS.stdin_name
     formats = {options.format, *(output.format for output in destinations)}
-    name_ineffective(
+    warn_ineffective(
         {
             "--unsafe-fixes without --fix or --diff": options.unsafe_fixes
             and not (options.fix or options.diff),
@@ -339,30 +339,32 @@ def _refuse_clashes(options: Options, destinations: list[Destination]) -> None:
             "--stdin-name without - as a file": has_stdin_name and "-" not in options.paths,
             "--fail-on with --exit-zero": options.fail_on == "error" and options.exit_zero,
             f"--verdict with --format {options.format}": options.verdict
-            and formats.isdisjoint(WITH_VERDICT),
+            and formats.isdisjoint(VERDICT_FORMATS),
         }
     )
 
 
-def rule_set(options: Options) -> tuple[Config, RuleSet]:
+def load_config_and_rules(options: Options) -> tuple[Config, RuleSelection]:
     """Returns the settings and the rules of a run. Ends the program if they are invalid."""
     from hadoctor.engine.config import ConfigError
-    from hadoctor.engine.registry import UnknownCodeError, chosen
+    from hadoctor.engine.registry import UnknownCodeError, select_rules
 
     try:
-        config = _config(options)
+        config = _load_config(options)
         site = []
         if config.rules:
-            from hadoctor.engine.site_rules import of_config
+            from hadoctor.engine.site_rules import load_site_rules
 
-            site = of_config(config)
-        chosen(config.fixable, config.unfixable, site)  # a typo must not let a fix through
-        return config, chosen(options.select or config.select, options.ignore + config.ignore, site)
+            site = load_site_rules(config)
+        select_rules(config.fixable, config.unfixable, site)  # a typo must not let a fix through
+        return config, select_rules(
+            options.select or config.select, options.ignore + config.ignore, site
+        )
     except (UnknownCodeError, ConfigError) as error:
         fail(str(error), Exit.USAGE)
 
 
-def outputs(options: Options, formats: tuple[str, ...] = ()) -> list[Destination]:
+def parse_outputs(options: Options, formats: tuple[str, ...] = ()) -> list[Destination]:
     """Validates the options for the report, and returns the destinations of --output. Ends the program if
     an option is invalid. `formats` replaces the formats of `check`."""
     from hadoctor.report import FORMATS
@@ -373,7 +375,7 @@ def outputs(options: Options, formats: tuple[str, ...] = ()) -> list[Destination
         name, _, file = text.partition("=")
         if not file:
             fail(f"--output takes FORMAT=FILE, not {text!r}", Exit.USAGE)
-        destinations.append(destination(name, file))
+        destinations.append(watch_destination(name, file))
     for name in [options.format, *(output.format for output in destinations)]:
         if name not in formats:
             fail(f"unknown format {name!r}; choose {', '.join(formats)}", Exit.USAGE)
@@ -384,15 +386,15 @@ def outputs(options: Options, formats: tuple[str, ...] = ()) -> list[Destination
     return destinations
 
 
-def _config(options: Options) -> Config:
+def _load_config(options: Options) -> Config:
     """Returns the settings from the settings file, overridden by the command line."""
     from hadoctor.engine.config import (
         ABOVE_INPUT,
-        counted_of,
         discover,
         load,
-        platform_of,
-        profile_of,
+        parse_count,
+        parse_platform,
+        parse_profile,
     )
     from hadoctor.engine.registry import split_codes
 
@@ -408,39 +410,43 @@ def _config(options: Options) -> Config:
         # Settings that came with the input must not hide findings unnoticed.
         print(printable(f"hadoctor: using the settings in {config.path}"), file=sys.stderr)
     return config._replace(
-        platform=platform_of("--platform", options.platform or config.platform),
-        profile=profile_of("--profile", options.profile or config.profile),
-        counted=counted_of("--count", options.counted) or config.counted,
+        platform=parse_platform("--platform", options.platform or config.platform),
+        profile=parse_profile("--profile", options.profile or config.profile),
+        counted=parse_count("--count", options.counted) or config.counted,
         fixable=split_codes(options.fixable) or config.fixable,
         unfixable=split_codes(options.unfixable) + config.unfixable,
     )
 
 
-def _subjects(
+def _read_subjects(
     options: Options, config: Config, targets: Targets, unread: list[Unread], fixer: Fixer | None
 ) -> Iterator[Subject | Input]:
     """Yields the subjects of all paths, after their fixes if there is a fixer. Files that are not read are
     appended to `unread`."""
     from hadoctor.collect.inputs.files import is_companion, subjects
-    from hadoctor.collect.inputs.folders import Search
-    from hadoctor.facts.subject import once_each
+    from hadoctor.collect.inputs.folders import SearchOptions
+    from hadoctor.facts.subject import unique_files
 
     seen: set[str] = set()
     hook = options.pre_commit
-    search = Search(hook, config.counted, uncounted=not hook, named=() if hook else options.paths)
+    search = SearchOptions(
+        hook, config.counted, uncounted=not hook, named=() if hook else options.paths
+    )
     for number, path in enumerate(options.paths):
         if is_companion(path, options.paths):
             continue
         if path != "-":
-            inputs = once_each(subjects([path], targets, unread, search), seen)
-            inputs = (_unmixed(subject, targets) for subject in inputs)
+            inputs = unique_files(subjects([path], targets, unread, search), seen)
+            inputs = (_extract_configurations(subject, targets) for subject in inputs)
             yield from fixer.fix_files(inputs) if fixer else inputs
         elif path not in options.paths[:number]:
-            yield from _standard_input(options.stdin_name, targets, fixer)
+            yield from _read_stdin_subjects(options.stdin_name, targets, fixer)
 
 
-def _standard_input(name: str, targets: Targets, fixer: Fixer | None) -> Iterator[Subject | Input]:
-    from hadoctor.collect.inputs.files import given
+def _read_stdin_subjects(
+    name: str, targets: Targets, fixer: Fixer | None
+) -> Iterator[Subject | Input]:
+    from hadoctor.collect.inputs.files import subjects_in_text
     from hadoctor.collect.inputs.language import SIZE_MAX, read_stdin, too_many_bytes
 
     data = read_stdin()
@@ -448,23 +454,25 @@ def _standard_input(name: str, targets: Targets, fixer: Fixer | None) -> Iterato
     inputs = (
         iter((Input(name, "unknown", too_many_bytes(data)),))
         if too_large
-        else given(name, data, targets)
+        else subjects_in_text(name, data, targets)
     )
     if not too_large:
-        inputs = (_unmixed(subject, targets, data) for subject in inputs)
+        inputs = (_extract_configurations(subject, targets, data) for subject in inputs)
     yield from fixer.fix_stdin(inputs, data) if fixer else inputs
 
 
-def _unmixed(
+def _extract_configurations(
     subject: Subject | Input, targets: Targets, stdin: bytes | None = None
 ) -> Subject | Input:
     """Returns only the configurations in a subject that is pasted text, and any other subject unchanged."""
     from hadoctor.collect.inputs.files import maybe_pasted
 
     if text := maybe_pasted(subject, stdin):
-        from hadoctor.collect.pasted.excerpts import checked
+        from hadoctor.collect.pasted.excerpts import config_to_check
 
-        subject, note = checked(subject, text.data, text.name if stdin is None else "-", targets)
+        subject, note = config_to_check(
+            subject, text.data, text.name if stdin is None else "-", targets
+        )
         if note:
             say(note)
     return subject
@@ -561,25 +569,26 @@ def failed_actions(subjects: Iterable[Subject]) -> Iterator[tuple[str, Failure]]
         # Pacemaker records each failure in an operation with such an ID.
         if not subject.saved and subject.source and b"_last_failure_" in subject.source.data:
             yield from (
-                (subject.input.path, failure) for failure in _of(subject, subject.source.data)
+                (subject.input.path, failure)
+                for failure in _failures_in_cib(subject, subject.source.data)
             )
 
 
-def _of(subject: Subject, text: bytes) -> tuple[Failure, ...]:
-    from hadoctor.collect.bundle.status import Status
-    from hadoctor.collect.probe.query import reply
+def _failures_in_cib(subject: Subject, text: bytes) -> tuple[Failure, ...]:
+    from hadoctor.collect.bundle.status import CibStatus
+    from hadoctor.collect.probe.query import parse_xml_output
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
     from hadoctor.source import TooLargeError
 
     model = subject.facts.get(Pacemaker)
     try:
         # The model of the configuration leaves out the results of operations.
-        cib = reply(subject.input.path, text.decode("utf-8", "replace"))
+        cib = parse_xml_output(subject.input.path, text.decode("utf-8", "replace"))
     except TooLargeError:
         return ()
     if cib is None or not isinstance(model, Pacemaker):
         return ()
-    state = Status(cib, model).cluster(0)
+    state = CibStatus(cib, model).cluster(0)
     # A probe that finds no agent is harmless if the resource runs on another node.
     running = {resource.id for resource in state.resources if resource.active}
     return (
@@ -596,10 +605,10 @@ def schema_text() -> str:
 
 
 def config_lines(
-    config: Config, rules: RuleSet, targets: Targets, overrides: Mapping[str, Any]
+    config: Config, rules: RuleSelection, targets: Targets, overrides: Mapping[str, Any]
 ) -> Iterator[str]:
     """Yields all settings as lines of TOML. `overrides` has the values from the command line."""
-    yield f"# {_source(config)}"
+    yield f"# {_describe_origin(config)}"
     for key, schema in json.loads(schema_text())["properties"].items():
         value = config.written.get(key, schema.get("default"))
         origin = "settings file" if key in config.written else "default"
@@ -608,21 +617,21 @@ def config_lines(
         elif overrides.get(key):
             value, origin = overrides[key], "command line"
         if key == "target":
-            yield from _releases(targets, config.targets)
+            yield from _target_lines(targets, config.targets)
         elif value is None:
             yield f"# {key} is not set"
         else:
-            yield f"{key} = {_toml(value)}  # {origin}"
+            yield f"{key} = {_format_toml(value)}  # {origin}"
     yield f"# {plural(sum(len(rules.names(scope)) for scope in SCOPES), 'rule')} selected"
     yield from (f"# {code}: {site_rule.path}" for code, site_rule in rules.site.items())
     yield from (f"# {unloaded.path}: {unloaded.error}" for unloaded in rules.unloaded)
 
 
-def _releases(targets: Targets, configured: Targets) -> Iterator[str]:
+def _target_lines(targets: Targets, configured: Targets) -> Iterator[str]:
     """Yields a line for the release of each program. `configured` has the releases from the settings
     file."""
     for program, target in targets._asdict().items():
-        line = f"target.{program} = {_toml(target.words)}"
+        line = f"target.{program} = {_format_toml(target.words)}"
         if target.origin == "chosen":
             same = target == getattr(configured, program)
             yield f"{line}  # {'settings file' if same else 'command line'}"
@@ -630,15 +639,19 @@ def _releases(targets: Targets, configured: Targets) -> Iterator[str]:
             yield f"# {line}  # {target.origin}, unless the input names its release"
 
 
-def _toml(value: object) -> str:
+def _format_toml(value: object) -> str:
     if isinstance(value, dict) and value:
         return (
-            "{ " + ", ".join(f"{_toml(key)} = {_toml(item)}" for key, item in value.items()) + " }"
+            "{ "
+            + ", ".join(
+                f"{_format_toml(key)} = {_format_toml(item)}" for key, item in value.items()
+            )
+            + " }"
         )
     return json.dumps(value, ensure_ascii=False)
 
 
-def _source(config: Config) -> str:
+def _describe_origin(config: Config) -> str:
     return f"settings: {config.path} ({config.origin})" if config.path else "no settings file"
 
 
@@ -656,5 +669,5 @@ def show_files(
     failed = [(entry.path, entry.error) for entry in inputs if isinstance(entry, Input)]
     for path, why in (*failed, *((skipped.path, skipped.why) for skipped in unread)):
         say(f"{path}: not read: {why}")
-    say(_source(config))
+    say(_describe_origin(config))
     sys.exit(Exit.INPUT if failed else Exit.CLEAN)

@@ -10,8 +10,8 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.options import for_files, parse
-from hadoctor.cli.terminal import working
+from hadoctor.cli.options import parse_targets, targets_for_files
+from hadoctor.cli.terminal import showing_progress
 from hadoctor.collect.inputs import language, pacemaker
 from hadoctor.collect.inputs.language import NOTATIONS, PCS, PCS_CONFIG
 from hadoctor.facts import Facts, Unknown
@@ -20,15 +20,15 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.facts.subject import PACEMAKER, Input, Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.scheduler.preview import Situation, has_status, situation
+from hadoctor.scheduler.preview import Situation, build_situation, has_status
 from hadoctor.scheduler.simulate import Scheduler
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
-    from hadoctor.collect.remote.route import Route
+    from hadoctor.collect.remote.route import SshRoute
 
 
-class Cluster(NamedTuple):
+class ClusterInput(NamedTuple):
     """The Pacemaker configuration of a cluster, and where it comes from."""
 
     pacemaker: Pacemaker
@@ -39,7 +39,7 @@ class Cluster(NamedTuple):
     live: bool = False
     taken: float = 0.0
     """The time at which the bundle or the saved facts were collected."""
-    route: Route | None = None
+    route: SshRoute | None = None
     """The route to the node that it comes from, with --all or --on."""
     only_file: bool = False
     """Whether the input has nothing but the configuration."""
@@ -59,106 +59,122 @@ class Cluster(NamedTuple):
         return Scheduler(limit, self.route)
 
     def situation(self, scheduler: Scheduler) -> Situation:
-        return situation(scheduler, self.pacemaker, self.file, self.facts, self.taken, quick=True)
+        return build_situation(
+            scheduler, self.pacemaker, self.file, self.facts, self.taken, quick=True
+        )
 
 
 def read_cluster(
     inputs: Sequence[str], on: Sequence[str] | None = None, target: Sequence[str] = ()
-) -> Cluster | Unknown:
+) -> ClusterInput | Unknown:
     """Reads the cluster from `inputs`, from other nodes, or else from this node. `on` has the values of
     --on, and is empty for --all. Returns `Unknown` if the input has no Pacemaker configuration."""
     if inputs and on is not None:
         fail("--all and --on ask live nodes, and cannot be combined with files", Exit.USAGE)
-    results = list(_from_files(inputs, target) if inputs else _live(on, target))
-    clusters = [result for result in results if isinstance(result, Cluster)]
+    results = list(_from_files(inputs, target) if inputs else _from_nodes(on, target))
+    clusters = [result for result in results if isinstance(result, ClusterInput)]
     if not clusters:
         return next(result for result in results if isinstance(result, Unknown))
-    return max(clusters, key=_authority)
+    return max(clusters, key=_reliability)
 
 
-def _authority(cluster: Cluster) -> tuple[bool, ...]:
+def _reliability(cluster: ClusterInput) -> tuple[bool, ...]:
     """Returns a sort key that is highest for the most reliable view of the cluster. A node without quorum
     does not know what the others do."""
     quorate = cluster.file.cib is not None and cluster.file.cib.get("have-quorum") in ("1", "true")
     return has_status(cluster.file), quorate, cluster.pacemaker.whole
 
 
-def _cluster(facts: Facts, taken: float = 0.0) -> Cluster | Unknown:
+def _from_facts(facts: Facts, taken: float = 0.0) -> ClusterInput | Unknown:
     pacemaker, file = facts.get(Pacemaker), facts.get(PacemakerFile)
     if isinstance(file, Unknown):
         return file
     return (
         pacemaker
         if isinstance(pacemaker, Unknown)
-        else Cluster(pacemaker, file, facts, False, taken)
+        else ClusterInput(pacemaker, file, facts, False, taken)
     )
 
 
-def _live(on: Sequence[str] | None, target: Sequence[str]) -> Iterator[Cluster | Unknown]:
-    from hadoctor.collect.inputs.snapshot import installed, subjects
-    from hadoctor.collect.probe.node import configurations
+def _from_nodes(
+    on: Sequence[str] | None, target: Sequence[str]
+) -> Iterator[ClusterInput | Unknown]:
+    from hadoctor.collect.inputs.snapshot import installed_targets, subjects
+    from hadoctor.collect.probe.node import probe_configurations
 
-    nodes: list[tuple[NodeSnapshot, Route | None]]
+    nodes: list[tuple[NodeSnapshot, SshRoute | None]]
     if on is None:
         from hadoctor.collect.probe.machine import Machine
 
-        nodes = [(configurations(Machine(one_look=True)), None)]
+        nodes = [(probe_configurations(Machine(one_look=True)), None)]
     else:
-        from hadoctor.cli.terminal import ask_all
+        from hadoctor.cli.terminal import poll_all_nodes
 
-        nodes = [(result.node, result.route) for result in ask_all(on, poll=configurations).visits]
+        nodes = [
+            (result.node, result.route)
+            for result in poll_all_nodes(on, poll=probe_configurations).visits
+        ]
     for node, route in nodes:
-        *_, node_subject = subjects(node, parse(target, installed(node)))
+        *_, node_subject = subjects(node, parse_targets(target, installed_targets(node)))
         assert isinstance(node_subject, Subject)
-        cluster = _cluster(node_subject.facts)
-        yield cluster._replace(live=True, route=route) if isinstance(cluster, Cluster) else cluster
+        cluster = _from_facts(node_subject.facts)
+        yield (
+            cluster._replace(live=True, route=route)
+            if isinstance(cluster, ClusterInput)
+            else cluster
+        )
 
 
-def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster | Unknown]:
-    if subject := not paths[1:] and os.path.isfile(paths[0]) and _configuration(paths[0], target):
-        cluster = _cluster(subject.facts)
-        yield cluster._replace(only_file=True) if isinstance(cluster, Cluster) else cluster
+def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[ClusterInput | Unknown]:
+    if (
+        subject := not paths[1:]
+        and os.path.isfile(paths[0])
+        and _read_plain_configuration(paths[0], target)
+    ):
+        cluster = _from_facts(subject.facts)
+        yield cluster._replace(only_file=True) if isinstance(cluster, ClusterInput) else cluster
         return
     import time
 
-    from hadoctor.diagnosis.bundles import UnrelatedError, snapshots
-    from hadoctor.diagnosis.pasted_nodes import members, read
+    from hadoctor.diagnosis.bundles import UnrelatedError, snapshots_of_captures
+    from hadoctor.diagnosis.pasted_nodes import pasted_members, read_inputs
 
     if "-" in paths and sys.stdin.isatty():
         say("paste, then Ctrl-D")
     stdin = language.read_stdin() if "-" in paths else b""
-    targets = partial(parse, target)
-    with working("reading the input"):
-        inputs = read(list(dict.fromkeys(paths)), stdin)
+    targets = partial(parse_targets, target)
+    with showing_progress("reading the input"):
+        inputs = read_inputs(list(dict.fromkeys(paths)), stdin)
         if inputs.captures:
             try:
-                bundled = snapshots(inputs.captures, inputs.unreadable, targets)
+                bundled = snapshots_of_captures(inputs.captures, inputs.unreadable, targets)
             except UnrelatedError as error:
                 fail(str(error), Exit.USAGE)
             taken = {origin.node: origin.taken for origin in bundled.origins if origin.used}
             yield from (
-                _cluster(member.facts, taken.get(member.name, 0)) for member in bundled.members
+                _from_facts(member.facts, taken.get(member.name, 0)) for member in bundled.members
             )
         elif inputs.parts:
             yield Unknown("the input has no CIB; add the output of 'cibadmin --query'")
             yield from (
-                _cluster(member.facts) for member in members(inputs.parts, targets, time.time())
+                _from_facts(member.facts)
+                for member in pasted_members(inputs.parts, targets, time.time())
             )
         else:
             yield Unknown("; ".join(f"{entry.path}: {entry.error}" for entry in inputs.unreadable))
 
 
-def _configuration(path: str, target: Sequence[str]) -> Subject | None:
+def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | None:
     """Returns the subject of a file that has nothing but a Pacemaker configuration, or else None. Such a
     file needs none of the readers for pasted text."""
-    content = language.read(path)
+    content = language.read_for_conversion(path)
     if (
         isinstance(content, str)
         or content[1] not in NOTATIONS
         or "pacemaker" not in NOTATIONS[content[1]].programs
     ):
         return None
-    subject = pacemaker.subject(content[0], content[1], for_files(target))
+    subject = pacemaker.subject(content[0], content[1], targets_for_files(target))
     if isinstance(subject, Input) or subject.language != PACEMAKER:
         return None
     file = subject.facts.get(PacemakerFile)

@@ -8,8 +8,8 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.options import PARSED_DEFAULTS, StdinName, Target, one_of
-from hadoctor.cli.terminal import working
+from hadoctor.cli.options import DEFAULT_OPTIONS, StdinName, Target, complete_from
+from hadoctor.cli.terminal import showing_progress
 
 ALL_FORMS = ("cmap", "cib", "crm", "pcs", "json", "tree")
 
@@ -21,34 +21,34 @@ def convert(
         typer.Option(
             "--to",
             metavar="|".join(ALL_FORMS),
-            autocompletion=one_of(ALL_FORMS),
+            autocompletion=complete_from(ALL_FORMS),
             help="cmap: corosync's flat map; cib: the <configuration> that the crm shell would"
             " store; crm: what crm configure show would print; pcs: a script with pcs commands;"
             " json: as nested values; tree: with places.",
         ),
     ],
     target: Target = None,
-    stdin_name: StdinName = PARSED_DEFAULTS.stdin_name,
+    stdin_name: StdinName = DEFAULT_OPTIONS.stdin_name,
 ) -> None:
-    from hadoctor.cli.exit import Exit, fail, name_ineffective
-    from hadoctor.cli.options import for_files
-    from hadoctor.collect.inputs.language import read
+    from hadoctor.cli.exit import Exit, fail, warn_ineffective
+    from hadoctor.cli.options import targets_for_files
+    from hadoctor.collect.inputs.language import read_for_conversion
     from hadoctor.generate.convert import configurations, convert
     from hadoctor.report.text import printable
     from hadoctor.source import TooLargeError
     from hadoctor.syntax.derived import origin
 
-    has_stdin_name = stdin_name != PARSED_DEFAULTS.stdin_name
-    name_ineffective({"--stdin-name without - as the file": has_stdin_name and file != "-"})
+    has_stdin_name = stdin_name != DEFAULT_OPTIONS.stdin_name
+    warn_ineffective({"--stdin-name without - as the file": has_stdin_name and file != "-"})
     if to not in ALL_FORMS:
         fail(f"--to takes {', '.join(ALL_FORMS)}, not {to!r}", Exit.USAGE)
-    targets = for_files(target or [])
-    content = read(file, stdin_name)
+    targets = targets_for_files(target or [])
+    content = read_for_conversion(file, stdin_name)
     if isinstance(content, str):
         fail(f"{file}: {content}", Exit.INPUT)
     source, kind, damage = content
     try:
-        with working("converting"):
+        with showing_progress("converting"):
             configs = list(configurations(source, kind, targets))
             converted = convert(configs, to)
     except TooLargeError as error:

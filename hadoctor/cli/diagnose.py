@@ -12,11 +12,11 @@ from typing import Annotated, NoReturn
 
 import typer
 
-from hadoctor.cli.check import exit_code, outputs
-from hadoctor.cli.exit import Exit, fail, name_ineffective
-from hadoctor.cli.observe import Looker
+from hadoctor.cli.check import exit_code, parse_outputs
+from hadoctor.cli.exit import Exit, fail, warn_ineffective
+from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import (
-    PARSED_DEFAULTS,
+    DEFAULT_OPTIONS,
     AllNodes,
     Color,
     ConfigFile,
@@ -33,17 +33,17 @@ from hadoctor.cli.options import (
     Select,
     Target,
     Verbose,
-    for_diagnosis,
-    one_of,
+    complete_from,
+    with_diagnosis_paths,
 )
-from hadoctor.cli.output import write, write_outputs
+from hadoctor.cli.output import write_outputs, write_report
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
 from hadoctor.repair.step import Disruption
-from hadoctor.report.gaps import by_node
+from hadoctor.report.gaps import unchecked_by_node
 from hadoctor.report.text import printable
 
-ALLOWED = {
+ALLOW_CHOICES = {
     disruption.word: disruption
     for disruption in Disruption
     if Disruption.NONE < disruption < Disruption.FENCE_RISK
@@ -118,8 +118,8 @@ def diagnose(
         list[str] | None,
         typer.Option(
             "--allow",
-            metavar="|".join(ALLOWED),
-            autocompletion=one_of(ALLOWED),
+            metavar="|".join(ALLOW_CHOICES),
+            autocompletion=complete_from(ALLOW_CHOICES),
             help="With --fix --yes: the highest disruption to apply. A repair that may move a resource"
             " always needs failover, also without --yes.",
         ),
@@ -137,7 +137,7 @@ def diagnose(
             help="With --watch: the pause between two checks (default: 5).",
         ),
     ] = None,
-    format_: Format = PARSED_DEFAULTS.format,
+    format_: Format = DEFAULT_OPTIONS.format,
     output: Output = None,
     open_: Open = False,
     select: Select = None,
@@ -147,8 +147,8 @@ def diagnose(
     profile: Profile = None,
     config: ConfigFile = None,
     no_config: NoConfig = False,
-    fail_on: FailOn = PARSED_DEFAULTS.fail_on,
-    color: Color = PARSED_DEFAULTS.color,
+    fail_on: FailOn = DEFAULT_OPTIONS.fail_on,
+    color: Color = DEFAULT_OPTIONS.color,
     verbose: Verbose = False,
 ) -> None:
     options = Options(
@@ -167,12 +167,12 @@ def diagnose(
         verbose=verbose,
         probe=probe,
     )
-    options = for_diagnosis(options, elsewhere=bool(bundles or on))
-    allowed = [_disruption(word) for words in allow or () for word in words.split(",")]
+    options = with_diagnosis_paths(options, elsewhere=bool(bundles or on))
+    allowed = [_parse_disruption(word) for words in allow or () for word in words.split(",")]
     if stop_cluster is not None and not fix_cluster:
         fail("--stop-cluster needs --fix-cluster", Exit.USAGE)
     fix = fix or fix_cluster
-    name_ineffective(
+    warn_ineffective(
         {
             "--yes with --dry-run": fix and yes and dry_run,
             "--interval without --watch": bool(interval) and not watch,
@@ -205,37 +205,37 @@ def diagnose(
         fail("--dry-run, --yes and --allow need --fix", Exit.USAGE)
     nodes = on or ([] if all_ else None)
     if watch:
-        run_watch(options, nodes, interval or INTERVAL)
+        run_watch(options, nodes, interval or DEFAULT_INTERVAL)
     from hadoctor.cli.observe import run_diagnose
 
     run_diagnose(options, nodes, bundles or (), compare)
 
 
-def _disruption(word: str) -> Disruption:
-    if word.strip() not in ALLOWED:
-        fail(f"--allow takes {', '.join(ALLOWED)}, not {word!r}", Exit.USAGE)
-    return ALLOWED[word.strip()]
+def _parse_disruption(word: str) -> Disruption:
+    if word.strip() not in ALLOW_CHOICES:
+        fail(f"--allow takes {', '.join(ALLOW_CHOICES)}, not {word!r}", Exit.USAGE)
+    return ALLOW_CHOICES[word.strip()]
 
 
 # `hadoctor diagnose --watch`: diagnoses until it is interrupted, and shows what changes.
 
-INTERVAL = 5.0
-HISTORY = 8
+DEFAULT_INTERVAL = 5.0
+MAX_CHANGES_SHOWN = 8
 """How many changes stay on the screen."""
-CLEAR = "\033[H\033[2J"
+CLEAR_SCREEN = "\033[H\033[2J"
 
-State = Mapping[object, str]
+FindingTexts = Mapping[object, str]
 
 
 def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> NoReturn:
     """Diagnoses every `interval` seconds until Ctrl-C, and ends with the exit code of the last
     diagnosis."""
-    collector = Looker(options, on)
-    destinations = outputs(options)
+    collector = Collector(options, on)
+    destinations = parse_outputs(options)
     human = options.format == "human"
     redraw = human and sys.stdout.isatty()
-    history: deque[str] = deque(maxlen=HISTORY)
-    previous: State | None = None
+    history: deque[str] = deque(maxlen=MAX_CHANGES_SHOWN)
+    previous: FindingTexts | None = None
     code = Exit.INPUT
     gc.enable()  # a short run does without, but this one can take hours
     with suppress(KeyboardInterrupt):
@@ -251,21 +251,21 @@ def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> No
                 continue
             report = diagnosis.report
             code, clock = exit_code(report, options), time.strftime("%H:%M:%S")
-            current = _state(report, infos=options.verbose or not human)
+            current = _finding_texts(report, infos=options.verbose or not human)
             changes = (
                 []
                 if previous is None
-                else [f"{clock} {change}" for change in _changes(previous, current)]
+                else [f"{clock} {change}" for change in _describe_changes(previous, current)]
             )
             history += changes
             if redraw:
-                print(CLEAR, end="")
-                write(diagnosis, options, sys.stdout)
+                print(CLEAR_SCREEN, end="")
+                write_report(diagnosis, options, sys.stdout)
                 print("", *history, f"{clock} next check in {interval:g} s; Ctrl-C ends", sep="\n")
             elif previous is None or changes:
                 if human and changes:
                     print("", *changes, sep="\n")
-                write(diagnosis, options, sys.stdout)
+                write_report(diagnosis, options, sys.stdout)
             sys.stdout.flush()
             write_outputs(diagnosis, options, destinations)
             previous = current
@@ -273,7 +273,7 @@ def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> No
     sys.exit(code)
 
 
-def _state(report: Report, *, infos: bool) -> State:
+def _finding_texts(report: Report, *, infos: bool) -> FindingTexts:
     """Returns the text of each finding, keyed by what it is about. The message is not part of the key, as
     it contains counters and times."""
     state: dict[object, str] = {
@@ -283,10 +283,10 @@ def _state(report: Report, *, infos: bool) -> State:
     }
     if report.unseen:
         parts = frozenset((gap.node, gap.part) for gap in report.unseen)
-        state[parts] = "; ".join(by_node(report.unseen))
+        state[parts] = "; ".join(unchecked_by_node(report.unseen))
     return state
 
 
-def _changes(previous: State, current: State) -> Iterator[str]:
+def _describe_changes(previous: FindingTexts, current: FindingTexts) -> Iterator[str]:
     yield from (f"gone: {printable(text)}" for key, text in previous.items() if key not in current)
     yield from (f"new:  {printable(text)}" for key, text in current.items() if key not in previous)

@@ -10,18 +10,18 @@ from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 
-from hadoctor.cli.exit import Exit, fail, name_ineffective
-from hadoctor.cli.options import PARSED_DEFAULTS, Color, Ignore, Options, Yes, format_option
-from hadoctor.cli.output import Console, print_json
+from hadoctor.cli.exit import Exit, fail, warn_ineffective
+from hadoctor.cli.options import DEFAULT_OPTIONS, Color, Ignore, Options, Yes, format_option
+from hadoctor.cli.output import Dialogue, print_json
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.repair.drill import Outcome, Plan
+    from hadoctor.repair.drill import DrillOutcome, DrillPlan
     from hadoctor.repair.status import PacemakerStatus
 
-LIMIT = 120.0
-MOST = 3600.0
+DEFAULT_SETTLE_SECONDS = 120.0
+MAX_SETTLE_SECONDS = 3600.0
 FORMATS = ("human", "json")
 
 
@@ -47,23 +47,23 @@ def drill(
         typer.Option(
             "--limit", metavar="SECONDS", help="Time for the cluster to settle, each way."
         ),
-    ] = LIMIT,
-    format_: Annotated[str, format_option(FORMATS)] = PARSED_DEFAULTS.format,
+    ] = DEFAULT_SETTLE_SECONDS,
+    format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
     ignore: Ignore = None,
-    color: Color = PARSED_DEFAULTS.color,
+    color: Color = DEFAULT_OPTIONS.color,
 ) -> None:
     if format_ not in FORMATS:
         fail(f"drill supports the formats human and json, not {format_!r}", Exit.USAGE)
-    if not 1 <= limit <= MOST:
-        fail(f"--limit takes 1 to {MOST:g} seconds", Exit.USAGE)
+    if not 1 <= limit <= MAX_SETTLE_SECONDS:
+        fail(f"--limit takes 1 to {MAX_SETTLE_SECONDS:g} seconds", Exit.USAGE)
     if color not in ("auto", "always", "never"):
         fail(f"--color takes auto, always or never, not {color!r}", Exit.USAGE)
-    name_ineffective({"--yes with --dry-run": yes and dry_run})
+    warn_ineffective({"--yes with --dry-run": yes and dry_run})
     options = Options(format=format_, ignore=tuple(ignore or ()), color=color)
-    _Session(options, limit, allow_down=allow_down).run(node, dry_run=dry_run, yes=yes)
+    _DrillRun(options, limit, allow_down=allow_down).run(node, dry_run=dry_run, yes=yes)
 
 
-class _Session(Console):
+class _DrillRun(Dialogue):
     """One run of `hadoctor drill`: it predicts, asks, runs the drill and prints the outcome."""
 
     def __init__(self, options: Options, limit: float, *, allow_down: bool) -> None:
@@ -76,19 +76,21 @@ class _Session(Console):
         self.world = Machine()
 
     def run(self, node: str | None, *, dry_run: bool, yes: bool) -> NoReturn:
-        from hadoctor.cli.observe import Looker
-        from hadoctor.cli.terminal import yes_or_no
+        from hadoctor.cli.observe import Collector
+        from hadoctor.cli.terminal import ask_yes_or_no
         from hadoctor.facts import Unknown
         from hadoctor.repair.status import pacemaker_status
         from hadoctor.report.drill import preview_lines
 
-        diagnosis = Looker(self.options).poll(progress=True)
+        diagnosis = Collector(self.options).poll(progress=True)
         status = pacemaker_status(self.world)
         if isinstance(status, Unknown):
             fail(f"no running cluster found: {status.why}", Exit.INPUT)
         plan = self._plan(diagnosis, status, node)
         refusals, down = self._refusals(diagnosis, status, plan)
-        self.show(preview_lines(plan.node, plan.expected, plan.addresses, _notes(plan, diagnosis)))
+        self.show(
+            preview_lines(plan.node, plan.expected, plan.addresses, _preview_notes(plan, diagnosis))
+        )
         if not dry_run and os.geteuid() != 0:
             refusals.append("a drill needs root")
         if refusals or down or dry_run:
@@ -98,20 +100,28 @@ class _Session(Console):
                 "nothing was changed: there is no terminal to ask (--yes starts the drill)",
                 Exit.USAGE,
             )
-        if not yes and not yes_or_no(f"put '{printable(plan.node)}' on standby for this test?"):
+        if not yes and not ask_yes_or_no(f"put '{printable(plan.node)}' on standby for this test?"):
             self._stop_early(plan, ["not confirmed"], [])
-        outcome = self._drilled(plan)
+        outcome = self._run_drill(plan)
         self._print_outcome(plan, outcome)
-        sys.exit(_exit(outcome))
+        sys.exit(_exit_code(outcome))
 
-    def _plan(self, diagnosis: Diagnosis, status: PacemakerStatus, requested: str | None) -> Plan:
+    def _plan(
+        self, diagnosis: Diagnosis, status: PacemakerStatus, requested: str | None
+    ) -> DrillPlan:
         from hadoctor.collect.probe.pacemaker import live_cib
         from hadoctor.facts import Unknown
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
-        from hadoctor.repair.drill import Plan, floating, holders, own_name, standby_preview
+        from hadoctor.repair.drill import (
+            DrillPlan,
+            address_holders,
+            floating_ips,
+            local_node_name,
+            standby_preview,
+        )
         from hadoctor.scheduler.simulate import SchedulerError
 
-        pacemaker, local_node = diagnosis.facts.get(Pacemaker), own_name(self.world)
+        pacemaker, local_node = diagnosis.facts.get(Pacemaker), local_node_name(self.world)
         cib = live_cib(self.world)
         for fact in (pacemaker, local_node, cib):
             if isinstance(fact, Unknown):
@@ -119,9 +129,9 @@ class _Session(Console):
         assert isinstance(pacemaker, Pacemaker)
         assert isinstance(local_node, str)
         assert isinstance(cib, bytes)
-        addresses = floating(pacemaker)
-        held = holders(addresses, status.cluster)
-        node = requested or _holder(held)
+        addresses = floating_ips(pacemaker)
+        held = address_holders(addresses, status.cluster)
+        node = requested or _floating_ip_node(held)
         members = [node.name for node in status.cluster.nodes if node.type == "member"]
         if node not in members:
             fail(
@@ -133,7 +143,7 @@ class _Session(Console):
         except SchedulerError as error:
             fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
         measured = tuple(address for address in addresses if address.resource in held)
-        return Plan(
+        return DrillPlan(
             node,
             local_node,
             pacemaker,
@@ -144,20 +154,26 @@ class _Session(Console):
         )
 
     def _refusals(
-        self, diagnosis: Diagnosis, status: PacemakerStatus, plan: Plan
+        self, diagnosis: Diagnosis, status: PacemakerStatus, plan: DrillPlan
     ) -> tuple[list[str], list[str]]:
         """Returns why the drill is refused, and which resources would be down without permission."""
         from hadoctor.facts.node.fencing import FenceHistory
         from hadoctor.facts.node.running import QuorumState
-        from hadoctor.repair import drill as guard
-        from hadoctor.repair.drill import replica_risks
+        from hadoctor.repair.drill import (
+            blocking_errors,
+            fencing_objections,
+            preview_objections,
+            quorum_objections,
+            replica_risks,
+            state_objections,
+        )
 
         refusals = [
-            *guard.state_objections(status, plan.node),
-            *guard.quorum_objections(diagnosis.facts.get(QuorumState)),
-            *guard.fencing_objections(diagnosis.facts.get(FenceHistory)),
-            *guard.preview_objections(plan.expected),
-            *guard.blocking_errors(diagnosis.report.findings),
+            *state_objections(status, plan.node),
+            *quorum_objections(diagnosis.facts.get(QuorumState)),
+            *fencing_objections(diagnosis.facts.get(FenceHistory)),
+            *preview_objections(plan.expected),
+            *blocking_errors(diagnosis.report.findings),
         ]
         objections, stay_down = replica_risks(plan)
         refusals += objections if not refusals else ()
@@ -167,44 +183,44 @@ class _Session(Console):
             for outage in down
         ] + [f"{why} (override with --allow-down)" for why in stay_down if not self.allow_down]
 
-    def _stop_early(self, plan: Plan, refusals: list[str], down: list[str]) -> NoReturn:
+    def _stop_early(self, plan: DrillPlan, refusals: list[str], down: list[str]) -> NoReturn:
         """Prints the refusals and exits, before anything is changed."""
         if self.human:
             for why in (*refusals, *down):
                 print(f"refused: {printable(why)}")
         else:
-            self._json(plan, {"passed": None, "refused": [*refusals, *down]})
+            self._print_json(plan, {"passed": None, "refused": [*refusals, *down]})
         sys.exit(Exit.INPUT if refusals else Exit.FINDINGS if down else Exit.CLEAN)
 
-    def _drilled(self, plan: Plan) -> Outcome:
+    def _run_drill(self, plan: DrillPlan) -> DrillOutcome:
         from hadoctor.collect.remote.connection import LostError
-        from hadoctor.collect.remote.route import Route
+        from hadoctor.collect.remote.route import SshRoute
         from hadoctor.repair.disk import RefusedError
-        from hadoctor.repair.drill import drill as carry_out
-        from hadoctor.repair.journal import State
+        from hadoctor.repair.drill import run_drill
+        from hadoctor.repair.journal import EntryState
         from hadoctor.repair.sessions import NodeSession
 
         try:
-            session = NodeSession(Route())
+            session = NodeSession(SshRoute())
         except (RefusedError, LostError) as error:
             fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
         with session:
             for entry in session.recovered:
-                result = "rolled back" if entry.state is State.UNDONE else "rollback failed"
+                result = "rolled back" if entry.state is EntryState.UNDONE else "rollback failed"
                 self._say(f"interrupted earlier, {result}: {entry.title}")
             if session.recovered:
                 fail("nothing was changed: try again when the cluster has settled", Exit.INPUT)
-            return carry_out(self.world, session, plan, self._say)
+            return run_drill(self.world, session, plan, self._say)
 
-    def _print_outcome(self, plan: Plan, outcome: Outcome) -> None:
+    def _print_outcome(self, plan: DrillPlan, outcome: DrillOutcome) -> None:
         from hadoctor.report.drill import outcome_lines, outcome_object
 
         if self.human:
             self.show(outcome_lines(outcome))
         else:
-            self._json(plan, outcome_object(outcome))
+            self._print_json(plan, outcome_object(outcome))
 
-    def _json(self, plan: Plan, fields: dict[str, Any]) -> None:
+    def _print_json(self, plan: DrillPlan, fields: dict[str, Any]) -> None:
         from hadoctor.report.drill import preview_object
 
         preview = {"node": plan.node, "from": plan.own, "expected": preview_object(plan.expected)}
@@ -216,7 +232,7 @@ class _Session(Console):
             self.say(text)
 
 
-def _holder(held: dict[str, str]) -> str:
+def _floating_ip_node(held: dict[str, str]) -> str:
     """Returns the node that has the floating IPs. Ends the program unless there is exactly one such
     node."""
     nodes = sorted(set(held.values()))
@@ -228,7 +244,7 @@ def _holder(held: dict[str, str]) -> str:
     return fail(f"{problem}; name the node to test", Exit.USAGE)
 
 
-def _notes(plan: Plan, diagnosis: Diagnosis) -> Iterator[str]:
+def _preview_notes(plan: DrillPlan, diagnosis: Diagnosis) -> Iterator[str]:
     """Yields the notes on quorum and risks that the preview shows."""
     from hadoctor.facts.node.cluster import ClusterState
     from hadoctor.facts.node.running import QuorumState
@@ -248,7 +264,7 @@ def _notes(plan: Plan, diagnosis: Diagnosis) -> Iterator[str]:
         )
 
 
-def _exit(outcome: Outcome) -> int:
+def _exit_code(outcome: DrillOutcome) -> int:
     if outcome.refused:
         return Exit.INPUT
     if outcome.stuck or outcome.problems:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from contextlib import redirect_stderr, redirect_stdout
 from typing import Any, NoReturn, TextIO, cast
 
-from hadoctor.report.monitoring import State, line
+from hadoctor.report.monitoring import PluginState, line
 
 
 class Exit:
@@ -40,7 +40,7 @@ def fail(message: str | list[str], code: int) -> NoReturn:
     sys.exit(code)
 
 
-def name_ineffective(cases: Mapping[str, bool]) -> None:
+def warn_ineffective(cases: Mapping[str, bool]) -> None:
     """Warns about options that have no effect in a combination. They are not errors, as scripts may pass
     them.
 
@@ -54,7 +54,7 @@ def name_ineffective(cases: Mapping[str, bool]) -> None:
 # With `--format nagios`, a run that ends without a report still answers as a monitoring plugin.
 
 
-class _Overheard:
+class _RecordingStream:
     """A stream that remembers the last text written to it."""
 
     def __init__(self, stream: TextIO) -> None:
@@ -72,10 +72,10 @@ class _Overheard:
         return getattr(self._stream, name)
 
 
-def as_plugin(run: Callable[[], None]) -> None:
+def run_as_plugin(run: Callable[[], None]) -> None:
     """Calls `run`, and exits with the state UNKNOWN if it fails without a report. A wrong option must not
     page anybody, but its exit code 2 means CRITICAL to Nagios."""
-    stdout, stderr = _Overheard(sys.stdout), _Overheard(sys.stderr)
+    stdout, stderr = _RecordingStream(sys.stdout), _RecordingStream(sys.stderr)
     try:
         with redirect_stdout(cast(TextIO, stdout)), redirect_stderr(cast(TextIO, stderr)):
             run()
@@ -83,5 +83,5 @@ def as_plugin(run: Callable[[], None]) -> None:
         if not end.code or (stdout.last and not isinstance(end, Failed)):
             raise
         if not stdout.last:
-            print(line(State.UNKNOWN, stderr.last.rpartition("\n")[2]))
-        sys.exit(State.UNKNOWN)
+            print(line(PluginState.UNKNOWN, stderr.last.rpartition("\n")[2]))
+        sys.exit(PluginState.UNKNOWN)

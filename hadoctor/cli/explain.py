@@ -25,15 +25,15 @@ def explain(
 ) -> None:
     from hadoctor.cli.exit import Exit, fail
     from hadoctor.phrase import did_you_mean
-    from hadoctor.report.explain import explain_text, near
+    from hadoctor.report.explain import explain_text, suggest_word
 
     page = explain_text(word)
     if not page:
-        fail(f"unknown option or agent {word!r}{did_you_mean(near(word))}", Exit.USAGE)
-    write_terminal(map(_hanging, page.splitlines()), sys.stdout)
+        fail(f"unknown option or agent {word!r}{did_you_mean(suggest_word(word))}", Exit.USAGE)
+    write_terminal(map(_with_hanging_indent, page.splitlines()), sys.stdout)
 
 
-def _hanging(line: str) -> list[Piece]:
+def _with_hanging_indent(line: str) -> list[Piece]:
     """Returns a line of a page with a hanging indent: if it is too long for the terminal, it continues
     below its last column."""
     text = line.lstrip(" ")

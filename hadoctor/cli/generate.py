@@ -9,24 +9,24 @@ from typing import TYPE_CHECKING, Annotated, Any, NamedTuple, NoReturn
 
 import typer
 
-from hadoctor.cli.exit import Exit, fail, name_ineffective, say
-from hadoctor.cli.options import codes, one_of
-from hadoctor.cli.terminal import working
+from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
+from hadoctor.cli.options import complete_codes, complete_from
+from hadoctor.cli.terminal import showing_progress
 from hadoctor.generate.description import FIREWALLS, TRANSPORTS
-from hadoctor.util.compat import decoded
+from hadoctor.util.compat import decode_text
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping
 
-    from hadoctor.cli.generate_folder import Kept
+    from hadoctor.cli.generate_folder import SavedAnswers
     from hadoctor.facts.subject import Input, Subject
     from hadoctor.generate.description import Description
     from hadoctor.generate.files import Generated
-    from hadoctor.generate.write_toml import Said
+    from hadoctor.generate.write_toml import DescriptionOptions
     from hadoctor.target import Targets
 
-DESCRIPTION = "cluster.toml"
-Several = list[str] | None
+DESCRIPTION_FILE = "cluster.toml"
+Repeated = list[str] | None
 
 
 def generate(
@@ -50,16 +50,16 @@ def generate(
     ] = None,
     name: Annotated[str | None, typer.Option("--name", help="Cluster name.")] = None,
     node: Annotated[
-        Several, typer.Option("--node", metavar="NAME=ADDRESS[,…]", help="A node; repeatable.")
+        Repeated, typer.Option("--node", metavar="NAME=ADDRESS[,…]", help="A node; repeatable.")
     ] = None,
     address: Annotated[
-        Several,
+        Repeated,
         typer.Option(
             "--address", metavar="NAME=IP[/PREFIX]", help="A floating IP address; repeatable."
         ),
     ] = None,
     service: Annotated[
-        Several,
+        Repeated,
         typer.Option(
             "--service",
             metavar="ADDRESS=AGENT|none",
@@ -71,7 +71,7 @@ def generate(
         typer.Option(
             "--transport",
             metavar="|".join(TRANSPORTS),
-            autocompletion=one_of(TRANSPORTS),
+            autocompletion=complete_from(TRANSPORTS),
             help="Transport (default: knet; for corosync 2: udpu).",
         ),
     ] = None,
@@ -87,7 +87,7 @@ def generate(
         str | None, typer.Option("--fencing", metavar="AGENT|none", help="Fence agent.")
     ] = None,
     fence_option: Annotated[
-        Several,
+        Repeated,
         typer.Option(
             "--fence-option",
             metavar="[NODE:]KEY=VALUE",
@@ -99,7 +99,7 @@ def generate(
         typer.Option(
             "--firewall",
             metavar="|".join(FIREWALLS),
-            autocompletion=one_of(FIREWALLS),
+            autocompletion=complete_from(FIREWALLS),
             help="Firewall of the nodes.",
         ),
     ] = None,
@@ -115,11 +115,11 @@ def generate(
         bool, typer.Option("--authkey", help="Also create the cluster's key (256 random bytes).")
     ] = False,
     allow: Annotated[
-        Several,
+        Repeated,
         typer.Option(
             "--allow",
             metavar="CODE",
-            autocompletion=codes,
+            autocompletion=complete_codes,
             help="Ignore this rule and write the files anyway.",
         ),
     ] = None,
@@ -135,9 +135,9 @@ def generate(
         ),
     ] = None,
 ) -> None:
-    from hadoctor.generate.write_toml import Said
+    from hadoctor.generate.write_toml import DescriptionOptions
 
-    cluster_options = Said(
+    cluster_options = DescriptionOptions(
         name,
         node or (),
         address or (),
@@ -149,9 +149,9 @@ def generate(
         firewall,
         distribution,
     )
-    options = Wish(into, tuple(allow or ()), diff, authkey=authkey, describe=describe)
+    options = OutputOptions(into, tuple(allow or ()), diff, authkey=authkey, describe=describe)
     read_only_option = "--describe" if describe else "--diff"
-    name_ineffective(
+    warn_ineffective(
         {
             f"--into with {read_only_option}": into is not None and (describe or diff is not None),
             f"--authkey with {read_only_option}": authkey and (describe or diff is not None),
@@ -159,13 +159,18 @@ def generate(
             "--allow with --describe": describe and bool(allow),
         }
     )
-    if description is None and start is None and cluster_options == Said() and sys.stdin.isatty():
-        _asked(options)
+    if (
+        description is None
+        and start is None
+        and cluster_options == DescriptionOptions()
+        and sys.stdin.isatty()
+    ):
+        _generate_interactively(options)
     else:
-        _generate(told(description, start, cluster_options), options)
+        _generate(_load_description(description, start, cluster_options), options)
 
 
-class Wish(NamedTuple):
+class OutputOptions(NamedTuple):
     """The options that say what to do with a description."""
 
     into: str | None
@@ -175,17 +180,19 @@ class Wish(NamedTuple):
     describe: bool
 
 
-def _asked(options: Wish) -> None:
+def _generate_interactively(options: OutputOptions) -> None:
     """Asks for the description on the terminal, and generates the files."""
-    from hadoctor.cli.generate_folder import Kept, described, path
+    from hadoctor.cli.generate_folder import SavedAnswers, answers_path, ask_for_description
 
-    answers = Kept(path())
-    with answers.until_done():
-        _generate(Told(described(answers)), options, answers)
+    answers = SavedAnswers(answers_path())
+    with answers.reporting_on_abort():
+        _generate(DescriptionText(ask_for_description(answers)), options, answers)
     answers.delete_file()
 
 
-def _generate(description: Told, options: Wish, answers: Kept | None = None) -> None:
+def _generate(
+    description: DescriptionText, options: OutputOptions, answers: SavedAnswers | None = None
+) -> None:
     """Generates the files, and prints, compares or writes them. `answers` is set if a user sits at a
     terminal and can be asked for more."""
     from hadoctor.report.text import printable
@@ -194,25 +201,25 @@ def _generate(description: Told, options: Wish, answers: Kept | None = None) -> 
         _describe(description)
     for lost in description.lost:
         print(printable(f"not kept: {lost}"), file=sys.stderr)
-    cluster = _read_generate(description)
-    generated = _made(cluster, options.allow, ask=answers is not None)
+    cluster = _parse_description(description)
+    generated = _generate_checked(cluster, options.allow, ask=answers is not None)
     if options.authkey and not cluster.encrypted:
         fail("--authkey: this cluster has no encryption, so it needs no key", Exit.USAGE)
     if options.diff is not None:
-        _differences(generated.files, options.diff)
-    files = {**generated.files, DESCRIPTION: description.text.encode()}
+        _print_differences(generated.files, options.diff)
+    files = {**generated.files, DESCRIPTION_FILE: description.text.encode()}
     for reported in generated.chosen:
         print(f"chosen: {reported.code} {reported.finding.message}")
-    _put(
-        partial(_write, files, cluster, description, options.authkey),
+    _write_or_list(
+        partial(_write_files, files, cluster, description, options.authkey),
         options.into,
         answers,
         sorted(files),
     )
 
 
-def _put(
-    write: Callable[[str], None], into: str | None, answers: Kept | None, names: list[str]
+def _write_or_list(
+    write: Callable[[str], None], into: str | None, answers: SavedAnswers | None, names: list[str]
 ) -> None:
     """Writes the files to the folder `into`, or asks for a folder. If neither is possible, it only lists
     their names."""
@@ -231,12 +238,12 @@ def _put(
             fail(str(error), error.code)
         say(str(error))
     if answers is not None:
-        from hadoctor.cli.generate_folder import into_folder
+        from hadoctor.cli.generate_folder import ask_for_folder
 
-        into_folder(answers["name"], write)
+        ask_for_folder(answers["name"], write)
 
 
-def _describe(description: Told) -> NoReturn:
+def _describe(description: DescriptionText) -> NoReturn:
     """Prints the description without secrets, and exits. It may be incomplete: hadoctor reports that when
     it reads it."""
     from hadoctor.generate.write_toml import without_secrets
@@ -250,7 +257,7 @@ def _describe(description: Told) -> NoReturn:
     sys.exit(Exit.CLEAN)
 
 
-def _read_generate(description: Told) -> Description:
+def _parse_description(description: DescriptionText) -> Description:
     from hadoctor.generate.read import read
     from hadoctor.generate.values import DescriptionError
     from hadoctor.report.text import printable
@@ -272,15 +279,15 @@ def _read_generate(description: Told) -> Description:
         sys.exit(Exit.USAGE)
 
 
-def _made(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated:
+def _generate_checked(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated:
     """Returns the generated files. Ends the program if rules object to them, unless the user allows
     that."""
-    from hadoctor.generate.files import generate as make
+    from hadoctor.generate.files import generate as generate_files
     from hadoctor.report.text import printable
 
     allowed = [code for text in allow for code in text.upper().split(",")]
-    with working("generating and checking the files"):
-        generated = make(cluster, allowed)
+    with showing_progress("generating and checking the files"):
+        generated = generate_files(cluster, allowed)
     for broken in generated.broken:
         say(broken)
     if generated.broken:
@@ -290,10 +297,10 @@ def _made(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated
         print(printable(f"{reported.code}: {reported.finding.message}{why}"), file=sys.stderr)
     codes = sorted({reported.code for reported in generated.refused})
     if codes and ask:
-        from hadoctor.cli.generate_folder import agreed
+        from hadoctor.cli.generate_folder import confirm
 
-        if agreed("Write the files anyway?"):
-            return _made(cluster, [*allowed, *codes], ask=False)
+        if confirm("Write the files anyway?"):
+            return _generate_checked(cluster, [*allowed, *codes], ask=False)
     if codes:
         options = " ".join(f"--allow {code}" for code in codes)
         fail(
@@ -303,14 +310,18 @@ def _made(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated
     return generated
 
 
-def _write(
-    files: Mapping[str, bytes], cluster: Description, description: Told, authkey: bool, into: str
+def _write_files(
+    files: Mapping[str, bytes],
+    cluster: Description,
+    description: DescriptionText,
+    authkey: bool,
+    into: str,
 ) -> None:
     from hadoctor.cli.generate_folder import write_folder
     from hadoctor.generate.configuration import primitives
     from hadoctor.generate.values import is_secret
 
-    copy_path = os.path.join(into, DESCRIPTION)
+    copy_path = os.path.join(into, DESCRIPTION_FILE)
     try:
         is_input = description.path is not None and os.path.samefile(description.path, copy_path)
     except OSError:
@@ -318,18 +329,18 @@ def _write(
     has_secrets = any(
         is_secret(key) for primitive in primitives(cluster) for key in primitive.parameters
     )
-    secret = frozenset((DESCRIPTION, "cluster.crm", "cluster.pcs.sh") if has_secrets else ())
+    secret = frozenset((DESCRIPTION_FILE, "cluster.crm", "cluster.pcs.sh") if has_secrets else ())
     for line in write_folder(
-        files, into, secret=secret, input_name=DESCRIPTION if is_input else None, key=authkey
+        files, into, secret=secret, input_name=DESCRIPTION_FILE if is_input else None, key=authkey
     ):
         print(line)
     print(f"{len(files)} files written to {into}; next steps: README.md there")
 
 
-def _differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
+def _print_differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
     """Prints how the files differ from those in `folder`, and exits. The folder is one that this command
     has written, or the root directory of a node."""
-    from hadoctor.generate.files import after, place
+    from hadoctor.generate.files import install_path, installed_content
     from hadoctor.report.text import difference
 
     if not os.path.isdir(folder):
@@ -338,23 +349,23 @@ def _differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
 
     def read(path: str) -> str | None:
         full_path = os.path.join(folder, path)
-        return _bytes(full_path).decode("latin-1") if os.path.isfile(full_path) else None
+        return _read_if_exists(full_path).decode("latin-1") if os.path.isfile(full_path) else None
 
     differs = False
     for name, data in sorted(files.items()):
-        relative_path = place(name, read) if is_root else name
+        relative_path = install_path(name, read) if is_root else name
         if relative_path is None:
             continue
         path = os.path.join(folder, relative_path)
-        before = _bytes(path)
-        wanted = after(name, data, before) if is_root else data
+        before = _read_if_exists(path)
+        wanted = installed_content(name, data, before) if is_root else data
         for line in difference(before, wanted, path, name):
             print(line)
             differs = True
     sys.exit(Exit.FINDINGS if differs else Exit.CLEAN)
 
 
-def _bytes(path: str) -> bytes:
+def _read_if_exists(path: str) -> bytes:
     """Returns the content of a file, which is empty if the file does not exist."""
     from hadoctor.collect.inputs.language import read_bytes
 
@@ -366,12 +377,12 @@ def _bytes(path: str) -> bytes:
 
 # The input of `hadoctor generate`: a description file, an existing cluster, or options.
 
-LARGEST = 1 << 20
-NODE = "node"
+MAX_DESCRIPTION_BYTES = 1 << 20
+THIS_NODE = "node"
 """The value of `--from` that means this node."""
 
 
-class Told(NamedTuple):
+class DescriptionText(NamedTuple):
     """The description of a cluster, before it is parsed."""
 
     text: str
@@ -382,55 +393,57 @@ class Told(NamedTuple):
     """Parts of the existing cluster that are not kept."""
 
 
-def told(path: str | None, start: str | None, cluster_options: Said) -> Told:
+def _load_description(
+    path: str | None, start: str | None, cluster_options: DescriptionOptions
+) -> DescriptionText:
     """Returns the description from the file `path`, or from the existing cluster `start` and the options.
     Ends the program if there is nothing to generate."""
-    from hadoctor.generate.write_toml import Said, toml, with_options
+    from hadoctor.generate.write_toml import DescriptionOptions, toml, with_options
 
     if path is not None:
-        if start is not None or cluster_options != Said():
+        if start is not None or cluster_options != DescriptionOptions():
             fail("pass either a description, or --from and options, not both", Exit.USAGE)
-        return Told(_read_generate_input(path), "<stdin>" if path == "-" else path)
+        return DescriptionText(_read_description(path), "<stdin>" if path == "-" else path)
     data: dict[str, Any] = {}
     lost: tuple[str, ...] = ()
     if start is not None:
-        data, lost = _started(start)
-    elif cluster_options == Said():
+        data, lost = _describe_existing(start)
+    elif cluster_options == DescriptionOptions():
         fail(
             "nothing to generate: pass a description file, --from, or --name and --node", Exit.USAGE
         )
     merged = with_options(data, cluster_options)
     if isinstance(merged, str):
         fail(merged, Exit.USAGE)
-    return Told(toml(merged), None, lost)
+    return DescriptionText(toml(merged), None, lost)
 
 
-def _read_generate_input(path: str) -> str:
+def _read_description(path: str) -> str:
     try:
         if path == "-":
-            data = sys.stdin.buffer.read(LARGEST + 1)
+            data = sys.stdin.buffer.read(MAX_DESCRIPTION_BYTES + 1)
         else:
             with open(path, "rb") as stream:
-                data = stream.read(LARGEST + 1)
+                data = stream.read(MAX_DESCRIPTION_BYTES + 1)
     except OSError as error:
         fail(f"{path}: {(error.strerror or str(error)).lower()}", Exit.INPUT)
-    if len(data) > LARGEST:
-        fail(f"{path}: larger than {LARGEST >> 20} MiB", Exit.INPUT)
+    if len(data) > MAX_DESCRIPTION_BYTES:
+        fail(f"{path}: larger than {MAX_DESCRIPTION_BYTES >> 20} MiB", Exit.INPUT)
     try:
-        return decoded(data)
+        return decode_text(data)
     except UnicodeDecodeError as error:
         fail(f"{path}: not UTF-8 (byte {error.start})", Exit.USAGE)
 
 
-def _started(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
+def _describe_existing(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
     """Returns the description of an existing cluster as data, and the parts of the cluster that it leaves
     out."""
     from hadoctor.generate.start_from import start_from
     from hadoctor.target import DEFAULTS
 
     unreadable: list[str] = []
-    with working("reading the existing cluster"):
-        subjects, targets = _subjects(start)
+    with showing_progress("reading the existing cluster"):
+        subjects, targets = _read_existing(start)
         existing = start_from(_noting_unreadable(subjects, unreadable), targets.corosync)
     if isinstance(existing, str):
         # A file that could not be read may be the one that is missing.
@@ -462,17 +475,17 @@ def _noting_unreadable(
         yield subject
 
 
-def _subjects(start: str) -> tuple[Iterator[Subject | Input], Targets]:
+def _read_existing(start: str) -> tuple[Iterator[Subject | Input], Targets]:
     """Returns the subjects of the existing configuration, and the installed releases."""
-    if start == NODE:
-        from hadoctor.collect.inputs.snapshot import installed
-        from hadoctor.collect.inputs.snapshot import subjects as of_node
+    if start == THIS_NODE:
+        from hadoctor.collect.inputs.snapshot import installed_targets
+        from hadoctor.collect.inputs.snapshot import subjects as node_subjects
         from hadoctor.collect.probe.machine import Machine
         from hadoctor.collect.probe.node import ask
 
         node = ask(Machine()).node
-        targets = installed(node)
-        return of_node(node, targets), targets
+        targets = installed_targets(node)
+        return node_subjects(node, targets), targets
     from hadoctor.collect.inputs.files import subjects
     from hadoctor.target import DEFAULTS
 

@@ -13,22 +13,22 @@ from contextlib import contextmanager, suppress
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.terminal import show_prompt
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.generate.ask import DEVICE, ask_all, known
-from hadoctor.generate.files import NAME, change, manifest, raised
+from hadoctor.generate.ask import SECRET_KEY_PREFIX, ask_all, read_host_defaults
+from hadoctor.generate.files import MANIFEST_NAME, manifest, plan_changes, raise_config_version
 from hadoctor.generate.read import read
 from hadoctor.generate.values import DescriptionError
 from hadoctor.generate.write_toml import toml
-from hadoctor.repair.disk import Draft, Making
+from hadoctor.repair.disk import FileAttributes, TempFile
 from hadoctor.report.text import printable
-from hadoctor.util.compat import parsed
+from hadoctor.util.compat import parse_toml
 from hadoctor.util.formats import ANSWERS, FOLDER
 
 # Writes generated files to a new folder, or to one that hadoctor has written before. Files that somebody
 # else has added or changed are never overwritten.
 
 CONF = "corosync.conf"
-KEY = "authkey"
-IGNORE = ".gitignore"
+AUTHKEY = "authkey"
+GITIGNORE = ".gitignore"
 
 
 class FolderError(Exception):
@@ -52,21 +52,21 @@ def write_folder(
     `secret` names the files that only their owner may read. `input_name` names the file in the folder that
     is the description itself, and is left alone. With `key`, the authkey is created too."""
     wanted = {name: data for name, data in files.items() if name != input_name}
-    wanted[IGNORE] = "".join(f"{name}\n" for name in sorted({KEY, *secret})).encode()
+    wanted[GITIGNORE] = "".join(f"{name}\n" for name in sorted({AUTHKEY, *secret})).encode()
     try:
         os.makedirs(folder, exist_ok=True)
-        with _opened(folder) as folder_fd:
+        with _open_folder(folder) as folder_fd:
             existing = {
-                name: data for name, data in _there(folder_fd).items() if name != input_name
+                name: data for name, data in _read_folder(folder_fd).items() if name != input_name
             }
-            old_manifest = existing.pop(NAME, b"") or b""
+            old_manifest = existing.pop(MANIFEST_NAME, b"") or b""
             if existing and not old_manifest:
                 raise FolderError(f"{folder}: already has other files", Exit.USAGE)
             if why := FOLDER.refusal_of_text(old_manifest.decode("latin-1")):
                 raise FolderError(f"{folder}: {why}", Exit.USAGE)
             if old_conf := existing.get(CONF):
-                wanted[CONF] = raised(wanted[CONF], old_conf)
-            changes = change(existing, wanted, old_manifest)
+                wanted[CONF] = raise_config_version(wanted[CONF], old_conf)
+            changes = plan_changes(existing, wanted, old_manifest)
             if changes.foreign:
                 names = ", ".join(sorted(changes.foreign))
                 raise FolderError(
@@ -77,19 +77,19 @@ def write_folder(
             if not existing:
                 # The manifest comes first: if the disk fills up, the next run still recognizes the files as
                 # its own.
-                _put(folder_fd, NAME, manifest(wanted), 0o644)
+                _write_file(folder_fd, MANIFEST_NAME, manifest(wanted), 0o644)
             for name in changes.put:
-                _put(folder_fd, name, wanted[name], 0o600 if name in secret else 0o644)
+                _write_file(folder_fd, name, wanted[name], 0o600 if name in secret else 0o644)
             for name in changes.remove:
                 os.unlink(name, dir_fd=folder_fd)
-            _put(folder_fd, NAME, manifest(wanted), 0o644)
+            _write_file(folder_fd, MANIFEST_NAME, manifest(wanted), 0o644)
             messages = [
                 f"{name}: no longer needed, but changed since: kept" for name in changes.left
             ]
-            if key and KEY not in existing:
-                _put(folder_fd, KEY, os.urandom(256), 0o400)
+            if key and AUTHKEY not in existing:
+                _write_file(folder_fd, AUTHKEY, os.urandom(256), 0o400)
             elif key:
-                messages.append(f"{KEY}: already exists, kept")
+                messages.append(f"{AUTHKEY}: already exists, kept")
             return messages
     except OSError as error:
         why = (error.strerror or str(error)).lower()
@@ -97,7 +97,7 @@ def write_folder(
 
 
 @contextmanager
-def _opened(folder: str) -> Iterator[int]:
+def _open_folder(folder: str) -> Iterator[int]:
     """Keeps the folder open, so that it stays the same one even if it is moved."""
     folder_fd = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
@@ -106,7 +106,7 @@ def _opened(folder: str) -> Iterator[int]:
         os.close(folder_fd)
 
 
-def _there(folder_fd: int) -> dict[str, bytes | None]:
+def _read_folder(folder_fd: int) -> dict[str, bytes | None]:
     """Returns the content of each file in the folder by name. It is None for a large file, and for anything
     but a regular file."""
     contents: dict[str, bytes | None] = {}
@@ -123,11 +123,11 @@ def _there(folder_fd: int) -> dict[str, bytes | None]:
     return contents
 
 
-def _put(folder_fd: int, name: str, data: bytes, mode: int) -> None:
+def _write_file(folder_fd: int, name: str, data: bytes, mode: int) -> None:
     """Writes a file atomically. A secret is never readable for others, not even for a moment."""
-    draft = Draft(folder_fd, name, f".{name}.hadoctor-{os.getpid()}")
+    draft = TempFile(folder_fd, name, f".{name}.hadoctor-{os.getpid()}")
     try:
-        draft.write(data, Making(mode, os.geteuid(), os.getegid()))
+        draft.write(data, FileAttributes(mode, os.geteuid(), os.getegid()))
         draft.put()
     finally:
         draft.drop()
@@ -136,35 +136,35 @@ def _put(folder_fd: int, name: str, data: bytes, mode: int) -> None:
 # The questions of `hadoctor generate` on a terminal. Every answer is saved at once, and stays until the
 # files of the cluster are written: neither Ctrl-C nor a full disk loses the answers.
 
-LARGEST = 1 << 16
+MAX_ANSWERS_BYTES = 1 << 16
 
 
-class Kept(UserDict[str, str]):
+class SavedAnswers(UserDict[str, str]):
     """The answers by question. They are saved in a file that only the user can read, as they can contain
     passwords."""
 
     def __init__(self, path: str) -> None:
         super().__init__()
-        self.data = _read(path)
+        self.data = _read_answers(path)
         self._path = path
-        self._lost = ""
+        self._save_error = ""
         """Why the answers could not be saved; empty if they were."""
 
     def __setitem__(self, key: str, answer: str) -> None:
         self.data[key] = answer
-        previous_error, self._lost = (
-            self._lost,
-            _write(self._path, toml(self.data, ANSWERS).encode()),
+        previous_error, self._save_error = (
+            self._save_error,
+            _write_answers(self._path, toml(self.data, ANSWERS).encode()),
         )
-        if self._lost and not previous_error:
-            _say(f"note: the answers cannot be kept in {self._path}: {self._lost}")
+        if self._save_error and not previous_error:
+            _say(f"note: the answers cannot be kept in {self._path}: {self._save_error}")
 
     def delete_file(self) -> None:
         with suppress(OSError):
             os.unlink(self._path)
 
     @contextmanager
-    def until_done(self) -> Iterator[None]:
+    def reporting_on_abort(self) -> Iterator[None]:
         """Tells the user where the answers are if the block is interrupted or exits."""
         try:
             yield
@@ -175,8 +175,12 @@ class Kept(UserDict[str, str]):
             raise
 
     def _say_how_to_continue(self) -> None:
-        if self._lost:
-            shown = {key: text for key, text in self.data.items() if not key.startswith(DEVICE)}
+        if self._save_error:
+            shown = {
+                key: text
+                for key, text in self.data.items()
+                if not key.startswith(SECRET_KEY_PREFIX)
+            }
             _say("Your answers, without the parameters of fence devices:")
             print(toml(shown, ANSWERS), end="", file=sys.stderr)
             return
@@ -184,17 +188,17 @@ class Kept(UserDict[str, str]):
         _say("Run 'hadoctor generate' again to continue: Enter takes each of them.")
 
 
-def path() -> str:
+def answers_path() -> str:
     state = os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")
     return os.path.join(state, "hadoctor", "generate-answers.toml")
 
 
-def described(answers: Kept) -> str:
+def ask_for_description(answers: SavedAnswers) -> str:
     """Asks all questions, and returns a valid description. If the answers do not fit together, it asks
     again."""
     if answers:
         _say("Continuing with your earlier answers: Enter takes the one in brackets.")
-    defaults = known(Machine())
+    defaults = read_host_defaults(Machine())
     while True:
         text = toml(ask_all(ask, defaults, answers))
         try:
@@ -222,7 +226,7 @@ def ask(question: str, default: str) -> str:
             _say("This is not UTF-8: check the encoding of the terminal.")
 
 
-def into_folder(name: str, write: Callable[[str], None]) -> None:
+def ask_for_folder(name: str, write: Callable[[str], None]) -> None:
     """Asks for the folder until the files are written."""
     while True:
         try:
@@ -233,7 +237,7 @@ def into_folder(name: str, write: Callable[[str], None]) -> None:
             return
 
 
-def agreed(question: str) -> bool:
+def confirm(question: str) -> bool:
     return ask(f"{question} yes or no", "no") in ("y", "yes")
 
 
@@ -241,20 +245,20 @@ def _say(text: str) -> None:
     print(printable(text), file=sys.stderr)
 
 
-def _read(path: str) -> dict[str, str]:
+def _read_answers(path: str) -> dict[str, str]:
     """Returns the saved answers. A damaged file gives none, as the answers are only a convenience."""
     try:
         with open(path, "rb") as stream:
-            text = stream.read(LARGEST).decode()
+            text = stream.read(MAX_ANSWERS_BYTES).decode()
         if why := ANSWERS.refusal_of_text(text):
             fail(f"{path}: {why}, or delete these answers", Exit.USAGE)
-        answers = parsed(text)
+        answers = parse_toml(text)
     except (OSError, ValueError):
         return {}
     return {key: answer for key, answer in answers.items() if isinstance(answer, str)}
 
 
-def _write(path: str, data: bytes) -> str:
+def _write_answers(path: str, data: bytes) -> str:
     """Replaces the file atomically. Returns why that failed, or an empty string."""
     folder = os.path.dirname(path)
     draft = f"{path}.{os.getpid()}"

@@ -15,11 +15,11 @@ from hadoctor.cli.exit import Exit
 
 UNGROUPED = "Help"
 """The heading of the options that are in no group of `GUIDES`. That should only be --help."""
-_COLUMN = 26
+_HELP_COLUMN = 26
 """The column where the descriptions begin, unless all terms of a page are shorter."""
 
 
-class Entry(NamedTuple):
+class HelpEntry(NamedTuple):
     """An option, an argument or a command."""
 
     names: tuple[str, ...]
@@ -33,35 +33,35 @@ class Entry(NamedTuple):
         return f"{', '.join(self.names)} {self.value}".strip()
 
 
-class Page(NamedTuple):
+class HelpPage(NamedTuple):
     """The help of one command."""
 
     usage: str
     help: str
-    sections: dict[str, list[Entry]]
+    sections: dict[str, list[HelpEntry]]
     examples: dict[str, str]
 
 
-def entry_of(parameter: Any) -> Entry:
+def entry_of(parameter: Any) -> HelpEntry:
     """Returns the entry for one of typer's options or arguments."""
     text = parameter.help or ""
     if parameter.param_type_name != "option":
-        return Entry((), parameter.metavar, text)
+        return HelpEntry((), parameter.metavar, text)
     names = tuple(sorted(parameter.opts, key=len))
     if parameter.is_flag:
-        return Entry(names, "", text)
+        return HelpEntry(names, "", text)
     default = f"{parameter.default:g}" if type(parameter.default) is float else parameter.default
     if default:
         text = f"{text.removesuffix('.')} (default: {default})."
-    return Entry(names, parameter.metavar or parameter.name.upper(), text)
+    return HelpEntry(names, parameter.metavar or parameter.name.upper(), text)
 
 
-def page_of(name: str, command: Any, context: Any) -> Page:
+def page_of(name: str, command: Any, context: Any) -> HelpPage:
     """Returns the page for a typer command and its context. `name` is empty for hadoctor itself."""
     guide = GUIDES[name]
     entries = [entry_of(parameter) for parameter in command.get_params(context)]
     entries += [
-        Entry((word,), "", subcommand.help)
+        HelpEntry((word,), "", subcommand.help)
         for word, subcommand in getattr(command, "commands", {}).items()
     ]
     arguments = [entry for entry in entries if not entry.names]
@@ -75,7 +75,7 @@ def page_of(name: str, command: Any, context: Any) -> Page:
         if name
         else ["COMMAND ..."]
     )
-    return Page(
+    return HelpPage(
         " ".join(["hadoctor", *words]),
         command.help,
         {heading: members for heading, members in sections.items() if members},
@@ -83,14 +83,14 @@ def page_of(name: str, command: Any, context: Any) -> Page:
     )
 
 
-def lines(page: Page, width: int) -> Iterator[str]:
-    yield from (f"Usage: {page.usage}", "", *_wrapped(page.help, 0, width))
+def page_lines(page: HelpPage, width: int) -> Iterator[str]:
+    yield from (f"Usage: {page.usage}", "", *_wrap(page.help, 0, width))
     longest = max(len(entry.term) for entries in page.sections.values() for entry in entries)
-    column = min(longest + 4, _COLUMN)
+    column = min(longest + 4, _HELP_COLUMN)
     for heading, entries in page.sections.items():
         yield from ("", f"{heading}:")
         for entry in entries:
-            term, text = f"  {entry.term}  ", _wrapped(entry.help, column, width)
+            term, text = f"  {entry.term}  ", _wrap(entry.help, column, width)
             if len(term) > column:
                 head, *tail = re.findall(rf".{{1,{width - 6}}}(?:\||$)|.+", entry.term)
                 yield from (f"  {head}", *(f"      {choices}" for choices in tail), *text)
@@ -101,7 +101,7 @@ def lines(page: Page, width: int) -> Iterator[str]:
         yield from (f"  # {purpose}", f"  {line}")
 
 
-def _wrapped(text: str, indent: int, width: int) -> list[str]:
+def _wrap(text: str, indent: int, width: int) -> list[str]:
     """Wraps and indents a text, without splitting options or the names of agents."""
     pieces = wrap(text, width - indent, break_on_hyphens=False, break_long_words=False)
     return [" " * indent + piece for piece in pieces]
@@ -120,7 +120,7 @@ class Guide(NamedTuple):
     """The command lines by their purpose."""
 
 
-EXITS = {
+EXIT_MEANINGS = {
     Exit.CLEAN: "No findings, or only below the severity of --fail-on.",
     Exit.FINDINGS: "Findings, incidents, or a change that disturbs running resources.",
     Exit.USAGE: "A mistake in the command line or the settings.",
@@ -129,8 +129,8 @@ EXITS = {
     Exit.UNDONE: "A fix or repair failed or left the cluster worse, a repair cannot be undone, or a"
     " drill was aborted.",
 }
-_SETTINGS = {"Settings": "--config --no-config"}
-_NODES = {"Other nodes": "--all --on"}
+_SETTINGS_GROUP = {"Settings": "--config --no-config"}
+_NODES_GROUP = {"Other nodes": "--all --on"}
 
 GUIDES = {
     "": Guide(
@@ -158,7 +158,7 @@ GUIDES = {
             "Report": "--verbose --full --statistics --format --output --open --color",
             "Exit code": "--fail-on --pedantic --exit-zero",
             "Known findings": "--write-baseline --baseline --no-baseline",
-            **_SETTINGS,
+            **_SETTINGS_GROUP,
         },
         {
             "Check this node's corosync.conf": "hadoctor check",
@@ -175,7 +175,7 @@ GUIDES = {
             "Repairs": "--fix --fix-cluster --dry-run --yes --allow --stop-cluster",
             "What to check": "--select --ignore --target --platform --profile",
             "Report": "--verbose --format --output --open --color --fail-on",
-            **_SETTINGS,
+            **_SETTINGS_GROUP,
         },
         {
             "Diagnose this node, as root. This changes nothing": "hadoctor diagnose",
@@ -193,7 +193,7 @@ GUIDES = {
             "The change": "--load --stdin-name",
             "The current cluster": "--against --all --on --target",
             "Report": "--verbose --format --color",
-            **_SETTINGS,
+            **_SETTINGS_GROUP,
         },
         {
             "What would this configuration do to the running cluster?": "hadoctor plan new.crm",
@@ -207,7 +207,7 @@ GUIDES = {
     "history": Guide(
         {
             "Which incidents": "--since --until --incident",
-            **_NODES,
+            **_NODES_GROUP,
             "Report": "--verbose --format --output --open --color",
         },
         {
@@ -219,7 +219,7 @@ GUIDES = {
         },
     ),
     "why": Guide(
-        {"The question": "--not-on --target", **_NODES, "Report": "--format --color"},
+        {"The question": "--not-on --target", **_NODES_GROUP, "Report": "--format --color"},
         {
             "Explain the state of the resource web": "hadoctor why web",
             "Why does it not run on node2?": "hadoctor why web --not-on node2",
@@ -305,16 +305,16 @@ GUIDES = {
 # These classes make typer print the pages above instead of its own help.
 
 
-class Command(TyperCommand):
+class GuidedCommand(TyperCommand):
     def format_help(self, ctx: Any, formatter: Any) -> None:
-        _write(self.name or "", ctx, formatter)
+        _write_page(self.name or "", ctx, formatter)
 
 
-class Group(TyperGroup):
+class GuidedGroup(TyperGroup):
     def format_help(self, ctx: Any, formatter: Any) -> None:
-        _write("", ctx, formatter)
+        _write_page("", ctx, formatter)
 
 
-def _write(name: str, context: Any, formatter: Any) -> None:
+def _write_page(name: str, context: Any, formatter: Any) -> None:
 
-    formatter.write("\n".join(lines(page_of(name, context.command, context), formatter.width)))
+    formatter.write("\n".join(page_lines(page_of(name, context.command, context), formatter.width)))

@@ -13,7 +13,7 @@ import typer
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import (
-    PARSED_DEFAULTS,
+    DEFAULT_OPTIONS,
     AllNodes,
     Color,
     On,
@@ -22,11 +22,17 @@ from hadoctor.cli.options import (
     Output,
     format_option,
 )
-from hadoctor.cli.terminal import working
-from hadoctor.collect.logs import in_files
-from hadoctor.collect.logs.hosts import FORMS, LIVE, Logs, Period, moment
+from hadoctor.cli.terminal import showing_progress
+from hadoctor.collect.logs import read_log_files
+from hadoctor.collect.logs.hosts import (
+    DEFAULT_LIVE_PERIOD,
+    TIME_EXAMPLES,
+    Logs,
+    Period,
+    parse_moment,
+)
 from hadoctor.report.history import FORMATS, render_history
-from hadoctor.report.history.words import Account
+from hadoctor.report.history.words import HistoryReport
 
 
 def history(
@@ -62,10 +68,10 @@ def history(
             help="Show this incident of the list in full (default: the latest).",
         ),
     ] = None,
-    format_: Annotated[str, format_option(FORMATS)] = PARSED_DEFAULTS.format,
+    format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
     output: Output = None,
     open_: Open = False,
-    color: Color = PARSED_DEFAULTS.color,
+    color: Color = DEFAULT_OPTIONS.color,
     verbose: Annotated[
         bool, typer.Option("-v", "--verbose", help="Show all incidents, with their log lines.")
     ] = False,
@@ -82,7 +88,7 @@ def history(
     run_history(options, on or ([] if all_ else None), since, until, incident or 0)
 
 
-_OF_A_NODE = ("/etc/corosync", "/usr/sbin/corosync", "/var/log/pacemaker")
+_CLUSTER_NODE_PATHS = ("/etc/corosync", "/usr/sbin/corosync", "/var/log/pacemaker")
 
 
 def run_history(
@@ -94,23 +100,23 @@ def run_history(
 ) -> NoReturn:
     """Reads the logs, prints their incidents, and exits. `on` has the values of --on, and is empty for
     --all."""
-    from hadoctor.cli.check import outputs
-    from hadoctor.cli.output import colored, save
+    from hadoctor.cli.check import parse_outputs
+    from hadoctor.cli.output import save_outputs, use_color
 
     inputs, verbose = options.paths, options.verbose
     if inputs and on is not None:
         fail("--all and --on ask live nodes, and cannot be combined with files", Exit.USAGE)
-    destinations = outputs(options, FORMATS)
-    period = period_of(since, until, live=not inputs)
-    if not (inputs or on is not None or any(map(os.path.exists, _OF_A_NODE))):
+    destinations = parse_outputs(options, FORMATS)
+    period = parse_period(since, until, live=not inputs)
+    if not (inputs or on is not None or any(map(os.path.exists, _CLUSTER_NODE_PATHS))):
         fail("this computer is not a cluster node: name log files, or use --on NODE", Exit.INPUT)
     logs = read_logs(inputs, on, period)
-    account = _account(logs, period)._replace(chosen=incident)
+    account = _find_incidents(logs, period)._replace(chosen=incident)
     count = len(account.history.incidents)
     if account.chosen > count:
         fail(f"there is no incident {incident}: found {count}", Exit.USAGE)
     render_history(
-        options.format, account, sys.stdout, color=colored(options.color), verbose=verbose
+        options.format, account, sys.stdout, color=use_color(options.color), verbose=verbose
     )
     sys.stdout.flush()
     if options.open:
@@ -118,7 +124,7 @@ def run_history(
 
         open_page(lambda page: render_history("html", account, page))
     read_paths = [*inputs, *logs.files]
-    save(
+    save_outputs(
         destinations,
         lambda name, stream: render_history(name, account, stream, verbose=verbose),
         read_paths,
@@ -127,46 +133,47 @@ def run_history(
     sys.exit(Exit.FINDINGS if count else Exit.INPUT if logs.incomplete else Exit.CLEAN)
 
 
-def _account(logs: Logs, period: Period) -> Account:
+def _find_incidents(logs: Logs, period: Period) -> HistoryReport:
     """Returns the incidents of the period, with notes on gaps in the logs. Ends the program if there is no
     log for the period."""
-    from hadoctor.diagnosis.history.run import OutsideError, selected
-    from hadoctor.report.history.words import moment
+    from hadoctor.diagnosis.history.run import PeriodNotCoveredError, history_of_period
+    from hadoctor.report.history.words import format_time
 
     if not logs.nodes:
         fail(list(logs.gaps) or "found no log line in this period", Exit.INPUT)
     try:
-        with working("looking for incidents"):
-            timeline = selected(logs, period, time.time())
-    except OutsideError as error:
+        with showing_progress("looking for incidents"):
+            timeline = history_of_period(logs, period, time.time())
+    except PeriodNotCoveredError as error:
         first, last = (
-            moment(timestamp, error.whole) for timestamp in (error.whole.first, error.whole.last)
+            format_time(timestamp, error.whole)
+            for timestamp in (error.whole.first, error.whole.last)
         )
         why = f"found no log line in this period, but some from {first} to {last}"
         fail([why, *logs.gaps], Exit.INPUT)
     gaps = list(logs.gaps)
     if skipped := [span for spans in logs.skipped.values() for span in spans]:
-        first = moment(min(span.first for span in skipped), timeline)
-        last = moment(max(span.last for span in skipped), timeline)
+        first = format_time(min(span.first for span in skipped), timeline)
+        last = format_time(max(span.last for span in skipped), timeline)
         gaps.append(
             f"the logs have too many events, so incidents between {first} and {last} may be missing;"
             " choose a shorter period, with full dates for --since and --until"
         )
-    return Account(timeline, logs.nodes, gaps)
+    return HistoryReport(timeline, logs.nodes, gaps)
 
 
 # Reads the logs that a command line names, with progress on the terminal.
 
 
-def period_of(since: str | None, until: str | None, *, live: bool) -> Period:
+def parse_period(since: str | None, until: str | None, *, live: bool) -> Period:
     """Returns the period of --since and --until. Ends the program if they are invalid."""
     now = time.time()
     for option, text in (("--since", since), ("--until", until)):
         try:
-            moment("now" if text is None else text, now, 0, now)
+            parse_moment("now" if text is None else text, now, 0, now)
         except ValueError:
-            fail(f"{option} takes a time such as {FORMS}, not {text!r}", Exit.USAGE)
-    period = Period(since or "", until or "", LIVE * live)
+            fail(f"{option} takes a time such as {TIME_EXAMPLES}, not {text!r}", Exit.USAGE)
+    period = Period(since or "", until or "", DEFAULT_LIVE_PERIOD * live)
     limits = [period.limits(now, zone * 3600, now) for zone in (-12, 0, 14)]
     if all(0 < last < first for first, last in limits):
         fail("--since is later than --until", Exit.USAGE)
@@ -176,37 +183,37 @@ def period_of(since: str | None, until: str | None, *, live: bool) -> Period:
 def read_logs(inputs: Sequence[str], on: Sequence[str] | None, period: Period) -> Logs:
     """Reads the logs from `inputs`, from other nodes, or else from this node. `on` has the values of --on,
     and is empty for --all."""
-    return _of_files(inputs, period) if inputs else _of_nodes(on, period)
+    return _read_log_files(inputs, period) if inputs else _read_node_logs(on, period)
 
 
-def _of_files(inputs: Sequence[str], period: Period) -> Logs:
+def _read_log_files(inputs: Sequence[str], period: Period) -> Logs:
     if "-" in inputs and sys.stdin.isatty():
         say("paste, then Ctrl-D")
-        return in_files(inputs, period)
+        return read_log_files(inputs, period)
     bytes_read = 0
 
     def count(size: int) -> None:
         nonlocal bytes_read
         bytes_read += size
 
-    with working(lambda: f"reading the logs: {bytes_read // 10**6:,} MB"):
-        return in_files(inputs, period, count)
+    with showing_progress(lambda: f"reading the logs: {bytes_read // 10**6:,} MB"):
+        return read_log_files(inputs, period, count)
 
 
-def _of_nodes(on: Sequence[str] | None, period: Period) -> Logs:
-    from hadoctor.collect.logs import asked, of_nodes
+def _read_node_logs(on: Sequence[str] | None, period: Period) -> Logs:
+    from hadoctor.collect.logs import fetch_logs, join_live_logs
 
     if on is None:
         from hadoctor.collect.probe.machine import Machine
 
-        with working("reading the logs"):
-            node = asked(period, Machine())
-            return of_nodes({node.name: node})
-    from hadoctor.cli.terminal import ask_all
+        with showing_progress("reading the logs"):
+            node = fetch_logs(period, Machine())
+            return join_live_logs({node.name: node})
+    from hadoctor.cli.terminal import poll_all_nodes
 
-    survey = ask_all(on, poll=partial(asked, period))
-    with working("reading the logs"):
-        logs = of_nodes({result.name: result.node for result in survey.visits})
+    survey = poll_all_nodes(on, poll=partial(fetch_logs, period))
+    with showing_progress("reading the logs"):
+        logs = join_live_logs({result.name: result.node for result in survey.visits})
     missing = [
         f"{unreachable.name}: not read: {unreachable.why}" for unreachable in survey.unreachable
     ]

@@ -9,28 +9,28 @@ from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING, NoReturn
 
-from hadoctor.cli.check import exit_code, outputs, rule_set
+from hadoctor.cli.check import exit_code, load_config_and_rules, parse_outputs
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.options import Options, for_node, parse
-from hadoctor.cli.output import say_unseen, write, write_outputs
-from hadoctor.cli.terminal import counting_progress, working
+from hadoctor.cli.options import Options, parse_targets, targets_for_node
+from hadoctor.cli.output import print_gaps, write_outputs, write_report
+from hadoctor.cli.terminal import counting_progress, showing_progress
 from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.inputs.language import read_bytes, reason
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.diagnosis.good_day import MismatchError, compare
+from hadoctor.diagnosis.good_day import MismatchError, compare_with_saved
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts.serialize import LoadError
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Severity
 
 if TYPE_CHECKING:
-    from hadoctor.collect.remote.survey import Visit
+    from hadoctor.collect.remote.survey import NodeResult
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.engine import Report
     from hadoctor.repair.plan import Plan
 
 
-class Looker:
+class Collector:
     """Collects snapshots and diagnoses them, as often as needed and always with the same rules.
 
     `on` has the values of --on, and is empty for --all. Without `on` and `bundles`, it collects from this
@@ -40,22 +40,22 @@ class Looker:
         self, options: Options, on: Sequence[str] | None = None, bundles: Sequence[str] = ()
     ) -> None:
         self.options, self.on, self.bundles = options, on, bundles
-        config, self.rules = rule_set(options)
+        config, self.rules = load_config_and_rules(options)
         self.settings = config.settings()
 
     def poll(self, *, progress: bool = False, thorough: bool = False) -> Diagnosis:
         """Collects new snapshots, and returns their diagnosis. With `progress`, the terminal shows how many
         probes of this node have ended. With `thorough`, the inventory of each node is collected too."""
         if self.bundles:
-            diagnosis = self._from_files()
+            diagnosis = self._diagnose_files()
         elif self.on is None:
-            diagnosis = self._diagnosed(self._snapshot_this_node(progress, thorough))
+            diagnosis = self._apply_rules(self._snapshot_this_node(progress, thorough))
         else:
-            diagnosis = self._diagnosed(self._snapshot_all_nodes(self.on, thorough))
+            diagnosis = self._apply_rules(self._snapshot_all_nodes(self.on, thorough))
         return self._with_upgrade(diagnosis)
 
     def _with_upgrade(self, diagnosis: Diagnosis) -> Diagnosis:
-        targets = parse(self.options.target)
+        targets = parse_targets(self.options.target)
         if not targets.distribution:
             return diagnosis
         from hadoctor.engine.upgrade import with_upgrade
@@ -71,10 +71,10 @@ class Looker:
         )
 
     def diagnose(self, snapshots: Snapshots) -> Diagnosis:
-        return self._with_upgrade(self._diagnosed(snapshots))
+        return self._with_upgrade(self._apply_rules(snapshots))
 
-    def _diagnosed(self, snapshots: Snapshots) -> Diagnosis:
-        with working("applying the rules"):
+    def _apply_rules(self, snapshots: Snapshots) -> Diagnosis:
+        with showing_progress("applying the rules"):
             from hadoctor.diagnosis.run import diagnose
 
             return diagnose(snapshots, self.rules, self.settings)
@@ -96,61 +96,67 @@ class Looker:
             with counting_progress() as advance:
                 probed = run_probes(advance)
         else:
-            with working("checking the node"):
+            with showing_progress("checking the node"):
                 probed = run_probes()
         if thorough:
             from hadoctor.collect.probe.inventory import with_inventory
 
             probed = probed._replace(node=with_inventory(world, probed.node))
-        from hadoctor.collect.inputs.snapshot import installed
-        from hadoctor.collect.snapshots import this_node
+        from hadoctor.collect.inputs.snapshot import installed_targets
+        from hadoctor.collect.snapshots import local_snapshots
 
-        targets = for_node(self.options.target, installed(probed.node))
-        return this_node(probed.node, targets, max(probed.seconds.values(), default=0.0))
+        targets = targets_for_node(self.options.target, installed_targets(probed.node))
+        return local_snapshots(probed.node, targets, max(probed.seconds.values(), default=0.0))
 
     def _snapshot_all_nodes(
-        self, on: Sequence[str], thorough: bool, earlier: Sequence[Visit] = ()
+        self, on: Sequence[str], thorough: bool, earlier: Sequence[NodeResult] = ()
     ) -> Snapshots:
-        from hadoctor.cli.terminal import ask_all
-        from hadoctor.collect.remote.survey import all_probes
+        from hadoctor.cli.terminal import poll_all_nodes
+        from hadoctor.collect.remote.survey import run_all_probes
 
-        survey = ask_all(on, self._preload, partial(all_probes, thorough=thorough), earlier)
-        from hadoctor.collect.inputs.snapshot import installed
-        from hadoctor.collect.snapshots import Snapshots, member
+        survey = poll_all_nodes(
+            on, self._preload, partial(run_all_probes, thorough=thorough), earlier
+        )
+        from hadoctor.collect.inputs.snapshot import installed_targets
+        from hadoctor.collect.snapshots import Snapshots, make_member
 
         members = tuple(
-            member(result.name, result.node, for_node(self.options.target, installed(result.node)))
+            make_member(
+                result.name,
+                result.node,
+                targets_for_node(self.options.target, installed_targets(result.node)),
+            )
             for result in survey.visits
         )
         origin = next((result.name for result in survey.visits if not result.route.destination), "")
         return Snapshots(members, tuple(survey.unreachable), origin, survey.seconds, survey.visits)
 
-    def _from_files(self) -> Diagnosis:
+    def _diagnose_files(self) -> Diagnosis:
         from hadoctor.collect.inputs.language import read_stdin
-        from hadoctor.diagnosis.bundles import UnrelatedError, snapshots
-        from hadoctor.diagnosis.changes import in_bundles
-        from hadoctor.diagnosis.pasted_nodes import read
+        from hadoctor.diagnosis.bundles import UnrelatedError, snapshots_of_captures
+        from hadoctor.diagnosis.changes import history_of_bundles
+        from hadoctor.diagnosis.pasted_nodes import read_inputs
 
         if "-" in self.bundles and sys.stdin.isatty():
             say("paste, then Ctrl-D")
         stdin = read_stdin() if "-" in self.bundles else b""
-        targets = partial(for_node, self.options.target)
-        with working("reading the input"):
-            inputs = read(list(dict.fromkeys(self.bundles)), stdin)
+        targets = partial(targets_for_node, self.options.target)
+        with showing_progress("reading the input"):
+            inputs = read_inputs(list(dict.fromkeys(self.bundles)), stdin)
         if not inputs.captures and not inputs.parts:
             fail([f"{entry.path}: {entry.error}" for entry in inputs.unreadable], Exit.INPUT)
         if not inputs.captures:
             from hadoctor.diagnosis.pasted import diagnose
 
-            with working("applying the rules"):
+            with showing_progress("applying the rules"):
                 return diagnose(inputs.parts, inputs.unreadable, targets, self.rules, self.settings)
         try:
-            with working("reading the bundles"):
-                bundled = snapshots(inputs.captures, inputs.unreadable, targets)
-                history = in_bundles(bundled)
+            with showing_progress("reading the bundles"):
+                bundled = snapshots_of_captures(inputs.captures, inputs.unreadable, targets)
+                history = history_of_bundles(bundled)
         except UnrelatedError as error:
             fail(str(error), Exit.USAGE)
-        return self._diagnosed(bundled)._replace(history=history)
+        return self._apply_rules(bundled)._replace(history=history)
 
 
 def run_diagnose(
@@ -159,53 +165,57 @@ def run_diagnose(
     bundles: Sequence[str] = (),
     compare: str | None = None,
 ) -> NoReturn:
-    destinations = outputs(options)
-    collector = Looker(options, on, bundles)
+    destinations = parse_outputs(options)
+    collector = Collector(options, on, bundles)
     if compare is None:
         diagnosis = collector.poll(progress=True)
     else:
-        saved = read_saved(compare)
+        saved = read_saved_facts(compare)
         diagnosis = with_comparisons(collector.poll(progress=True, thorough=True), compare, saved)
     if not bundles:
-        diagnosis = diagnosis._replace(recent=_recent(diagnosis, on))
+        diagnosis = diagnosis._replace(recent=_recent_incidents_note(diagnosis, on))
     for_people = "human" in (options.format, *(output[0] for output in destinations))
     plan = (
         possible_repairs(diagnosis)
         if for_people and not bundles and diagnosis.snapshots.alone
         else None
     )
-    write(diagnosis, options, sys.stdout, plan)
+    write_report(diagnosis, options, sys.stdout, plan)
     if bundles and options.format != "human":
         from hadoctor.report.cluster_board import caveats
 
         for line in caveats(diagnosis):
             say(line)
-    say_unseen(diagnosis.report, options)
+    print_gaps(diagnosis.report, options)
     write_outputs(diagnosis, options, destinations, plan)
-    sys.exit(exit_code(_as_collected(diagnosis.report) if bundles else diagnosis.report, options))
+    sys.exit(
+        exit_code(
+            _without_expected_gaps(diagnosis.report) if bundles else diagnosis.report, options
+        )
+    )
 
 
-def _recent(diagnosis: Diagnosis, on: Sequence[str] | None) -> str:
+def _recent_incidents_note(diagnosis: Diagnosis, on: Sequence[str] | None) -> str:
     """Returns a note on recent incidents, with the command that shows them. It is empty if something is
     wrong now, as that comes first."""
     from hadoctor.command import sh
-    from hadoctor.diagnosis.changes import recent
-    from hadoctor.diagnosis.graph import current
+    from hadoctor.diagnosis.changes import describe_recent_incident
+    from hadoctor.diagnosis.graph import is_current_problem
 
-    if any(current(cause.findings) for cause in diagnosis.report.causes):
+    if any(is_current_problem(cause.findings) for cause in diagnosis.report.causes):
         return ""
-    incidents = recent(diagnosis.snapshots.members)
+    incidents = describe_recent_incident(diagnosis.snapshots.members)
     nodes = ["--on", ",".join(on)] if on else [] if on is None else ["--all"]
     return incidents and f"{incidents}: " + sh("hadoctor history {}", nodes).strip()
 
 
-def _as_collected(report: Report) -> Report:
+def _without_expected_gaps(report: Report) -> Report:
     """Returns the report without the gaps that some bundle tools always leave, so that these do not change
     the exit code."""
     from hadoctor.collect.bundle.tree import NOT_COLLECTED
-    from hadoctor.facts.node.gaps import Part
+    from hadoctor.facts.node.gaps import ClusterPart
 
-    optional = Part.MEMBERSHIP, Part.QUORUM, Part.FENCING
+    optional = ClusterPart.MEMBERSHIP, ClusterPart.QUORUM, ClusterPart.FENCING
     unseen = (gap for gap in report.unseen if gap.part not in optional or NOT_COLLECTED not in gap)
     return report._replace(unseen=tuple(unseen))
 
@@ -213,29 +223,31 @@ def _as_collected(report: Report) -> Report:
 def possible_repairs(diagnosis: Diagnosis) -> Plan | None:
     """Returns what --fix could do on this node. Returns None if there are only warnings about deliberate
     choices, as planning takes time."""
-    from hadoctor.diagnosis.graph import deliberate
+    from hadoctor.diagnosis.graph import may_be_deliberate
 
     report = diagnosis.report
     problems = [reported for reported in report.findings if reported.severity > Severity.INFO]
-    if all(map(deliberate, problems)) and report.count(Severity.ERROR) == 0:
+    if all(map(may_be_deliberate, problems)) and report.count(Severity.ERROR) == 0:
         return None
     from hadoctor.collect.probe.machine import Machine
     from hadoctor.repair.journal import Journal
-    from hadoctor.repair.plan import by_urgency, plan_node, without_failed
+    from hadoctor.repair.plan import defer_failed_here, plan_node, sort_by_urgency
 
     (node,) = diagnosis.snapshots.members
-    with working("looking for repairs"):
-        planned = without_failed(plan_node(report, node.facts, Machine(), node.targets), Journal())
-    return by_urgency(planned, report)
+    with showing_progress("looking for repairs"):
+        planned = defer_failed_here(
+            plan_node(report, node.facts, Machine(), node.targets), Journal()
+        )
+    return sort_by_urgency(planned, report)
 
 
 # `diagnose --compare`: reads facts that were saved while the cluster was healthy, and adds the differences
 # to a diagnosis.
 
-HOW = "--compare takes a file from 'hadoctor show facts', or a folder of such files"
+COMPARE_USAGE = "--compare takes a file from 'hadoctor show facts', or a folder of such files"
 
 
-def read_saved(path: str) -> dict[str, NodeSnapshot]:
+def read_saved_facts(path: str) -> dict[str, NodeSnapshot]:
     """Returns the saved facts in a file or folder, by path. Ends the program if a file cannot be read."""
     try:
         names = sorted(os.listdir(path)) if os.path.isdir(path) else None
@@ -247,18 +259,18 @@ def read_saved(path: str) -> dict[str, NodeSnapshot]:
         else [os.path.join(path, name) for name in names if name.endswith(".json")]
     )
     if not paths:
-        fail(f"{path}: no .json files; {HOW}", Exit.INPUT)
-    return {path: _load(path) for path in paths}
+        fail(f"{path}: no .json files; {COMPARE_USAGE}", Exit.INPUT)
+    return {path: _load_snapshot(path) for path in paths}
 
 
-def _load(path: str) -> NodeSnapshot:
+def _load_snapshot(path: str) -> NodeSnapshot:
     data = read_bytes(path)
     if isinstance(data, Input):
         fail(f"{path}: {data.error}", Exit.INPUT)
     try:
         return snapshot.load(data)
     except LoadError as error:
-        fail([f"{path}: {error}", HOW], Exit.INPUT)
+        fail([f"{path}: {error}", COMPARE_USAGE], Exit.INPUT)
 
 
 def with_comparisons(
@@ -272,7 +284,7 @@ def with_comparisons(
         fail("--compare needs live nodes or saved facts, not bundles or pasted text", Exit.USAGE)
     try:
         return diagnosis._replace(
-            report=diagnosis.report._replace(comparisons=compare(diagnosis, saved))
+            report=diagnosis.report._replace(comparisons=compare_with_saved(diagnosis, saved))
         )
     except MismatchError as error:
         fail(f"{path}: {error}", Exit.USAGE)

@@ -16,17 +16,17 @@ from hadoctor.target import DEFAULTS, DISTRIBUTIONS, PROGRAMS, Targets
 # Completion of options and arguments in a shell.
 
 Completer = Callable[[str], list[str]]
-_BREAKS = frozenset("=:")
+_BASH_WORD_BREAKS = frozenset("=:")
 """Bash splits words here: it completes only the `2` of `corosync=2`."""
 
 
-def whole_words(environ: MutableMapping[str, str]) -> str:
+def join_bash_words(environ: MutableMapping[str, str]) -> str:
     """Joins the words in COMP_WORDS that bash has split. Returns the beginning of the last word, which bash
     keeps on the command line, so that completions must not repeat it."""
     words: list[str] = []
     split = False
     for word in environ["COMP_WORDS"].split("\n")[: int(environ["COMP_CWORD"]) + 1]:
-        breaks = bool(word) and _BREAKS.issuperset(word)
+        breaks = bool(word) and _BASH_WORD_BREAKS.issuperset(word)
         if words and (breaks or split):
             words[-1] += word
         else:
@@ -34,11 +34,11 @@ def whole_words(environ: MutableMapping[str, str]) -> str:
         split = breaks
     environ["COMP_WORDS"], environ["COMP_CWORD"] = "\n".join(words), str(len(words) - 1)
     last = words[-1]
-    prefix = last[: 1 + max(last.rfind(sign) for sign in _BREAKS)]
+    prefix = last[: 1 + max(last.rfind(sign) for sign in _BASH_WORD_BREAKS)]
     return prefix.partition("=")[2] if prefix.startswith("-") else prefix
 
 
-def one_of(words: Iterable[str]) -> Completer:
+def complete_from(words: Iterable[str]) -> Completer:
     """Returns a function that completes any of these words."""
     known = tuple(words)
 
@@ -48,46 +48,46 @@ def one_of(words: Iterable[str]) -> Completer:
     return complete
 
 
-def codes(incomplete: str) -> list[str]:
+def complete_codes(incomplete: str) -> list[str]:
     """Completes the codes of rules and groups. In a comma-separated list, it completes the last one."""
-    from hadoctor.engine.registry import files
+    from hadoctor.engine.registry import rule_files
 
     before, comma, last = incomplete.rpartition(",")
-    known = {code for file in files() for code in (file.code, file.group and file.group.code)}
+    known = {code for file in rule_files() for code in (file.code, file.group and file.group.code)}
     matches = (code for code in sorted(filter(None, known)) if code.startswith(last.upper()))
     return [f"{before}{comma}{code}" for code in matches]
 
 
-def releases(incomplete: str) -> list[str]:
+def complete_targets(incomplete: str) -> list[str]:
     """Completes a value of `--target`."""
 
     values = (f"{program}={name}" for program, names in PROGRAMS.items() for name in names)
-    return one_of((*values, *DISTRIBUTIONS))(incomplete)
+    return complete_from((*values, *DISTRIBUTIONS))(incomplete)
 
 
-def formats_of_files(incomplete: str) -> list[str]:
+def complete_outputs(incomplete: str) -> list[str]:
     """Completes the `FORMAT=` of a value of `--output`."""
 
-    return one_of(f"{name}=" for name in FORMATS)(incomplete)
+    return complete_from(f"{name}=" for name in FORMATS)(incomplete)
 
 
 def options(incomplete: str) -> list[str]:
     """Completes the options and agents that `hadoctor explain` has a page for."""
-    from hadoctor.report.explain import known
+    from hadoctor.report.explain import known_words
 
-    return sorted(set(one_of(known())(incomplete)))
-
-
-def resources_and_nodes(incomplete: str) -> list[str]:
-    resources = _in_cib(r'<(?:primitive|group|clone|master|bundle) [^>]*?\bid="([\w.-]+)"')
-    return one_of(resources)(incomplete) + nodes(incomplete)
+    return sorted(set(complete_from(known_words())(incomplete)))
 
 
-def nodes(incomplete: str) -> list[str]:
-    return one_of(_in_cib(r'<node(?:_state)? [^>]*?\buname="([\w.-]+)"'))(incomplete)
+def complete_resources_and_nodes(incomplete: str) -> list[str]:
+    resources = _find_in_cib(r'<(?:primitive|group|clone|master|bundle) [^>]*?\bid="([\w.-]+)"')
+    return complete_from(resources)(incomplete) + complete_nodes(incomplete)
 
 
-def _in_cib(pattern: str) -> list[str]:
+def complete_nodes(incomplete: str) -> list[str]:
+    return complete_from(_find_in_cib(r'<node(?:_state)? [^>]*?\buname="([\w.-]+)"'))(incomplete)
+
+
+def _find_in_cib(pattern: str) -> list[str]:
     """Returns the matches of `pattern` in the CIB file. Unlike Pacemaker, the file answers at once even if
     the cluster hangs."""
     import re
@@ -109,13 +109,13 @@ COLOR_CHOICES = ("auto", "always", "never")
 def choice_option(name: str, choices: Collection[str], help_text: str) -> Any:
     """Returns a typer option that lists and completes `choices`. The command validates the value."""
     return typer.Option(
-        name, metavar="|".join(choices), help=help_text, autocompletion=one_of(choices)
+        name, metavar="|".join(choices), help=help_text, autocompletion=complete_from(choices)
     )
 
 
 def codes_option(name: str, help_text: str) -> Any:
     """Returns a typer option that takes and completes rule codes."""
-    return typer.Option(name, metavar="CODES", help=help_text, autocompletion=codes)
+    return typer.Option(name, metavar="CODES", help=help_text, autocompletion=complete_codes)
 
 
 def format_option(formats: Collection[str]) -> Any:
@@ -129,7 +129,7 @@ Output = Annotated[
     typer.Option(
         "--output",
         metavar="FORMAT=FILE",
-        autocompletion=formats_of_files,
+        autocompletion=complete_outputs,
         help="Also write a report in this format to a file; repeatable.",
     ),
 ]
@@ -152,7 +152,7 @@ Target = Annotated[
     typer.Option(
         "--target",
         metavar="PROGRAM=RELEASE",
-        autocompletion=releases,
+        autocompletion=complete_targets,
         help="The releases to check for: corosync=2.4|3.0|3.1|next, pacemaker=2.0|2.1|3.0,"
         " crmsh=4.4|4.5|4.6|5, pcs=0.9|0.10|0.11|0.12, or an exact one (pacemaker=3.0.1);"
         " repeatable. With a distribution (sles16, rhel10, debian13, ubuntu26.04, pve9, ...),"
@@ -260,10 +260,10 @@ class Options(NamedTuple):
         return [self.stdin_name if path == "-" else path for path in self.paths]
 
 
-PARSED_DEFAULTS = Options()
+DEFAULT_OPTIONS = Options()
 
 
-def for_diagnosis(options: Options, *, elsewhere: bool) -> Options:
+def with_diagnosis_paths(options: Options, *, elsewhere: bool) -> Options:
     """Returns the options with the paths at which `diagnose` looks for a settings file. If the cluster is
     `elsewhere`, there are none: settings next to this node's corosync.conf do not apply to it."""
     return options._replace(paths=() if elsewhere else DEFAULT_PATHS)
@@ -272,7 +272,7 @@ def for_diagnosis(options: Options, *, elsewhere: bool) -> Options:
 # `--target corosync=3.1` or `--target sles16`: the releases to check for.
 
 
-def parse(texts: Iterable[str], default: Targets = DEFAULTS) -> Targets:
+def parse_targets(texts: Iterable[str], default: Targets = DEFAULTS) -> Targets:
     """Returns the releases that the values of --target choose. The last value for each program wins. Ends
     the program if a release is unknown."""
     targets = default
@@ -290,13 +290,13 @@ def parse(texts: Iterable[str], default: Targets = DEFAULTS) -> Targets:
     return targets
 
 
-def for_node(texts: Iterable[str], installed: Targets) -> Targets:
+def targets_for_node(texts: Iterable[str], installed: Targets) -> Targets:
     """Returns the releases to check a node for: the chosen ones, except those of a distribution that the
     node has not been upgraded to yet."""
-    return parse(texts, installed).until_upgrade(installed)
+    return parse_targets(texts, installed).until_upgrade(installed)
 
 
-def for_files(texts: Iterable[str], settings: Targets = DEFAULTS) -> Targets:
+def targets_for_files(texts: Iterable[str], settings: Targets = DEFAULTS) -> Targets:
     """Returns the releases to check files for: the chosen ones, and for the other programs those installed
     on this machine."""
-    return with_installed(parse(texts, settings))
+    return with_installed(parse_targets(texts, settings))

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.collect.inputs.foreign import COMPANIONS
-from hadoctor.collect.inputs.language import SAVED
+from hadoctor.collect.inputs.language import SAVED_FORMAT
 from hadoctor.engine import Report
 from hadoctor.report.text import printable
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from hadoctor.cli.options import Options
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.repair.plan import Plan
-    from hadoctor.report.json import Writer
+    from hadoctor.report.json import JsonLinesWriter
     from hadoctor.report.text import Piece
 
 
@@ -34,19 +34,19 @@ class Destination(NamedTuple):
 
     format: str
     file: str
-    existing: Watched | None
+    existing: WatchedFile | None
 
 
-def destination(name: str, file: str) -> Destination:
+def watch_destination(name: str, file: str) -> Destination:
     """Returns the destination for a format and a file, and starts to watch the file if it exists. It must
     be called before the run reads anything."""
     if not os.path.isfile(file):
         return Destination(name, file, None)
 
-    return Destination(name, file, Watched(file))
+    return Destination(name, file, WatchedFile(file))
 
 
-class _Pipe(io.FileIO):
+class _DiscardingPipe(io.FileIO):
     """A pipe that discards the output once its reader has gone."""
 
     def write(self, data: Any) -> int:
@@ -56,13 +56,13 @@ class _Pipe(io.FileIO):
             return len(data)
 
 
-def outlast_reader() -> None:
+def ignore_broken_pipes() -> None:
     """Makes standard output and standard error ignore a closed pipe. `| head` must neither turn findings
     into exit code 0, nor prevent the other outputs."""
     for name in ("stdout", "stderr"):
         stream = getattr(sys, f"__{name}__")
         if stream is getattr(sys, name) and stat.S_ISFIFO(os.fstat(stream.fileno()).st_mode):
-            pipe = io.BufferedWriter(_Pipe(stream.fileno(), "w", closefd=False))
+            pipe = io.BufferedWriter(_DiscardingPipe(stream.fileno(), "w", closefd=False))
             line_buffering = stream.line_buffering or name == "stderr"
             setattr(
                 sys,
@@ -71,36 +71,34 @@ def outlast_reader() -> None:
             )
 
 
-def write(
+def write_report(
     result: Report | Diagnosis, options: Options, stream: TextIO, plan: Plan | None = None
 ) -> None:
     """Writes a report or a diagnosis in the chosen format. `plan` has the repairs that a diagnosis in the
     human format can offer."""
     from hadoctor.report import renderer
 
-    report, diagnosis = _parts(result)
+    report, diagnosis = _report_and_diagnosis(result)
     if options.format not in ("human", "html"):
         report = report.with_changes()
     if options.format == "human" and diagnosis:
         from hadoctor.report.diagnosis import render_diagnosis
 
-        selected, color = bool(options.select), colored(options.color)
+        selected, color = bool(options.select), use_color(options.color)
         render_diagnosis(
             diagnosis, stream, color=color, verbose=options.verbose, selected=selected, plan=plan
         )
         if report.comparisons:
-            from hadoctor.report import diagnosis as comparison
+            from hadoctor.report.diagnosis import render_comparison
 
-            comparison.render_comparison(
-                report.comparisons, stream, color=color, verbose=options.verbose
-            )
+            render_comparison(report.comparisons, stream, color=color, verbose=options.verbose)
     elif options.format == "human":
         from hadoctor.report.human import render
 
         render(
             report,
             stream,
-            color=colored(options.color),
+            color=use_color(options.color),
             verbose=options.verbose,
             infos=options.fail_on == "info" or options.pedantic,
             full=options.full,
@@ -109,9 +107,9 @@ def write(
         write_page(report, diagnosis, stream, selected=bool(options.select))
     elif options.format in ("json", "json-lines") and diagnosis and not diagnosis.snapshots.live:
         from hadoctor.report import json
-        from hadoctor.report import json as json_lines
+        from hadoctor.report.json import render_json_lines
 
-        (json.render_json if options.format == "json" else json_lines.render_json_lines)(
+        (json.render_json if options.format == "json" else render_json_lines)(
             report, stream, diagnosis
         )
     else:
@@ -122,12 +120,12 @@ def write(
         brief = len(report.with_changes().findings) == len(report.findings) and not diagnosis
         lines = human.upgrade_lines(report.upgrade, brief=brief, selected=bool(options.select))
         terminal.write_terminal(
-            lines, stream, color=colored(options.color), piped=terminal.page_width()
+            lines, stream, color=use_color(options.color), piped=terminal.page_width()
         )
     stream.flush()
 
 
-def _parts(result: Report | Diagnosis) -> tuple[Report, Diagnosis | None]:
+def _report_and_diagnosis(result: Report | Diagnosis) -> tuple[Report, Diagnosis | None]:
 
     return (result, None) if isinstance(result, Report) else (result.report, result)
 
@@ -140,7 +138,7 @@ def write_outputs(
 ) -> None:
     """Writes the files of --output, and opens the page for --open. An existing file stays if the new one
     cannot be written."""
-    report, diagnosis = _parts(result)
+    report, diagnosis = _report_and_diagnosis(result)
     if options.open:
         open_page(lambda page: write_page(report, diagnosis, page, selected=bool(options.select)))
     if not destinations:
@@ -151,12 +149,12 @@ def write_outputs(
     read_paths += (entry.path for entry in (report.uncounted.inputs if report.uncounted else ()))
 
     def render(name: str, stream: TextIO) -> None:
-        write(result, options._replace(format=name, color="never"), stream, plan)
+        write_report(result, options._replace(format=name, color="never"), stream, plan)
 
-    save(destinations, render, read_paths, options.paths)
+    save_outputs(destinations, render, read_paths, options.paths)
 
 
-def save(
+def save_outputs(
     destinations: list[Destination],
     render: Callable[[str, TextIO], None],
     read_paths: Sequence[str],
@@ -178,7 +176,7 @@ def save(
             fail(f"cannot write {file}: {error.strerror}", Exit.USAGE)
 
 
-def colored(choice: str) -> bool:
+def use_color(choice: str) -> bool:
     """Returns whether to use colours for this value of --color."""
     if choice != "auto":
         return choice == "always"
@@ -189,40 +187,40 @@ def colored(choice: str) -> bool:
     return sys.stdout.isatty() and os.environ.get("TERM") != "dumb"
 
 
-def say_unseen(report: Report, options: Options) -> None:
+def print_gaps(report: Report, options: Options) -> None:
     """Prints the upgrade verdict and the unchecked parts of each node on standard error. Formats that have
     only findings cannot say why a node without any is not healthy, or whether it can be upgraded."""
     if report.upgrade and options.format not in ("human", "json"):
-        from hadoctor.report.human import verdict
+        from hadoctor.report.human import upgrade_verdict
 
-        say(verdict(report.upgrade))
+        say(upgrade_verdict(report.upgrade))
     if report.unseen and options.format not in ("human", "json"):
-        from hadoctor.report.gaps import by_node
+        from hadoctor.report.gaps import unchecked_by_node
 
-        for line in by_node(report.unseen):
+        for line in unchecked_by_node(report.unseen):
             say(line)
 
 
-def streaming(options: Options) -> Writer | None:
+def streaming_writer(options: Options) -> JsonLinesWriter | None:
     """Returns a writer that prints findings as they are found, if the format allows that."""
     if options.format != "json-lines":
         return None
-    from hadoctor.report.json import Writer
+    from hadoctor.report.json import JsonLinesWriter
 
-    return Writer(sys.stdout)
+    return JsonLinesWriter(sys.stdout)
 
 
-def say_the_rest(report: Report, options: Options) -> None:
+def print_side_notes(report: Report, options: Options) -> None:
     """Prints on standard error what the chosen format has no place for."""
     if report.unread and options.format not in ("human", "json"):
-        from hadoctor.report.gaps import unread as lines
+        from hadoctor.report.gaps import unread_lines
 
-        print(*lines(report.unread, verbose=options.verbose), sep="\n", file=sys.stderr)
+        print(*unread_lines(report.unread, verbose=options.verbose), sep="\n", file=sys.stderr)
     if report.baseline and report.baseline.gone and options.format not in ("human", "json"):
         from hadoctor.report.gaps import baseline_lines
 
         print(*baseline_lines(report.baseline, verbose=options.verbose), sep="\n", file=sys.stderr)
-    say_unseen(report, options)
+    print_gaps(report, options)
     if report.failed_actions and options.format != "human":
         from hadoctor.report.summary import failed_actions
 
@@ -238,11 +236,11 @@ def say_the_rest(report: Report, options: Options) -> None:
 # Inputs are opened in many places: configurations and the files next to them, bundles, settings,
 # baselines, site rules, whatever a probe asks for. An audit hook sees all of them.
 
-_READ_WHOLE = ("service.d", "default", "sysconfig")
+_COMPANION_FOLDERS = ("service.d", "default", "sysconfig")
 """The folders with files that are read together with a corosync.conf."""
 
 
-class Watched:
+class WatchedFile:
     """An existing file that a report is about to replace. It notices when the run opens the file for
     reading."""
 
@@ -250,9 +248,9 @@ class Watched:
         self._path = path
         self._state = os.stat(path)
         self._opened = False
-        sys.addaudithook(self._notice)
+        sys.addaudithook(self._audit_hook)
 
-    def _notice(self, event: str, arguments: tuple[Any, ...]) -> None:
+    def _audit_hook(self, event: str, arguments: tuple[Any, ...]) -> None:
         if event == "open" and arguments[2] & os.O_ACCMODE == os.O_RDONLY:
             with suppress(OSError, ValueError):
                 self._opened |= os.path.samestat(os.stat(arguments[0]), self._state)
@@ -261,19 +259,21 @@ class Watched:
         """Ends the program if the file is an input of the run. `named` has the inputs that are known by
         name. `searched` has the folders that were searched for inputs, and is None before the search."""
         matches = (os.path.isfile(path) and os.path.samefile(path, self._path) for path in named)
-        if any(matches) or (self._opened and (searched is None or not self._passed_over(searched))):
+        if any(matches) or (
+            self._opened and (searched is None or not self._was_only_searched(searched))
+        ):
             fail(f"--output would overwrite the input {self._path}", Exit.USAGE)
 
-    def _passed_over(self, searched: Iterable[str]) -> bool:
+    def _was_only_searched(self, searched: Iterable[str]) -> bool:
         """Returns whether the file was only opened by a search for inputs. A search opens files to see what
         they are, including the report of the last run."""
         path = os.path.realpath(self._path)
         folder, name = os.path.split(path)
-        if name in COMPANIONS or os.path.basename(folder) in _READ_WHOLE:
+        if name in COMPANIONS or os.path.basename(folder) in _COMPANION_FOLDERS:
             return False
         if name.endswith(".json"):  # these are also searched for in the folder of a bundle
             with open(path, "rb") as stream:
-                return f'"{SAVED}-'.encode() not in stream.read(100)
+                return f'"{SAVED_FORMAT}-'.encode() not in stream.read(100)
         prefixes = tuple(os.path.join(os.path.realpath(root), "") for root in searched)
         return path.startswith(prefixes) and not name.endswith((".toml", ".py"))
 
@@ -313,12 +313,12 @@ def open_page(write: Callable[[TextIO], None]) -> None:
 # The output of the commands that change a cluster: a dialogue for people, or one JSON document.
 
 
-class Console:
+class Dialogue:
     """Prints the messages of a command so that they do not mix with its JSON output."""
 
     def __init__(self, options: Options) -> None:
         self.human = options.format == "human"
-        self._color = colored(options.color)
+        self._color = use_color(options.color)
 
     def say(self, text: str) -> None:
         """Prints a message on standard output, or on standard error if the format is JSON."""

@@ -12,12 +12,12 @@ from typing import Annotated, NoReturn
 import typer
 
 from hadoctor import engine
-from hadoctor.cli.check import rule_set
-from hadoctor.cli.cluster_input import Cluster, read_cluster
-from hadoctor.cli.exit import Exit, fail, name_ineffective
+from hadoctor.cli.check import load_config_and_rules
+from hadoctor.cli.cluster_input import ClusterInput, read_cluster
+from hadoctor.cli.exit import Exit, fail, warn_ineffective
 from hadoctor.cli.options import (
     COLOR_CHOICES,
-    PARSED_DEFAULTS,
+    DEFAULT_OPTIONS,
     AllNodes,
     Color,
     ConfigFile,
@@ -26,14 +26,14 @@ from hadoctor.cli.options import (
     Options,
     StdinName,
     Target,
-    for_files,
+    complete_from,
     format_option,
-    one_of,
+    targets_for_files,
 )
-from hadoctor.cli.output import colored
-from hadoctor.cli.terminal import working
+from hadoctor.cli.output import use_color
+from hadoctor.cli.terminal import showing_progress
 from hadoctor.collect.inputs import corosync, pacemaker
-from hadoctor.collect.inputs.files import at_path, given
+from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.language import (
     CIB,
     SIZE_MAX,
@@ -42,30 +42,30 @@ from hadoctor.collect.inputs.language import (
     recognise,
     too_many_bytes,
 )
-from hadoctor.engine.baseline import fingerprint, subjects
+from hadoctor.engine.baseline import finding_objects, fingerprint
 from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.subject import COROSYNC, NODE, Input, Subject, Template, with_parts
 from hadoctor.finding import Reported
 from hadoctor.model.cib.text import render
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.crm.objects import deep
-from hadoctor.repair.distribute import rejection
+from hadoctor.model.crm.objects import deep_copy
+from hadoctor.repair.distribute import why_rejected
 from hadoctor.report import forecast as report
-from hadoctor.scheduler.plan import Current, Forecast, Outcome, Part
+from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart, PlanOutcome
+from hadoctor.scheduler.plan.corosync import affected_programs
 from hadoctor.scheduler.plan.corosync import predict as predict_corosync
-from hadoctor.scheduler.plan.corosync import programs
-from hadoctor.scheduler.plan.pacemaker import Mode, Prediction
+from hadoctor.scheduler.plan.pacemaker import LoadMode, PacemakerPrediction
 from hadoctor.scheduler.plan.pacemaker.predict import (
-    LIMIT,
-    Change,
-    Old,
-    Text,
+    TIMEOUT,
+    ConfigurationText,
+    OldCluster,
+    ProposedChange,
+    configuration_text,
     predict,
     read_change,
-    text_of,
 )
-from hadoctor.scheduler.plan.pacemaker.script import beyond_corosync
+from hadoctor.scheduler.plan.pacemaker.script import non_corosync_notes
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.source import Source
 from hadoctor.syntax.derived import Remark, origin
@@ -73,7 +73,7 @@ from hadoctor.syntax.element import Element
 from hadoctor.target import Targets
 
 FORMATS = ("human", "json", "markdown")
-LOADS = ("replace", "update")
+LOAD_CHOICES = ("replace", "update")
 
 
 def plan(
@@ -100,30 +100,30 @@ def plan(
         str | None,
         typer.Option(
             "--load",
-            metavar="|".join(LOADS),
-            autocompletion=one_of(LOADS),
+            metavar="|".join(LOAD_CHOICES),
+            autocompletion=complete_from(LOAD_CHOICES),
             help="Whether a configuration replaces the current one or is added to it"
             " (default: by its content).",
         ),
     ] = None,
-    format_: Annotated[str, format_option(FORMATS)] = PARSED_DEFAULTS.format,
+    format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
     target: Target = None,
     config: ConfigFile = None,
     no_config: NoConfig = False,
-    stdin_name: StdinName = PARSED_DEFAULTS.stdin_name,
-    color: Color = PARSED_DEFAULTS.color,
+    stdin_name: StdinName = DEFAULT_OPTIONS.stdin_name,
+    color: Color = DEFAULT_OPTIONS.color,
     verbose: Annotated[
         bool, typer.Option("-v", "--verbose", help="Also show info findings, and all long lists.")
     ] = False,
 ) -> None:
 
     paths = [change, *(against or ())]
-    has_stdin_name = stdin_name != PARSED_DEFAULTS.stdin_name
-    name_ineffective({"--stdin-name without - as a file": has_stdin_name and "-" not in paths})
+    has_stdin_name = stdin_name != DEFAULT_OPTIONS.stdin_name
+    warn_ineffective({"--stdin-name without - as a file": has_stdin_name and "-" not in paths})
     if format_ not in FORMATS:
         fail(f"--format takes {', '.join(FORMATS)}, not {format_!r}", Exit.USAGE)
-    if load not in (None, *LOADS):
-        fail(f"--load takes {', '.join(LOADS)}, not {load!r}", Exit.USAGE)
+    if load not in (None, *LOAD_CHOICES):
+        fail(f"--load takes {', '.join(LOAD_CHOICES)}, not {load!r}", Exit.USAGE)
     if color not in COLOR_CHOICES:
         fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {color!r}", Exit.USAGE)
     if against and (all_ or on):
@@ -140,7 +140,7 @@ def plan(
         color=color,
         verbose=verbose,
     )
-    run_plan(options, against or [], on or ([] if all_ else None), Mode(load) if load else None)
+    run_plan(options, against or [], on or ([] if all_ else None), LoadMode(load) if load else None)
 
 
 # The findings that a change adds and removes.
@@ -150,7 +150,7 @@ Difference = tuple[list[Reported], list[Reported]]
 """The added findings, and the removed ones."""
 
 
-def of_corosync(
+def compare_corosync_findings(
     old: Source | None, new: Source | None, check: Check, targets: Targets
 ) -> Difference:
     """Returns how the findings of two versions of a corosync.conf differ. Both are checked without related
@@ -158,10 +158,10 @@ def of_corosync(
     if old is None or new is None:
         return [], []
     versions = (corosync.subject(source, targets.corosync) for source in (old, new))
-    return _difference(*map(check, versions))
+    return _compare_findings(*map(check, versions))
 
 
-def of_pacemaker(
+def compare_pacemaker_findings(
     old: Element, new: Element, remarks: Sequence[Remark], check: Check, targets: Targets
 ) -> Difference:
     """Returns how the findings of two Pacemaker configurations differ. Both are checked as XML, so that
@@ -169,22 +169,27 @@ def of_pacemaker(
     if old is new:
         return [], []
     texts = [
-        Source("", render(_bare(element), 0).encode("utf-8", "replace")) for element in (old, new)
+        Source("", render(_without_comments(element), 0).encode("utf-8", "replace"))
+        for element in (old, new)
     ]
-    added, removed = _difference(*(check(pacemaker.subject(text, CIB, targets)) for text in texts))
-    unsuppressed = engine.apply(_placed(added, new), engine.find(remarks), None)[0]
-    return unsuppressed, _placed(removed, old)
+    added, removed = _compare_findings(
+        *(check(pacemaker.subject(text, CIB, targets)) for text in texts)
+    )
+    unsuppressed = engine.apply_suppressions(
+        _move_to_source(added, new), engine.find_suppressions(remarks), None
+    )[0]
+    return unsuppressed, _move_to_source(removed, old)
 
 
-def _bare(configuration: Element) -> Element:
+def _without_comments(configuration: Element) -> Element:
     """Returns a copy without comments, so that each line of its XML is a start tag or an end tag."""
-    copy = deep(configuration)
+    copy = deep_copy(configuration)
     for element in copy.walk():
         element.comments = ()
     return copy
 
 
-def _placed(findings: Sequence[Reported], configuration: Element) -> list[Reported]:
+def _move_to_source(findings: Sequence[Reported], configuration: Element) -> list[Reported]:
     """Moves findings from the rendered XML to the same elements in the user's files."""
     lines = findings[0].finding.at.source.data.split(b"\n") if findings else []
     starts = (number for number, line in enumerate(lines, 1) if not line.startswith(b"</"))
@@ -197,13 +202,13 @@ def _placed(findings: Sequence[Reported], configuration: Element) -> list[Report
     return list(map(moved, findings))
 
 
-def _difference(old: Sequence[Reported], new: Sequence[Reported]) -> Difference:
+def _compare_findings(old: Sequence[Reported], new: Sequence[Reported]) -> Difference:
     """Returns the added and the removed findings. Two findings are the same if their texts are, or else if
     they are about the same things."""
     added, removed = list(new), list(old)
     keys: tuple[Callable[[Reported], Hashable], ...] = (
         fingerprint,
-        lambda reported: (reported.code, reported.severity, *subjects(reported.finding)),
+        lambda reported: (reported.code, reported.severity, *finding_objects(reported.finding)),
     )
     for key in keys:
         unmatched: dict[Hashable, list[Reported]] = {}
@@ -215,18 +220,18 @@ def _difference(old: Sequence[Reported], new: Sequence[Reported]) -> Difference:
             if not (unmatched.get(key(reported)) and unmatched[key(reported)].pop())
         ]
         removed = [reported for alike in unmatched.values() for reported in alike]
-    return _without_parts_of(added, removed), _without_parts_of(removed, added)
+    return _without_subsets(added, removed), _without_subsets(removed, added)
 
 
-def _without_parts_of(findings: list[Reported], others: list[Reported]) -> list[Reported]:
+def _without_subsets(findings: list[Reported], others: list[Reported]) -> list[Reported]:
     """Returns the findings, except those about a subset of what one of `others` is about. One finding can
     list several resources; if its list grows, the finding with the shorter list has not been resolved."""
-    lists = [(other.code, set(subjects(other.finding))) for other in others]
+    lists = [(other.code, set(finding_objects(other.finding))) for other in others]
     return [
         reported
         for reported in findings
         if not any(
-            code == reported.code and set(subjects(reported.finding)) < about
+            code == reported.code and set(finding_objects(reported.finding)) < about
             for code, about in lists
         )
     ]
@@ -234,43 +239,48 @@ def _without_parts_of(findings: list[Reported], others: list[Reported]) -> list[
 
 # Runs `hadoctor plan` with parsed options.
 
-CODES = {Outcome.HARMLESS: Exit.CLEAN, Outcome.DISRUPTIVE: Exit.FINDINGS}
-Predicted = tuple[Part, Difference]
+EXIT_CODES = {PlanOutcome.HARMLESS: Exit.CLEAN, PlanOutcome.DISRUPTIVE: Exit.FINDINGS}
+ProgramPrediction = tuple[ForecastPart, Difference]
 
 
 def run_plan(
-    options: Options, against: Sequence[str], on: Sequence[str] | None, mode: Mode | None
+    options: Options, against: Sequence[str], on: Sequence[str] | None, mode: LoadMode | None
 ) -> NoReturn:
     """Predicts the change, prints the prediction, and exits. `on` has the values of --on, and is empty for
     --all."""
-    forecast = _Planner(options, against, on).forecast(mode)
+    forecast = _Predictor(options, against, on).forecast(mode)
     if options.format == "human":
-        color = colored(options.color)
-        report.for_people(forecast, sys.stdout, color=color, verbose=options.verbose)
+        color = use_color(options.color)
+        report.write_text(forecast, sys.stdout, color=color, verbose=options.verbose)
     else:
-        (report.as_json if options.format == "json" else report.as_markdown)(forecast, sys.stdout)
-    sys.exit(CODES.get(forecast.outcome, Exit.INPUT))
+        (report.write_json if options.format == "json" else report.write_markdown)(
+            forecast, sys.stdout
+        )
+    sys.exit(EXIT_CODES.get(forecast.outcome, Exit.INPUT))
 
 
-class _Planner:
+class _Predictor:
     """Reads a change and the current configuration, and predicts the effect on corosync and Pacemaker."""
 
     def __init__(self, options: Options, against: Sequence[str], on: Sequence[str] | None) -> None:
         self.options, self.against, self.on = options, against, on
         names = [options.stdin_name if path == "-" else path for path in against]
         self.name = ", ".join(names or on or ()) or "the live cluster"
-        config, self.rules = rule_set(options)
-        self.settings, self.targets = config.settings(), for_files(options.target, config.targets)
+        config, self.rules = load_config_and_rules(options)
+        self.settings, self.targets = (
+            config.settings(),
+            targets_for_files(options.target, config.targets),
+        )
 
-    def forecast(self, mode: Mode | None) -> Forecast:
+    def forecast(self, mode: LoadMode | None) -> Forecast:
         name = self.options.names[0]
         data, inputs = self._read(self.options.paths[0])
-        subjects = _subjects(inputs)
+        subjects = _readable_subjects(inputs)
         if any(subject.language == NODE for subject in subjects):
             fail(f"{name}: saved facts are not a change; pass them with --against", Exit.INPUT)
-        scripts = [subject for subject in subjects if COROSYNC in programs(subject)]
+        scripts = [subject for subject in subjects if COROSYNC in affected_programs(subject)]
         confs = scripts or [subject for subject in subjects if subject.language == COROSYNC]
-        texts = [text for subject in subjects if (text := text_of(subject))]
+        texts = [text for subject in subjects if (text := configuration_text(subject))]
         source = Source(name, recognise(name, data).restored or data)
         change = read_change(source, texts, corosync=bool(confs))
         if change is None and not confs:
@@ -283,10 +293,12 @@ class _Planner:
         only_corosync = bool(self._old_subjects) and all(
             subject.language == COROSYNC for subject in self._old_subjects
         )
-        if change and not (only_corosync and scripts and _only_for_corosync(scripts[0], source)):
+        if change and not (
+            only_corosync and scripts and _changes_only_corosync(scripts[0], source)
+        ):
             parts["pacemaker"] = self._predict_pacemaker(change, mode, subjects)
-        elif change and (notes := tuple(beyond_corosync(change.commands))):
-            parts["pacemaker"] = Prediction(Mode.COMMANDS, unknown=notes), ([], [])
+        elif change and (notes := tuple(non_corosync_notes(change.commands))):
+            parts["pacemaker"] = PacemakerPrediction(LoadMode.COMMANDS, unknown=notes), ([], [])
         differences = [difference for _, difference in parts.values()]
         return Forecast(
             name,
@@ -302,7 +314,9 @@ class _Planner:
             return b"", [data]
         if len(data) > SIZE_MAX:
             return b"", [Input(path, "unknown", too_many_bytes(data))]
-        name, read = (self.options.stdin_name, given) if path == "-" else (path, at_path)
+        name, read = (
+            (self.options.stdin_name, subjects_in_text) if path == "-" else (path, subjects_at_path)
+        )
         return data, list(read(name, data, self.targets))
 
     @cached_property
@@ -314,7 +328,7 @@ class _Planner:
         on_disk = all(os.path.isfile(path) or os.path.isdir(path) for path in self.against)
         if errors and not on_disk:
             fail(errors, Exit.INPUT)
-        subjects = _subjects(inputs)
+        subjects = _readable_subjects(inputs)
         return (
             ()
             if errors or (on_disk and any(subject.language == NODE for subject in subjects))
@@ -324,49 +338,49 @@ class _Planner:
     def _check(self, subject: Subject | Input) -> Sequence[Reported]:
         return run([subject], self.rules, self.targets, self.settings).findings
 
-    def _predict_corosync(self, new: Subject) -> Predicted:
-        current = Current(self.name, self._old_subjects)
+    def _predict_corosync(self, new: Subject) -> ProgramPrediction:
+        current = CurrentConfiguration(self.name, self._old_subjects)
         if not self._old_subjects:
-            from hadoctor.cli.observe import Looker
+            from hadoctor.cli.observe import Collector
 
-            snapshots = Looker(self.options, self.on, self.against).poll().snapshots
+            snapshots = Collector(self.options, self.on, self.against).poll().snapshots
             inputs = (entry for member in snapshots.members for entry in member.inputs)
-            current = Current(self.name, _subjects(inputs), snapshots)
-        part = predict_corosync(new, current, rejection)
+            current = CurrentConfiguration(self.name, _readable_subjects(inputs), snapshots)
+        part = predict_corosync(new, current, why_rejected)
         for old in (subject for subject in current.subjects if subject.language == COROSYNC):
             targets = old.targets or self.targets
-            return part, of_corosync(old.source, part.text, self._check, targets)
+            return part, compare_corosync_findings(old.source, part.text, self._check, targets)
         return part, ([], [])
 
     def _predict_pacemaker(
-        self, change: Change, mode: Mode | None, new: Sequence[Subject]
-    ) -> Predicted:
+        self, change: ProposedChange, mode: LoadMode | None, new: Sequence[Subject]
+    ) -> ProgramPrediction:
         cluster = self._current_cluster()
         conf = next(
             (subject.facts for subject in self._old_subjects if subject.language == COROSYNC),
             cluster.facts,
         )
         corosync, template = conf.get(Corosync), isinstance(cluster.facts.get(Template), Template)
-        old = Old(
-            Text(cluster.pacemaker, cluster.file, template),
+        old = OldCluster(
+            ConfigurationText(cluster.pacemaker, cluster.file, template),
             corosync if isinstance(corosync, Corosync) else None,
             cluster.taken,
             cluster.live,
             cluster.route,
         )
         try:
-            with working("asking the scheduler"), cluster.scheduler(LIMIT) as scheduler:
+            with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:
                 prediction, before, after = predict(scheduler, change, old, mode)
         except SchedulerError as error:
             fail(str(error), Exit.INPUT)
         remarks = [remark for subject in new for remark in subject.remarks]
         targets = cluster.file.targets
-        return prediction, of_pacemaker(before, after, remarks, self._check, targets)
+        return prediction, compare_pacemaker_findings(before, after, remarks, self._check, targets)
 
-    def _current_cluster(self) -> Cluster:
+    def _current_cluster(self) -> ClusterInput:
         for subject in self._old_subjects:
-            if text := text_of(subject):
-                return Cluster(text.pacemaker, text.file, subject.facts)
+            if text := configuration_text(subject):
+                return ClusterInput(text.pacemaker, text.file, subject.facts)
         cluster = (
             None if self._old_subjects else read_cluster(self.against, self.on, self.options.target)
         )
@@ -377,9 +391,11 @@ class _Planner:
         return cluster
 
 
-def _only_for_corosync(script: Subject, source: Source) -> bool:
-    return programs(script) == {COROSYNC} and not re.search(r"\b(?:crm|cibadmin)", source.text)
+def _changes_only_corosync(script: Subject, source: Source) -> bool:
+    return affected_programs(script) == {COROSYNC} and not re.search(
+        r"\b(?:crm|cibadmin)", source.text
+    )
 
 
-def _subjects(inputs: Iterable[Subject | Input]) -> tuple[Subject, ...]:
+def _readable_subjects(inputs: Iterable[Subject | Input]) -> tuple[Subject, ...]:
     return tuple(entry for entry in with_parts(inputs) if isinstance(entry, Subject))

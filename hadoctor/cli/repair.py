@@ -7,27 +7,27 @@ import sys
 from collections.abc import Sequence
 from typing import Any, NoReturn
 
-from hadoctor.cli.check import exit_code, outputs
+from hadoctor.cli.check import exit_code, parse_outputs
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.observe import possible_repairs
 from hadoctor.cli.options import Options
-from hadoctor.cli.output import Console, print_json, write, write_outputs
+from hadoctor.cli.output import Dialogue, print_json, write_outputs, write_report
 from hadoctor.cli.repair_job import Consent, JobResult, JobRun, StopConsent
-from hadoctor.cli.repair_planner import Planner, Scope
+from hadoctor.cli.repair_planner import RepairPlanner, Scope
 from hadoctor.command import sh
 from hadoctor.finding import Severity
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import Manual, Transfer
+from hadoctor.repair.distribute import ManualTransfer, Transfer
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.jobs import Job, RepairPlan
-from hadoctor.repair.journal import State as EntryState
+from hadoctor.repair.journal import EntryState
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.rollout.actions import Run, State
-from hadoctor.repair.rollout.run import runs
-from hadoctor.repair.sessions import Sessions, stored
+from hadoctor.repair.rollout.actions import RolloutRun, RunState
+from hadoctor.repair.rollout.run import read_runs
+from hadoctor.repair.sessions import Sessions, read_history
 from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.step import Repair, Status
-from hadoctor.repair.wanted import remaining
+from hadoctor.repair.wanted import manual_steps
 from hadoctor.report import jobs
 from hadoctor.report import repairs as plan_report
 from hadoctor.report.cluster_board import summary
@@ -39,7 +39,7 @@ def run_repairs(
 ) -> NoReturn:
     """Runs the repairs and exits. `may_stop` is the name of the cluster, if it may be stopped on all nodes
     at once."""
-    destinations = outputs(options)
+    destinations = parse_outputs(options)
     if options.format not in ("human", "json"):
         fail(f"--fix supports the formats human and json, not {options.format}", Exit.USAGE)
     loop = RepairLoop(options, scope, on, consent, may_stop)
@@ -54,7 +54,7 @@ def run_repairs(
     sys.exit(Exit.UNDONE if loop.failed else exit_code(diagnosis.report, options))
 
 
-class RepairLoop(Console):
+class RepairLoop(Dialogue):
     """One run of repairs. It records what was planned, shown and done."""
 
     def __init__(
@@ -70,7 +70,7 @@ class RepairLoop(Console):
         self.node_options = (
             [] if scope is Scope.NODE else ["--on", ",".join(on)] if on else ["--all"]
         )
-        self.planner = Planner(options, scope, on, self.say)
+        self.planner = RepairPlanner(options, scope, on, self.say)
         members = self.planner.diagnosis.snapshots.members
         self.stop_consent = StopConsent({node.name: node.facts for node in members}, may_stop)
         self.planned = RepairPlan()
@@ -156,7 +156,7 @@ class RepairLoop(Console):
             for proposal in planned.proposals if new_jobs or not self._first_plan else ():
                 self.show(jobs.distribution_document(proposal))
         else:
-            self.show(jobs.choices(planned if not self._first_plan else RepairPlan()))
+            self.show(jobs.choice_lines(planned if not self._first_plan else RepairPlan()))
             self.show(jobs.jobs_document(new_jobs, len(self.shown) + 1))
         self._first_plan = self._first_plan or planned
         self.shown += new_jobs
@@ -168,10 +168,10 @@ class RepairLoop(Console):
             why = sessions.unreachable.get(job.node, "it was not in the first plan")
             self.failed |= self.scope is not Scope.CLUSTER
             return f"not applied: {job.node} could not be locked: {why}"
-        prerequisite = next((other for other in self.planned.jobs if other.prepares), None)
+        prerequisite = next((other for other in self.planned.jobs if other.is_prerequisite), None)
         if prerequisite and not job.node:
             return f"not applied: this must come first: {self._job_name(prerequisite)}"
-        if refusal := self._unwanted(job):
+        if refusal := self._consent_refusal(job):
             return refusal
         if not self.consent.yes:
             # The answer may have taken any time.
@@ -180,7 +180,7 @@ class RepairLoop(Console):
                 return "skipped because the cluster has changed since the plan"
         return ""
 
-    def _unwanted(self, job: Job) -> str:
+    def _consent_refusal(self, job: Job) -> str:
         """Returns why the user does not allow a job, or an empty string."""
         if refusal := self.consent.refusal(job, self._job_name(job)):
             return refusal
@@ -203,11 +203,11 @@ class RepairLoop(Console):
                 self.failed |= self.scope is not Scope.CLUSTER
                 self.say(f"interrupted{where}, but rollback failed: {entry.title} ({entry.why})")
         unfinished = (
-            [run for run in runs(sessions) if run.open] if self.scope is Scope.CLUSTER else []
+            [run for run in read_runs(sessions) if run.open] if self.scope is Scope.CLUSTER else []
         )
         for run in unfinished:
-            job = self._show_rest(run, sessions.access)
-            if refusal := run.doubt or self._unwanted(job):
+            job = self._show_interrupted(run, sessions.access)
+            if refusal := run.doubt or self._consent_refusal(job):
                 self.say(f"- {job.title}: {refusal}")
                 self._say_undo(run)
                 self.failed = True
@@ -221,18 +221,18 @@ class RepairLoop(Console):
     def _show_unfinished(self, access: NodeAccess) -> bool:
         """Shows the interrupted rollouts without continuing them. Returns whether any job has been
         shown."""
-        _, stored_runs, failures = stored(self.planner.diagnosis.snapshots.visits)
+        _, stored_runs, failures = read_history(self.planner.diagnosis.snapshots.visits)
         for name, why in failures.items():
             self.say(f"not checked: whether a run was interrupted on {name} ({why})")
         for run in (run for run in stored_runs if run.open):
-            self._show_rest(run, access)
+            self._show_interrupted(run, access)
             self.say(run.doubt or "unless that run is still at work, it is continued first")
             self._say_undo(run)
         return bool(self.shown)
 
-    def _show_rest(self, run: Run, access: NodeAccess) -> Job:
+    def _show_interrupted(self, run: RolloutRun, access: NodeAccess) -> Job:
         """Shows the job that finishes an interrupted run, and returns it."""
-        verb = "undo" if run.state is State.UNDOING else "finish"
+        verb = "undo" if run.state is RunState.UNDOING else "finish"
         job = Job(f"{verb} what was interrupted: {run.title}", run.rollout)
         if not run.doubt:
             job = job._replace(prediction=Gate(access, run.rollout.nodes).rest(run))
@@ -242,13 +242,13 @@ class RepairLoop(Console):
         self.say("these are all steps of that run; hadoctor continues where it stopped")
         return job
 
-    def _say_undo(self, run: Run) -> None:
+    def _say_undo(self, run: RolloutRun) -> None:
         self.say(sh("  to undo it: hadoctor undo {} {}", self.node_options, run.identity))
 
     # Output
 
     def _job_name(self, job: Job) -> str:
-        return job.title if self.scope is Scope.NODE else jobs.name(job)
+        return job.title if self.scope is Scope.NODE else jobs.job_title(job)
 
     def _say_indented(self, text: str) -> None:
         self.say(f"  {text}")
@@ -263,7 +263,7 @@ class RepairLoop(Console):
 
     def _show_diagnosis(self, offer: Plan | None = None) -> None:
         if self.human:
-            write(self.planner.diagnosis, self.planner.looker.options, sys.stdout, offer)
+            write_report(self.planner.diagnosis, self.planner.collector.options, sys.stdout, offer)
             if self.scope is not Scope.NODE:
                 self.say("")
 
@@ -291,7 +291,7 @@ class RepairLoop(Console):
                 self._say_indented(sh("or without hadoctor: {} {}", copy, work.order.path))
         elif isinstance(work, Transfer) and result.state is Status.NO_ROUTE:
             self.say("")
-            self.show(jobs.by_hand(Manual(work, "hadoctor does not carry the key")))
+            self.show(jobs.manual_lines(ManualTransfer(work, "hadoctor does not carry the key")))
 
     def _conclude(self, access: NodeAccess) -> None:
         """Shows the final diagnosis and what is left to do, or prints the JSON document."""
@@ -303,7 +303,7 @@ class RepairLoop(Console):
             self._show_diagnosis(possible_repairs(diagnosis) if offers else None)
         problems = any(finding.severity > Severity.INFO for finding in diagnosis.report.findings)
         if self.scope is Scope.NODE:
-            fields = self._conclude_here(access, problems=problems)
+            fields = self._conclude_node(access, problems=problems)
         elif self.scope is Scope.FILES:
             fields = self._conclude_files()
         else:
@@ -311,7 +311,7 @@ class RepairLoop(Console):
         if not self.human:
             print_json({**document(diagnosis.report), **fields})
 
-    def _conclude_here(self, access: NodeAccess, *, problems: bool) -> dict[str, Any]:
+    def _conclude_node(self, access: NodeAccess, *, problems: bool) -> dict[str, Any]:
         (remaining_plan,) = self.planned.by_node.values()
         selected = self.consent.select
         problems = problems or bool(selected and self.planner.diagnosis.report.findings)
@@ -329,12 +329,12 @@ class RepairLoop(Console):
         repairs = tuple(job.work for job in self.shown if isinstance(job.work, Repair))
         states = {Status.UNCHANGED: None, Status.LOST: Status.STUCK.value}
         repaired = [
-            self._machine(result) | {"state": states.get(result.state, result.state.value)}
+            self._result_json(result) | {"state": states.get(result.state, result.state.value)}
             for result in self.results
             if isinstance(result.state, Status)
         ]
         return {
-            "plan": plan_report.machine(remaining_plan._replace(repairs=repairs)),
+            "plan": plan_report.plan_object(remaining_plan._replace(repairs=repairs)),
             "repaired": repaired,
         }
 
@@ -345,13 +345,13 @@ class RepairLoop(Console):
             for file in files
             for copy in (*file.transfers, *(manual.transfer for manual in file.manual))
         ]
-        steps = list(remaining(copies, self.planner.hosts()))
+        steps = list(manual_steps(copies, self.planner.hosts()))
         if steps:
             all_installed = {*self.planner.installed}.issuperset(copies)
             title = "what is left to do" if all_installed else "only after all files are installed"
-            self.show(jobs.still_to_do(title, steps))
+            self.show(jobs.remaining_steps(title, steps))
         others = self.planned.by_node
-        self.show(jobs.elsewhere(others))
+        self.show(jobs.node_plan_lines(others))
         doubtful = {name for file in self.planned.proposals for name in file.doubtful}
         if names := ", ".join(sorted(self.planner.causes().keys() & doubtful)):
             self.say(f"for other repairs on {names}, run this again when the files are in use")
@@ -359,16 +359,18 @@ class RepairLoop(Console):
             self.say("there is no file to distribute")
         return {
             "distribution": {
-                "files": [jobs.distribution_machine(file) for file in files],
-                "results": [self._machine(result) for result in self.results],
+                "files": [jobs.distribution_object(file) for file in files],
+                "results": [self._result_json(result) for result in self.results],
                 "afterwards": [step._asdict() for step in steps],
-                "other_repairs": {name: plan_report.machine(plan) for name, plan in others.items()},
+                "other_repairs": {
+                    name: plan_report.plan_object(plan) for name, plan in others.items()
+                },
             }
         }
 
     def _conclude_cluster(self, *, problems: bool) -> dict[str, Any]:
         manual_plans = {} if self.failed else self.planned.by_hand
-        self.show(jobs.elsewhere(manual_plans))
+        self.show(jobs.node_plan_lines(manual_plans))
         advice = (
             self.shown
             or self.planned.proposals
@@ -376,21 +378,21 @@ class RepairLoop(Console):
         )
         if problems and not advice:
             self.say(jobs.nothing_planned(self.planned))
-        elif manual_plans and (codes := jobs.postponed(self.planned)):
+        elif manual_plans and (codes := jobs.postponed_codes(self.planned)):
             self.say(f"not planned, because it can wait: add --select {codes}")
         return {
             "cluster_repair": {
-                "files": [jobs.distribution_machine(file) for file in self.planned.proposals],
-                "steps": [jobs.jobs_machine(job) for job in self.shown],
-                "results": [self._machine(result) for result in self.results],
+                "files": [jobs.distribution_object(file) for file in self.planned.proposals],
+                "steps": [jobs.job_object(job) for job in self.shown],
+                "results": [self._result_json(result) for result in self.results],
                 "by_hand": {
-                    name: plan_report.machine(plan)["protocols"]
+                    name: plan_report.plan_object(plan)["protocols"]
                     for name, plan in manual_plans.items()
                 },
             }
         }
 
-    def _machine(self, result: JobResult) -> dict[str, Any]:
+    def _result_json(self, result: JobResult) -> dict[str, Any]:
         """Returns a result as a JSON object."""
         return {
             "title": result.job.title,

@@ -7,8 +7,14 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.cli.exit import Exit, fail
-from hadoctor.cli.repair_planner import Planner, Scope
-from hadoctor.cli.terminal import paused, read_answer, still_there, working, yes_or_no
+from hadoctor.cli.repair_planner import RepairPlanner, Scope
+from hadoctor.cli.terminal import (
+    ask_to_keep_repair,
+    ask_yes_or_no,
+    progress_paused,
+    read_answer,
+    showing_progress,
+)
 from hadoctor.command import sh
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
@@ -17,41 +23,43 @@ from hadoctor.facts import Facts
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.repair.apply import DeferSignals, StoppedError
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import Transfer, unverified
+from hadoctor.repair.distribute import Transfer, why_unverified
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import (
-    Accepted,
+    Approval,
     Baseline,
-    Loss,
+    LiveLoss,
     LossKind,
     added_errors,
-    described,
-    unresolved,
+    describe_losses,
+    why_unresolved,
 )
 from hadoctor.repair.jobs import Job
 from hadoctor.repair.rollout import run as rollouts
-from hadoctor.repair.rollout.actions import Rollout, Run, State
+from hadoctor.repair.rollout.actions import Rollout, RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.status import Tell, poll, unsettled
-from hadoctor.repair.step import Disruption, Repair, Status, of_repair
+from hadoctor.repair.status import Notify, is_reacting, poll
+from hadoctor.repair.step import Disruption, Repair, Status, planned_reversibility
 from hadoctor.repair.step import Run as Command
 from hadoctor.report.text import printable
 
-SETTLE = 45.0
+SETTLE_SECONDS = 45.0
 """Seconds after a rollout within which its findings must be gone."""
-_FAILED: dict[Status | State, str] = {
+_FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",
     Status.NO_ROUTE: "not installed, because the node cannot fetch the key",
     Status.UNDONE: "FAILED and rolled back",
     Status.STUCK: "FAILED, and rollback failed too",
     Status.LOST: "FAILED; the node rolls the change back unless the confirmation has reached it",
     Status.KEPT: "applied, but not confirmed",
-    State.REFUSED: "not started",
-    State.UNDONE: "FAILED and rolled back",
-    State.STUCK: "FAILED, and rollback failed too",
+    RunState.REFUSED: "not started",
+    RunState.UNDONE: "FAILED and rolled back",
+    RunState.STUCK: "FAILED, and rollback failed too",
 }
-_OPEN = "INTERRUPTED; run this again to finish it, or 'hadoctor undo' with --all or --on"
-_STAYS = (LossKind.MOVE, LossKind.REPLICA, LossKind.UNCHECKED)
+_INTERRUPTED_TEXT = (
+    "INTERRUPTED; run this again to finish it, or 'hadoctor undo' with --all or --on"
+)
+_LOSSES_WITHOUT_ROLLBACK = (LossKind.MOVE, LossKind.REPLICA, LossKind.UNCHECKED)
 """The losses that do not cause a rollback: it would not make up for them, but only disrupt the services
 again."""
 
@@ -61,7 +69,7 @@ class JobResult(NamedTuple):
 
     job: Job
     identity: str
-    state: Status | State
+    state: Status | RunState
     why: str = ""
     """Why the job was not verified."""
     worse: tuple[str, ...] = ()
@@ -73,25 +81,25 @@ class JobResult(NamedTuple):
 
     @property
     def verified(self) -> bool:
-        kept = self.state in (Status.KEPT, State.DONE) and not self.why
+        kept = self.state in (Status.KEPT, RunState.DONE) and not self.why
         return (kept or self.resumed) and not self.worse
 
     def lines(self, undo: str) -> Iterator[str]:
         """Yields the lines that describe the result. `undo` is the command that undoes the job."""
         work, worse = self.job.work, "; ".join(self.worse)
-        irreversible = isinstance(work, Repair) and not of_repair(work).open
+        irreversible = isinstance(work, Repair) and not planned_reversibility(work).open
         undo_note = "cannot be undone" if irreversible else f"undo: {undo}"
         if self.resumed:
             # Not "verified": the record does not say which findings it was for.
             yield self.state.value
-        elif self.state in (Status.KEPT, State.DONE) and not self.why:
+        elif self.state in (Status.KEPT, RunState.DONE) and not self.why:
             yield f"done; {undo_note}" if worse else f"done and verified; {undo_note}"
-        elif self.state in (Status.UNDONE, State.UNDONE) and worse:
+        elif self.state in (Status.UNDONE, RunState.UNDONE) and worse:
             yield f"FAILED, and its steps were undone: {self.why}"
         elif irreversible and self.state is Status.STUCK:
             yield f"FAILED and cannot be undone: {self.why}"
         else:
-            yield f"{_FAILED.get(self.state, _OPEN)}: {self.why}"
+            yield f"{_FAILURE_TEXTS.get(self.state, _INTERRUPTED_TEXT)}: {self.why}"
         if worse:
             yield f"the cluster is not as before: {worse}"
             yield "hadoctor changes nothing more; start with the first 'fix' line below"
@@ -101,38 +109,38 @@ class JobRun:
     """The execution of one job. It records the state of the cluster when it is created, and leaves the
     planner with a new diagnosis."""
 
-    def __init__(self, job: Job, sessions: Sessions, planner: Planner, tell: Tell) -> None:
+    def __init__(self, job: Job, sessions: Sessions, planner: RepairPlanner, tell: Notify) -> None:
         self._job, self._sessions, self._planner = job, sessions, planner
-        self._tell = paused()(tell)
+        self._tell = progress_paused()(tell)
         self._nodes = [node.name for node in planner.diagnosis.snapshots.members]
         self._before = planner.report_on(job.node)
         # No running daemon notices a copy of a file.
         copy = isinstance(job.work, Transfer)
         self._baseline = None if copy else Baseline(sessions.access, self._tell)
-        self._losses: list[Loss] | None = None
-        self._during = Accepted(job.disruption, job.prediction.losses)
+        self._losses: list[LiveLoss] | None = None
+        self._accepted_meanwhile = Approval(job.disruption, job.prediction.losses)
 
     def carry_out(self, *, ask: bool) -> JobResult:
         """Applies the job and verifies it. `ask` says whether a user can confirm that a repair has not cut
         the connection."""
         job = self._job
         if isinstance(job.work, Rollout):
-            arguments = self._sessions, self._during, self._tell, self._objection
-            return self._judged(
-                JobResult(job, *rollouts.carry_out(job.title, job.work, *arguments))
+            arguments = self._sessions, self._accepted_meanwhile, self._tell, self._objection
+            return self._with_damage(
+                JobResult(job, *rollouts.run_rollout(job.title, job.work, *arguments))
             )
-        with working("  applying and verifying"):
-            return self._judged(self._on_node(job.work, ask=ask))
+        with showing_progress("  applying and verifying"):
+            return self._with_damage(self._apply_on_node(job.work, ask=ask))
 
-    def resume(self, run: Run) -> JobResult:
+    def resume(self, run: RolloutRun) -> JobResult:
         result = JobResult(
-            self._job, *rollouts.resume(run, self._sessions, self._during, self._tell)
+            self._job, *rollouts.resume(run, self._sessions, self._accepted_meanwhile, self._tell)
         )
-        goal = State.UNDONE if run.state is State.UNDOING else State.DONE
-        worse = described(self._unaccepted()) if result.state is goal else ()
+        goal = RunState.UNDONE if run.state is RunState.UNDOING else RunState.DONE
+        worse = describe_losses(self._unaccepted_losses()) if result.state is goal else ()
         return result._replace(resumed=result.state is goal, worse=tuple(worse))
 
-    def _on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
+    def _apply_on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
         """Applies a repair or a file transfer on its node, and keeps it or rolls it back."""
         session, failed, interrupted = self._sessions[self._job.node], False, False
         with DeferSignals() as signals:
@@ -149,17 +157,13 @@ class JobRun:
                     and risky
                     and ask
                     and self._planner.scope is Scope.NODE
-                    and not still_there()
+                    and not ask_to_keep_repair()
                 ):
                     why = "nobody confirmed it"
             except StoppedError as error:
                 why, interrupted = str(error), True
             with signals.shield(check=False):
-                if (
-                    result.status is Status.WAITING
-                    and why
-                    and (harm := self._against_rollback(work))
-                ):
+                if result.status is Status.WAITING and why and (harm := self._rollback_harm(work)):
                     result, why = session.decide(""), f"{why}; not rolled back, as {harm}"
                 elif result.status is Status.WAITING:
                     result = session.decide(why if failed or not why else None)
@@ -173,18 +177,29 @@ class JobRun:
         work = self._job.work
         if isinstance(work, Transfer):
             self._planner.diagnose_again()
-            return unverified(work, self._planner.hosts())
-        limit = work.settle if isinstance(work, Repair) else SETTLE
+            return why_unverified(work, self._planner.hosts())
+        limit = work.settle if isinstance(work, Repair) else SETTLE_SECONDS
         try:
-            why = unresolved(
-                self._job.cures, self._before, self._fresh_report, limit, self._reacting, self._tell
+            why = why_unresolved(
+                self._job.cures,
+                self._before,
+                self._fresh_report,
+                limit,
+                self._is_reacting,
+                self._tell,
             )
         except RefusedError as error:
             return str(error)
         # The node's timer would not wait for a long transition.
         if why or (isinstance(work, Repair) and work.cuts_off):
             return why
-        return "; ".join(described(loss for loss in self._unaccepted() if loss.kind not in _STAYS))
+        return "; ".join(
+            describe_losses(
+                loss
+                for loss in self._unaccepted_losses()
+                if loss.kind not in _LOSSES_WITHOUT_ROLLBACK
+            )
+        )
 
     def _fresh_report(self) -> Report:
         """Diagnoses again and returns the report, without the errors that the job has only revealed."""
@@ -201,15 +216,15 @@ class JobRun:
         )
         return report._replace(findings=tuple(findings))
 
-    def _reacting(self) -> bool:
+    def _is_reacting(self) -> bool:
         """Returns whether the cluster or the node is still reacting to the change."""
         access, work, name = self._sessions.access, self._job.work, self._job.node
         if not isinstance(work, Repair):
             return poll(access, self._nodes).in_transition
         (node,) = (node for node in self._planner.diagnosis.snapshots.members if node.name == name)
-        return unsettled(work, node.facts, access.world(name))
+        return is_reacting(work, node.facts, access.world(name))
 
-    def _against_rollback(self, work: Repair | Transfer) -> str:
+    def _rollback_harm(self, work: Repair | Transfer) -> str:
         """Returns the harm that a rollback would do, or an empty string."""
         if isinstance(work, Transfer):
             return ""
@@ -219,20 +234,22 @@ class JobRun:
         )
         return "; ".join(prediction.objections)
 
-    def _unaccepted(self) -> list[Loss]:
+    def _unaccepted_losses(self) -> list[LiveLoss]:
         """Returns the losses beyond those that the user has accepted. They are measured only once."""
         if self._losses is None and self._baseline:
             lasting = frozenset(self._job.prediction.lasting)
-            self._losses = self._baseline.losses(Accepted(self._job.disruption, lasting))
+            self._losses = self._baseline.losses(Approval(self._job.disruption, lasting))
         return self._losses or []
 
-    def _judged(self, result: JobResult) -> JobResult:
+    def _with_damage(self, result: JobResult) -> JobResult:
         """Returns the result with the ways in which the cluster is now worse than before."""
-        if result.state in (Status.KEPT, State.DONE):
-            return result._replace(worse=tuple(described(self._unaccepted())))
-        unchanged = result.state in (Status.UNCHANGED, Status.NO_ROUTE, State.REFUSED)
+        if result.state in (Status.KEPT, RunState.DONE):
+            return result._replace(worse=tuple(describe_losses(self._unaccepted_losses())))
+        unchanged = result.state in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED)
         worse = (
-            described(self._baseline.losses(Accepted())) if self._baseline and not unchanged else []
+            describe_losses(self._baseline.losses(Approval()))
+            if self._baseline and not unchanged
+            else []
         )
         try:
             worse += added_errors(self._before, self._fresh_report()) if not unchanged else ()
@@ -277,7 +294,7 @@ class Consent(NamedTuple):
         if missing:
             return f"not applied: needs {' and '.join(missing)}{intent}"
         question = f"{name} ({job.intent})?" if job.intent else f"{name}?"
-        return "" if self.yes or yes_or_no(printable(question)) else "skipped"
+        return "" if self.yes or ask_yes_or_no(printable(question)) else "skipped"
 
     def _selects(self, job: Job) -> bool:
         """Returns whether --select names a rule of the job, or its group. A prefix such as PCM is not
@@ -304,7 +321,7 @@ class StopConsent:
             known = " or ".join(map(repr, self._names))
             fail(f"--stop-cluster names {cluster_name!r}, but this cluster is {known}", Exit.USAGE)
 
-    @paused()
+    @progress_paused()
     def refusal(self, *, yes: bool) -> str:
         """Returns why the cluster must not be stopped; empty if it may be. With `yes`, nobody is asked."""
         name = self._names[0]

@@ -8,11 +8,11 @@ from contextlib import contextmanager
 from enum import Enum, auto
 from functools import cache, partial
 
-from hadoctor.cli.observe import Looker
-from hadoctor.cli.options import Options, parse
-from hadoctor.cli.terminal import working
+from hadoctor.cli.observe import Collector
+from hadoctor.cli.options import Options, parse_targets
+from hadoctor.cli.terminal import showing_progress
 from hadoctor.collect.remote.survey import running_nodes
-from hadoctor.collect.snapshots import this_node
+from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.engine import Report
 from hadoctor.engine.upgrade import with_upgrade
@@ -21,16 +21,16 @@ from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair import wanted
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import Host, Proposal, Transfer, proposals
-from hadoctor.repair.gate import Gate, opens_links, seen_from
-from hadoctor.repair.jobs import SELECTED_WITH, RepairPlan, plan_on, repair_plan
+from hadoctor.repair.distribute import LiveHost, Proposal, Transfer, proposals
+from hadoctor.repair.gate import Gate, local_gate, opens_links
+from hadoctor.repair.jobs import SELECTED_WITH, RepairPlan, plan_remote_node, repair_plan
 from hadoctor.repair.journal import Journal
-from hadoctor.repair.plan import Plan, by_urgency, plan_node, without_failed
-from hadoctor.repair.sessions import reading, this_machine
+from hadoctor.repair.plan import Plan, defer_failed_here, plan_node, sort_by_urgency
+from hadoctor.repair.sessions import local_access, read_only_access
 from hadoctor.repair.status import NodeAccess, poll, wait
 from hadoctor.repair.step import Disruption, Repair
 
-REST = 20.0
+IDLE_TIMEOUT = 20.0
 """Seconds that a busy cluster gets to finish, before hadoctor plans for it."""
 
 
@@ -45,7 +45,7 @@ class Scope(Enum):
     """`--fix-cluster`: all of them."""
 
 
-class Planner:
+class RepairPlanner:
     """Diagnoses and plans. `diagnosis` has the findings of the selected rules; a second diagnosis has those
     of all rules."""
 
@@ -55,43 +55,49 @@ class Planner:
         self.scope, self._say = scope, say
         # With selected rules, show and repair all their findings, also info findings.
         infos = options.verbose or (bool(options.select) and scope is not Scope.FILES)
-        self.looker = Looker(options._replace(verbose=infos), None if scope is Scope.NODE else on)
+        self.collector = Collector(
+            options._replace(verbose=infos), None if scope is Scope.NODE else on
+        )
         # A finding can prevent a repair, or show its harm, even if its rule was not selected.
-        self._all_rules = Looker(options._replace(select=())) if options.select else self.looker
-        self._selected = {code for kind in SCOPES for code, _ in self.looker.rules.names(kind)}
+        self._full_collector = (
+            Collector(options._replace(select=())) if options.select else self.collector
+        )
+        self._selected = {code for kind in SCOPES for code, _ in self.collector.rules.names(kind)}
         self.installed: list[Transfer] = []
-        self._set_diagnosis(self.looker.poll(progress=True))
+        self._set_diagnosis(self.collector.poll(progress=True))
         snapshots = self.diagnosis.snapshots
         if scope is Scope.CLUSTER and (
             running := running_nodes(snapshots.visits, snapshots.unreachable)
         ):
-            self.looker.on = running
+            self.collector.on = running
             self.diagnose_again()
 
     def diagnose_again(self) -> None:
         local = self.scope is Scope.NODE
-        self._set_diagnosis(self.looker.poll() if local else self.looker.poll_again(self.diagnosis))
+        self._set_diagnosis(
+            self.collector.poll() if local else self.collector.poll_again(self.diagnosis)
+        )
 
     def _set_diagnosis(self, diagnosis: Diagnosis) -> None:
         self.diagnosis = self.full_diagnosis = diagnosis
-        if self._all_rules is not self.looker:
-            self.full_diagnosis = self._all_rules.diagnose(diagnosis.snapshots)
+        if self._full_collector is not self.collector:
+            self.full_diagnosis = self._full_collector.diagnose(diagnosis.snapshots)
 
     @contextmanager
     def access(self) -> Iterator[NodeAccess]:
         """Yields read access to the nodes, which needs no lock."""
         if self.scope is Scope.NODE:
             (node,) = self.diagnosis.snapshots.members
-            yield this_machine(node.name, node.targets)
+            yield local_access(node.name, node.targets)
         else:
-            with reading(self.diagnosis.snapshots.visits) as access:
+            with read_only_access(self.diagnosis.snapshots.visits) as access:
                 yield access
 
-    def hosts(self) -> list[Host]:
+    def hosts(self) -> list[LiveHost]:
         pythons = {result.name: result.python for result in self.diagnosis.snapshots.visits}
         members = (node for node in self.diagnosis.snapshots.members if node.name in pythons)
         return [
-            Host(member.name, member.facts, member.targets.corosync, pythons[member.name])
+            LiveHost(member.name, member.facts, member.targets.corosync, pythons[member.name])
             for member in members
         ]
 
@@ -100,13 +106,15 @@ class Planner:
         cluster. Raises RefusedError."""
         if not node or self.scope is Scope.NODE:
             return self.full_diagnosis.report
-        snapshots, collector = self.diagnosis.snapshots, self._all_rules
+        snapshots, collector = self.diagnosis.snapshots, self._full_collector
         for member, result in zip(snapshots.members, snapshots.visits, strict=True):
             if result.name == node:
                 node_diagnosis = diagnose(
-                    this_node(result.node, member.targets), collector.rules, collector.settings
+                    local_snapshots(result.node, member.targets),
+                    collector.rules,
+                    collector.settings,
                 )
-                upgrade_targets = parse(collector.options.target)
+                upgrade_targets = parse_targets(collector.options.target)
                 if not upgrade_targets.distribution:
                     return node_diagnosis.report
                 return with_upgrade(
@@ -121,10 +129,10 @@ class Planner:
             self._wait_until_idle(access)
         facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
         gate = Gate(access, facts)
-        with working("planning repairs"):
+        with showing_progress("planning repairs"):
             if scope is Scope.NODE:
                 (name,) = facts
-                node_view = cache(partial(seen_from, access, name, facts[name].get(RunningMap)))
+                node_view = cache(partial(local_gate, access, name, facts[name].get(RunningMap)))
                 plans = {name: self.plan_here(self.full_diagnosis, access)}
                 planned = repair_plan(
                     (), (), plans, facts, gate, lambda rollout: node_view().printed(rollout)
@@ -146,7 +154,7 @@ class Planner:
                 for reported in self.full_diagnosis.report.findings
                 if (reported.code, reported.finding.about) not in opened
             ]
-            procedures = wanted.procedures(copies, self.hosts(), findings, self._selected)
+            procedures = wanted.cluster_procedures(copies, self.hosts(), findings, self._selected)
             planned = repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
         if scope is Scope.FILES:
             return planned._replace(
@@ -157,27 +165,31 @@ class Planner:
     def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
         """Plans for the findings that are shown, without the repairs that have failed before."""
         (node,) = diagnosis.snapshots.members
-        report, options = diagnosis.report, self.looker.options
+        report, options = diagnosis.report, self.collector.options
 
         def shown(finding: Reported) -> bool:
-            return self._wants(finding) and (options.verbose or finding.severity > Severity.INFO)
+            return self._is_selected(finding) and (
+                options.verbose or finding.severity > Severity.INFO
+            )
 
         planned = plan_node(report, node.facts, access.world(node.name), node.targets, shown)
-        return by_urgency(without_failed(planned, Journal()), report, selected=bool(options.select))
+        return sort_by_urgency(
+            defer_failed_here(planned, Journal()), report, selected=bool(options.select)
+        )
 
     def causes(self) -> dict[str, set[str]]:
         """Returns their codes by node, with those of info findings if these are shown."""
         report = self.diagnosis.report
         shown = [cause.finding for cause in report.causes]
-        if self.looker.options.verbose:
+        if self.collector.options.verbose:
             shown += (finding for finding in report.findings if finding.severity is Severity.INFO)
         codes: dict[str, set[str]] = {}
-        for cause in filter(self._wants, shown):
+        for cause in filter(self._is_selected, shown):
             for name in cause.on or [result.name for result in self.diagnosis.snapshots.visits]:
                 codes.setdefault(name, set()).add(cause.code)
         return codes
 
-    def _wants(self, finding: Reported) -> bool:
+    def _is_selected(self, finding: Reported) -> bool:
         """Returns whether the rule of a finding is selected, together with any rule that its fix
         requires."""
         fix = finding.finding.fix
@@ -193,7 +205,7 @@ class Planner:
             polls.append(poll(access, access.routes).in_transition)
             return "the cluster is busy" * polls[-1]
 
-        wait(obstacle, REST, self._say)
+        wait(obstacle, IDLE_TIMEOUT, self._say)
         if polls[0]:
             self.diagnose_again()
 
@@ -201,15 +213,15 @@ class Planner:
         """Returns the plan of each node. A node that may have a wrong file could give the opposite advice
         on its own. So a node with the wrong corosync.conf gets no plan, and one with the wrong key only
         harmless repairs."""
-        collector, snapshots, causes = self._all_rules, self.diagnosis.snapshots, self.causes()
+        collector, snapshots, causes = self._full_collector, self.diagnosis.snapshots, self.causes()
         suspect_files = {name: file.file for file in files for name in file.doubtful}
         # Loading is not safe in several threads at once.
         collector.rules.load(peers=False)
         upgrade = self.diagnosis.report.upgrade if self.scope is Scope.CLUSTER else None
         preparations = {finding.code for finding in upgrade.preparations} if upgrade else set()
-        upgrade_targets = parse(collector.options.target) if preparations else None
+        upgrade_targets = parse_targets(collector.options.target) if preparations else None
         for_node = partial(
-            plan_on, selected=bool(self.looker.options.select), future=upgrade_targets
+            plan_remote_node, selected=bool(self.collector.options.select), future=upgrade_targets
         )
         with ThreadPoolExecutor() as pool:
             futures = {
@@ -227,11 +239,11 @@ class Planner:
                     f"{name} no longer answers; for its repairs, run 'hadoctor diagnose --fix' there"
                 )
             else:
-                plans[name] = _harmless(planned) if name in suspect_files else planned
+                plans[name] = _only_harmless(planned) if name in suspect_files else planned
         return plans
 
 
-def _harmless(planned: Plan) -> Plan:
+def _only_harmless(planned: Plan) -> Plan:
     repairs: Iterator[Repair] = (
         repair for repair in planned.repairs if repair.disruption is Disruption.NONE
     )

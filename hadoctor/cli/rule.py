@@ -10,9 +10,15 @@ from typing import Annotated, NoReturn
 import typer
 
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.options import DEFAULT_PATHS, ConfigFile, codes
+from hadoctor.cli.options import DEFAULT_PATHS, ConfigFile, complete_codes
 from hadoctor.engine.config import Config, ConfigError, discover, load
-from hadoctor.engine.site_rules import in_folders, of_config, trust, trust_list, unsafe
+from hadoctor.engine.site_rules import (
+    load_rule_folders,
+    load_site_rules,
+    trust,
+    trust_list_path,
+    why_unsafe,
+)
 from hadoctor.facts.subject import Input
 from hadoctor.report.text import printable
 from hadoctor.rule import Rule
@@ -27,7 +33,7 @@ def rule(
             metavar="[CODE]",
             help="A code or a name, such as QUO002. Or 'test': test the site rules"
             " against their pages; 'trust': allow them to run.",
-            autocompletion=codes,
+            autocompletion=complete_codes,
         ),
     ] = None,
     path: Annotated[
@@ -37,12 +43,12 @@ def rule(
     config: ConfigFile = None,
     all_: Annotated[bool, typer.Option("--all", help="List all rules.")] = False,
 ) -> None:
-    from hadoctor.cli.exit import name_ineffective
-    from hadoctor.engine.registry import all_rules, find, find_group
+    from hadoctor.cli.exit import warn_ineffective
+    from hadoctor.engine.registry import all_rules, find_group, find_rule
     from hadoctor.phrase import did_you_mean
     from hadoctor.source import suggest
 
-    name_ineffective({"CODE with --all": all_ and code is not None})
+    warn_ineffective({"CODE with --all": all_ and code is not None})
     if code == "test":
         run_tests(path, config)
     if code == "trust":
@@ -52,9 +58,9 @@ def rule(
     if all_ or code is None:
         _print_rules((*all_rules(), *site_rules(config)))
         return
-    built_in, group = find(code), find_group(code)
+    built_in, group = find_rule(code), find_group(code)
     if built_in is None and group is not None:
-        _print(group[0].page)
+        _print_page(group[0].page)
         print()
         for member in group[1]:
             print(f"{member.code}  {member.name}")
@@ -62,13 +68,13 @@ def rule(
     if built_in is None:
         for site_rule in site_rules(config):
             if code.upper() == site_rule.code or code.lower() == site_rule.name:
-                _print(site_rule.page)
+                _print_page(site_rule.page)
                 print(f"\nseverity: {site_rule.severity.word}, a site rule")
                 return
         names = [text for known in all_rules() for text in (known.code, known.name)]
         near = suggest(code.upper(), names) or suggest(code.lower(), names)
         fail(f"unknown rule {code!r}{did_you_mean(near)}", Exit.USAGE)
-    _print(built_in.page)
+    _print_page(built_in.page)
     print(f"\nseverity: {built_in.severity.word}, since hadoctor {built_in.since}")
 
 
@@ -95,7 +101,7 @@ def _print_rules(rules: Sequence[Rule]) -> None:
     Console(width=name_width + 80, markup=False, emoji=False, highlight=False).print(table)
 
 
-def _print(page: str) -> None:
+def _print_page(page: str) -> None:
     if not sys.stdout.isatty():
         print(page.strip())
         return
@@ -112,12 +118,12 @@ def site_rules(settings: str | None) -> list[Rule]:
     """Returns the site rules. Errors are only printed: broken settings must not keep anybody from reading
     the built-in rules."""
     try:
-        config = _config(settings)
+        config = _load_config(settings)
     except ConfigError as error:
         say(str(error))
         return []
     rules = []
-    for loaded in of_config(config) if config.rules else ():
+    for loaded in load_site_rules(config) if config.rules else ():
         if isinstance(loaded, Input):
             say(f"{loaded.path}: {loaded.error}")
         else:
@@ -126,12 +132,16 @@ def site_rules(settings: str | None) -> list[Rule]:
 
 
 def run_tests(folder: str | None, settings: str | None) -> NoReturn:
-    from hadoctor.engine.site_rules import failures
+    from hadoctor.engine.site_rules import page_failures
 
-    rules = in_folders([folder]) if folder else of_config(_with_rules(settings))
+    rules = (
+        load_rule_folders([folder])
+        if folder
+        else load_site_rules(_load_config_with_rules(settings))
+    )
     failed = 0
     for loaded in rules:
-        reasons = [loaded.error] if isinstance(loaded, Input) else list(failures(loaded))
+        reasons = [loaded.error] if isinstance(loaded, Input) else list(page_failures(loaded))
         failed += bool(reasons)
         for line in [f"FAILED {loaded.path}: {why}" for why in reasons] or [
             f"ok     {loaded.path}"
@@ -142,25 +152,25 @@ def run_tests(folder: str | None, settings: str | None) -> NoReturn:
 
 
 def run_trust(settings: str | None) -> NoReturn:
-    path = _with_rules(settings).path
-    if why := unsafe(path):
+    path = _load_config_with_rules(settings).path
+    if why := why_unsafe(path):
         fail(f"cannot trust {path}: {why}", Exit.USAGE)
     try:
         trust(path)
     except (OSError, ValueError) as error:
         fail(f"cannot trust {path}: {error}", Exit.USAGE)
-    print(printable(f"trusted {path}; to undo this, remove its line from {trust_list()}"))
+    print(printable(f"trusted {path}; to undo this, remove its line from {trust_list_path()}"))
     sys.exit(Exit.CLEAN)
 
 
-def _config(settings: str | None) -> Config:
+def _load_config(settings: str | None) -> Config:
     return load(settings) if settings else discover(DEFAULT_PATHS)
 
 
-def _with_rules(settings: str | None) -> Config:
+def _load_config_with_rules(settings: str | None) -> Config:
     """Returns the settings. Ends the program if they name no site rules."""
     try:
-        config = _config(settings)
+        config = _load_config(settings)
     except ConfigError as error:
         fail(str(error), Exit.USAGE)
     if not config.rules:

@@ -10,10 +10,10 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.check import rule_set
+from hadoctor.cli.check import load_config_and_rules
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import (
-    PARSED_DEFAULTS,
+    DEFAULT_OPTIONS,
     AllNodes,
     ConfigFile,
     Ignore,
@@ -23,18 +23,18 @@ from hadoctor.cli.options import (
     Profile,
     Select,
     Target,
-    one_of,
+    complete_from,
 )
 
-WHAT = ("facts", "config", "schema")
+TOPICS = ("facts", "config", "schema")
 
 
 def show(
     what: Annotated[
         str,
         typer.Argument(
-            metavar="|".join(WHAT),
-            autocompletion=one_of(WHAT),
+            metavar="|".join(TOPICS),
+            autocompletion=complete_from(TOPICS),
             help="facts: the state of this node as JSON, without secrets."
             " config: the settings in effect, and where they come from."
             " schema: the JSON schema of hadoctor.toml.",
@@ -71,10 +71,10 @@ def show(
     ignore: Ignore = None,
     target: Target = None,
 ) -> None:
-    if what not in WHAT:
-        fail(f"show takes {', '.join(WHAT)}, not {what!r}", Exit.USAGE)
+    if what not in TOPICS:
+        fail(f"show takes {', '.join(TOPICS)}, not {what!r}", Exit.USAGE)
     options = Options(
-        tuple(paths or PARSED_DEFAULTS.paths),
+        tuple(paths or DEFAULT_OPTIONS.paths),
         config=config,
         no_config=no_config,
         profile=profile,
@@ -82,7 +82,7 @@ def show(
         ignore=tuple(ignore or ()),
         target=tuple(target or ()),
     )
-    if what != "config" and options != PARSED_DEFAULTS:
+    if what != "config" and options != DEFAULT_OPTIONS:
         fail(f"show {what} takes no paths or settings", Exit.USAGE)
     if what != "facts" and (all_ or on or folder):
         fail("--all, --on and -o are for show facts", Exit.USAGE)
@@ -97,25 +97,25 @@ def show(
     elif all_ or on:
         if not folder:
             fail("--all and --on save a file per node: add -o FOLDER", Exit.USAGE)
-        _save_all(on or [], folder)
+        _save_all_facts(on or [], folder)
     elif folder is not None:
         fail("-o needs --all or --on; for this node: hadoctor show facts > FILE", Exit.USAGE)
     else:
-        _print_own(probe=probe)
+        _print_local_facts(probe=probe)
 
 
 def _print_config(options: Options) -> None:
     from hadoctor.cli.check import config_lines
-    from hadoctor.cli.options import for_files
+    from hadoctor.cli.options import targets_for_files
     from hadoctor.report.text import printable
 
-    config, rules = rule_set(options)
-    targets = for_files(options.target, config.targets)
+    config, rules = load_config_and_rules(options)
+    targets = targets_for_files(options.target, config.targets)
     for line in config_lines(config, rules, targets, options._asdict()):
         print(printable(line))
 
 
-def _print_own(*, probe: bool) -> None:
+def _print_local_facts(*, probe: bool) -> None:
     from hadoctor.cli.terminal import counting_progress
     from hadoctor.collect.inputs.snapshot import dump
     from hadoctor.collect.probe.inventory import with_inventory
@@ -128,19 +128,19 @@ def _print_own(*, probe: bool) -> None:
     sys.stdout.write(dump(node) + "\n")
 
 
-def _save_all(on: list[str], folder: str) -> None:
-    from hadoctor.cli.terminal import ask_all, say_unreachable
+def _save_all_facts(on: list[str], folder: str) -> None:
+    from hadoctor.cli.terminal import poll_all_nodes, say_unreachable
     from hadoctor.collect.inputs.snapshot import dump
-    from hadoctor.collect.remote.survey import all_probes
+    from hadoctor.collect.remote.survey import run_all_probes
 
     if os.path.exists(folder) and not os.path.isdir(folder):
         fail(f"-o takes a folder, and {folder} is a file", Exit.USAGE)
-    survey = ask_all(on, poll=partial(all_probes, thorough=True))
+    survey = poll_all_nodes(on, poll=partial(run_all_probes, thorough=True))
     paths = {result.name: os.path.join(folder, f"{result.name}.json") for result in survey.visits}
     try:
         os.makedirs(folder, 0o700, exist_ok=True)
         for result in survey.visits:
-            _write_whole(paths[result.name], dump(result.node) + "\n")
+            _write_atomically(paths[result.name], dump(result.node) + "\n")
     except OSError as error:
         fail(f"cannot write to {folder}: {(error.strerror or str(error)).lower()}", Exit.USAGE)
     print(*paths.values(), sep="\n")
@@ -151,11 +151,11 @@ def _save_all(on: list[str], folder: str) -> None:
     sys.exit(Exit.INPUT if survey.unreachable else Exit.CLEAN)
 
 
-def _write_whole(path: str, text: str) -> None:
+def _write_atomically(path: str, text: str) -> None:
     """Writes a file under a temporary name, and renames it when it is complete."""
-    from hadoctor.util.files import put, undisturbed
+    from hadoctor.util.files import deferred_signals, put
 
     temporary = f"{path}.{os.urandom(4).hex()}.part"
-    with undisturbed():
+    with deferred_signals():
         put(temporary, text.encode())
         os.replace(temporary, path)

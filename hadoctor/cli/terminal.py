@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, TextIO, cast
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.collect.remote.route import is_destination
-from hadoctor.collect.remote.survey import Look, Survey, Visit, survey
+from hadoctor.collect.remote.survey import NodeCollector, NodeResult, Survey, survey
 from hadoctor.facts.kinds import Unreachable
 from hadoctor.report.text import printable
 
@@ -44,7 +44,7 @@ def _plain_console(stream: TextIO) -> Console:
 
 # The progress line.
 
-PATIENCE = 2.0
+PROGRESS_DELAY = 2.0
 """Work that takes fewer seconds shows no progress."""
 
 
@@ -114,7 +114,7 @@ def _can_show_progress() -> bool:
 
 
 @contextmanager
-def working(activity: str | Callable[[], str]) -> Iterator[None]:
+def showing_progress(activity: str | Callable[[], str]) -> Iterator[None]:
     """Shows the activity and its duration if the block takes long. The block may print or ask only while
     the progress is paused. In nested blocks, only the outermost activity is shown.
 
@@ -131,7 +131,7 @@ def working(activity: str | Callable[[], str]) -> Iterator[None]:
         line.show(f"{label} ({time.monotonic() - start:.0f} s)")
 
     previous_handler = signal.signal(signal.SIGALRM, tick)
-    signal.setitimer(signal.ITIMER_REAL, PATIENCE, 1)
+    signal.setitimer(signal.ITIMER_REAL, PROGRESS_DELAY, 1)
     try:
         yield
     finally:
@@ -141,7 +141,7 @@ def working(activity: str | Callable[[], str]) -> Iterator[None]:
 
 
 @contextmanager
-def paused() -> Iterator[None]:
+def progress_paused() -> Iterator[None]:
     """Clears the progress line and stops its timer, so that it overwrites no question or result."""
     remaining, interval = signal.setitimer(signal.ITIMER_REAL, 0)
     if _can_show_progress():
@@ -172,7 +172,7 @@ def counting_progress() -> Iterator[Callable[[str, int], None]]:
 
 # Prompts.
 
-WITHIN = 100
+CONFIRM_TIMEOUT = 100
 """The seconds in which the operator must confirm a repair. The rollback timer fires a little later."""
 
 
@@ -200,18 +200,19 @@ def is_yes(answer: str) -> bool:
     return answer.strip().lower() in ("y", "yes")
 
 
-def yes_or_no(question: str) -> bool:
+def ask_yes_or_no(question: str) -> bool:
     """Asks a question on standard output. Anything but yes is no."""
     return is_yes(read_answer(f"{question} [y/N]", sys.stdout))
 
 
-@paused()
-def still_there() -> bool:
+@progress_paused()
+def ask_to_keep_repair() -> bool:
     """Asks whether to keep a repair that could have cut the operator off. No answer in time is no."""
     show_prompt(
-        f"  applied. Keep it? (rolled back in {WITHIN} s unless confirmed) [y/N]", sys.stdout
+        f"  applied. Keep it? (rolled back in {CONFIRM_TIMEOUT} s unless confirmed) [y/N]",
+        sys.stdout,
     )
-    ready, _, _ = select.select([sys.stdin], [], [], WITHIN)
+    ready, _, _ = select.select([sys.stdin], [], [], CONFIRM_TIMEOUT)
     if not ready:
         print()
         return False
@@ -221,11 +222,11 @@ def still_there() -> bool:
 # `--all` and `--on`: asks all nodes, with progress and the prompt for sudo on the terminal.
 
 
-def ask_all(
+def poll_all_nodes(
     on: Sequence[str],
     meanwhile: Callable[[], object] = lambda: None,
-    poll: Look | None = None,
-    earlier: Sequence[Visit] = (),
+    poll: NodeCollector | None = None,
+    earlier: Sequence[NodeResult] = (),
 ) -> Survey:
     """Polls all nodes over ssh. `on` has the values of --on, and is empty for --all. Ends the program if no
     node answers."""
@@ -238,8 +239,8 @@ def ask_all(
             )
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
-    with working("waiting for the nodes"), counting_progress() as advance:
-        results = survey(destinations, _password, advance, meanwhile, poll, earlier)
+    with showing_progress("waiting for the nodes"), counting_progress() as advance:
+        results = survey(destinations, _ask_sudo_password, advance, meanwhile, poll, earlier)
     if not results.visits:
         say_unreachable(results.unreachable)
         sys.exit(Exit.INPUT)
@@ -254,8 +255,8 @@ def say_unreachable(nodes: Sequence[Unreachable]) -> None:
 
 
 @cache
-@paused()
-def _password() -> str | None:
+@progress_paused()
+def _ask_sudo_password() -> str | None:
     """Asks for the sudo password, once per run and only on a terminal."""
     from getpass import getpass
 

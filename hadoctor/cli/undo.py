@@ -10,35 +10,40 @@ from typing import Annotated, NamedTuple
 
 import typer
 
-from hadoctor.cli.exit import Exit, fail, name_ineffective, say
+from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
 from hadoctor.cli.options import AllNodes, On, Yes
-from hadoctor.cli.output import outlast_reader
+from hadoctor.cli.output import ignore_broken_pipes
 from hadoctor.cli.repair_job import StopConsent
-from hadoctor.cli.terminal import ask_all, paused, say_unreachable, working, yes_or_no
+from hadoctor.cli.terminal import (
+    ask_yes_or_no,
+    poll_all_nodes,
+    progress_paused,
+    say_unreachable,
+    showing_progress,
+)
 from hadoctor.collect.inputs.snapshot import subjects
 from hadoctor.collect.probe.local_releases import with_installed
-from hadoctor.collect.probe.node import configurations
+from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.connection import LostError
-from hadoctor.collect.remote.survey import Visit
+from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.command import sh
 from hadoctor.facts import Facts
 from hadoctor.facts.subject import Subject
 from hadoctor.phrase import PREDICTS, listed
-from hadoctor.repair import executor as journal_undo
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import Listed
+from hadoctor.repair.executor import EntryInfo, list_entries
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import Accepted, Baseline, described
+from hadoctor.repair.health import Approval, Baseline, describe_losses
 from hadoctor.repair.jobs import stops_cluster
-from hadoctor.repair.journal import Journal, State, Unreadable
+from hadoctor.repair.journal import EntryState, Journal, Unreadable
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.actions import Run, agreed
-from hadoctor.repair.rollout.actions import State as ActionsState
-from hadoctor.repair.rollout.run import predict_undo, runs, take_back
+from hadoctor.repair.rollout.actions import RolloutRun, RunState, merge_records
+from hadoctor.repair.rollout.run import predict_undo, read_runs, undo_run
 from hadoctor.repair.rollout.store import Store
-from hadoctor.repair.sessions import Sessions, listing, stored, this_machine
+from hadoctor.repair.sessions import Sessions, read_history, read_journal
+from hadoctor.repair.sessions import local_access as local_machine
 from hadoctor.repair.status import refuse
-from hadoctor.repair.step import Status, Symptom
+from hadoctor.repair.step import CuredSymptom, Status
 from hadoctor.report.text import printable
 from hadoctor.target import DEFAULTS
 
@@ -67,7 +72,7 @@ def undo(
         fail("--stop-cluster needs --all or --on", Exit.USAGE)
     if not (all_ or on) and os.geteuid() != 0:
         fail("only root can read the journal of repairs", Exit.INPUT)
-    name_ineffective(
+    warn_ineffective(
         {
             "ID with --list": list_ and identity is not None,
             "--yes with --list": list_ and yes,
@@ -75,7 +80,7 @@ def undo(
         }
     )
     if list_:
-        outlast_reader()
+        ignore_broken_pipes()
 
     nodes = on or ([] if all_ else None)
     try:
@@ -90,7 +95,7 @@ def undo(
 # What `hadoctor undo` lists and chooses from: the repairs of nodes, and the changes of a whole cluster.
 
 
-class Item(NamedTuple):
+class UndoItem(NamedTuple):
     """A repair of one node, or a change of the whole cluster."""
 
     identity: str
@@ -103,7 +108,7 @@ class Item(NamedTuple):
     lasting: str = ""
     """The effects that remain, if no part of the repair can be undone."""
     unreadable: bool = False
-    cures: tuple[Symptom, ...] = ()
+    cures: tuple[CuredSymptom, ...] = ()
 
     @property
     def name(self) -> str:
@@ -120,28 +125,30 @@ class Item(NamedTuple):
         return f"{self.name}  {self.state:<8}  {self.title}" + f" ({self.notes})" * bool(self.notes)
 
 
-def of_journal(record: Listed | Unreadable, node: str = "") -> Item:
+def item_from_journal(record: EntryInfo | Unreadable, node: str = "") -> UndoItem:
     if isinstance(record, Unreadable):
-        return Item(
+        return UndoItem(
             record.identity, f"cannot be read: {record.why}", "unknown", node, unreadable=True
         )
     entry, reversibility = record.entry, record.way
     irreversible = not entry.state.open and not reversibility.open
     # A journal of an older release may list a repair as undone although it cannot be undone.
-    state = State.KEPT if irreversible and entry.state is State.UNDONE else entry.state
-    return Item(
+    state = EntryState.KEPT if irreversible and entry.state is EntryState.UNDONE else entry.state
+    return UndoItem(
         entry.identity,
         entry.title,
         state.value,
         node,
         "; ".join(filter(None, ("cannot be undone" if irreversible else "", entry.why))),
-        entry.state in (State.KEPT, State.STUCK),
+        entry.state in (EntryState.KEPT, EntryState.STUCK),
         "" if reversibility.open else "; ".join(reversibility.lasting),
         cures=entry.cures,
     )
 
 
-def chosen(items: Sequence[Item], identity: str | None, how_to_list: str) -> tuple[Item, bool]:
+def choose_item(
+    items: Sequence[UndoItem], identity: str | None, how_to_list: str
+) -> tuple[UndoItem, bool]:
     """Returns the item to undo, and whether newer ones were skipped because they cannot be undone. `items`
     are sorted oldest first. Ends the program if there is none."""
     if identity is None:
@@ -166,7 +173,9 @@ def chosen(items: Sequence[Item], identity: str | None, how_to_list: str) -> tup
     sys.exit(Exit.UNDONE)
 
 
-def conclude(item: Item, why: str, worse: Sequence[str], *, undone: bool, skipped: bool) -> None:
+def report_outcome(
+    item: UndoItem, why: str, worse: Sequence[str], *, undone: bool, skipped: bool
+) -> None:
     """Prints the outcome of an undo, and exits with an error if it is incomplete. `why` says what was not
     undone. `worse` has the losses that were not predicted. `skipped` says whether newer repairs were
     skipped."""
@@ -179,18 +188,18 @@ def conclude(item: Item, why: str, worse: Sequence[str], *, undone: bool, skippe
             f"partly undone: {printable(item.description)}; not undone: {printable(why)}",
             Exit.UNDONE,
         )
-    tell(f"undone: {item.description}")
+    print_line(f"undone: {item.description}")
     if skipped or worse:
         sys.exit(Exit.UNDONE)
 
 
-def tell(text: str) -> None:
+def print_line(text: str) -> None:
     print(printable(text), flush=True)
 
 
 # Lists and undoes the repairs of this node or of all nodes, and the changes of the whole cluster.
 
-_STAMP = len("20250101T000000Z")
+_TIMESTAMP_LENGTH = len("20250101T000000Z")
 """The length of the timestamp with which all IDs begin."""
 
 
@@ -198,15 +207,15 @@ def list_repairs(on: Sequence[str] | None) -> None:
     """Prints all repairs. `on` has the values of --on; it is empty for --all, and None for this node
     alone."""
     if on is None:
-        _mention_runs()
-        for item in _items({"": journal_undo.listed(Journal())}, ()):
-            tell(str(item))
+        _warn_of_unfinished_runs()
+        for item in _sorted_items({"": list_entries(Journal())}, ()):
+            print_line(str(item))
         return
-    survey = ask_all(on, poll=configurations)
-    with working("reading the journals"):
-        journals, changes, failures = stored(survey.visits)
-    for item in _items(journals, changes):
-        tell(str(item))
+    survey = poll_all_nodes(on, poll=probe_configurations)
+    with showing_progress("reading the journals"):
+        journals, changes, failures = read_history(survey.visits)
+    for item in _sorted_items(journals, changes):
+        print_line(str(item))
     say_unreachable(survey.unreachable)
     for name, why in failures.items():
         say(printable(f"{name}: {why}"))
@@ -220,27 +229,27 @@ def undo_repair(
     """Undoes a repair, or raises RefusedError. `stop` is the name of the cluster, if it may be stopped on
     all nodes at once."""
     if on is None:
-        _mention_runs()
-        local_access = this_machine(os.uname().nodename, with_installed(DEFAULTS))
+        _warn_of_unfinished_runs()
+        local_access = local_machine(os.uname().nodename, with_installed(DEFAULTS))
         with Sessions(here=local_access) as sessions:
             refuse(sessions.unreachable.values())
-            _Undo(sessions, [], ask=not yes and sys.stdin.isatty()).undo(identity, ())
+            _UndoRun(sessions, [], ask=not yes and sys.stdin.isatty()).undo(identity, ())
         return
     if not yes and not sys.stdin.isatty():
         fail("nothing was undone: there is no terminal to ask; use --yes", Exit.USAGE)
-    survey = ask_all(on, poll=configurations)
+    survey = poll_all_nodes(on, poll=probe_configurations)
     say_unreachable(survey.unreachable)
-    consent = StopConsent({result.name: _facts(result) for result in survey.visits}, stop)
-    with working("locking the nodes"):
+    consent = StopConsent({result.name: _node_facts(result) for result in survey.visits}, stop)
+    with showing_progress("locking the nodes"):
         sessions = Sessions(survey.visits)
     with sessions:
-        undo_run = _Undo(
+        undo_run = _UndoRun(
             sessions, ["--on", ",".join(on)] if on else ["--all"], ask=not yes, consent=consent
         )
         undo_run.undo(identity, [node.name for node in survey.unreachable])
 
 
-class _Undo:
+class _UndoRun:
     """One run of `hadoctor undo`. `options` are the words of the command line that name the nodes. They are
     empty for this node alone, which cannot undo a rollout."""
 
@@ -261,11 +270,11 @@ class _Undo:
         for name, session in sessions.items():
             where = f" on {name}" * bool(self._options)
             for entry in session.recovered:
-                tell(f"interrupted{where}, now {entry.state.value}: {entry.title}")
+                print_line(f"interrupted{where}, now {entry.state.value}: {entry.title}")
             # A node whose connection is lost counts as unreachable.
             with suppress(LostError):
-                journals[name * bool(self._options)] = listing(session.connection)
-        runs_by_id = {run.identity: run for run in runs(sessions)} if self._options else {}
+                journals[name * bool(self._options)] = read_journal(session.connection)
+        runs_by_id = {run.identity: run for run in read_runs(sessions)} if self._options else {}
         for name, why in sessions.unreachable.items():
             say(printable(f"{name}: {why}"))
         # An unfinished run comes first even if it is not the latest, as it blocks all changes to the
@@ -274,15 +283,17 @@ class _Undo:
         if identity is None and (missing := [*unreachable, *sessions.unreachable]):
             why = f"the latest repair may be on {listed(missing)}, so name one: {how_to_list}"
             raise RefusedError(why)
-        item, skipped = chosen(_items(journals, runs_by_id.values()), identity, how_to_list)
-        if item.state == ActionsState.UNDONE.value:
-            tell(f"already undone: {item.description}")
+        item, skipped = choose_item(
+            _sorted_items(journals, runs_by_id.values()), identity, how_to_list
+        )
+        if item.state == RunState.UNDONE.value:
+            print_line(f"already undone: {item.description}")
         elif item.identity in runs_by_id:
             self._undo_rollout(item, runs_by_id[item.identity], skipped=skipped)
         else:
-            self._repair(item, skipped=skipped)
+            self._undo_repair(item, skipped=skipped)
 
-    def _repair(self, item: Item, *, skipped: bool) -> None:
+    def _undo_repair(self, item: UndoItem, *, skipped: bool) -> None:
         access, node = self._sessions.access, item.node or next(iter(self._sessions))
         try:
             commands = self._sessions[node].undo_commands(item.identity)
@@ -292,18 +303,20 @@ class _Undo:
         self._confirm(item.description, prediction)
         if self._ask:  # The answer may have taken any time.
             refuse(Gate(access, access.routes).undo(node, item.cures, commands).objections)
-        baseline = Baseline(access, _step)
-        with working("undoing"):
+        baseline = Baseline(access, _print_step)
+        with showing_progress("undoing"):
             result = self._sessions[node].undo(item.identity)
         if result.status is Status.UNCHANGED:
             raise RefusedError(result.why)
         if result.status is Status.LOST:
             why = printable(f"{node}: {result.why}")
             fail(f"{why}; the node finishes an undo that it has begun", Exit.UNDONE)
-        worse = described(baseline.losses(Accepted(prediction.disruption, prediction.losses)))
-        conclude(item, result.why, worse, undone=result.status is Status.UNDONE, skipped=skipped)
+        worse = describe_losses(baseline.losses(Approval(prediction.disruption, prediction.losses)))
+        report_outcome(
+            item, result.why, worse, undone=result.status is Status.UNDONE, skipped=skipped
+        )
 
-    def _undo_rollout(self, item: Item, run: Run, *, skipped: bool) -> None:
+    def _undo_rollout(self, item: UndoItem, run: RolloutRun, *, skipped: bool) -> None:
         prediction, disruption = predict_undo(run, self._sessions), run.rollout.disruption
         if prediction.disruption > disruption and not (self._ask or run.open):
             why = f"it disrupts more than the repair did, so it needs a confirmation: {prediction.lines[-1]}"
@@ -312,13 +325,17 @@ class _Undo:
         self._confirm(f"{item.description} (disruption: {disruption.word})", prediction)
         if self._consent and stops_cluster(run.rollout):
             refuse(filter(None, [self._consent.refusal(yes=not self._ask)]))
-        baseline = Baseline(self._sessions.access, _step)
-        outcome = take_back(run, self._sessions, Accepted(disruption, prediction.losses), _step)
-        if outcome.state is ActionsState.REFUSED:
+        baseline = Baseline(self._sessions.access, _print_step)
+        outcome = undo_run(
+            run, self._sessions, Approval(disruption, prediction.losses), _print_step
+        )
+        if outcome.state is RunState.REFUSED:
             raise RefusedError(outcome.why)
-        worse = described(baseline.losses(Accepted(disruption, frozenset(prediction.lasting))))
-        conclude(
-            item, outcome.why, worse, undone=outcome.state is ActionsState.UNDONE, skipped=skipped
+        worse = describe_losses(
+            baseline.losses(Approval(disruption, frozenset(prediction.lasting)))
+        )
+        report_outcome(
+            item, outcome.why, worse, undone=outcome.state is RunState.UNDONE, skipped=skipped
         )
 
     def _confirm(self, description: str, prediction: Prediction) -> None:
@@ -326,39 +343,41 @@ class _Undo:
         for line in (
             (PREDICTS, *(f"  {line}" for line in prediction.lines)) if prediction.lines else ()
         ):
-            tell(line)
-        if self._ask and not yes_or_no(f"undo: {printable(description)}?"):
+            print_line(line)
+        if self._ask and not ask_yes_or_no(f"undo: {printable(description)}?"):
             sys.exit(Exit.FINDINGS)
 
 
-@paused()
-def _step(text: str) -> None:
-    tell(f"  {text}")
+@progress_paused()
+def _print_step(text: str) -> None:
+    print_line(f"  {text}")
 
 
-def _mention_runs() -> None:
+def _warn_of_unfinished_runs() -> None:
     """Warns about each change of the whole cluster that this node has recorded as unfinished."""
     with suppress(RefusedError):
-        for run in agreed({"": Store().records()}):
+        for run in merge_records({"": Store().records()}):
             if run.open:
                 hint = sh("to undo it: hadoctor undo --all {}", run.identity)
                 say(f"a change of the whole cluster may be unfinished: {run.title}; {hint}")
 
 
-def _items(
-    journals: Mapping[str, Sequence[Listed | Unreadable]], changes: Iterable[Run]
-) -> list[Item]:
+def _sorted_items(
+    journals: Mapping[str, Sequence[EntryInfo | Unreadable]], changes: Iterable[RolloutRun]
+) -> list[UndoItem]:
     """Returns the repairs and the changes of the cluster, oldest first as far as the clocks of the nodes
     agree."""
-    items = [of_journal(entry, name) for name in sorted(journals) for entry in journals[name]]
+    items = [
+        item_from_journal(entry, name) for name in sorted(journals) for entry in journals[name]
+    ]
     for run in changes:
         state = "unfinished" if run.open else run.state.value
-        notes, in_effect = run.doubt or run.why, run.state is not ActionsState.UNDONE
-        items.append(Item(run.identity, run.title, state, notes=notes, in_effect=in_effect))
-    return sorted(items, key=lambda item: item.identity[:_STAMP])
+        notes, in_effect = run.doubt or run.why, run.state is not RunState.UNDONE
+        items.append(UndoItem(run.identity, run.title, state, notes=notes, in_effect=in_effect))
+    return sorted(items, key=lambda item: item.identity[:_TIMESTAMP_LENGTH])
 
 
-def _facts(result: Visit) -> Facts:
+def _node_facts(result: NodeResult) -> Facts:
     *_, node_subject = subjects(result.node, DEFAULTS)
     assert isinstance(node_subject, Subject)
     return node_subject.facts

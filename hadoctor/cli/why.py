@@ -10,19 +10,19 @@ from typing import TYPE_CHECKING, Annotated, NamedTuple, NoReturn
 import typer
 
 from hadoctor.cli import options
-from hadoctor.cli.cluster_input import Cluster, read_cluster
+from hadoctor.cli.cluster_input import ClusterInput, read_cluster
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import (
     COLOR_CHOICES,
-    PARSED_DEFAULTS,
+    DEFAULT_OPTIONS,
     AllNodes,
     Color,
     On,
     Target,
     format_option,
 )
-from hadoctor.cli.output import colored
-from hadoctor.cli.terminal import working
+from hadoctor.cli.output import use_color
+from hadoctor.cli.terminal import showing_progress
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, plain
 from hadoctor.model.pacemaker.node_names import NodeNames
@@ -31,8 +31,8 @@ from hadoctor.report import why as report
 from hadoctor.report.terminal import write_terminal
 from hadoctor.scheduler.preview import has_status
 from hadoctor.scheduler.simulate import SchedulerError
-from hadoctor.scheduler.why import question_about_node, question_about_resource
-from hadoctor.scheduler.why.answer import Answer
+from hadoctor.scheduler.why import explain_node, explain_resource
+from hadoctor.scheduler.why.answer import WhyAnswer
 from hadoctor.scheduler.why.search import Search
 from hadoctor.source import suggest
 
@@ -47,7 +47,7 @@ def why(
         str,
         typer.Argument(
             metavar="NAME",
-            autocompletion=options.resources_and_nodes,
+            autocompletion=options.complete_resources_and_nodes,
             help="A resource, group, clone, bundle or node.",
         ),
     ],
@@ -65,15 +65,15 @@ def why(
         typer.Option(
             "--not-on",
             metavar="NODE",
-            autocompletion=options.nodes,
+            autocompletion=options.complete_nodes,
             help="Why the resource does not run, or is not promoted, on this node.",
         ),
     ] = "",
     all_: AllNodes = False,
     on: On = None,
-    format_: Annotated[str, format_option(FORMATS)] = PARSED_DEFAULTS.format,
+    format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
     target: Target = None,
-    color: Color = PARSED_DEFAULTS.color,
+    color: Color = DEFAULT_OPTIONS.color,
 ) -> None:
 
     if format_ not in FORMATS:
@@ -81,15 +81,17 @@ def why(
     if color not in COLOR_CHOICES:
         fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {color!r}", Exit.USAGE)
     nodes = on or ([] if all_ else None)
-    run_why(Asked(name, not_on, inputs or (), nodes, target or ()), format_, color)
+    run_why(WhyArguments(name, not_on, inputs or (), nodes, target or ()), format_, color)
 
 
-SECONDS = 60.0
+SCHEDULER_TIMEOUT = 60.0
 _NO_STATUS = "the input does not have the status of the CIB"
-_DOWN = "Pacemaker does not answer, so the state of the cluster is unknown; run: hadoctor diagnose"
+_PACEMAKER_DOWN = (
+    "Pacemaker does not answer, so the state of the cluster is unknown; run: hadoctor diagnose"
+)
 
 
-class Asked(NamedTuple):
+class WhyArguments(NamedTuple):
     """The arguments of `hadoctor why`."""
 
     name: str
@@ -99,36 +101,38 @@ class Asked(NamedTuple):
     target: Sequence[str]
 
 
-def run_why(query: Asked, format_: str, color: str) -> NoReturn:
+def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
     """Answers the question and exits. The answer is printed before the logs are read, which can take a
     while."""
     if "-" in query.inputs:
-        _keep_stdin()
+        _buffer_stdin()
     cluster = read_cluster(query.inputs, query.on, query.target)
     answer = cluster if isinstance(cluster, Unknown) else _answer(cluster, query)
-    known = answer if isinstance(answer, Answer) else None
-    if known and isinstance(cluster, Cluster) and not (cluster.live or cluster.only_file):
-        known = known._replace(notes=(*known.notes, _origin(cluster)))
+    known = answer if isinstance(answer, WhyAnswer) else None
+    if known and isinstance(cluster, ClusterInput) and not (cluster.live or cluster.only_file):
+        known = known._replace(notes=(*known.notes, _origin_note(cluster)))
     if known and format_ == "human":
-        write_terminal(report.lines(known), sys.stdout, color=colored(color))
+        write_terminal(report.lines(known), sys.stdout, color=use_color(color))
         sys.stdout.flush()
-    history = None if isinstance(cluster, Cluster) and cluster.only_file else _history(query)
-    past = history and _past(history, known.name if known else query.name, cluster)
+    history = (
+        None if isinstance(cluster, ClusterInput) and cluster.only_file else _read_history(query)
+    )
+    past = history and _latest_incident(history, known.name if known else query.name, cluster)
     if isinstance(answer, Unknown) and not (past and (past.incident or past.named)):
         _give_up(answer, cluster, history, query)
     if isinstance(answer, Unknown) and not query.inputs:
         say(answer.why)
     if format_ == "json":
-        report.as_json(query.name, known, past, sys.stdout)
+        report.write_json(query.name, known, past, sys.stdout)
     elif past:
-        write_terminal(report.past_lines(past, alone=not known), sys.stdout, color=colored(color))
+        write_terminal(report.past_lines(past, alone=not known), sys.stdout, color=use_color(color))
     if known is None and not query.inputs:
         sys.exit(Exit.INPUT)
     healthy = known.well if known else not (past and past.incident)
     sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
 
 
-def _origin(cluster: Cluster) -> str:
+def _origin_note(cluster: ClusterInput) -> str:
     """Returns a note on the time or the file of the state. The input may have several CIBs, none of them
     current."""
     if cluster.taken:
@@ -136,7 +140,7 @@ def _origin(cluster: Cluster) -> str:
     return f"this is the state in {cluster.file.source.name}"
 
 
-def _keep_stdin() -> None:
+def _buffer_stdin() -> None:
     """Copies standard input to a file, as it is read twice: for the configuration, and for the logs."""
     from shutil import copyfileobj
     from tempfile import TemporaryFile
@@ -152,13 +156,13 @@ def _keep_stdin() -> None:
 # The present state, from the scheduler.
 
 
-def _names(cluster: Cluster) -> tuple[list[str], list[str]]:
+def _node_and_resource_names(cluster: ClusterInput) -> tuple[list[str], list[str]]:
     """Returns the names of the nodes and of the resources."""
     nodes = NodeNames(cluster.pacemaker)
     return [*nodes.members.values(), *nodes.remote.values()], [*cluster.pacemaker.resources]
 
 
-def _meant(name: str, known: Sequence[str]) -> str:
+def _resolve_name(name: str, known: Sequence[str]) -> str:
     """Returns the known name that `name` means, or an empty string. `name` may have the number of a clone
     instance, another case, or an added or missing domain."""
     forms: tuple[Callable[[str], str], ...] = (
@@ -172,7 +176,7 @@ def _meant(name: str, known: Sequence[str]) -> str:
     return next((group.pop() for group in matches if len(group) == 1), "")
 
 
-def _unknown(name: str, known: Sequence[str], kind: str) -> NoReturn:
+def _fail_unknown_name(name: str, known: Sequence[str], kind: str) -> NoReturn:
     near = suggest(name, list(known)) or next(
         (candidate for candidate in known if name in candidate), None
     )
@@ -180,88 +184,96 @@ def _unknown(name: str, known: Sequence[str], kind: str) -> NoReturn:
     fail(f"unknown {kind} {name!r}{did_you_mean(near) or others}", Exit.USAGE)
 
 
-def _answer(cluster: Cluster, query: Asked) -> Answer | Unknown:
+def _answer(cluster: ClusterInput, query: WhyArguments) -> WhyAnswer | Unknown:
     """Asks the scheduler, or else reads the status. The `Unknown` has no reason if the name is not in the
     cluster."""
-    nodes, resources = _names(cluster)
-    name = _meant(query.name, resources if query.not_on else [*nodes, *resources])
+    nodes, resources = _node_and_resource_names(cluster)
+    name = _resolve_name(query.name, resources if query.not_on else [*nodes, *resources])
     if not name:
         return Unknown("")
-    not_on = query.not_on and (_meant(query.not_on, nodes) or _unknown(query.not_on, nodes, "node"))
+    not_on = query.not_on and (
+        _resolve_name(query.not_on, nodes) or _fail_unknown_name(query.not_on, nodes, "node")
+    )
     is_node = name in nodes and not not_on
     try:
         if not has_status(cluster.file) and cluster.live:
-            return Unknown(_DOWN)
-        if not has_status(cluster.file) and _state(cluster):
+            return Unknown(_PACEMAKER_DOWN)
+        if not has_status(cluster.file) and _cluster_state(cluster):
             raise SchedulerError(_NO_STATUS)
-        with working("asking the scheduler"), cluster.scheduler(SECONDS) as scheduler:
+        with (
+            showing_progress("asking the scheduler"),
+            cluster.scheduler(SCHEDULER_TIMEOUT) as scheduler,
+        ):
             search = Search(scheduler, cluster.situation(scheduler), cluster.shell)
-            return (
-                question_about_node(search, name)
-                if is_node
-                else question_about_resource(search, name, not_on)
-            )
+            return explain_node(search, name) if is_node else explain_resource(search, name, not_on)
     except SchedulerError as error:
-        from hadoctor.scheduler import why as fallback
+        from hadoctor.scheduler.why import (
+            explain_node_without_scheduler,
+            explain_resource_without_scheduler,
+        )
 
-        if (state := _state(cluster)) is None:
+        if (state := _cluster_state(cluster)) is None:
             return Unknown(str(error))
         if is_node:
-            return fallback.fallback_about_node(state, name, str(error))
-        return fallback.fallback_about_resource(cluster.pacemaker, state, name, not_on, str(error))
+            return explain_node_without_scheduler(state, name, str(error))
+        return explain_resource_without_scheduler(
+            cluster.pacemaker, state, name, not_on, str(error)
+        )
 
 
-def _state(cluster: Cluster) -> ClusterState | None:
+def _cluster_state(cluster: ClusterInput) -> ClusterState | None:
     """Returns the state that crm_mon printed, or else hadoctor's own reading of the status in the CIB."""
     if isinstance(state := cluster.facts.get(ClusterState), ClusterState):
         return state if state.nodes and state.resources else None
     if not has_status(cluster.file):
         return None
-    from hadoctor.collect.bundle.status import Status
-    from hadoctor.collect.probe.query import reply
+    from hadoctor.collect.bundle.status import CibStatus
+    from hadoctor.collect.probe.query import parse_xml_output
 
-    cib = reply("", cluster.file.source.data.decode("utf-8", "replace"))
-    return Status(cib, cluster.pacemaker).cluster(cluster.taken) if cib else None
+    cib = parse_xml_output("", cluster.file.source.data.decode("utf-8", "replace"))
+    return CibStatus(cib, cluster.pacemaker).cluster(cluster.taken) if cib else None
 
 
 def _give_up(
-    answer: Unknown, cluster: Cluster | Unknown, history: History | None, query: Asked
+    answer: Unknown, cluster: ClusterInput | Unknown, history: History | None, query: WhyArguments
 ) -> NoReturn:
-    if isinstance(cluster, Cluster) and not answer.why:
-        nodes, resources = _names(cluster)
+    if isinstance(cluster, ClusterInput) and not answer.why:
+        nodes, resources = _node_and_resource_names(cluster)
         if query.not_on:
-            _unknown(query.name, resources, "resource")
-        _unknown(query.name, [*nodes, *resources], "resource or node")
+            _fail_unknown_name(query.name, resources, "resource")
+        _fail_unknown_name(query.name, [*nodes, *resources], "resource or node")
     if history and query.inputs and isinstance(cluster, Unknown):
         named = (name for incident in history.incidents for name in incident.resources)
-        _unknown(query.name, [*history.nodes, *named], "resource or node")
+        _fail_unknown_name(query.name, [*history.nodes, *named], "resource or node")
     fail(f"cannot explain {query.name!r}: {answer.why}", Exit.INPUT)
 
 
 # Past incidents, from the logs.
 
 
-def _history(query: Asked) -> History | None:
-    from hadoctor.cli.history import period_of, read_logs
-    from hadoctor.diagnosis.history.run import OutsideError, selected
+def _read_history(query: WhyArguments) -> History | None:
+    from hadoctor.cli.history import parse_period, read_logs
+    from hadoctor.diagnosis.history.run import PeriodNotCoveredError, history_of_period
 
     if "-" in query.inputs:
         sys.stdin.seek(0)
-    period = period_of(None, None, live=not query.inputs)
+    period = parse_period(None, None, live=not query.inputs)
     logs = read_logs(query.inputs, query.on, period)
     try:
-        with working("looking for incidents"):
-            return selected(logs, period, time.time()) if logs.nodes else None
-    except OutsideError:
+        with showing_progress("looking for incidents"):
+            return history_of_period(logs, period, time.time()) if logs.nodes else None
+    except PeriodNotCoveredError:
         return None
 
 
-def _past(history: History, name: str, cluster: Cluster | Unknown) -> report.Past:
+def _latest_incident(
+    history: History, name: str, cluster: ClusterInput | Unknown
+) -> report.PastIncident:
     """Returns the latest incident that concerns a resource or node."""
-    resource = cluster.pacemaker.resources.get(name) if isinstance(cluster, Cluster) else None
+    resource = cluster.pacemaker.resources.get(name) if isinstance(cluster, ClusterInput) else None
     names = {member.id for member in resource.walk()} if resource else {plain(name)}
     for incident in reversed(history.incidents):
         resources = {*incident.resources, *(outage.resource for outage in incident.outages)}
-        if names & resources or _meant(name, [incident.node or "", *incident.fenced]):
-            return report.Past(history, incident, named=True)
-    return report.Past(history, None, bool(_meant(name, history.nodes)))
+        if names & resources or _resolve_name(name, [incident.node or "", *incident.fenced]):
+            return report.PastIncident(history, incident, named=True)
+    return report.PastIncident(history, None, bool(_resolve_name(name, history.nodes)))

@@ -10,15 +10,15 @@ from hadoctor.facts import Facts
 from hadoctor.facts.kinds import Unreachable
 from hadoctor.facts.node.cluster import FailedOn
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.peers import Paths, gather
+from hadoctor.facts.peers import Paths, group_peers
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Reported
 from hadoctor.source import Span
 from hadoctor.target import Targets
-from hadoctor.thing import Kind
+from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
-    from hadoctor.collect.remote.survey import Visit
+    from hadoctor.collect.remote.survey import NodeResult
 
 
 class Member(NamedTuple):
@@ -40,12 +40,12 @@ class Member(NamedTuple):
         return self.subject.facts
 
 
-def member(name: str, node: NodeSnapshot, targets: Targets) -> Member:
+def make_member(name: str, node: NodeSnapshot, targets: Targets) -> Member:
     """Returns a snapshot as a member. The names of all its sources begin with `name:`."""
     return Member(name, tuple(subjects(node, targets, name)), targets)
 
 
-class Origin(NamedTuple):
+class BundleOrigin(NamedTuple):
     """The support bundle that the facts of a node come from."""
 
     path: str
@@ -57,7 +57,7 @@ class Origin(NamedTuple):
     used: bool
 
 
-class Shown(NamedTuple):
+class RecognisedOutput(NamedTuple):
     """A kind of output that was recognised in pasted text."""
 
     what: str
@@ -65,7 +65,7 @@ class Shown(NamedTuple):
     """The node that the output is about; empty if the text does not say."""
 
 
-class Wanted(NamedTuple):
+class WantedOutput(NamedTuple):
     """A command whose output would decide what the cause is."""
 
     command: str
@@ -76,8 +76,8 @@ class Wanted(NamedTuple):
 class Pasted(NamedTuple):
     """What a pasted text contains, and which further output would help."""
 
-    recognised: tuple[Shown, ...]
-    wanted: tuple[Wanted, ...] = ()
+    recognised: tuple[RecognisedOutput, ...]
+    wanted: tuple[WantedOutput, ...] = ()
 
 
 class Snapshots(NamedTuple):
@@ -89,9 +89,9 @@ class Snapshots(NamedTuple):
     """The member from which the others were reached, if hadoctor ran on a member."""
     seconds: float = 0.0
     """How long live nodes took to answer."""
-    visits: Sequence[Visit] = ()
+    visits: Sequence[NodeResult] = ()
     """How each member was reached over ssh."""
-    origins: tuple[Origin, ...] = ()
+    origins: tuple[BundleOrigin, ...] = ()
     absent: tuple[str, ...] = ()
     """The nodes of the cluster that are in no bundle."""
     unreadable: tuple[Input, ...] = ()
@@ -109,7 +109,7 @@ class Snapshots(NamedTuple):
         return not self.members[0].subject.saved
 
 
-def this_node(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) -> Snapshots:
+def local_snapshots(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) -> Snapshots:
     """Returns the local node alone. The names of its sources have no prefix, and its findings name no
     node."""
     return Snapshots((Member(node.name, tuple(subjects(node, targets)), targets),), seconds=seconds)
@@ -128,7 +128,7 @@ class Roster:
         self.aliases = {
             peer.name: self._files[peer.file]
             for cluster in (
-                gather(member.subject for member in members).clusters if members[1:] else ()
+                group_peers(member.subject for member in members).clusters if members[1:] else ()
             )
             for peer in (*cluster.members, *cluster.unconfigured)
         }
@@ -140,7 +140,7 @@ class Roster:
 
     def owner(self, at: Span) -> str:
         """Returns the node that a span is on."""
-        return self._files.get(saved_in(at, self._files), self.asked[0])
+        return self._files.get(saved_file_of(at, self._files), self.asked[0])
 
     def paths(self, reported: Reported) -> Paths | None:
         """Returns the failing network paths that a finding is about, with node names instead of files."""
@@ -157,7 +157,7 @@ class Roster:
 
     def named(self, reported: Reported) -> frozenset[str]:
         """Returns the nodes that a finding is about. Unknown names stay as they are."""
-        names = [thing.name for thing in reported.finding.about if thing.kind is Kind.NODE]
+        names = [thing.name for thing in reported.finding.about if thing.kind is ThingKind.NODE]
         if isinstance(reported.finding.data, FailedOn):
             names += reported.finding.data.nodes
         return frozenset(self.aliases.get(name, name) for name in names)
@@ -170,7 +170,7 @@ class Roster:
         return (*(name for name in self.names if name in names), *sorted(names - set(self.names)))
 
 
-def saved_in(at: Span, files: Container[str]) -> str:
+def saved_file_of(at: Span, files: Container[str]) -> str:
     """Returns the file of saved facts, among `files`, that contains a span; empty if none does."""
     name = at.source.name
     while (name := name.rpartition(":")[0]) and name not in files:

@@ -7,19 +7,19 @@ from collections.abc import Sequence
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import OBSERVED, is_measured, layer_of, role
+from hadoctor.diagnosis.graph import OBSERVED, causal_role, is_measured, layer_of
 from hadoctor.engine import Cause
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.kinds import Failure, Unreachable
+from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.facts.node.membership import Alive
 from hadoctor.facts.node.packet_paths import Trail
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Note, Reported, Severity, guided
 from hadoctor.phrase import listed
-from hadoctor.thing import Kind, node
+from hadoctor.thing import ThingKind, node
 
-ADVICE = {
+NEXT_STEPS = {
     Condition.PACKETS_REJECTED: "give all nodes the same authkey and crypto settings",
     Condition.NO_RING: "on {}: journalctl -u corosync -n 50",
     Condition.NODE_ABSENT: "on {}: journalctl -u corosync -n 50",
@@ -27,7 +27,7 @@ ADVICE = {
 }
 """The next step for findings whose own advice is to examine the other nodes, once that has been done. `{}`
 is replaced by the nodes."""
-MEASURABLE = (
+MEASURABLE_SYMPTOMS = (
     Condition.LINK_DOWN
     | Condition.PACKETS_LOST
     | Condition.LARGE_PACKETS_LOST
@@ -36,12 +36,12 @@ MEASURABLE = (
 """The symptoms whose cause `diagnose --probe` may find."""
 
 
-def advised(cause: Cause, snapshots: Snapshots) -> Cause:
+def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
     """Returns the cause with a next step that suits the nodes that were, or could not be, examined."""
-    cause = _without_trails(cause)
+    cause = _without_packet_paths(cause)
     if snapshots.alone:
-        return _with_probe(cause, snapshots)
-    root, condition = cause.finding, _observed(cause.finding)
+        return _with_probe_advice(cause, snapshots)
+    root, condition = cause.finding, _observed_conditions(cause.finding)
     examined = {member.name for member in snapshots.members}
     if (
         condition is Condition.NODE_ABSENT
@@ -49,34 +49,38 @@ def advised(cause: Cause, snapshots: Snapshots) -> Cause:
         and root.on
         and examined >= {*root.on}
     ):
-        root = _with_both_sides(root)
+        root = _with_peers_examined(root)
     # Nobody can read the log of a node that ssh does not reach.
     no_ssh = root.on and {host.name for host in snapshots.unreachable}.issuperset(root.on)
     known_alive = isinstance(root.finding.data, Alive)
-    up_without_ssh = no_ssh and (known_alive or all(_answers(name, snapshots) for name in root.on))
+    up_without_ssh = no_ssh and (
+        known_alive or all(_answers_ping(name, snapshots) for name in root.on)
+    )
     # If the finding only knows that a vote is missing, it names no node whose log could be read.
     if (
-        condition in ADVICE
+        condition in NEXT_STEPS
         and not up_without_ssh
         and (root.finding.about or condition is not Condition.NODE_ABSENT)
     ):
-        root = _with_fix(root, ADVICE[condition].format(listed(root.on)))
+        root = _with_fix(root, NEXT_STEPS[condition].format(listed(root.on)))
     if condition is Condition.NODE_ABSENT and not known_alive:
-        root = _with_ssh(root, snapshots)
-    if condition in ADVICE and up_without_ssh:
-        root = _on_console(root, snapshots)
+        root = _with_hardware_advice(root, snapshots)
+    if condition in NEXT_STEPS and up_without_ssh:
+        root = _with_console_advice(root, snapshots)
     # Consequences need no advice: they go away with their cause.
     consequences = (
-        _with_fix(consequence, "") if _observed(consequence) in ADVICE else consequence
+        _with_fix(consequence, "")
+        if _observed_conditions(consequence) in NEXT_STEPS
+        else consequence
         for consequence in cause.follows
     )
     return Cause(root, tuple(consequences))
 
 
-def _without_trails(cause: Cause) -> Cause:
+def _without_packet_paths(cause: Cause) -> Cause:
     """Returns the cause without the consequences that only say where packets get lost. Those add nothing if
     the root finding already says what drops the packets."""
-    if role(cause.finding).shows & Condition.LINK_DOWN:
+    if causal_role(cause.finding).shows & Condition.LINK_DOWN:
         return cause
     kept = (
         consequence
@@ -86,12 +90,14 @@ def _without_trails(cause: Cause) -> Cause:
     return cause._replace(follows=tuple(kept))
 
 
-def _with_probe(cause: Cause, snapshots: Snapshots) -> Cause:
+def _with_probe_advice(cause: Cause, snapshots: Snapshots) -> Cause:
     """Returns the cause with the suggestion to run `--probe`, if measuring the network could help."""
     root, pings = cause.finding, snapshots.members[0].facts.get(Pings)
     unmeasured = isinstance(pings, Unknown) and pings.kind is Missing.NOT_GIVEN
     fix = root.finding.fix
-    if not (snapshots.live and unmeasured and fix and role(root).shows & MEASURABLE):
+    if not (
+        snapshots.live and unmeasured and fix and causal_role(root).shows & MEASURABLE_SYMPTOMS
+    ):
         return cause
     if isinstance(root.finding.data, Trail):
         return cause  # It already says where the packets stop.
@@ -100,9 +106,9 @@ def _with_probe(cause: Cause, snapshots: Snapshots) -> Cause:
     return cause._replace(finding=root._replace(finding=finding))
 
 
-def _observed(reported: Reported) -> Condition:
+def _observed_conditions(reported: Reported) -> Condition:
     """Returns the conditions that a finding has observed directly on one node."""
-    finding_role = role(reported)
+    finding_role = causal_role(reported)
     return finding_role.shows if finding_role.evidence == OBSERVED else Condition.NONE
 
 
@@ -112,12 +118,16 @@ def _with_fix(reported: Reported, title: str) -> Reported:
     return reported._replace(finding=reported.finding._replace(fix=fix))
 
 
-def _with_ssh(reported: Reported, snapshots: Snapshots) -> Reported:
+def _with_hardware_advice(reported: Reported, snapshots: Snapshots) -> Reported:
     """Returns the finding about missing nodes with the advice to check their hardware, if they answer
     neither ssh nor pings. Their logs cannot be read in that case."""
     unreachable, origin = snapshots.unreachable, snapshots.asked_from
-    silent = [host for host in unreachable if host.name in reported.on and host.kind is Failure.OFF]
-    if not silent or any(_answers(host.name, snapshots) for host in silent):
+    silent = [
+        host
+        for host in unreachable
+        if host.name in reported.on and host.kind is ConnectionFailure.OFF
+    ]
+    if not silent or any(_answers_ping(host.name, snapshots) for host in silent):
         return reported
     notes = (
         *reported.finding.notes,
@@ -139,7 +149,7 @@ def _with_ssh(reported: Reported, snapshots: Snapshots) -> Reported:
     return _with_fix(reported._replace(finding=finding), title)
 
 
-def _with_both_sides(reported: Reported) -> Reported:
+def _with_peers_examined(reported: Reported) -> Reported:
     """Returns the finding about missing nodes, adjusted to the fact that those nodes were examined too.
 
     Its own explanation is then obsolete, as it was only an assumption. If the missing nodes outnumber the
@@ -150,14 +160,14 @@ def _with_both_sides(reported: Reported) -> Reported:
     return reported._replace(finding=reported.finding._replace(why=why))
 
 
-def _on_console(reported: Reported, snapshots: Snapshots) -> Reported:
+def _with_console_advice(reported: Reported, snapshots: Snapshots) -> Reported:
     """Returns the finding with the advice to use the console of nodes that are up, but that ssh does not
     reach. Another run with `--all` would not help."""
     hosts = (host for host in snapshots.unreachable if host.name in reported.on)
     ssh_notes = (
         Note(
             evidence(sh("ssh -- {}", host.name)),
-            "no answer" if host.kind is Failure.OFF else host.why,
+            "no answer" if host.kind is ConnectionFailure.OFF else host.why,
         )
         for host in hosts
     )
@@ -166,7 +176,7 @@ def _on_console(reported: Reported, snapshots: Snapshots) -> Reported:
     return _with_fix(reported._replace(finding=finding), title)
 
 
-def _answers(name: str, snapshots: Snapshots) -> bool:
+def _answers_ping(name: str, snapshots: Snapshots) -> bool:
     """Returns whether a node's address has answered a ping or ARP, so that it is neither off nor
     unplugged."""
     measured = (member.facts.get(Pings) for member in snapshots.members)
@@ -174,7 +184,7 @@ def _answers(name: str, snapshots: Snapshots) -> bool:
     return any(path.node == name and (path.answered or path.macs) for path in paths)
 
 
-def with_guess(cause: Cause, snapshots: Snapshots) -> Cause:
+def with_likely_cause(cause: Cause, snapshots: Snapshots) -> Cause:
     """Returns the cause with the likeliest explanation appended to its message.
 
     This applies only if a single node was examined. With several, the other nodes may have better evidence,
@@ -189,9 +199,19 @@ def with_guess(cause: Cause, snapshots: Snapshots) -> Cause:
 # A network defect may also keep ssh from reaching a node. The report then says so, to keep the user from
 # searching for a second defect on that node.
 
-_BAD_PATH = (Failure.OFF, Failure.HANGS, Failure.LOST, Failure.OTHER)
+_SSH_NETWORK_FAILURES = (
+    ConnectionFailure.OFF,
+    ConnectionFailure.HANGS,
+    ConnectionFailure.LOST,
+    ConnectionFailure.OTHER,
+)
 """How ssh fails if packets to the node are lost."""
-_SECOND_HOST = (Failure.REFUSED, Failure.WRONG_HOST, Failure.CHANGED_HOST_KEY, Failure.LOGIN)
+_SSH_WRONG_HOST_FAILURES = (
+    ConnectionFailure.REFUSED,
+    ConnectionFailure.WRONG_HOST,
+    ConnectionFailure.CHANGED_HOST_KEY,
+    ConnectionFailure.LOGIN,
+)
 """How ssh fails if another host answers at the node's address."""
 
 
@@ -202,9 +222,14 @@ def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapsho
     def with_hint(host: Unreachable) -> Unreachable:
         for cause in causes:
             if any(
-                _in_the_way(reported, host, snapshots.asked_from) for reported in cause.findings
+                _explains_ssh_failure(reported, host, snapshots.asked_from)
+                for reported in cause.findings
             ):
-                why = "ssh does not get through" if host.kind in _BAD_PATH[:2] else host.why
+                why = (
+                    "ssh does not get through"
+                    if host.kind in _SSH_NETWORK_FAILURES[:2]
+                    else host.why
+                )
                 hint = f"fix {cause.finding.code} first: it probably breaks ssh too"
                 return host._replace(why=why, hint=hint)
         return host
@@ -212,26 +237,28 @@ def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapsho
     return snapshots._replace(unreachable=tuple(map(with_hint, snapshots.unreachable)))
 
 
-def _in_the_way(reported: Reported, target: Unreachable, origin: str) -> bool:
+def _explains_ssh_failure(reported: Reported, target: Unreachable, origin: str) -> bool:
     """Returns whether a finding explains why ssh from the node `origin` did not reach `target`."""
     about = reported.finding.about
     kinds = {component.kind for component in about}
     if isinstance(reported.finding.data, Alive):
         # The host is known to be up, so the user should not be told to check its power.
-        return target.kind is Failure.OFF and target.name in reported.finding.data.names
+        return target.kind is ConnectionFailure.OFF and target.name in reported.finding.data.names
     if isinstance(reported.finding.data, Trail):
-        return target.kind is Failure.OFF and node(target.name) in about
+        return target.kind is ConnectionFailure.OFF and node(target.name) in about
     if is_measured(reported):
-        failures = _BAD_PATH + (_SECOND_HOST if Kind.ADDRESS in kinds else ())
+        failures = _SSH_NETWORK_FAILURES + (
+            _SSH_WRONG_HOST_FAILURES if ThingKind.ADDRESS in kinds else ()
+        )
         return target.kind in failures and (
             target.name in reported.on or node(target.name) in about
         )
     # A defect of a whole link on the node that runs ssh.
     return (
-        target.kind in _BAD_PATH
+        target.kind in _SSH_NETWORK_FAILURES
         and reported.on == (origin,)
-        and kinds == {Kind.LINK}
+        and kinds == {ThingKind.LINK}
         and reported.severity is Severity.ERROR
         and layer_of(reported) == "network"
-        and bool(role(reported).causes & Condition.CUT_OFF)
+        and bool(causal_role(reported).causes & Condition.CUT_OFF)
     )

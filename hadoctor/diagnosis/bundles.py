@@ -6,43 +6,49 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, TypeVar
 
 from hadoctor import thing
-from hadoctor.collect.bundle.firewall import firewall
-from hadoctor.collect.bundle.layouts import TOGETHER, collected
+from hadoctor.collect.bundle.firewall import recorded_firewall
+from hadoctor.collect.bundle.layouts import SAME_STATE_SECONDS, find_nodes
 from hadoctor.collect.bundle.load import load
-from hadoctor.collect.bundle.outputs import history
-from hadoctor.collect.bundle.status import ORIGIN, Status
+from hadoctor.collect.bundle.outputs import recorded_fence_history
+from hadoctor.collect.bundle.status import ORIGIN, CibStatus
 from hadoctor.collect.bundle.tree import (
     CONF_FILE,
     NOT_COLLECTED,
     PACEMAKER_LOG,
-    Collected,
+    CollectedNode,
     Tree,
-    events,
+    logged_events,
 )
 from hadoctor.collect.bundle.world import BundleWorld
 from hadoctor.collect.inputs import snapshot as saved_facts
 from hadoctor.collect.inputs.archive import UnpackError
-from hadoctor.collect.inputs.language import SAVED
-from hadoctor.collect.inputs.snapshot import CIB, SBD, NodeSnapshot, Text, installed, subjects
+from hadoctor.collect.inputs.language import SAVED_FORMAT
+from hadoctor.collect.inputs.snapshot import (
+    CIB,
+    SBD,
+    NodeSnapshot,
+    Text,
+    installed_targets,
+    subjects,
+)
 from hadoctor.collect.probe import changes as changes_probe
 from hadoctor.collect.probe import log
 from hadoctor.collect.probe.changes import logged
-from hadoctor.collect.probe.configuration import Texts, texts
-from hadoctor.collect.probe.gather import Probe, attempt, gather
+from hadoctor.collect.probe.configuration import Texts, read_texts
+from hadoctor.collect.probe.gather import Probe, call_or_unknown, gather
 from hadoctor.collect.probe.host import PACKAGE_LOGS
-from hadoctor.collect.probe.node import probes, troubled
-from hadoctor.collect.probe.pacemaker import starting
-from hadoctor.collect.probe.query import reply
-from hadoctor.collect.snapshots import Member, Origin, Snapshots, member
-from hadoctor.diagnosis.history.resources.changes import of_configuration
-from hadoctor.diagnosis.run import absent, strangers
+from hadoctor.collect.probe.node import all_probes, troubled
+from hadoctor.collect.probe.pacemaker import is_starting
+from hadoctor.collect.probe.query import parse_xml_output
+from hadoctor.collect.snapshots import BundleOrigin, Member, Snapshots, make_member
+from hadoctor.diagnosis.history.resources.changes import configuration_changes
+from hadoctor.diagnosis.run import absent_nodes, find_unrelated_pair
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts
-from hadoctor.facts.logs.catalogue import kinds
-from hadoctor.facts.logs.events import PERIOD, Event, NodeLog
-from hadoctor.facts.logs.events import events as parse_events
-from hadoctor.facts.logs.records import in_text
-from hadoctor.facts.node.changes import Change, Changes, Sort, Topic
+from hadoctor.facts.logs.catalogue import message_kinds
+from hadoctor.facts.logs.events import LOOKBACK_SECONDS, Event, NodeLog, read_events
+from hadoctor.facts.logs.records import read_text_log
+from hadoctor.facts.node.changes import Change, Changes, ChangeTopic, NodeChangeKind
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory, PowerKey
 from hadoctor.facts.node.files import AUTHKEY
@@ -63,16 +69,18 @@ class UnrelatedError(Exception):
     """The bundles are from different clusters. The text is for the user."""
 
 
-def snapshots(
-    captures: Sequence[Capture], unreadable: Sequence[Input], targets: Callable[[Targets], Targets]
+def snapshots_of_captures(
+    captures: Sequence[NodeCapture],
+    unreadable: Sequence[Input],
+    targets: Callable[[Targets], Targets],
 ) -> Snapshots:
     """Returns the snapshots of the cluster in `captures`, which must not be empty.
 
     `targets` maps the installed releases to the releases to check against. Raises UnrelatedError if the
     nodes belong to different clusters."""
-    by_node = chosen(captures)
-    members = tuple(_member(name, group, targets) for name, group in by_node.items())
-    if pair := strangers(members):
+    by_node = select_captures(captures)
+    members = tuple(_build_member(name, group, targets) for name, group in by_node.items())
+    if pair := find_unrelated_pair(members):
         raise UnrelatedError(
             f"{' and '.join(pair)} are in different clusters: diagnose one cluster at a time"
         )
@@ -80,25 +88,25 @@ def snapshots(
     unused = [capture for capture in captures if not any(capture is other for other in used)]
     return Snapshots(
         members,
-        origins=(*(_origin(capture, used=True) for capture in used), *map(_origin, unused)),
-        absent=absent(members),
+        origins=(*(_origin_of(capture, used=True) for capture in used), *map(_origin_of, unused)),
+        absent=absent_nodes(members),
         unreadable=tuple(unreadable),
     )
 
 
-def _member(
-    name: str, captures: Sequence[Capture], targets: Callable[[Targets], Targets]
+def _build_member(
+    name: str, captures: Sequence[NodeCapture], targets: Callable[[Targets], Targets]
 ) -> Member:
-    node = combined(captures)
-    cluster_member = member(name, node, targets(installed(node)))
+    node = merge_captures(captures)
+    cluster_member = make_member(name, node, targets(installed_targets(node)))
     undecided_layers = (
         {"names": NOT_COLLECTED.why} if cluster_member.facts.get(Hosts) is NOT_COLLECTED else {}
     )
     return cluster_member._replace(undecided={**captures[0].undecided, **undecided_layers})
 
 
-def _origin(capture: Capture, *, used: bool = False) -> Origin:
-    return Origin(
+def _origin_of(capture: NodeCapture, *, used: bool = False) -> BundleOrigin:
+    return BundleOrigin(
         capture.path,
         capture.tool,
         capture.name,
@@ -118,7 +126,7 @@ NO_BUNDLE = (
 )
 
 
-class Capture(NamedTuple):
+class NodeCapture(NamedTuple):
     """The snapshot of one node, as found in one bundle or file of saved facts."""
 
     path: str
@@ -138,11 +146,11 @@ class Capture(NamedTuple):
         return self.node.name.partition(".")[0].partition("\n")[0][:64] or "unnamed"
 
 
-def read(path: str) -> Iterator[Capture | Input]:
+def read_bundle(path: str) -> Iterator[NodeCapture | Input]:
     """Yields the nodes in the bundle at `path`, and an `Input` for each error in reading it."""
     try:
         tree, problems = load(path)
-        captures = list(_captures(tree, path))
+        captures = list(_captures_in_tree(tree, path))
     except OSError as error:
         captures, problems = [], [str(error.strerror or error).lower()]
     except (UnpackError, LoadError) as error:
@@ -154,50 +162,51 @@ def read(path: str) -> Iterator[Capture | Input]:
     )
 
 
-def _captures(tree: Tree, path: str) -> Iterator[Capture]:
-    for node in collected(tree, path):
-        facts = snapshot(node, events(node))
-        yield Capture(path, node.tool, facts, node.zone, undecided(node), node.cleaned)
+def _captures_in_tree(tree: Tree, path: str) -> Iterator[NodeCapture]:
+    for node in find_nodes(tree, path):
+        facts = snapshot_of_bundle(node, logged_events(node))
+        yield NodeCapture(path, node.tool, facts, node.zone, undecided_rules(node), node.cleaned)
     for name, file in tree.files.items():
-        if name.endswith(".json") and SAVED.encode() in file.data[:200]:
-            yield Capture(path, "saved facts", saved_facts.load(file.data))
+        if name.endswith(".json") and SAVED_FORMAT.encode() in file.data[:200]:
+            yield NodeCapture(path, "saved facts", saved_facts.load(file.data))
 
 
-def chosen(captures: Sequence[Capture]) -> dict[str, list[Capture]]:
+def select_captures(captures: Sequence[NodeCapture]) -> dict[str, list[NodeCapture]]:
     """Returns for each node its newest capture, followed by captures of the same state from other tools.
 
     Captures with obfuscated names are only used if there are no others, as they cannot be compared with
     those."""
     comparable = [capture for capture in captures if not capture.cleaned] or captures
-    by_node: dict[str, list[Capture]] = {}
+    by_node: dict[str, list[NodeCapture]] = {}
     for capture in sorted(comparable, key=lambda capture: (capture.name, -capture.node.taken)):
         newer = by_node.setdefault(capture.name, [])
         if all(
-            other.tool != capture.tool and _same_state(other.node, capture.node) for other in newer
+            other.tool != capture.tool and _is_same_state(other.node, capture.node)
+            for other in newer
         ):
             newer.append(capture)
     return by_node
 
 
-def _same_state(newer: NodeSnapshot, older: NodeSnapshot) -> bool:
+def _is_same_state(newer: NodeSnapshot, older: NodeSnapshot) -> bool:
     """Returns whether two snapshots were taken close together, and agree on the state of the cluster."""
     states = (node.facts.get(ClusterState) for node in (newer, older))
     online = {state.sure if isinstance(state, ClusterState) else None for state in states}
-    return newer.taken - older.taken <= TOGETHER and len(online) == 1
+    return newer.taken - older.taken <= SAME_STATE_SECONDS and len(online) == 1
 
 
-def combined(captures: Sequence[Capture]) -> NodeSnapshot:
+def merge_captures(captures: Sequence[NodeCapture]) -> NodeSnapshot:
     """Returns the snapshot of the first capture, with its gaps filled from the other captures."""
-    facts = _filled([capture.node.facts for capture in captures])
+    facts = _fill_gaps([capture.node.facts for capture in captures])
     for substitute, kind in ((Membership, RunningMap), (Quorate, QuorumState)):
         if isinstance(facts.get(kind), kind):
             facts.pop(substitute, None)
     return captures[0].node._replace(
-        texts=_filled([capture.node.texts for capture in captures]), facts=facts
+        texts=_fill_gaps([capture.node.texts for capture in captures]), facts=facts
     )
 
 
-def _filled(sources: Sequence[Mapping[Key, Any]]) -> dict[Key, Any]:
+def _fill_gaps(sources: Sequence[Mapping[Key, Any]]) -> dict[Key, Any]:
     """Returns the first mapping, with each value that was not collected taken from a later one."""
     merged = dict(sources[0])
     for source in sources[1:]:
@@ -209,18 +218,20 @@ def _filled(sources: Sequence[Mapping[Key, Any]]) -> dict[Key, Any]:
 # would be wrong for a file that was not collected. So a probe runs only if it declares `in_bundle`, and the
 # facts of all other probes are unknown.
 
-_ONE_LOOK = "needs two readings of a counter, but a bundle has only one"
+_NEEDS_TWO_READINGS = "needs two readings of a counter, but a bundle has only one"
 
 
-def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
+def snapshot_of_bundle(node: CollectedNode, events: Sequence[Event]) -> NodeSnapshot:
     """Returns the facts of a node in a bundle. `events` are the events in its logs."""
     world = BundleWorld(node, events)
-    kinds = (probe.kind for probe in probes(sending=True) if probe.kind is not Texts)
+    kinds = (probe.kind for probe in all_probes(sending=True) if probe.kind is not Texts)
     facts: dict[type, Any] = dict.fromkeys((*kinds, ClockOffset), NOT_COLLECTED)
-    facts.update(gather(world, (probe for probe in probes() if _answerable(probe, world))).facts)
-    facts[Firewall] = firewall(node)
+    facts.update(
+        gather(world, (probe for probe in all_probes() if _can_run_probe(probe, world))).facts
+    )
+    facts[Firewall] = recorded_firewall(node)
     if node.logs:
-        facts[Log] = log.logged(world, log.period(world), events, list(node.logs))
+        facts[Log] = log.build_log(world, log.empty_log(world), events, list(node.logs))
     if node.tool != "sos report":
         facts[PowerKey] = NOT_COLLECTED  # The drop-ins may be missing.
     if isinstance(facts[Names], Names):
@@ -231,12 +242,12 @@ def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
         used = daemons.pacemaker_used or bool(node.files.text(PACEMAKER_LOG))
         facts[Stack] = daemons._replace(pacemaker_used=used) if clustered or used else NOT_COLLECTED
     node_snapshot = NodeSnapshot(
-        node.name, node.taken, {SBD: NOT_COLLECTED, **texts(world).by_name}, facts
+        node.name, node.taken, {SBD: NOT_COLLECTED, **read_texts(world).by_name}, facts
     )
-    if status := _status(node_snapshot):
+    if status := _cib_status(node_snapshot):
         state = status.cluster(node.taken)
-        facts[ClusterState] = state._replace(starting=starting(world, state))
-        facts[FenceHistory] = history(node, events)
+        facts[ClusterState] = state._replace(starting=is_starting(world, state))
+        facts[FenceHistory] = recorded_fence_history(node, events)
         # Only the designated controller keeps these up to date.
         if state.dc and isinstance(facts[RunningMap], Unknown):
             facts[Membership] = status.membership()
@@ -245,58 +256,66 @@ def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
     elif node.output("cibadmin_-Q", having="<node_state"):
         facts[ClusterState] = Unknown("the CIB in the bundle is damaged or too large")
     if troubled(facts):
-        facts[Changes] = attempt(lambda: changes(node, world, node_snapshot))
+        facts[Changes] = call_or_unknown(lambda: recent_changes(node, world, node_snapshot))
     return node_snapshot
 
 
-def undecided(node: Collected) -> dict[str, str]:
+def undecided_rules(node: CollectedNode) -> dict[str, str]:
     """Returns the rules that can run on this node's facts but may miss defects, each with the reason."""
     reasons = {"NET025": "a bundle does not show how fast names resolve"}
-    reasons.update(dict.fromkeys(("NET029", "RUN076"), _ONE_LOOK))
+    reasons.update(dict.fromkeys(("NET029", "RUN076"), _NEEDS_TWO_READINGS))
     key = node.files.get(AUTHKEY)
     if key and not key.stat:
         reasons["SEC003"] = "owners and modes are only known from the original archive"
     return reasons
 
 
-def _answerable(probe: Probe, world: BundleWorld) -> bool:
+def _can_run_probe(probe: Probe, world: BundleWorld) -> bool:
     """Returns whether the bundle has the data that the probe needs."""
     if callable(probe.in_bundle):
         return not isinstance(probe.in_bundle(world), Unknown)
     return probe.in_bundle
 
 
-def _status(node: NodeSnapshot) -> Status | None:
+def _cib_status(node: NodeSnapshot) -> CibStatus | None:
     """Returns the status section of the node's CIB, or None if the bundle has no usable one."""
     text = node.texts[CIB]
     if not isinstance(text, Text) or text.origin != ORIGIN or b"<node_state" not in text.data:
         return None
     # The model of the configuration leaves out the results of operations.
-    cib = reply(ORIGIN, text.data.decode())
-    for subject in subjects(node._replace(texts={CIB: text}), installed(node)):
+    cib = parse_xml_output(ORIGIN, text.data.decode())
+    for subject in subjects(node._replace(texts={CIB: text}), installed_targets(node)):
         model = subject.facts.get(Pacemaker) if isinstance(subject, Subject) else None
         if cib is not None and isinstance(model, Pacemaker):
-            return Status(cib, model)
+            return CibStatus(cib, model)
     return None
 
 
-def changes(node: Collected, world: BundleWorld, node_snapshot: NodeSnapshot) -> Changes:
+def recent_changes(node: CollectedNode, world: BundleWorld, node_snapshot: NodeSnapshot) -> Changes:
     """Returns the recent changes on a node, as far as its bundle shows them."""
     texts = (*node.logs.values(), *map(node.files.text, PACKAGE_LOGS))
-    clues = logged.clues()
-    records = (record for text in texts for record in in_text(text, clues, node.taken, node.zone))
-    fact = changes_probe.changes(
-        world, node_snapshot, logged.events(records, node_snapshot), list(_dated(node)), node.zone
+    clues = logged.change_clues()
+    records = (
+        record for text in texts for record in read_text_log(text, clues, node.taken, node.zone)
     )
-    stored = {change.name for change in fact.changes if change.sort is Sort.CIB}
+    fact = changes_probe.find_changes(
+        world,
+        node_snapshot,
+        logged.extract_events(records, node_snapshot),
+        list(_files_with_mtime(node)),
+        node.zone,
+    )
+    stored = {change.name for change in fact.changes if change.sort is NodeChangeKind.CIB}
     from_log = (
-        change for change in _of_cib(node) if ".".join(change.name.split(".")[:2]) not in stored
+        change
+        for change in _logged_cib_changes(node)
+        if ".".join(change.name.split(".")[:2]) not in stored
     )
     all_changes = sorted((*fact.changes, *from_log), key=lambda change: change.time)
     return fact._replace(changes=tuple(all_changes))
 
 
-def _dated(node: Collected) -> Iterator[str]:
+def _files_with_mtime(node: CollectedNode) -> Iterator[str]:
     """Yields the files in /etc that have kept their modification time. Only sos preserves it; other tools
     give files the time of the copy."""
     for path, file in node.files.files.items() if node.tool == "sos report" else ():
@@ -304,21 +323,21 @@ def _dated(node: Collected) -> Iterator[str]:
             yield f"/{path}"
 
 
-def _of_cib(node: Collected) -> Iterator[Change]:
+def _logged_cib_changes(node: CollectedNode) -> Iterator[Change]:
     """Yields the changes of the CIB that Pacemaker's own log records. Bundles contain few earlier versions
     of the CIB itself."""
-    wanted = map(kinds(history=True).__getitem__, ("cib-difference", "cib-written"))
+    wanted = map(message_kinds(history=True).__getitem__, ("cib-difference", "cib-written"))
     clues = {wording.clue: 0 for kind in wanted for wording in kind.wordings}
     cib_events = (
         event
         for origin, text in node.logs.items()
-        for event in parse_events(
-            origin, in_text(text, clues, node.taken, node.zone), node.zone, history=True
+        for event in read_events(
+            origin, read_text_log(text, clues, node.taken, node.zone), node.zone, history=True
         )
-        if event.time > node.taken - PERIOD
+        if event.time > node.taken - LOOKBACK_SECONDS
     )
-    for change in list(of_configuration([NodeLog(node.name, tuple(cib_events))]))[
-        -changes_probe.MOST :
+    for change in list(configuration_changes([NodeLog(node.name, tuple(cib_events))]))[
+        -changes_probe.CHANGES_MAX :
     ]:
         # A change without a tool was made by a daemon.
         if change.tool:
@@ -326,5 +345,11 @@ def _of_cib(node: Collected) -> Iterator[Change]:
             about = (*thing.resources(*names), *map(thing.option, names))
             text = f"the CIB was changed with {change.tool} on {change.node}"
             yield Change(
-                Sort.CIB, change.time, text, change.version, Topic.PACEMAKER, about, (change.text,)
+                NodeChangeKind.CIB,
+                change.time,
+                text,
+                change.version,
+                ChangeTopic.PACEMAKER,
+                about,
+                (change.text,),
             )

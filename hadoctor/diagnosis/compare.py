@@ -15,31 +15,30 @@ from typing import Any, NamedTuple
 
 from hadoctor.collect.inputs.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, Text
 from hadoctor.collect.probe.gather import Probe
-from hadoctor.collect.probe.node import probes
+from hadoctor.collect.probe.node import all_probes
 from hadoctor.collect.snapshots import Roster, Snapshots
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import role
+from hadoctor.diagnosis.graph import causal_role
 from hadoctor.engine import Cause
 from hadoctor.facts import Facts, Missing, Unknown
-from hadoctor.facts.compared import DECLARED, Compared, Field, Nature, Topic
+from hadoctor.facts.compared import COMPARISON_SPECS, ComparisonSpec, Field, Nature, SymptomTopic
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.gaps import Gaps
-from hadoctor.finding import Kind as LeadKind
-from hadoctor.finding import Lead
+from hadoctor.finding import Hint, HintKind
 from hadoctor.model import address
-from hadoctor.model.clusters import SHARED
+from hadoctor.model.clusters import SHARED_SECTIONS
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import mount_points, used_paths, values_of
+from hadoctor.model.pacemaker.services import mount_points, parameter_values, used_paths
 from hadoctor.phrase import listed
 from hadoctor.source import shown
-from hadoctor.thing import Kind
+from hadoctor.thing import ThingKind
 from hadoctor.util.secrets import Masks, is_secret_name, secrets
 
 # Flattening the facts of a node, as their records declare it (see `facts/compared.py`).
 
 
-class Item(NamedTuple):
+class SnapshotItem(NamedTuple):
     """One labelled value of a snapshot, such as a sysctl, a package or a route."""
 
     label: str
@@ -49,11 +48,11 @@ class Item(NamedTuple):
     """The name of the collection that contains the item. An item without a label marks its collection as
     complete, which means that anything not listed in it does not exist."""
     nature: Nature = Nature.SETTING
-    topic: Topic = Topic.NONE
+    topic: SymptomTopic = SymptomTopic.NONE
     moves: bool = False
     """Whether the item may belong to a resource, and so move between nodes."""
 
-    def with_field(self, field: Field) -> Item:
+    def with_field(self, field: Field) -> SnapshotItem:
         """Returns this item with the properties of one of its fields."""
         return self._replace(
             nature=max(self.nature, field.nature),
@@ -62,7 +61,7 @@ class Item(NamedTuple):
         )
 
 
-def of_facts(node: NodeSnapshot) -> Iterator[tuple[str, list[Item]]]:
+def items_of_facts(node: NodeSnapshot) -> Iterator[tuple[str, list[SnapshotItem]]]:
     """Yields the name and the items of each fact of a node.
 
     A fact that was only partly collected is left out, as a field may have its default by mistake. So is the
@@ -70,50 +69,53 @@ def of_facts(node: NodeSnapshot) -> Iterator[tuple[str, list[Item]]]:
     gaps = node.facts.get(Gaps)
     saved_facts = json.loads(node.written).get("facts", {}) if node.written else {}
     for kind, fact in node.facts.items():
-        probe = _probes().get(kind)
+        probe = _probes_by_fact().get(kind)
         if isinstance(fact, Unknown) or (isinstance(gaps, Gaps) and gaps.of([kind])):
             continue
-        if kind in DECLARED or not (probe and (probe.sends or probe.waits)):
-            name = probe.name if probe else _words(kind)
-            root = Item(
-                DECLARED[kind].title if kind in DECLARED else name, collection=kind.__name__
+        if kind in COMPARISON_SPECS or not (probe and (probe.sends or probe.waits)):
+            name = probe.name if probe else _class_name_as_words(kind)
+            root = SnapshotItem(
+                COMPARISON_SPECS[kind].title if kind in COMPARISON_SPECS else name,
+                collection=kind.__name__,
             )
-            yield name, list(_record(fact, root, saved_facts.get(kind.__name__)))
+            yield name, list(_record_items(fact, root, saved_facts.get(kind.__name__)))
 
 
 @cache
-def _probes() -> dict[type, Probe]:
-    return {probe.kind: probe for probe in probes(sending=True)}
+def _probes_by_fact() -> dict[type, Probe]:
+    return {probe.kind: probe for probe in all_probes(sending=True)}
 
 
-def _words(kind: type) -> str:
+def _class_name_as_words(kind: type) -> str:
     """Returns the name of a class as lower-case words: `RunningMap` becomes `running map`."""
     return re.sub(r"(?<=.)([A-Z])", r" \1", kind.__name__).lower()
 
 
-def _declared(kind: Any) -> Compared:
+def _comparison_spec(kind: Any) -> ComparisonSpec:
     """Returns how a record type is compared. By default all its fields are settings, and the first one
     identifies the record."""
-    if kind in DECLARED:
-        return DECLARED[kind]
-    return Compared(f"{_words(kind)} {{{kind._fields[0]}}}", None, Nature.SETTING, {})
+    if kind in COMPARISON_SPECS:
+        return COMPARISON_SPECS[kind]
+    return ComparisonSpec(
+        f"{_class_name_as_words(kind)} {{{kind._fields[0]}}}", None, Nature.SETTING, {}
+    )
 
 
-def _filled(title: str, record: Any) -> str:
+def _format_title(title: str, record: Any) -> str:
     return title.format_map(record._asdict())
 
 
-def _joined(*parts: str) -> str:
+def _join_label(*parts: str) -> str:
     return ", ".join(filter(None, parts))
 
 
-def _record(record: Any, parent: Item, saved_record: Any) -> Iterator[Item]:
+def _record_items(record: Any, parent: SnapshotItem, saved_record: Any) -> Iterator[SnapshotItem]:
     """Yields the items for the fields of a record, below the item `parent`.
 
     `saved_record` is the record as JSON, if it was loaded from saved facts. Fields that it lacks were added
     by a later release, and are not compared."""
     kind = type(record)
-    declared = _declared(kind)
+    declared = _comparison_spec(kind)
     parent = parent.with_field(Field(topic=declared.topic))
     for name, value in {**dict.fromkeys(declared.fields, record), **record._asdict()}.items():
         field = declared.fields.get(name, Field(nature=declared.nature))
@@ -127,29 +129,29 @@ def _record(record: Any, parent: Item, saved_record: Any) -> Iterator[Item]:
         if field.read:
             value, saved = field.read(value), None
         if hasattr(value, "_fields"):
-            title = _filled(_declared(type(value)).title, value)
-            label = _joined(parent.label, field.words, title)
-            yield from _record(value, child._replace(label=label), saved)
+            title = _format_title(_comparison_spec(type(value)).title, value)
+            label = _join_label(parent.label, field.words, title)
+            yield from _record_items(value, child._replace(label=label), saved)
         elif isinstance(value, (tuple, Mapping)):
-            yield from collection(value, child, field, name.replace("_", " "), saved)
-        elif value is not None and not _counts(value, kind):
-            label = _joined(parent.label, field.words or name.replace("_", " "))
-            yield child._replace(label=label, value=_shown(value), collection="")
+            yield from _collection_items(value, child, field, name.replace("_", " "), saved)
+        elif value is not None and not _is_counter(value, kind):
+            label = _join_label(parent.label, field.words or name.replace("_", " "))
+            yield child._replace(label=label, value=_format_value(value), collection="")
 
 
-def _counts(value: object, kind: type) -> bool:
+def _is_counter(value: object, kind: type) -> bool:
     """Returns whether a value is probably a counter or a measurement, which differs in any two
     snapshots."""
-    return isinstance(value, float) or (type(value) is int and kind not in DECLARED)
+    return isinstance(value, float) or (type(value) is int and kind not in COMPARISON_SPECS)
 
 
-def collection(
+def _collection_items(
     values: Mapping[str, Any] | tuple[Any, ...],
-    parent: Item,
+    parent: SnapshotItem,
     field: Field,
     name: str = "",
     saved_values: Any = None,
-) -> Iterator[Item]:
+) -> Iterator[SnapshotItem]:
     """Yields the items for the entries of a mapping or tuple, below the item `parent`.
 
     `saved_values` is the collection as JSON, if it was loaded from saved facts."""
@@ -160,25 +162,28 @@ def collection(
         for key, value in values.items():
             if value is not None and not isinstance(value, (float, tuple)):
                 yield parent._replace(
-                    label=_joined(parent.label, template.format(key)), value=_shown(value)
+                    label=_join_label(parent.label, template.format(key)),
+                    value=_format_value(value),
                 )
         return
     saved = saved_values if isinstance(saved_values, list) else [None] * len(values)
     for element, saved_element in zip(values, saved, strict=False):
         if not hasattr(element, "_fields"):
             if not isinstance(element, float):
-                yield parent._replace(label=_joined(parent.label, template.format(_shown(element))))
+                yield parent._replace(
+                    label=_join_label(parent.label, template.format(_format_value(element)))
+                )
         else:
-            declared = _declared(type(element))
-            label = _joined(parent.label, field.words, _filled(declared.title, element))
+            declared = _comparison_spec(type(element))
+            label = _join_label(parent.label, field.words, _format_title(declared.title, element))
             entry = parent.with_field(Field(topic=declared.topic))._replace(label=label)
             yield entry
-            yield from _record(
+            yield from _record_items(
                 element, entry._replace(collection=f"{parent.collection}/{label}"), saved_element
             )
 
 
-def _shown(value: object) -> str:
+def _format_value(value: object) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
     return str(value.value if isinstance(value, Enum) else value)
@@ -186,27 +191,31 @@ def _shown(value: object) -> str:
 
 # Flattening the text files of a node. Comments, white space and the order of lines are ignored.
 
-_NETWORK = Topic.NETWORK | Topic.RESOURCES
+_NETWORK_TOPICS = SymptomTopic.NETWORK | SymptomTopic.RESOURCES
 _ASSIGNMENT = re.compile(r"(?:export )?(\w+)=(.*)")
 
 
-def of_texts(node: NodeSnapshot, facts: Facts) -> Iterator[tuple[str, list[Item]]]:
+def items_of_texts(node: NodeSnapshot, facts: Facts) -> Iterator[tuple[str, list[SnapshotItem]]]:
     """Yields the name and the items of each text of a node, except the CIB, which `good_day` compares as a
     tree."""
     for name, text in node.texts.items():
         if name == ADDRESSES:
-            yield "interfaces", list(_interfaces(facts.get(Interfaces)))
+            yield "interfaces", list(_interface_items(facts.get(Interfaces)))
         elif name == CONF:
-            yield name, list(_corosync(facts.get(Corosync)))
+            yield name, list(_corosync_items(facts.get(Corosync)))
         elif name != CIB:
-            parent = Item("", collection=name, topic=_NETWORK if name == HOSTS else Topic.DAEMONS)
+            parent = SnapshotItem(
+                "",
+                collection=name,
+                topic=_NETWORK_TOPICS if name == HOSTS else SymptomTopic.DAEMONS,
+            )
             if isinstance(text, Text):
-                yield name, list(_lines(text, parent))
+                yield name, list(_line_items(text, parent))
             elif text.kind is Missing.NO_FILE:
                 yield name, [parent]
 
 
-def _lines(text: Text, parent: Item) -> Iterator[Item]:
+def _line_items(text: Text, parent: SnapshotItem) -> Iterator[SnapshotItem]:
     """Yields an item for each line of a file. A shell assignment becomes a label with a value."""
     yield parent
     for line in shown(text.data).splitlines():
@@ -217,24 +226,24 @@ def _lines(text: Text, parent: Item) -> Iterator[Item]:
             yield parent._replace(label=f"{text.origin}, line '{content}'")
 
 
-def _corosync(corosync: Corosync | Unknown) -> Iterator[Item]:
+def _corosync_items(corosync: Corosync | Unknown) -> Iterator[SnapshotItem]:
     """Yields an item for each key of corosync.conf.
 
     The sections that all nodes share are not compared between nodes here. Rules do that, as they know the
     defaults."""
     if isinstance(corosync, Unknown):
         return
-    parent = Item("", collection=CONF, topic=Topic.NETWORK | Topic.DAEMONS)
+    parent = SnapshotItem("", collection=CONF, topic=SymptomTopic.NETWORK | SymptomTopic.DAEMONS)
     yield parent
     for path, entry in corosync.cmap.entries.items():
-        nature = Nature.OWN if path.partition(".")[0] in SHARED else Nature.SETTING
+        nature = Nature.OWN if path.partition(".")[0] in SHARED_SECTIONS else Nature.SETTING
         yield parent._replace(label=f"{CONF}, {path}", value=entry.text, nature=nature)
 
 
-def _interfaces(interfaces: Interfaces | Unknown) -> Iterator[Item]:
+def _interface_items(interfaces: Interfaces | Unknown) -> Iterator[SnapshotItem]:
     if isinstance(interfaces, Unknown):
         return
-    parent = Item("", collection=ADDRESSES, topic=_NETWORK, moves=True)
+    parent = SnapshotItem("", collection=ADDRESSES, topic=_NETWORK_TOPICS, moves=True)
     yield parent
     for interface in interfaces.interfaces:
         item = parent._replace(label=f"interface {interface.name}")
@@ -242,11 +251,11 @@ def _interfaces(interfaces: Interfaces | Unknown) -> Iterator[Item]:
         item = item._replace(collection=item.label)
         flags = {flag.lower(): flag in interface.flags for flag in ("UP", "NOARP", "MULTICAST")}
         settings = {**flags, "MTU": interface.mtu or None, "part of": interface.master}
-        yield from collection(settings, item, Field("{}", partial=True))
+        yield from _collection_items(settings, item, Field("{}", partial=True))
         # A locally administered MAC address is often chosen at random at each boot.
         mac = interface.mac if interface.mac[1:2] in "014589cd" else None
         per_node = item._replace(nature=Nature.OWN)
-        yield from collection({"hardware address": mac}, per_node, Field("{}", partial=True))
+        yield from _collection_items({"hardware address": mac}, per_node, Field("{}", partial=True))
         # The kernel generates dynamic IPv6 addresses, and replaces them from time to time.
         lasting = (
             address
@@ -255,52 +264,58 @@ def _interfaces(interfaces: Interfaces | Unknown) -> Iterator[Item]:
         )
         addresses = (f"{address.literal}/{address.length}" for address in lasting)
         routable = tuple(text for text in addresses if not text.startswith("fe80:"))
-        yield from collection(routable, item, Field("address {}"))
+        yield from _collection_items(routable, item, Field("address {}"))
 
 
 # Finding the items in which two snapshots differ, apart from those that always differ.
 
-_GUEST = re.compile(r"\b(?:veth|vnet|tap|fwbr|fwln|fwpr|macvtap|cali|br-)[\da-f]\w*")
+_GUEST_INTERFACE = re.compile(r"\b(?:veth|vnet|tap|fwbr|fwln|fwpr|macvtap|cali|br-)[\da-f]\w*")
 """Interfaces that come and go with virtual machines and containers."""
-_CONTRAST_WORD = re.compile(r"[\w.:-]*\w")
-LONGEST = 500
+_NAME_OR_ADDRESS = re.compile(r"[\w.:-]*\w")
+MAX_ITEM_LENGTH = 500
 """The number of characters of a label or value that are compared."""
 
-Alias = Callable[[str], str]
+Anonymizer = Callable[[str], str]
 """A function that replaces the names and addresses of nodes in a text."""
 
 
-class Side(NamedTuple):
+class FlatSnapshot(NamedTuple):
     """A snapshot as a flat list of items, ready to be compared."""
 
     facts: Facts
-    items: tuple[Item, ...]
+    items: tuple[SnapshotItem, ...]
     cib: bytes
     parts: frozenset[str]
     """The names of the facts and texts in the snapshot."""
 
 
-class Difference(NamedTuple):
+class ItemDifference(NamedTuple):
     """An item that differs between the examined snapshot and the reference, which is a healthy node or
     saved facts. A field is None if the item exists only in the other snapshot."""
 
-    actual: Item | None
-    reference: Item | None
+    actual: SnapshotItem | None
+    reference: SnapshotItem | None
 
     @property
-    def item(self) -> Item:
+    def item(self) -> SnapshotItem:
         return next(filter(None, self))
 
 
-def side(facts: Facts) -> Side:
+def flatten(facts: Facts) -> FlatSnapshot:
     """Returns the snapshot of a node as a flat list of items."""
     node = facts.get(NodeSnapshot)
     if not isinstance(node, NodeSnapshot):
-        return Side(facts, (), b"", frozenset())
-    parts = [(name, items) for name, items in (*of_facts(node), *of_texts(node, facts)) if items]
+        return FlatSnapshot(facts, (), b"", frozenset())
+    parts = [
+        (name, items)
+        for name, items in (*items_of_facts(node), *items_of_texts(node, facts))
+        if items
+    ]
     items = (item for _, part_items in parts for item in part_items)
     truncated = (
-        item._replace(label=item.label[:LONGEST], value=item.value and item.value[:LONGEST])
+        item._replace(
+            label=item.label[:MAX_ITEM_LENGTH], value=item.value and item.value[:MAX_ITEM_LENGTH]
+        )
         for item in items
     )
     # Some items occur in two facts.
@@ -310,20 +325,22 @@ def side(facts: Facts) -> Side:
     cib = node.texts.get(CIB)
     names = {name for name, _ in parts} | ({"CIB"} if isinstance(cib, Text) else set())
     data = cib.data if isinstance(cib, Text) else b""
-    return Side(facts, tuple(unique.values()), data, frozenset(names))
+    return FlatSnapshot(facts, tuple(unique.values()), data, frozenset(names))
 
 
-def over_time(current: Side, saved: Side) -> list[Difference]:
+def differences_over_time(current: FlatSnapshot, saved: FlatSnapshot) -> list[ItemDifference]:
     """Returns the differences between two snapshots of one node, including those in its state."""
-    return _differences(current, saved, Nature.STATE, str)
+    return _find_differences(current, saved, Nature.STATE, str)
 
 
-def between_nodes(actual: Side, reference: Side, anonymize: Alias) -> list[Difference]:
+def differences_between_nodes(
+    actual: FlatSnapshot, reference: FlatSnapshot, anonymize: Anonymizer
+) -> list[ItemDifference]:
     """Returns the differences in the settings of two nodes. `anonymize` masks names and addresses."""
-    return _differences(actual, reference, Nature.SETTING, anonymize)
+    return _find_differences(actual, reference, Nature.SETTING, anonymize)
 
 
-def anonymous(nodes: Iterable[Facts]) -> Alias:
+def make_anonymizer(nodes: Iterable[Facts]) -> Anonymizer:
     """Returns a function that replaces the names and addresses of these nodes in a text with `NODE`."""
     words: set[str] = set()
     for facts in nodes:
@@ -346,19 +363,19 @@ def anonymous(nodes: Iterable[Facts]) -> Alias:
     def replace_word(match: re.Match[str]) -> str:
         return "NODE" if match[0] in words or match[0].partition(".")[0] in words else match[0]
 
-    return cache(lambda text: _CONTRAST_WORD.sub(replace_word, text))
+    return cache(lambda text: _NAME_OR_ADDRESS.sub(replace_word, text))
 
 
-def _differences(
-    actual: Side, reference: Side, max_nature: Nature, anonymize: Alias
-) -> list[Difference]:
+def _find_differences(
+    actual: FlatSnapshot, reference: FlatSnapshot, max_nature: Nature, anonymize: Anonymizer
+) -> list[ItemDifference]:
     """Returns the differences in the items whose nature is at most `max_nature`.
 
     An item that exists in one snapshot only counts if the other snapshot has its complete collection.
     Secrets are left out, and so is everything that moves with resources."""
-    moving = _moving(actual) | _moving(reference)
+    moving = _resource_owned_names(actual) | _resource_owned_names(reference)
 
-    def only_in(snapshot: Side, other: Side) -> list[Item]:
+    def only_in(snapshot: FlatSnapshot, other: FlatSnapshot) -> list[SnapshotItem]:
         common = {(item.label, item.value) for item in other.items}
         items = (
             item for item in snapshot.items if item.label and (item.label, item.value) not in common
@@ -366,12 +383,13 @@ def _differences(
         return [
             item
             for item in items
-            if item.nature <= max_nature and not (item.moves and _names(item.label, moving))
+            if item.nature <= max_nature
+            and not (item.moves and _moves_between_nodes(item.label, moving))
         ]
 
     left, right = only_in(actual, reference), only_in(reference, actual)
-    left, right = _without(left, right, anonymize), _without(right, left, anonymize)
-    pairs = _paired(left, right, anonymize)
+    left, right = _subtract(left, right, anonymize), _subtract(right, left, anonymize)
+    pairs = _pair_by_label(left, right, anonymize)
     complete_in_actual, complete_in_reference = (
         {anonymize(item.collection) for item in snapshot.items if not item.label}
         for snapshot in (actual, reference)
@@ -384,34 +402,36 @@ def _differences(
         in (complete_in_reference if pair.actual else complete_in_actual)
     ]
     masks = Masks({actual.cib, reference.cib}) if certain else Masks(())
-    return [pair for pair in certain if not any(_secret(item, masks) for item in pair if item)]
+    return [pair for pair in certain if not any(_is_secret(item, masks) for item in pair if item)]
 
 
-def _moving(snapshot: Side) -> set[str]:
+def _resource_owned_names(snapshot: FlatSnapshot) -> set[str]:
     """Returns the addresses and mount points that resources add to the node on which they run."""
     pacemaker = snapshot.facts.get(Pacemaker)
     if not isinstance(pacemaker, Pacemaker):
         return set()
-    addresses = values_of(pacemaker, "ip", "ipaddress", "ipv6addr", "destination")
+    addresses = parameter_values(pacemaker, "ip", "ipaddress", "ipv6addr", "destination")
     parsed = (address.parse(text.partition("/")[0]) for text in addresses)
     return mount_points(pacemaker) | {
         str(literal) for literal in parsed if isinstance(literal, address.Literal)
     }
 
 
-def _names(text: str, moving: set[str]) -> bool:
+def _moves_between_nodes(text: str, moving: set[str]) -> bool:
     """Returns whether a label names a guest's interface, or one of the addresses and mount points in
     `moving`."""
-    return bool(_GUEST.search(text)) or not moving.isdisjoint(
-        (*text.split(), *_CONTRAST_WORD.findall(text))
+    return bool(_GUEST_INTERFACE.search(text)) or not moving.isdisjoint(
+        (*text.split(), *_NAME_OR_ADDRESS.findall(text))
     )
 
 
-def _without(items: Sequence[Item], others: Sequence[Item], anonymize: Alias) -> list[Item]:
+def _subtract(
+    items: Sequence[SnapshotItem], others: Sequence[SnapshotItem], anonymize: Anonymizer
+) -> list[SnapshotItem]:
     """Returns `items` without those that equal one of `others` apart from node names and addresses. Each of
     `others` cancels at most one item."""
 
-    def key(item: Item) -> tuple[str, str | None]:
+    def key(item: SnapshotItem) -> tuple[str, str | None]:
         return anonymize(item.label), item.value and anonymize(item.value)
 
     unmatched = Counter(map(key, others))
@@ -423,20 +443,20 @@ def _without(items: Sequence[Item], others: Sequence[Item], anonymize: Alias) ->
     return remaining
 
 
-def _paired(
-    actual: Sequence[Item], reference: Sequence[Item], anonymize: Alias
-) -> Iterator[Difference]:
+def _pair_by_label(
+    actual: Sequence[SnapshotItem], reference: Sequence[SnapshotItem], anonymize: Anonymizer
+) -> Iterator[ItemDifference]:
     """Yields the items in pairs with the same label. An item without a partner is paired with None."""
-    unpaired: dict[str, list[Item]] = {}
+    unpaired: dict[str, list[SnapshotItem]] = {}
     for item in reference:
         unpaired.setdefault(anonymize(item.label), []).append(item)
     for item in actual:
         partners = unpaired.get(anonymize(item.label))
-        yield Difference(item, partners.pop(0) if partners else None)
-    yield from (Difference(None, item) for partners in unpaired.values() for item in partners)
+        yield ItemDifference(item, partners.pop(0) if partners else None)
+    yield from (ItemDifference(None, item) for partners in unpaired.values() for item in partners)
 
 
-def _secret(item: Item, masks: Masks) -> bool:
+def _is_secret(item: SnapshotItem, masks: Masks) -> bool:
     """Returns whether an item may contain a secret. Secrets cannot be compared, as they are masked in saved
     facts and in the facts of other nodes."""
     name, value = item.label.rpartition(" ")[2], item.value or ""
@@ -448,7 +468,7 @@ def _secret(item: Item, masks: Masks) -> bool:
 
 # How relevant a difference is to a symptom.
 
-_PATHS = (
+_NETWORK_CONDITIONS = (
     Condition.CUT_OFF
     | Condition.LINK_DOWN
     | Condition.PACKETS_LOST
@@ -456,34 +476,34 @@ _PATHS = (
     | Condition.PACKETS_REJECTED
     | Condition.QDEVICE_LOST
 )
-_MEMBERSHIP = Condition.NO_RING | Condition.RING_UNSTABLE | Condition.NODE_ABSENT
-_RESOURCES = Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN
-_RELEVANCE_WORD = re.compile(r"[\w/.:@+-]*\w")
+_MEMBERSHIP_CONDITIONS = Condition.NO_RING | Condition.RING_UNSTABLE | Condition.NODE_ABSENT
+_RESOURCE_CONDITIONS = Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN
+_KEYWORD = re.compile(r"[\w/.:@+-]*\w")
 
 
-class Symptom(NamedTuple):
+class SymptomProfile(NamedTuple):
     """The topic and the keywords of a problem, by which differences are ranked."""
 
-    topic: Topic
+    topic: SymptomTopic
     words: frozenset[str]
     """The names and paths that the problem is about."""
 
-    def is_named_in(self, difference: Difference) -> bool:
-        return not self.words.isdisjoint(_RELEVANCE_WORD.findall(difference.item.label))
+    def is_named_in(self, difference: ItemDifference) -> bool:
+        return not self.words.isdisjoint(_KEYWORD.findall(difference.item.label))
 
-    def has_topic_of(self, difference: Difference) -> bool:
+    def has_topic_of(self, difference: ItemDifference) -> bool:
         return bool(self.topic & difference.item.topic)
 
 
-def symptom(causes: Iterable[Cause], facts: Facts) -> Symptom:
+def symptom_profile(causes: Iterable[Cause], facts: Facts) -> SymptomProfile:
     """Returns the topics and keywords of these causes. For a resource, the keywords are its agent, its
     parameter values and the paths that it uses."""
-    topic, words = Topic.NONE, set()
+    topic, words = SymptomTopic.NONE, set()
     pacemaker = facts.get(Pacemaker)
     for cause in causes:
-        topic |= _topic(role(cause.finding).shows)
+        topic |= _topic_of(causal_role(cause.finding).shows)
         for component in cause.finding.finding.about:
-            if component.kind is Kind.RESOURCE and isinstance(pacemaker, Pacemaker):
+            if component.kind is ThingKind.RESOURCE and isinstance(pacemaker, Pacemaker):
                 for resource in pacemaker.named(component.name):
                     words |= {
                         word
@@ -501,22 +521,24 @@ def symptom(causes: Iterable[Cause], facts: Facts) -> Symptom:
                         for parameter in primitive.own_params.all
                     )
                     words |= {value for value in values if value and not value.isdigit()}
-            elif component.kind not in (Kind.NODE, Kind.LINK, Kind.LOG):
+            elif component.kind not in (ThingKind.NODE, ThingKind.LINK, ThingKind.LOG):
                 words.add(component.name.removesuffix(".service"))
-    return Symptom(topic, frozenset(words))
+    return SymptomProfile(topic, frozenset(words))
 
 
-def _topic(shown: Condition) -> Topic:
-    if shown & _MEMBERSHIP:
-        return Topic.NETWORK | Topic.DAEMONS
-    if shown & _PATHS:
-        return Topic.NETWORK
-    if shown & _RESOURCES:
-        return Topic.RESOURCES
-    return Topic.DAEMONS if shown else Topic.NONE
+def _topic_of(shown: Condition) -> SymptomTopic:
+    if shown & _MEMBERSHIP_CONDITIONS:
+        return SymptomTopic.NETWORK | SymptomTopic.DAEMONS
+    if shown & _NETWORK_CONDITIONS:
+        return SymptomTopic.NETWORK
+    if shown & _RESOURCE_CONDITIONS:
+        return SymptomTopic.RESOURCES
+    return SymptomTopic.DAEMONS if shown else SymptomTopic.NONE
 
 
-def ordered(differences: Sequence[Difference], profile: Symptom) -> list[Difference]:
+def sort_by_relevance(
+    differences: Sequence[ItemDifference], profile: SymptomProfile
+) -> list[ItemDifference]:
     """Returns the differences, the most relevant first.
 
     Of two equally relevant ones, the one with fewer differences in its collection comes first: one
@@ -531,7 +553,7 @@ def ordered(differences: Sequence[Difference], profile: Symptom) -> list[Differe
             not profile.is_named_in(difference),
             not profile.has_topic_of(difference),
             not difference.item.topic,
-            not profile.topic & difference.item.topic & Topic.NETWORK,
+            not profile.topic & difference.item.topic & SymptomTopic.NETWORK,
             max(1, counts[difference.item.collection]),
         ),
     )
@@ -539,14 +561,14 @@ def ordered(differences: Sequence[Difference], profile: Symptom) -> list[Differe
 
 # How the nodes of a cause differ from the healthy nodes.
 
-NODES = 4
+MAX_NODES = 4
 """The maximum number of faulty nodes to compare, and of healthy nodes to compare each of them with."""
-LEADS = 6
-FEW = 3
+MAX_HINTS = 6
+MAX_WITHOUT_TOPIC = 3
 """Differences without a topic are only shown if there are at most this many."""
 
 
-class Comparer:
+class NodeComparer:
     """Compares faulty nodes with healthy ones. Each difference is reported once, for the first cause that
     it fits."""
 
@@ -559,7 +581,7 @@ class Comparer:
         self._cached_differences = cache(self._differences)
         self._already_hinted: set[frozenset[object]] = set()
 
-    def hints_for(self, cause: Cause) -> Iterator[Lead]:
+    def hints_for(self, cause: Cause) -> Iterator[Hint]:
         """Yields hints on how the nodes of `cause` differ from the healthy nodes."""
         faulty = self._faulty_nodes(cause)
         others = [name for name in self._members if name not in faulty]
@@ -568,59 +590,69 @@ class Comparer:
             # Nothing shows which of the two nodes is at fault. One comparison is enough, as a hint names
             # both.
             faulty, healthy = faulty[:1], faulty[1:]
-        for name in faulty[:NODES]:
+        for name in faulty[:MAX_NODES]:
             # Each tool collects different data, so bundles from two tools would always differ.
             peers = [peer for peer in healthy if self._tools.get(peer) == self._tools.get(name)][
-                :NODES
+                :MAX_NODES
             ]
-            profile = symptom([cause], self._members[name].facts)
+            profile = symptom_profile([cause], self._members[name].facts)
             differences = (
-                ordered(self._cached_differences(name, tuple(peers)), profile) if peers else []
+                sort_by_relevance(self._cached_differences(name, tuple(peers)), profile)
+                if peers
+                else []
             )
-            relevant = _telling(differences, profile, explained=not role(cause.finding).shows)
-            for difference in relevant[:LEADS]:
+            relevant = _relevant_differences(
+                differences, profile, explained=not causal_role(cause.finding).shows
+            )
+            for difference in relevant[:MAX_HINTS]:
                 if (key := frozenset(difference)) not in self._already_hinted:
                     self._already_hinted.add(key)
-                    yield Lead(LeadKind.DIFFERENCE, _sentence(difference, name, listed(peers)))
+                    yield Hint(
+                        HintKind.DIFFERENCE, _describe_difference(difference, name, listed(peers))
+                    )
 
     def _faulty_nodes(self, cause: Cause) -> list[str]:
         blamed = self._roster.named(cause.finding) or cause.finding.on
         return [name for name in self._members if name in blamed]
 
-    def _flatten(self, name: str) -> Side:
-        return side(self._members[name].facts)
+    def _flatten(self, name: str) -> FlatSnapshot:
+        return flatten(self._members[name].facts)
 
     @cached_property
-    def _anonymizer(self) -> Alias:
-        return anonymous(member.facts for member in self._members.values())
+    def _anonymizer(self) -> Anonymizer:
+        return make_anonymizer(member.facts for member in self._members.values())
 
-    def _differences(self, name: str, peers: tuple[str, ...]) -> list[Difference]:
+    def _differences(self, name: str, peers: tuple[str, ...]) -> list[ItemDifference]:
         """Returns the differences between a node and all of `peers`. A value in which the peers also differ
         from each other is left out."""
         anonymize = self._anonymizer
 
-        def key(difference: Difference) -> object:
+        def key(difference: ItemDifference) -> object:
             return difference.actual, difference.reference and (
                 anonymize(difference.reference.label),
                 anonymize(difference.reference.value or ""),
             )
 
         first, *more = (
-            between_nodes(self._flat_snapshot(name), self._flat_snapshot(peer), anonymize)
+            differences_between_nodes(
+                self._flat_snapshot(name), self._flat_snapshot(peer), anonymize
+            )
             for peer in peers
         )
         common = set(map(key, first)).intersection(*(map(key, differences) for differences in more))
         return [difference for difference in first if key(difference) in common]
 
 
-def _telling(
-    differences: Sequence[Difference], profile: Symptom, *, explained: bool
-) -> list[Difference]:
+def _relevant_differences(
+    differences: Sequence[ItemDifference], profile: SymptomProfile, *, explained: bool
+) -> list[ItemDifference]:
     """Returns the differences that are worth a hint. If the problem is already `explained`, only those that
     name its subject are."""
     if explained:
         return [difference for difference in differences if profile.is_named_in(difference)]
-    few_without_topic = sum(not difference.item.topic for difference in differences) <= FEW
+    few_without_topic = (
+        sum(not difference.item.topic for difference in differences) <= MAX_WITHOUT_TOPIC
+    )
     return [
         difference
         for difference in differences
@@ -630,7 +662,7 @@ def _telling(
     ]
 
 
-def _sentence(difference: Difference, node: str, peers: str) -> str:
+def _describe_difference(difference: ItemDifference, node: str, peers: str) -> str:
     label = difference.item.label
     if difference.item.value is None:
         present, missing = (node, peers) if difference.actual else (peers, node)

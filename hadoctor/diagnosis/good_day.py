@@ -5,35 +5,45 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, pacemaker_of
-from hadoctor.collect.snapshots import Member, member
-from hadoctor.diagnosis.compare import Difference, Item, Side, ordered, over_time, side, symptom
-from hadoctor.diagnosis.graph import current
+from hadoctor.collect.snapshots import Member, make_member
+from hadoctor.diagnosis.compare import (
+    FlatSnapshot,
+    ItemDifference,
+    SnapshotItem,
+    differences_over_time,
+    flatten,
+    sort_by_relevance,
+    symptom_profile,
+)
+from hadoctor.diagnosis.graph import is_current_problem
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import Nature, Topic
+from hadoctor.facts.compared import Nature, SymptomTopic
 from hadoctor.facts.node.identity import Identity
-from hadoctor.finding import Changed, Comparison
+from hadoctor.finding import Comparison, FactDifference
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.versions import Objects, describe, objects, split
+from hadoctor.model.versions import Objects, config_objects, describe_edit, split_into_edits
 from hadoctor.phrase import listed
 from hadoctor.target import Targets
 from hadoctor.util.secrets import Masks
 
-_BY_PACEMAKER = ("last-lrm-refresh", "dc-version")
+_SET_BY_PACEMAKER = ("last-lrm-refresh", "dc-version")
 
 
 class MismatchError(Exception):
     """The saved facts are not those of these nodes. The text is for the user."""
 
 
-def compare(diagnosis: Diagnosis, saved: Mapping[str, NodeSnapshot]) -> tuple[Comparison, ...]:
+def compare_with_saved(
+    diagnosis: Diagnosis, saved: Mapping[str, NodeSnapshot]
+) -> tuple[Comparison, ...]:
     """Returns the comparison of each node with its saved facts.
 
     `saved` maps the path of each file to its snapshot. Raises MismatchError if the files do not match the
     nodes."""
     members = diagnosis.snapshots.members
-    results = tuple(_compared(diagnosis, member, saved) for member in members)
+    results = tuple(_compare_node(diagnosis, member, saved) for member in members)
     if not any(result.path for result in results):
         saved_names, live_names = (
             listed(snapshot.name for snapshot in saved.values()),
@@ -43,35 +53,38 @@ def compare(diagnosis: Diagnosis, saved: Mapping[str, NodeSnapshot]) -> tuple[Co
     return results
 
 
-def _compared(diagnosis: Diagnosis, live: Member, saved: Mapping[str, NodeSnapshot]) -> Comparison:
+def _compare_node(
+    diagnosis: Diagnosis, live: Member, saved: Mapping[str, NodeSnapshot]
+) -> Comparison:
     """Returns the comparison of one node with its saved facts, which is empty if there are none."""
     node = live.facts.get(NodeSnapshot)
-    paths = _own(node, saved) if isinstance(node, NodeSnapshot) else []
+    paths = _paths_for_node(node, saved) if isinstance(node, NodeSnapshot) else []
     if not paths:
         return Comparison(live.name)
     if paths[1:]:
         raise MismatchError(f"{listed(paths)} are all facts of {live.name}; name one of them")
     (path,) = paths
-    earlier = member(path, saved[path], live.targets)
-    if _elsewhere(live.facts, earlier.facts):
+    earlier = make_member(path, saved[path], live.targets)
+    if _is_other_cluster(live.facts, earlier.facts):
         raise MismatchError(f"these are the facts of a node {live.name} in another cluster")
-    flattened = side(live.facts), side(earlier.facts)
-    profile = symptom(
-        (cause for cause in diagnosis.report.causes if current(cause.findings)), live.facts
+    flattened = flatten(live.facts), flatten(earlier.facts)
+    profile = symptom_profile(
+        (cause for cause in diagnosis.report.causes if is_current_problem(cause.findings)),
+        live.facts,
     )
-    unsorted = [*_edits(*flattened, live.targets), *over_time(*flattened)]
-    differences = tuple(map(_changed, ordered(unsorted, profile)))
+    unsorted = [*_cib_differences(*flattened, live.targets), *differences_over_time(*flattened)]
+    differences = tuple(map(_describe_change, sort_by_relevance(unsorted, profile)))
     one_sided = tuple(sorted(flattened[0].parts ^ flattened[1].parts))
     return Comparison(live.name, path, saved[path].taken, differences, one_sided)
 
 
-def _own(node: NodeSnapshot, saved: Mapping[str, NodeSnapshot]) -> list[str]:
+def _paths_for_node(node: NodeSnapshot, saved: Mapping[str, NodeSnapshot]) -> list[str]:
     """Returns the paths of the saved facts that have the same short host name as `node`."""
     name = node.name.partition(".")[0]
     return [path for path, snapshot in saved.items() if snapshot.name.partition(".")[0] == name]
 
 
-def _elsewhere(live: Facts, saved: Facts) -> bool:
+def _is_other_cluster(live: Facts, saved: Facts) -> bool:
     """Returns whether saved facts come from a node with the same name in another cluster.
 
     Many clusters have a node1. If the machine is the same, another cluster name or nodelist is only a
@@ -90,27 +103,32 @@ def _elsewhere(live: Facts, saved: Facts) -> bool:
     )
 
 
-def _edits(live: Side, saved: Side, targets: Targets) -> Iterator[Difference]:
+def _cib_differences(
+    live: FlatSnapshot, saved: FlatSnapshot, targets: Targets
+) -> Iterator[ItemDifference]:
     """Yields the differences between the two CIBs. Passwords are masked as in saved facts, or they would
     all differ."""
     new, old = (
-        _objects(Masks([snapshot.cib]).text(snapshot.cib), targets) for snapshot in (live, saved)
+        _cib_objects(Masks([snapshot.cib]).text(snapshot.cib), targets)
+        for snapshot in (live, saved)
     )
     if new is None or old is None:
         return
-    for parts in split(old, new):
-        if not all(part.name in _BY_PACEMAKER for part in parts):
-            text = f"CIB, {describe(parts, old, new)}"
-            yield Difference(Item(text, collection=CIB, topic=Topic.RESOURCES), None)
+    for parts in split_into_edits(old, new):
+        if not all(part.name in _SET_BY_PACEMAKER for part in parts):
+            text = f"CIB, {describe_edit(parts, old, new)}"
+            yield ItemDifference(
+                SnapshotItem(text, collection=CIB, topic=SymptomTopic.RESOURCES), None
+            )
 
 
-def _objects(cib: bytes, targets: Targets) -> Objects | None:
+def _cib_objects(cib: bytes, targets: Targets) -> Objects | None:
     """Returns the objects in the configuration section of a CIB, or None if it cannot be read."""
     pacemaker = pacemaker_of(Text(CIB, cib), targets) if cib else None
-    return objects(pacemaker.configuration) if pacemaker else None
+    return config_objects(pacemaker.configuration) if pacemaker else None
 
 
-def _changed(difference: Difference) -> Changed:
+def _describe_change(difference: ItemDifference) -> FactDifference:
     item = difference.item
     if item.collection == CIB:
         text = item.label
@@ -119,4 +137,4 @@ def _changed(difference: Difference) -> Changed:
     else:
         new, old = ((version.value or "empty") if version else "none" for version in difference)
         text = f"{item.label}: {new} (was {old})"
-    return Changed(text, item.nature is Nature.STATE)
+    return FactDifference(text, item.nature is Nature.STATE)

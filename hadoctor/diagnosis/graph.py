@@ -11,28 +11,28 @@ from typing import NamedTuple
 from hadoctor.collect.snapshots import Roster
 from hadoctor.condition import Condition
 from hadoctor.engine import Cause
-from hadoctor.engine.registry import files, rule_of
+from hadoctor.engine.registry import rule_files, rule_of
 from hadoctor.facts.node.cluster import FailedOn
 from hadoctor.facts.node.packet_paths import OnPath
 from hadoctor.facts.peers import Paths
 from hadoctor.facts.subject import FLEET, PEERS
 from hadoctor.finding import Note, Reported, Severity
 from hadoctor.rule import FAMILIES, LAYERS, When
-from hadoctor.thing import Kind, Thing
+from hadoctor.thing import Thing, ThingKind
 
 # The graph has only direct steps. For example, a blocked port explains a stopped resource only by way of a
 # finding that shows a missing node, because the cluster may be using another link.
 
-UNSEEN = Condition.CUT_OFF | Condition.COROSYNC_HANGS | Condition.PACEMAKER_HANGS
+UNOBSERVABLE = Condition.CUT_OFF | Condition.COROSYNC_HANGS | Condition.PACEMAKER_HANGS
 """The conditions that hardly any finding can show. A finding that causes one of them therefore directly
 explains the conditions that follow from it."""
 
 _NO_COROSYNC = Condition.COROSYNC_DOWN | Condition.COROSYNC_HANGS
 _NO_PACEMAKER = Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING | Condition.PACEMAKER_HANGS
 _NO_STACK = _NO_COROSYNC | _NO_PACEMAKER
-_APART = Condition.NO_RING | Condition.NODE_ABSENT
+_PARTITIONED = Condition.NO_RING | Condition.NODE_ABSENT
 
-LEADS: tuple[tuple[Condition, Condition], ...] = (
+EDGES: tuple[tuple[Condition, Condition], ...] = (
     (
         Condition.CUT_OFF | _NO_COROSYNC,
         Condition.MEMBER_LOST | Condition.LINK_DOWN | Condition.PACKETS_LOST | Condition.NO_QUORUM,
@@ -45,7 +45,7 @@ LEADS: tuple[tuple[Condition, Condition], ...] = (
         | Condition.FENCED,
     ),
     (
-        Condition.LINK_DOWN | Condition.LARGE_PACKETS_LOST | _APART | Condition.FENCED,
+        Condition.LINK_DOWN | Condition.LARGE_PACKETS_LOST | _PARTITIONED | Condition.FENCED,
         Condition.PACKETS_LOST,
     ),
     (_NO_COROSYNC, Condition.COROSYNC_LOST | Condition.STALE_SETTINGS),
@@ -54,10 +54,10 @@ LEADS: tuple[tuple[Condition, Condition], ...] = (
     (_NO_STACK | Condition.SBD_DOWN, Condition.FENCING_BROKEN | Condition.FENCED),
     (Condition.SBD_DOWN, Condition.PACEMAKER_DOWN),
     (Condition.NO_RING, Condition.MEMBER_LOST),
-    (_APART, Condition.NO_QUORUM | Condition.NODE_UNCLEAN),
+    (_PARTITIONED, Condition.NO_QUORUM | Condition.NODE_UNCLEAN),
     (Condition.FENCED, Condition.NODE_ABSENT | Condition.NOT_JOINED | Condition.NODE_UNCLEAN),
     (
-        _APART | Condition.NO_DC | Condition.NODE_UNCLEAN | Condition.FENCED,
+        _PARTITIONED | Condition.NO_DC | Condition.NODE_UNCLEAN | Condition.FENCED,
         Condition.DIVERGING | Condition.FENCING_PENDING | Condition.RESOURCE_STOPPED,
     ),
     (Condition.NO_FENCE_DEVICE | Condition.FENCE_DEVICE_FAILED, Condition.FENCING_FAILED),
@@ -69,7 +69,7 @@ LEADS: tuple[tuple[Condition, Condition], ...] = (
 )
 """Pairs of causes and effects: each of the causes can lead to each of the effects."""
 
-FROM_PEERS = (
+PEER_SYMPTOMS = (
     Condition.LINK_DOWN
     | Condition.PACKETS_LOST
     | Condition.LARGE_PACKETS_LOST
@@ -83,7 +83,7 @@ FROM_PEERS = (
 )
 """The conditions that may be caused by a defect on another node, or in the network. All other conditions
 have their cause on the node that shows them."""
-SHARED = (
+CLUSTER_WIDE = (
     Condition.NOT_JOINED
     | Condition.NODE_UNCLEAN
     | Condition.FENCING_BROKEN
@@ -93,75 +93,81 @@ SHARED = (
 )
 """The conditions of Pacemaker's state, which all nodes report alike. A finding that explains one of them on
 one node explains it on all nodes."""
-ELSEWHERE = SHARED | Condition.NODE_ABSENT | Condition.QDEVICE_LOST | Condition.MAINTENANCE
+ON_NAMED_NODES = (
+    CLUSTER_WIDE | Condition.NODE_ABSENT | Condition.QDEVICE_LOST | Condition.MAINTENANCE
+)
 """The conditions whose defect is on the nodes that the finding names, not on the node that reports it."""
 
 
 @cache
-def leads_to(conditions: Condition) -> Condition:
+def direct_effects(conditions: Condition) -> Condition:
     """Returns the conditions that follow directly from any of `conditions`."""
     return reduce(
-        or_, (effects for causes, effects in LEADS if causes & conditions), Condition.NONE
+        or_, (effects for causes, effects in EDGES if causes & conditions), Condition.NONE
     )
 
 
 # Ranking findings. Current problems come before future risks, oversights before deliberate choices, errors
 # before warnings, and then lower layers before higher ones.
 
-TIMES = (When.NOW, When.STATE, When.SETUP, When.PAST)
+WHEN_BY_URGENCY = (When.NOW, When.STATE, When.SETUP, When.PAST)
 """The times that a finding can be about, the most urgent first."""
 
 
-def layer(code: str) -> str:
+def layer_of_code(code: str) -> str:
     """Returns the layer of the rule with this code."""
     rule = rule_of(code)
     return rule.layer if rule is not None else FAMILIES.get(code.rstrip("0123456789"), LAYERS[0])
 
 
 def layer_of(reported: Reported) -> str:
-    return reported.finding.layer or layer(reported.code)
+    return reported.finding.layer or layer_of_code(reported.code)
 
 
-def when(reported: Reported) -> When:
+def when_of(reported: Reported) -> When:
     """Returns the time that a finding is about: the present, the setup or the past, for example."""
     rule = rule_of(reported.code)
     return When.SETUP if rule is None else rule.when
 
 
-def deliberate(reported: Reported) -> bool:
+def may_be_deliberate(reported: Reported) -> bool:
     """Returns whether a finding is about a state that people usually choose on purpose."""
     rule = rule_of(reported.code)
     return rule is not None and rule.deliberate
 
 
-def current(findings: Iterable[Reported]) -> bool:
+def is_current_problem(findings: Iterable[Reported]) -> bool:
     """Returns whether any of the findings is a current problem: something is down, or would not start
     again."""
     return any(
-        reported.finding.blocks is not None or when(reported) is When.NOW for reported in findings
+        reported.finding.blocks is not None or when_of(reported) is When.NOW
+        for reported in findings
     )
 
 
-def section(findings: Sequence[Reported]) -> When:
+def report_section(findings: Sequence[Reported]) -> When:
     """Returns the section of the report for a cause. `findings` is the root finding followed by its
     consequences."""
-    return When.NOW if current(findings) else when(findings[0])
+    return When.NOW if is_current_problem(findings) else when_of(findings[0])
 
 
-def pressing(causes: Sequence[Sequence[Reported]]) -> int:
+def count_urgent(causes: Sequence[Sequence[Reported]]) -> int:
     """Returns the number of ranked causes up to and including the last current problem."""
-    return max((n for n, findings in enumerate(causes, 1) if current(findings)), default=0)
+    return max(
+        (n for n, findings in enumerate(causes, 1) if is_current_problem(findings)), default=0
+    )
 
 
-def urgency(cause: Cause, indirectness: tuple[int, bool]) -> tuple[object, ...]:
+def cause_sort_key(cause: Cause, indirectness: tuple[int, bool]) -> tuple[object, ...]:
     """Returns the sort key of a cause. `indirectness` is higher if the real defect is probably
     elsewhere."""
     root = cause.finding
     # An error in the configuration is only as urgent as its current effects.
     current_severity = max(
-        (reported.severity for reported in cause.findings if current((reported,))), default=0
+        (reported.severity for reported in cause.findings if is_current_problem((reported,))),
+        default=0,
     )
-    goes_last = not current_severity and (deliberate(root) or when(root) is When.PAST)
+    goes_last = not current_severity and (may_be_deliberate(root) or when_of(root) is When.PAST)
     worst_consequence = max((consequence.severity for consequence in cause.follows), default=0)
     return (
         not current_severity,
@@ -170,15 +176,15 @@ def urgency(cause: Cause, indirectness: tuple[int, bool]) -> tuple[object, ...]:
         -current_severity,
         -root.severity,
         -worst_consequence,
-        rank(root),
+        finding_sort_key(root),
     )
 
 
-def rank(reported: Reported) -> tuple[int, int, int, bool, str]:
+def finding_sort_key(reported: Reported) -> tuple[int, int, int, bool, str]:
     """Returns the sort key of a finding, without regard to its consequences."""
     return (
         -reported.severity,
-        TIMES.index(when(reported)),
+        WHEN_BY_URGENCY.index(when_of(reported)),
         LAYERS.index(layer_of(reported)),
         # A failed action is more informative than the move that revealed it.
         not isinstance(reported.finding.data, FailedOn),
@@ -193,7 +199,7 @@ LOGGED, OBSERVED, COMPARED = range(3)
 nodes. If two findings show the same condition, the one with the higher level explains the other."""
 
 
-class Role(NamedTuple):
+class CausalRole(NamedTuple):
     """The place of a finding in the graph: the conditions that it shows, and those that it causes."""
 
     evidence: int = OBSERVED
@@ -214,41 +220,43 @@ class Role(NamedTuple):
         return self.evidence == COMPARED
 
     @property
-    def hearsay(self) -> bool:
+    def is_peer_symptom(self) -> bool:
         """Returns whether the finding is only one node's view of a defect that may be anywhere in the
         cluster."""
-        return not self.compares and bool(self.shows & FROM_PEERS)
+        return not self.compares and bool(self.shows & PEER_SYMPTOMS)
 
 
-def role(reported: Reported) -> Role:
+def causal_role(reported: Reported) -> CausalRole:
     """Returns the conditions that a finding shows and causes, according to its rule and its own fields."""
     rule, finding = rule_of(reported.code), reported.finding
     if rule is None:
-        return Role()
+        return CausalRole()
     if finding.shows:
-        effects = finding.causes | leads_to(finding.shows)
+        effects = finding.causes | direct_effects(finding.shows)
         certain = effects if finding.causes else Condition.NONE
-        return Role(LOGGED, finding.shows & ~finding.causes, finding.causes, effects, certain)
+        return CausalRole(LOGGED, finding.shows & ~finding.causes, finding.causes, effects, certain)
     if rule.when is When.PAST:
-        return Role(LOGGED, rule.shows, explains=rule.explains)
+        return CausalRole(LOGGED, rule.shows, explains=rule.explains)
     certain_causes = rule.causes | finding.causes
     causes = certain_causes | rule.may_cause
     downgraded = (finding.severity or rule.severity) < rule.severity
-    return Role(
-        COMPARED if compares(rule.code) else OBSERVED,
+    return CausalRole(
+        COMPARED if compares_nodes(rule.code) else OBSERVED,
         rule.shows,
         causes,
-        causes | leads_to(rule.shows | causes & UNSEEN),
-        Condition.NONE if downgraded else certain_causes | leads_to(certain_causes & UNSEEN),
+        causes | direct_effects(rule.shows | causes & UNOBSERVABLE),
+        Condition.NONE
+        if downgraded
+        else certain_causes | direct_effects(certain_causes & UNOBSERVABLE),
         rule.explains,
     )
 
 
-class Located(NamedTuple):
+class LocatedFinding(NamedTuple):
     """A finding with its place in the graph, and the nodes that it concerns."""
 
     reported: Reported
-    role: Role
+    role: CausalRole
     on: frozenset[str]
     """The node that reports the finding; for a comparison, the nodes that it blames."""
     named: frozenset[str]
@@ -260,28 +268,28 @@ class Located(NamedTuple):
 
     @property
     def key(self) -> Hashable:
-        return key(self.reported)
+        return finding_key(self.reported)
 
     @property
-    def matters(self) -> bool:
+    def is_warning_or_error(self) -> bool:
         """Returns whether this is a warning or an error. An info finding is neither a cause nor a
         consequence."""
         return self.reported.severity > Severity.INFO
 
 
-def key(reported: Reported) -> Hashable:
+def finding_key(reported: Reported) -> Hashable:
     """Returns a key that is equal for the same finding on different nodes."""
     finding = reported.finding
     return reported.code, reported.severity, finding.common or finding.message, finding.about
 
 
 @cache
-def compares(code: str) -> bool:
+def compares_nodes(code: str) -> bool:
     """Returns whether the rule looks at several nodes."""
-    return any(file.code == code and file.scope in (PEERS, FLEET) for file in files())
+    return any(file.code == code and file.scope in (PEERS, FLEET) for file in rule_files())
 
 
-def located(findings: Iterable[Reported], roster: Roster) -> list[Located]:
+def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[LocatedFinding]:
     """Returns the findings with their nodes and conditions.
 
     A finding that several nodes share appears once for each of them. Measurements of the same network fault
@@ -291,14 +299,20 @@ def located(findings: Iterable[Reported], roster: Roster) -> list[Located]:
         if is_measured(reported) and roster.names[1:]:
             measured.append(reported)
             continue
-        finding_role, named, paths = role(reported), roster.named(reported), roster.paths(reported)
+        finding_role, named, paths = (
+            causal_role(reported),
+            roster.named(reported),
+            roster.paths(reported),
+        )
         for at in (reported.finding.at, *reported.copies):
             placed.append(
-                Located(reported, finding_role, frozenset({roster.owner(at)}), named, paths)
+                LocatedFinding(reported, finding_role, frozenset({roster.owner(at)}), named, paths)
             )
     comparisons = [finding.reported for finding in placed if finding.role.compares]
-    for reported, blamed, paths in joined(measured, comparisons, roster):
-        placed.append(Located(reported, role(reported), blamed, roster.named(reported), paths))
+    for reported, blamed, paths in merge_measurements(measured, comparisons, roster):
+        placed.append(
+            LocatedFinding(reported, causal_role(reported), blamed, roster.named(reported), paths)
+        )
     reporters: dict[Hashable, set[str]] = {}
     for finding in placed:
         reporters.setdefault(finding.key, set()).update(finding.on)
@@ -306,19 +320,21 @@ def located(findings: Iterable[Reported], roster: Roster) -> list[Located]:
     not_on_all = [
         (number, finding)
         for number, finding in enumerate(placed)
-        if not finding.role.compares and finding.matters and reporters[finding.key] != all_nodes
+        if not finding.role.compares
+        and finding.is_warning_or_error
+        and reporters[finding.key] != all_nodes
     ]
     for number, finding in enumerate(placed):
         if finding.role.compares:
             minority = 2 * len(reporters[finding.key]) < len(all_nodes)
             blamed = finding.named or (finding.on if minority else all_nodes)
-            placed[number] = _narrowed(finding._replace(on=blamed), not_on_all, roster)
+            placed[number] = _narrow_blame(finding._replace(on=blamed), not_on_all, roster)
     return placed
 
 
-def _narrowed(
-    comparison: Located, not_on_all: Sequence[tuple[int, Located]], roster: Roster
-) -> Located:
+def _narrow_blame(
+    comparison: LocatedFinding, not_on_all: Sequence[tuple[int, LocatedFinding]], roster: Roster
+) -> LocatedFinding:
     """Returns a comparison with its blame narrowed to the nodes that have a related finding of their own.
 
     This matters with two nodes, where there is no majority. `not_on_all` has the findings that only some
@@ -347,7 +363,7 @@ def _narrowed(
 # Merging measurements. Several nodes report the same network fault, each from its own end of the paths.
 
 
-class _Seen(NamedTuple):
+class _PathFinding(NamedTuple):
     """A finding about network paths, with the node that reports it and the nodes that it names."""
 
     reported: Reported
@@ -360,19 +376,19 @@ def is_measured(reported: Reported) -> bool:
     return isinstance(reported.finding.data, OnPath)
 
 
-def joined(
+def merge_measurements(
     measured: Sequence[Reported], comparisons: Sequence[Reported], roster: Roster
 ) -> Iterator[tuple[Reported, frozenset[str], Paths]]:
     """Yields one finding for each rule and link, with the nodes that it blames and the faulty paths.
 
     A measurement is left out if a comparison of both ends reports the same fault."""
 
-    def with_nodes(reported: Reported) -> _Seen:
-        return _Seen(
+    def with_nodes(reported: Reported) -> _PathFinding:
+        return _PathFinding(
             reported, frozenset({roster.owner(reported.finding.at)}), roster.named(reported)
         )
 
-    groups: dict[tuple[str, tuple[Thing, ...]], list[_Seen]] = {}
+    groups: dict[tuple[str, tuple[Thing, ...]], list[_PathFinding]] = {}
     for measurement in map(with_nodes, measured):
         # An examined node has itself checked whether a second host uses its address, which is more
         # reliable.
@@ -380,33 +396,33 @@ def joined(
             owner=True
         ) and measurement.named <= set(roster.asked)
         if not refuted and not any(
-            _repeats(measurement, with_nodes(other)) for other in comparisons
+            _is_covered_by(measurement, with_nodes(other)) for other in comparisons
         ):
-            groups.setdefault((measurement.reported.code, _places(measurement)), []).append(
-                measurement
-            )
-    return (_as_one(group, roster) for group in groups.values())
+            groups.setdefault(
+                (measurement.reported.code, _links_and_addresses(measurement)), []
+            ).append(measurement)
+    return (_merge_group(group, roster) for group in groups.values())
 
 
-def _places(measurement: _Seen) -> tuple[Thing, ...]:
+def _links_and_addresses(measurement: _PathFinding) -> tuple[Thing, ...]:
     return tuple(
         component
         for component in measurement.reported.finding.about
-        if component.kind in (Kind.LINK, Kind.ADDRESS)
+        if component.kind in (ThingKind.LINK, ThingKind.ADDRESS)
     )
 
 
-def _repeats(measurement: _Seen, comparison: _Seen) -> bool:
+def _is_covered_by(measurement: _PathFinding, comparison: _PathFinding) -> bool:
     """Returns whether `comparison` already reports the fault that `measurement` has found."""
     rule = rule_of(comparison.reported.code)
     return (
         measurement.reported.within(rule.explains if rule else ())
-        and _places(measurement) == _places(comparison)
+        and _links_and_addresses(measurement) == _links_and_addresses(comparison)
         and not comparison.named.isdisjoint(measurement.on | measurement.named)
     )
 
 
-def _pairs(measurement: _Seen, roster: Roster) -> Iterator[frozenset[str]]:
+def _node_pairs(measurement: _PathFinding, roster: Roster) -> Iterator[frozenset[str]]:
     """Yields the pairs of nodes that a measurement is about. A finding about the node's own address names
     no other node, and concerns the paths to all of them."""
     return (
@@ -414,13 +430,15 @@ def _pairs(measurement: _Seen, roster: Roster) -> Iterator[frozenset[str]]:
     )
 
 
-def _as_one(group: Sequence[_Seen], roster: Roster) -> tuple[Reported, frozenset[str], Paths]:
+def _merge_group(
+    group: Sequence[_PathFinding], roster: Roster
+) -> tuple[Reported, frozenset[str], Paths]:
     """Returns one finding for a group of measurements, with the nodes that it blames and the faulty
     paths."""
-    pairs = frozenset(pair for measurement in group for pair in _pairs(measurement, roster))
+    pairs = frozenset(pair for measurement in group for pair in _node_pairs(measurement, roster))
     # The node that all faulty paths have in common; both ends if there is only one path.
     blamed = frozenset.intersection(*pairs) or frozenset().union(*pairs)
-    if any(component.kind is Kind.ADDRESS for component in _places(group[0])):
+    if any(component.kind is ThingKind.ADDRESS for component in _links_and_addresses(group[0])):
         blamed = group[0].named or group[0].on
     first, *others = sorted(
         group,
@@ -428,11 +446,11 @@ def _as_one(group: Sequence[_Seen], roster: Roster) -> tuple[Reported, frozenset
     )
     finding = first.reported.finding
     # The opposite direction of a path adds nothing.
-    reported_pairs = set(_pairs(first, roster))
+    reported_pairs = set(_node_pairs(first, roster))
     additional = (
         measurement.reported.finding
         for measurement in others
-        if not reported_pairs.issuperset(_pairs(measurement, roster))
+        if not reported_pairs.issuperset(_node_pairs(measurement, roster))
     )
     finding = finding._replace(
         notes=(*finding.notes, *(Note(other.at, other.message) for other in additional)),

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 from hadoctor.collect.bundle.tree import (
     CONF_FILE,
     NOT_COLLECTED,
-    Collected,
+    CollectedNode,
     File,
     Tree,
     command_name,
@@ -24,7 +24,7 @@ from hadoctor.collect.inputs.language import (
     PCS,
     PCS_CONFIG,
     SIZE_MAX,
-    by_name,
+    notation_by_name,
     read_bytes,
     reason,
     too_large,
@@ -37,20 +37,27 @@ from hadoctor.collect.inputs.snapshot import (
     SBD,
     NodeSnapshot,
     Text,
-    installed,
+    installed_targets,
     subjects,
 )
-from hadoctor.collect.pasted.excerpts import Excerpt, excerpts
-from hadoctor.collect.pasted.part import FENCE, Answers, Found, Part, Prompt, prompt
-from hadoctor.collect.pasted.part import plain as plain_lines
+from hadoctor.collect.pasted.excerpts import PastedConfig, extract_configs
+from hadoctor.collect.pasted.part import (
+    FENCE,
+    LocatedPart,
+    Part,
+    PartData,
+    Prompt,
+    parse_prompt,
+    plain_lines,
+)
 from hadoctor.collect.pasted.readers import READERS
-from hadoctor.collect.pasted.readers.log import logged, pasted_log
+from hadoctor.collect.pasted.readers.log import pasted_log, pasted_node_log
 from hadoctor.collect.pasted.split import split
 from hadoctor.collect.probe.configuration import SBD_PATHS
 from hadoctor.collect.probe.log import node_names
 from hadoctor.collect.snapshots import Member
 from hadoctor.diagnosis import bundles
-from hadoctor.diagnosis.bundles import Capture, snapshot, undecided
+from hadoctor.diagnosis.bundles import NodeCapture, snapshot_of_bundle, undecided_rules
 from hadoctor.diagnosis.history.clocks import stated_names
 from hadoctor.engine.corosync_2 import as_corosync_2
 from hadoctor.facts import Unknown
@@ -64,26 +71,26 @@ from hadoctor.facts.node.services import Daemons
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
-from hadoctor.scheduler.transition import Action
+from hadoctor.scheduler.transition import ClusterAction
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS, Targets
 
 Key = TypeVar("Key")
 NOT_PASTED = Unknown("not in the pasted text")
 UNNAMED = "an unnamed node"
-MOST_NODES = 32
+MAX_NODES = 32
 """The largest size of a cluster. Further hosts in a log are ignored."""
-_OF_CLUSTER: tuple[type, ...] = (ClusterState, FenceHistory)
-_PATHS = {CONF: CONF_FILE, HOSTS: "etc/hosts", SBD: SBD_PATHS[0].lstrip("/")}
-_CIB = command_name("cibadmin --query"), command_name("cibadmin -Q")
+_CLUSTER_WIDE_FACTS: tuple[type, ...] = (ClusterState, FenceHistory)
+_CONFIG_PATHS = {CONF: CONF_FILE, HOSTS: "etc/hosts", SBD: SBD_PATHS[0].lstrip("/")}
+_CIB_QUERIES = command_name("cibadmin --query"), command_name("cibadmin -Q")
 
 
-class Told(NamedTuple):
+class ParsedPart(NamedTuple):
     """What one part of a pasted text, such as the output of one command, says about one node."""
 
-    source: Found
+    source: LocatedPart
     """The text of the part, with its file and its reader."""
-    answers: Answers
+    answers: PartData
     """The data that the reader has extracted from the text."""
 
     @property
@@ -103,31 +110,31 @@ class Told(NamedTuple):
 
     @property
     def has_cib(self) -> bool:
-        return any(command_name(line) in _CIB for line in self.answers.outputs)
+        return any(command_name(line) in _CIB_QUERIES for line in self.answers.outputs)
 
 
 def _is_address(name: str) -> bool:
     return bool(re.fullmatch(r"[\d.]{7,15}|[\da-f]{0,4}:[\da-f:]{2,40}", name))
 
 
-def told(parts: Sequence[Found]) -> list[Told]:
+def parse_parts(parts: Sequence[LocatedPart]) -> list[ParsedPart]:
     """Returns what the parts say, with one result for each part and node. Configuration files are parsed
     later."""
     return [
-        Told(part, answers)
+        ParsedPart(part, answers)
         for part in parts
-        for answers in ([Answers()] if part.reader.notation else part.reader.read(part.part))
+        for answers in ([PartData()] if part.reader.notation else part.reader.read(part.part))
     ]
 
 
-def by_node(parts: Sequence[Told]) -> dict[str, list[Told]]:
+def parts_by_node(parts: Sequence[ParsedPart]) -> dict[str, list[ParsedPart]]:
     """Returns the parts by the name of their node.
 
     Parts that name no node belong to the only named node, if there is exactly one. Otherwise they are
     listed under the empty name."""
-    groups: dict[str, list[Told]] = {}
+    groups: dict[str, list[ParsedPart]] = {}
     for part in parts:
-        if part.node in groups or len(groups) < MOST_NODES:
+        if part.node in groups or len(groups) < MAX_NODES:
             groups.setdefault(part.node, []).append(part)
     named = [name for name in groups if name]
     if named and any(part.offline.issuperset(named) for part in groups.get("", ())):
@@ -139,59 +146,63 @@ def by_node(parts: Sequence[Told]) -> dict[str, list[Told]]:
     return groups
 
 
-def _is_shared(part: Told) -> bool:
+def _is_shared(part: ParsedPart) -> bool:
     """Returns whether a part is valid for all nodes: a configuration, a CIB or a cluster status."""
     return bool(part.source.reader.notation) or part.has_cib or ClusterState in part.answers.facts
 
 
-def members(
-    parts: Sequence[Told], targets: Callable[[Targets], Targets], current_time: float
+def pasted_members(
+    parts: Sequence[ParsedPart], targets: Callable[[Targets], Targets], current_time: float
 ) -> Iterator[Member]:
     """Yields the nodes that the parts describe. `targets` maps the releases that the text shows to the
     releases to check against."""
-    nodes = by_node(parts)
+    nodes = parts_by_node(parts)
     shared = [part for part in parts if _is_shared(part)]
     latest = max(part.answers.taken for part in parts) or current_time
     for name, node_parts in nodes.items():
         node_part_ids = set(map(id, node_parts))
         others = [
-            _for_others(part)
+            _cluster_wide_content(part)
             for part in shared
             if id(part) not in node_part_ids and name not in part.offline
         ]
         configurations = {
-            **excerpts([part.source for part in others]),
-            **excerpts([part.source for part in node_parts]),
+            **extract_configs([part.source for part in others]),
+            **extract_configs([part.source for part in node_parts]),
         }
         taken = max(part.answers.taken for part in node_parts) or latest
-        collected = _collected(name, [*others, *node_parts], configurations, taken)
+        collected = _as_bundle(name, [*others, *node_parts], configurations, taken)
         # With several nodes, each finding is prefixed with its node. With one node, the message names it.
         prefix = (name or UNNAMED) if len(nodes) > 1 else ""
-        node = _snapshot(collected, [*others, *node_parts], configurations, "" if prefix else name)
-        member = _member(node, prefix, configurations, targets(installed(node)))
-        codes = dict.fromkeys((*undecided(collected), "names"), NOT_PASTED.why)
+        node = _build_snapshot(
+            collected, [*others, *node_parts], configurations, "" if prefix else name
+        )
+        member = _build_member(node, prefix, configurations, targets(installed_targets(node)))
+        codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
         yield member._replace(undecided=codes)
 
 
-def logs(parts: Sequence[Told], current_time: float) -> Iterator[NodeLog]:
+def pasted_logs(parts: Sequence[ParsedPart], current_time: float) -> Iterator[NodeLog]:
     """Yields the pasted log lines of each node."""
-    for name, node_parts in by_node(parts).items():
+    for name, node_parts in parts_by_node(parts).items():
         if text := "".join(part.answers.log for part in node_parts):
-            yield logged(
+            yield pasted_node_log(
                 name or UNNAMED, text, max(part.answers.taken for part in parts) or current_time
             )
 
 
-def _for_others(part: Told) -> Told:
+def _cluster_wide_content(part: ParsedPart) -> ParsedPart:
     """Returns a part reduced to what is also valid for the other nodes."""
-    facts = {kind: part.answers.facts[kind] for kind in _OF_CLUSTER if kind in part.answers.facts}
+    facts = {
+        kind: part.answers.facts[kind] for kind in _CLUSTER_WIDE_FACTS if kind in part.answers.facts
+    }
     outputs = part.answers.outputs if part.has_cib else {}
-    return part._replace(answers=Answers(outputs=outputs, facts=facts))
+    return part._replace(answers=PartData(outputs=outputs, facts=facts))
 
 
-def _collected(
-    name: str, parts: Sequence[Told], configurations: Mapping[str, Excerpt], taken: float
-) -> Collected:
+def _as_bundle(
+    name: str, parts: Sequence[ParsedPart], configurations: Mapping[str, PastedConfig], taken: float
+) -> CollectedNode:
     """Returns the parts of a node in the form of a bundle, so that the probes for bundles can read them."""
     answers = [part.answers for part in parts]
     files = {
@@ -200,22 +211,25 @@ def _collected(
         for path, text in answer.files.items()
     }
     for notation, excerpt in configurations.items():
-        if notation in _PATHS and excerpt.whole:
-            files[_PATHS[notation]] = File(excerpt.data)
+        if notation in _CONFIG_PATHS and excerpt.whole:
+            files[_CONFIG_PATHS[notation]] = File(excerpt.data)
     outputs = {
         command_name(line): text for answer in answers for line, text in answer.outputs.items()
     }
     log = "".join(answer.log for answer in answers)
-    return Collected(name, "pasted text", taken, 0, Tree(files), outputs, log)
+    return CollectedNode(name, "pasted text", taken, 0, Tree(files), outputs, log)
 
 
-def _snapshot(
-    node: Collected, parts: Sequence[Told], configurations: Mapping[str, Excerpt], log_name: str
+def _build_snapshot(
+    node: CollectedNode,
+    parts: Sequence[ParsedPart],
+    configurations: Mapping[str, PastedConfig],
+    log_name: str,
 ) -> NodeSnapshot:
     """Returns the snapshot of a node. Its configurations keep the name and the line numbers of the pasted
     file."""
     log = pasted_log(node.journal, node.taken, log_name) if node.journal else None
-    base = snapshot(node, log.events if log else ())
+    base = snapshot_of_bundle(node, log.events if log else ())
     facts: dict[type, Any] = {}
     for kind, fact in (pair for parsed in parts for pair in parsed.answers.facts.items()):
         # Some tools are run once for each unit or disk, so their outputs add up.
@@ -223,7 +237,7 @@ def _snapshot(
         facts[kind] = facts[kind].merged(fact) if mergeable else fact
     if log:
         running = facts.get(RunningMap, base.facts.get(RunningMap))
-        facts[Log] = log._replace(names=_names(node, configurations.get(CONF), running))
+        facts[Log] = log._replace(names=_node_names_by_id(node, configurations.get(CONF), running))
     if log and any(complaint.kind == "shared-memory-full" for complaint in log.complaints):
         # With full shared memory, the tools cannot connect even to a running daemon.
         facts.pop(NoCluster, None)
@@ -231,48 +245,52 @@ def _snapshot(
             facts[Daemons] = facts[Daemons]._replace(unreachable=())
     texts = dict(base.texts)
     for name, excerpt in configurations.items():
-        if name in _PATHS and excerpt.whole:
+        if name in _CONFIG_PATHS and excerpt.whole:
             texts[name] = Text(excerpt.path, excerpt.data)
     cib = texts[CIB]
     if isinstance(cib, Text):
         if isinstance(state := base.facts.get(ClusterState), ClusterState):
-            facts.setdefault(ClusterState, simulated(cib.data, state))
+            facts.setdefault(ClusterState, simulated_state(cib.data, state))
         for path, _, part, _ in (parsed.source for parsed in parts if parsed.has_cib):
             lines_above = 0 if cib.data.startswith(b"<?") else part.line - 1
             texts[CIB] = Text(path, b"\n" * lines_above + cib.data)
-    elif other := _of_pacemaker(configurations):
+    elif other := _pacemaker_excerpt(configurations):
         texts[CIB] = Text(other.path, other.data)
-    return base._replace(texts=_reworded(texts), facts=_reworded({**base.facts, **facts}))
+    return base._replace(
+        texts=_mark_not_pasted(texts), facts=_mark_not_pasted({**base.facts, **facts})
+    )
 
 
-def _names(node: Collected, conf: Excerpt | None, running: object) -> dict[str, str]:
+def _node_names_by_id(
+    node: CollectedNode, conf: PastedConfig | None, running: object
+) -> dict[str, str]:
     """Returns the node names by ID, from Pacemaker's log lines, corosync.conf or the running daemon."""
     nodes = running.nodes if isinstance(running, RunningMap) else ()
     file = conf and corosync.subject(Source(conf.path, conf.data), DEFAULTS.corosync)
     return {
-        **stated_names([logged(node.name, node.journal, node.taken)]),
+        **stated_names([pasted_node_log(node.name, node.journal, node.taken)]),
         **(node_names(file.facts.get(Corosync)) if isinstance(file, Subject) else {}),
         **{str(node.nodeid): node.name for node in nodes if node.nodeid},
     }
 
 
-def _of_pacemaker(configurations: Mapping[str, Excerpt]) -> Excerpt | None:
+def _pacemaker_excerpt(configurations: Mapping[str, PastedConfig]) -> PastedConfig | None:
     """Returns the pasted Pacemaker configuration in crm or pcs syntax, if there is one."""
     return next((configurations[n] for n in (CRM, PCS_CONFIG, PCS) if n in configurations), None)
 
 
-def _reworded(known: Mapping[Key, Any]) -> dict[Key, Any]:
+def _mark_not_pasted(known: Mapping[Key, Any]) -> dict[Key, Any]:
     """Returns the mapping with "not pasted" in place of "not collected" as the reason for missing
     values."""
     return {key: NOT_PASTED if value is NOT_COLLECTED else value for key, value in known.items()}
 
 
-def _member(
-    node: NodeSnapshot, prefix: str, configurations: Mapping[str, Excerpt], targets: Targets
+def _build_member(
+    node: NodeSnapshot, prefix: str, configurations: Mapping[str, PastedConfig], targets: Targets
 ) -> Member:
     """Returns a node with the subjects that the rules check. `prefix` precedes the names of its files,
     unless it is empty."""
-    conf, pacemaker = configurations.get(CONF), _of_pacemaker(configurations)
+    conf, pacemaker = configurations.get(CONF), _pacemaker_excerpt(configurations)
     partial = []
     if conf:
         source = Source(f"{prefix}:{conf.path}" if prefix else conf.path, conf.data)
@@ -293,16 +311,16 @@ def _member(
 
 # If Pacemaker is installed, crm_simulate derives the cluster state from a pasted CIB.
 
-LIMIT = 10.0
+SIMULATION_TIMEOUT = 10.0
 """The timeout for crm_simulate, in seconds."""
 
 
-def simulated(cib: bytes, parsed: ClusterState) -> ClusterState:
+def simulated_state(cib: bytes, parsed: ClusterState) -> ClusterState:
     """Returns the cluster state in a CIB, with the nodes and resources as crm_simulate sees them.
 
     `parsed` is hadoctor's own reading of the same CIB. It provides the failures and options, and is
     returned unchanged if crm_simulate is missing or rejects the CIB."""
-    if (simulation := _asked(cib)) is None:
+    if (simulation := _run_scheduler(cib)) is None:
         return parsed
     state, actions = simulation
     # The scheduler saves its input before it acts, so resources that it is about to start are not stuck.
@@ -312,11 +330,11 @@ def simulated(cib: bytes, parsed: ClusterState) -> ClusterState:
 
 
 @lru_cache(maxsize=1)
-def _asked(cib: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
+def _run_scheduler(cib: bytes) -> tuple[ClusterState, tuple[ClusterAction, ...]] | None:
     """Returns the state and the planned actions according to crm_simulate, or None if it fails. The result
     is cached, as all nodes of a text usually share one CIB."""
     try:
-        with Scheduler(LIMIT) as scheduler:
+        with Scheduler(SIMULATION_TIMEOUT) as scheduler:
             return scheduler.now(cib)
     except SchedulerError:
         return None
@@ -325,7 +343,7 @@ def _asked(cib: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
 # Reading the arguments of `diagnose`: bundles and saved facts, or else any text.
 
 STDIN = "<stdin>"
-NOTHING = (
+NOTHING_RECOGNISED = (
     "no status output, log lines or configuration of a cluster, and not a support bundle;"
     " paste the output of 'pcs status --full' or 'crm status',"
     " and of 'journalctl -u corosync -u pacemaker -n 200'"
@@ -334,68 +352,72 @@ ONLY_COMMANDS = (
     "commands, but no output to diagnose; 'hadoctor plan FILE' shows what they would do to a cluster,"
     " and 'hadoctor check FILE' finds mistakes in them"
 )
-MOST_FILES = 200
-_CHANGE = re.compile(
+MAX_FILES = 200
+_MODIFYING_COMMAND = re.compile(
     r"(?:pcs(?: -f \S+)?|crm) (?:resource|stonith|constraint|property|node|configure)"
     r" (?!status|show|config|list)\w"
 )
 
 
-class Given(NamedTuple):
+class DiagnoseInput(NamedTuple):
     """The contents of the files given to `diagnose`: either nodes from bundles, or parts of pasted text."""
 
-    captures: Sequence[Capture]
-    parts: Sequence[Told]
+    captures: Sequence[NodeCapture]
+    parts: Sequence[ParsedPart]
     unreadable: Sequence[Input]
 
 
-def read(paths: Sequence[str], stdin: bytes) -> Given:
+def read_inputs(paths: Sequence[str], stdin: bytes) -> DiagnoseInput:
     """Reads the files at `paths`, where `-` is standard input. If any of them is a bundle, plain text files
     are ignored, because they may be from another time."""
     inputs = [
         entry
         for path in paths
         for entry in (
-            [Input(path, "unknown", bundles.NO_BUNDLE)] if path == "-" else bundles.read(path)
+            [Input(path, "unknown", bundles.NO_BUNDLE)]
+            if path == "-"
+            else bundles.read_bundle(path)
         )
     ]
     unreadable = [entry for entry in inputs if isinstance(entry, Input)]
-    if captures := [entry for entry in inputs if isinstance(entry, Capture)]:
-        return Given(captures, (), unreadable)
-    results: list[Told | Input] = []
+    if captures := [entry for entry in inputs if isinstance(entry, NodeCapture)]:
+        return DiagnoseInput(captures, (), unreadable)
+    results: list[ParsedPart | Input] = []
     for entry in unreadable:
         if entry.error != bundles.NO_BUNDLE:
             results.append(entry)
         elif entry.path == "-":
-            results += _of_file(STDIN, stdin)
+            results += _read_file(STDIN, stdin)
         elif os.path.isdir(entry.path):
-            results += _of_folder(entry.path)
+            results += _read_folder(entry.path)
         else:
-            results += _of_file(entry.path, read_bytes(entry.path))
-    parts = [entry for entry in results if isinstance(entry, Told)]
-    return Given((), parts, [entry for entry in results if isinstance(entry, Input)])
+            results += _read_file(entry.path, read_bytes(entry.path))
+    parts = [entry for entry in results if isinstance(entry, ParsedPart)]
+    return DiagnoseInput((), parts, [entry for entry in results if isinstance(entry, Input)])
 
 
-def parts_of(path: str, data: bytes) -> list[Found]:
+def split_into_parts(path: str, data: bytes) -> list[LocatedPart]:
     """Returns the parts of a pasted text, each with the reader that recognises it."""
-    return [Found(path, reader, part) for reader, part in split(plain_lines(data))]
+    return [LocatedPart(path, reader, part) for reader, part in split(plain_lines(data))]
 
 
-def _of_folder(folder: str) -> Sequence[Told | Input]:
+def _read_folder(folder: str) -> Sequence[ParsedPart | Input]:
     """Reads the files directly in a folder, and skips those that it does not recognise."""
     try:
         paths = [os.path.join(folder, name) for name in sorted(os.listdir(folder))]
     except OSError as error:
         return [Input(folder, "unknown", reason(error))]
     paths = [path for path in paths if os.path.isfile(path) and not os.path.islink(path)]
-    if len(paths) > MOST_FILES or sum(map(os.path.getsize, paths)) > SIZE_MAX:
+    if len(paths) > MAX_FILES or sum(map(os.path.getsize, paths)) > SIZE_MAX:
         return [Input(folder, "unknown", "not a support bundle, and too large; name the files")]
-    results = (result for path in paths for result in _of_file(path, read_bytes(path)))
-    parts: list[Told | Input] = [result for result in results if isinstance(result, Told)]
-    return parts or [Input(folder, "unknown", NOTHING)]
+    results = (result for path in paths for result in _read_file(path, read_bytes(path)))
+    parts: list[ParsedPart | Input] = [
+        result for result in results if isinstance(result, ParsedPart)
+    ]
+    return parts or [Input(folder, "unknown", NOTHING_RECOGNISED)]
 
 
-def _of_file(path: str, data: bytes | Input) -> Sequence[Told | Input]:
+def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
     """Returns the parts of a text file, or one `Input` that says why the file cannot be used."""
     if isinstance(data, Input):
         return [data]
@@ -405,22 +427,28 @@ def _of_file(path: str, data: bytes | Input) -> Sequence[Told | Input]:
         data = decompress(data, SIZE_MAX) if foreign.is_packed(data[:8]) else data
     except UnpackError as error:
         return [Input(path, "unknown", str(error))]
-    if foreign.binary(data):
-        return [Input(path, "unknown", NOTHING)]
+    if foreign.describe_binary(data):
+        return [Input(path, "unknown", NOTHING_RECOGNISED)]
     if why := too_large("", data):
         return [Input(path, "unknown", why)]
-    notation = by_name(os.path.basename(path))
+    notation = notation_by_name(os.path.basename(path))
     if notation in (LANGUAGE_CONF, CRM):
         reader = next(reader for reader in READERS if reader.notation == notation)
-        return told([Found(path, reader, Part(data.decode(errors="surrogateescape")), file=True)])
-    parts: Sequence[Told | Input] = told(parts_of(path, data))
-    return parts or [Input(path, "unknown", ONLY_COMMANDS if _only_commands(data) else NOTHING)]
+        return parse_parts(
+            [LocatedPart(path, reader, Part(data.decode(errors="surrogateescape")), file=True)]
+        )
+    parts: Sequence[ParsedPart | Input] = parse_parts(split_into_parts(path, data))
+    return parts or [
+        Input(path, "unknown", ONLY_COMMANDS if _has_only_commands(data) else NOTHING_RECOGNISED)
+    ]
 
 
-def _only_commands(data: bytes) -> bool:
+def _has_only_commands(data: bytes) -> bool:
     """Returns whether a text is just crm or pcs commands, of which one changes something."""
     lines = "\n".join(plain_lines(data)).replace("\\\n", " ").split("\n")
-    typed = [prompt(line, lambda _: False) or line for line in lines]
+    typed = [parse_prompt(line, lambda _: False) or line for line in lines]
     commands = [line.command for line in typed if isinstance(line, Prompt)]
     other_lines = (line for line in typed if isinstance(line, str) and line not in ("", FENCE))
-    return any(map(_CHANGE.match, commands)) and all(line.startswith("#") for line in other_lines)
+    return any(map(_MODIFYING_COMMAND.match, commands)) and all(
+        line.startswith("#") for line in other_lines
+    )

@@ -6,29 +6,29 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.snapshots import Member, Roster, Snapshots, saved_in
-from hadoctor.diagnosis.advice import advised, with_guess, with_ssh_explained
-from hadoctor.diagnosis.causes import by_cause
+from hadoctor.collect.snapshots import Member, Roster, Snapshots, saved_file_of
+from hadoctor.diagnosis.advice import with_advice, with_likely_cause, with_ssh_explained
+from hadoctor.diagnosis.causes import group_by_cause
 from hadoctor.diagnosis.changes import with_changes, with_differences
-from hadoctor.diagnosis.graph import compares, key, layer
+from hadoctor.diagnosis.graph import compares_nodes, finding_key, layer_of_code
 from hadoctor.engine import Report, Skipped
-from hadoctor.engine.registry import RuleSet, rule_of
+from hadoctor.engine.registry import RuleSelection, rule_of
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.peers import cib_version, gather
+from hadoctor.facts.peers import cib_version, group_peers
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_names import lists
+from hadoctor.model.pacemaker.node_names import node_lists as compare_node_lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.history.incident import History
 
-OUTDATED = "this copy of the CIB is outdated, and will be replaced when the node joins"
+OUTDATED_CIB = "this copy of the CIB is outdated, and will be replaced when the node joins"
 
 
 class Diagnosis(NamedTuple):
@@ -48,7 +48,7 @@ class Diagnosis(NamedTuple):
         return self.snapshots.members[0].facts
 
 
-def diagnose(snapshots: Snapshots, rules: RuleSet, settings: Settings) -> Diagnosis:
+def diagnose(snapshots: Snapshots, rules: RuleSelection, settings: Settings) -> Diagnosis:
     """Returns the diagnosis of a cluster. An unreachable node is reported as an input that could not be
     read."""
     members = snapshots.members
@@ -58,17 +58,19 @@ def diagnose(snapshots: Snapshots, rules: RuleSet, settings: Settings) -> Diagno
         {} if snapshots.asked_from else {result.name: result.route for result in snapshots.visits}
     )
     options = rules, members[0].targets, settings
-    report = run(inputs, *options, per_node=True, routes=routes, source=_source(snapshots))
-    report = explained(without_outdated(report, members), snapshots)
+    report = run(
+        inputs, *options, per_node=True, routes=routes, source=_source_arguments(snapshots)
+    )
+    report = explain_report(without_outdated_cibs(report, members), snapshots)
     report = report._replace(
         inputs=(*report.inputs, *snapshots.unreadable),
-        skipped=(*report.skipped, *_undecided(report, members)),
+        skipped=(*report.skipped, *_undecided_checks(report, members)),
         subjects=tuple(source for source in inputs if isinstance(source, Subject)),
     )
     return Diagnosis(report, with_ssh_explained(snapshots, report.causes))
 
 
-def _source(snapshots: Snapshots) -> tuple[str, ...]:
+def _source_arguments(snapshots: Snapshots) -> tuple[str, ...]:
     """Returns the command line arguments with which another hadoctor command examines the same cluster."""
     if snapshots.visits:
         return () if snapshots.asked_from else ("--on", snapshots.visits[0].route.destination)
@@ -77,18 +79,18 @@ def _source(snapshots: Snapshots) -> tuple[str, ...]:
     )
 
 
-def explained(report: Report, snapshots: Snapshots) -> Report:
+def explain_report(report: Report, snapshots: Snapshots) -> Report:
     """Returns the report with its findings arranged as causes, including advice and hints."""
     roster = Roster(snapshots.members, [host.name for host in snapshots.unreachable])
-    causes, infos = by_cause(report.findings, roster)
-    causes = [advised(cause, snapshots) for cause in causes]
+    causes, infos = group_by_cause(report.findings, roster)
+    causes = [with_advice(cause, snapshots) for cause in causes]
     causes = with_differences(with_changes(causes, snapshots), snapshots)
-    causes = [with_guess(cause, snapshots) for cause in causes]
+    causes = [with_likely_cause(cause, snapshots) for cause in causes]
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     return report._replace(findings=findings, causes=tuple(causes))
 
 
-def without_outdated(report: Report, members: Sequence[Member]) -> Report:
+def without_outdated_cibs(report: Report, members: Sequence[Member]) -> Report:
     """Returns the report with the findings about outdated CIBs moved to the skipped checks. The CIB of a
     stopped node may have defects that the cluster has since corrected."""
     versions = [
@@ -107,32 +109,32 @@ def without_outdated(report: Report, members: Sequence[Member]) -> Report:
     if not paths:
         return report
     valid = {
-        key(reported)
+        finding_key(reported)
         for reported in report.findings
-        if reported.finding.at.source.name not in paths or compares(reported.code)
+        if reported.finding.at.source.name not in paths or compares_nodes(reported.code)
     }
     skipped = (
         Skipped(
             reported.code,
             reported.name,
-            OUTDATED,
+            OUTDATED_CIB,
             reported.finding.at.source.name,
             reported.finding.at,
         )
         for reported in report.findings
-        if key(reported) not in valid
+        if finding_key(reported) not in valid
     )
-    kept = tuple(reported for reported in report.findings if key(reported) in valid)
+    kept = tuple(reported for reported in report.findings if finding_key(reported) in valid)
     return report._replace(findings=kept, skipped=(*report.skipped, *skipped))
 
 
-def _undecided(report: Report, members: Sequence[Member]) -> Iterator[Skipped]:
+def _undecided_checks(report: Report, members: Sequence[Member]) -> Iterator[Skipped]:
     """Yields a skipped check for each rule that found nothing, but had too little data on a node to be
     sure."""
     without_findings = sorted(report.checked - {reported.code for reported in report.findings})
     for member in members:
         for code in without_findings if member.undecided else ():
-            why = member.undecided.get(layer(code)) or member.undecided.get(code)
+            why = member.undecided.get(layer_of_code(code)) or member.undecided.get(code)
             if why and (rule := rule_of(code)):
                 yield Skipped(code, rule.name, why, member.subject.input.path)
 
@@ -143,20 +145,24 @@ def _undecided(report: Report, members: Sequence[Member]) -> Iterator[Skipped]:
 def with_causes(report: Report) -> Report:
     """Returns the report with the findings about saved nodes arranged as causes, cluster by cluster. The
     other findings follow unchanged."""
-    clusters = [_named(cluster) for cluster in by_cluster(list(_members(report))) if cluster]
+    clusters = [
+        _with_unique_names(cluster)
+        for cluster in group_by_cluster(list(_saved_members(report)))
+        if cluster
+    ]
     numbers = {member.subject.saved: n for n, cluster in enumerate(clusters) for member in cluster}
     per_cluster: dict[int | None, list[Reported]] = {}
     for reported in report.findings:
-        per_cluster.setdefault(numbers.get(saved_in(reported.finding.at, numbers)), []).append(
+        per_cluster.setdefault(numbers.get(saved_file_of(reported.finding.at, numbers)), []).append(
             reported
         )
     parts, skipped = [], report.skipped
     for number, members in enumerate(clusters):
         unfiltered = report._replace(findings=tuple(per_cluster.get(number, ())), skipped=())
-        part = without_outdated(unfiltered, members)
+        part = without_outdated_cibs(unfiltered, members)
         # The exit code of `check` must reflect every file that it was given, even an outdated CIB.
-        part = part if _worst(part) == _worst(unfiltered) else unfiltered
-        parts.append(explained(part, Snapshots(members)))
+        part = part if _worst_severity(part) == _worst_severity(unfiltered) else unfiltered
+        parts.append(explain_report(part, Snapshots(members)))
         skipped += part.skipped
     causes = tuple(cause for part in parts for cause in part.causes)
     infos = (
@@ -173,7 +179,7 @@ def with_causes(report: Report) -> Report:
     return report._replace(findings=findings, causes=causes, skipped=skipped)
 
 
-def _members(report: Report) -> Iterator[Member]:
+def _saved_members(report: Report) -> Iterator[Member]:
     """Yields the nodes whose saved facts the report covers."""
     files: dict[str, list[Subject]] = {}
     for subject in report.subjects:
@@ -184,7 +190,7 @@ def _members(report: Report) -> Iterator[Member]:
             yield Member(name, (*inputs, node), node.targets or report.targets)
 
 
-def _named(members: Sequence[Member]) -> tuple[Member, ...]:
+def _with_unique_names(members: Sequence[Member]) -> tuple[Member, ...]:
     """Returns the members with unique names. Nodes with the same host name are named after their files."""
     counts = Counter(member.name for member in members)
     return tuple(
@@ -193,22 +199,22 @@ def _named(members: Sequence[Member]) -> tuple[Member, ...]:
     )
 
 
-def _worst(report: Report) -> Severity | None:
+def _worst_severity(report: Report) -> Severity | None:
     return max((reported.severity for reported in report.findings), default=None)
 
 
 # Which nodes belong to one cluster, and which of its nodes are missing.
 
 
-def strangers(members: Sequence[Member]) -> tuple[str, str] | None:
+def find_unrelated_pair(members: Sequence[Member]) -> tuple[str, str] | None:
     """Returns the names of two nodes whose clusters have no node in common, or None."""
-    first, *others = [(member.name, names) for member in members if (names := _names(member))] or [
-        ("", set())
-    ]
+    first, *others = [
+        (member.name, names) for member in members if (names := _cluster_short_names(member))
+    ] or [("", set())]
     return next(((first[0], name) for name, names in others if names.isdisjoint(first[1])), None)
 
 
-def by_cluster(members: Sequence[Member]) -> list[list[Member]]:
+def group_by_cluster(members: Sequence[Member]) -> list[list[Member]]:
     """Returns the members grouped by cluster. A node whose corosync.conf differs too much from the others
     to be compared still joins its cluster, by the node names."""
     by_file = {member.subject.saved: member for member in members}
@@ -218,14 +224,14 @@ def by_cluster(members: Sequence[Member]) -> list[list[Member]]:
             for peer in (*cluster.members, *cluster.unconfigured)
             if peer.file in by_file
         ]
-        for cluster in gather(member.subject for member in members).clusters
+        for cluster in group_peers(member.subject for member in members).clusters
     ]
     for member in by_file.values():
         candidates = (
             group
             for group in clusters
             if member.name not in (other.name for other in group)
-            and not strangers([*group, member])
+            and not find_unrelated_pair([*group, member])
         )
         if cluster := next(candidates, None):
             cluster.append(member)
@@ -234,27 +240,27 @@ def by_cluster(members: Sequence[Member]) -> list[list[Member]]:
     return clusters
 
 
-def absent(members: Sequence[Member]) -> tuple[str, ...]:
+def absent_nodes(members: Sequence[Member]) -> tuple[str, ...]:
     """Returns the nodes that are configured in the cluster but are not among `members`."""
-    listed = {name for member in members for name in _listed(member)}
+    listed = {name for member in members for name in _configured_nodes(member)}
     if len(listed) <= len(members):
         return ()
-    known = set(map(_short, Roster(members).aliases))
-    return tuple(sorted(name for name in listed if _short(name) not in known))
+    known = set(map(_short_name, Roster(members).aliases))
+    return tuple(sorted(name for name in listed if _short_name(name) not in known))
 
 
-def _names(node: Member) -> set[str]:
+def _cluster_short_names(node: Member) -> set[str]:
     """Returns the short names of all nodes in a node's cluster, or an empty set if it lists no peers."""
-    listed = _listed(node)
-    return set(map(_short, {node.name, *listed})) if len(listed) > 1 else set()
+    listed = _configured_nodes(node)
+    return set(map(_short_name, {node.name, *listed})) if len(listed) > 1 else set()
 
 
-def _listed(node: Member) -> set[str]:
+def _configured_nodes(node: Member) -> set[str]:
     """Returns the nodes of a node's cluster, according to the CIB or else corosync.conf."""
     cib, conf = node.facts.get(Pacemaker), node.facts.get(Corosync)
     if isinstance(cib, Pacemaker) and cib.members:
-        node_lists = lists(conf, cib) if isinstance(conf, Corosync) else None
-        removed = node_lists.forgotten if node_lists else []  # a rule reports them
+        node_lists = compare_node_lists(conf, cib) if isinstance(conf, Corosync) else None
+        removed = node_lists.only_in_cib if node_lists else []  # a rule reports them
         return {member.name for member in cib.members if member.name and member not in removed}
     return (
         {node.name.text for node in conf.nodes if node.name}
@@ -263,5 +269,5 @@ def _listed(node: Member) -> set[str]:
     )
 
 
-def _short(name: str) -> str:
+def _short_name(name: str) -> str:
     return name.partition(".")[0].lower()

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from hadoctor.facts import Missing
     from hadoctor.facts.node.cluster import Failure
     from hadoctor.facts.node.gaps import Unseen
-    from hadoctor.finding import Comparison, Finding, Lead
+    from hadoctor.finding import Comparison, Finding, Hint
     from hadoctor.scheduler.verdict import Verdict
 
 __all__ = ["Report"]
@@ -84,7 +84,7 @@ class Cause(NamedTuple):
     finding: Reported
     follows: tuple[Reported, ...] = ()
     """The consequences of the finding, the most severe first."""
-    leads: tuple[Lead, ...] = ()
+    leads: tuple[Hint, ...] = ()
     """Hints at what is behind the finding, the most informative first."""
 
     @property
@@ -142,7 +142,7 @@ class Upgrade(NamedTuple):
         return False if self.blockers else None if self.missing else True
 
 
-def located(reported: Reported) -> tuple[str, str, int]:
+def location_key(reported: Reported) -> tuple[str, str, int]:
     """Returns the code, file and offset of a finding. Unlike its message, they are the same for all
     targets."""
     return reported.code, reported.finding.at.source.name, reported.finding.at.start
@@ -201,10 +201,12 @@ class Report(NamedTuple):
         planned for them."""
         if self.upgrade is None:
             return self
-        known = {(located(reported), reported.severity) for reported in self.findings}
+        known = {(location_key(reported), reported.severity) for reported in self.findings}
         changed = (change.reported for change in self.upgrade.changes)
         new = (
-            reported for reported in changed if (located(reported), reported.severity) not in known
+            reported
+            for reported in changed
+            if (location_key(reported), reported.severity) not in known
         )
         return self._replace(findings=(*self.findings, *new))
 
@@ -241,15 +243,15 @@ class Report(NamedTuple):
 # element. Codes are required; `ignore-file[...]` applies to the whole file. Suppressions that are
 # unused, expired or malformed are reported.
 
-_COMMENT = (
+_SUPPRESSION = (
     r"(?s)hadoctor:\s*(ignore|ignore-file)\[([A-Za-z0-9,\s]*[A-Za-z0-9][A-Za-z0-9,\s]*)\]\s*(.*)"
 )
 _UNTIL = r"(?is)until\b[\s:]*(\S*)|.*?\buntil[\s:]+(\d\S*)"
 """A date right at the start, or anywhere in the reason, where other words can follow `until`."""
-_WORDS = ("ignore", "ignore-file")
-_ALIKE = ("disable", "suppress", "skip", "noqa", "allow")
+_KEYWORDS = ("ignore", "ignore-file")
+_FOREIGN_KEYWORDS = ("disable", "suppress", "skip", "noqa", "allow")
 """The keywords of other linters."""
-R = TypeVar("R", bound="Reported")
+_ReportedT = TypeVar("_ReportedT", bound="Reported")
 
 
 class Suppression(NamedTuple):
@@ -275,15 +277,15 @@ class Unused(NamedTuple):
     """The codes of the suppression, unless it is malformed or expired."""
 
 
-def find(remarks: Iterable[Remark]) -> list[Suppression]:
-    return list(_find(remarks))
+def find_suppressions(remarks: Iterable[Remark]) -> list[Suppression]:
+    return list(_parse_suppressions(remarks))
 
 
-def _find(remarks: Iterable[Remark]) -> Iterator[Suppression]:
+def _parse_suppressions(remarks: Iterable[Remark]) -> Iterator[Suppression]:
     for remark in remarks:
-        match = re.fullmatch(_COMMENT, remark.text)
+        match = re.fullmatch(_SUPPRESSION, remark.text)
         if match is None:
-            if _is_meant(remark.text):
+            if _resembles_suppression(remark.text):
                 fault = "suppression not applied: expected ignore[CODES] or ignore-file[CODES]"
                 yield Suppression((), 0, 0, remark.at, "", fault)
             continue
@@ -296,13 +298,13 @@ def _find(remarks: Iterable[Remark]) -> Iterator[Suppression]:
         yield Suppression(codes, first, last, remark.at, day, "" if valid else fault)
 
 
-def _is_meant(text: str) -> bool:
+def _resembles_suppression(text: str) -> bool:
     """Returns whether a comment looks like a malformed suppression."""
     match = re.match(r"(?i)hadoctor:\s*([a-z-]+)", text)
     if match is None:
         return False
     word = match[1].lower()
-    return word.startswith(("ignore", *_ALIKE)) or suggest(word, _WORDS) is not None
+    return word.startswith(("ignore", *_FOREIGN_KEYWORDS)) or suggest(word, _KEYWORDS) is not None
 
 
 def _is_date(text: str) -> bool:
@@ -314,21 +316,21 @@ def _is_date(text: str) -> bool:
         return False
 
 
-def apply(
-    reported: Iterable[R], suppressions: list[Suppression], today: date | None
-) -> tuple[list[R], int, list[Unused]]:
+def apply_suppressions(
+    reported: Iterable[_ReportedT], suppressions: list[Suppression], today: date | None
+) -> tuple[list[_ReportedT], int, list[Unused]]:
     """Returns the remaining findings, the number of suppressed ones, and the unused suppressions.
 
     A finding about several files can be suppressed in each of them."""
     if not suppressions:
         return list(reported), 0, []
-    kept: list[R] = []
+    kept: list[_ReportedT] = []
     used: set[Suppression] = set()
     suppressed = 0
     valid = [
         suppression
         for suppression in suppressions
-        if not suppression.fault and not _expired(suppression, today)
+        if not suppression.fault and not _is_expired(suppression, today)
     ]
     lookup: dict[tuple[str, int, str], list[Suppression]] = {}
     for suppression in valid:
@@ -339,7 +341,7 @@ def apply(
     for item in reported:
         matching = [
             suppression
-            for at in _places(item.finding)
+            for at in _suppressible_spans(item.finding)
             if at.source.name in commented
             for line in (0, at.line)
             for code in (item.code, item.group)
@@ -362,12 +364,12 @@ def apply(
     unused += [
         Unused(suppression.at, f"suppression expired on {suppression.until}")
         for suppression in suppressions
-        if _expired(suppression, today)
+        if _is_expired(suppression, today)
     ]
     return kept, suppressed, unused
 
 
-def _places(finding: Finding) -> list[Span]:
+def _suppressible_spans(finding: Finding) -> list[Span]:
     """Returns the spans at which a finding can be suppressed: its own, and the first one in each other
     file."""
     by_file = {finding.at.source.name: finding.at}
@@ -376,7 +378,7 @@ def _places(finding: Finding) -> list[Span]:
     return list(by_file.values())
 
 
-def _expired(suppression: Suppression, today: date | None) -> bool:
+def _is_expired(suppression: Suppression, today: date | None) -> bool:
     if suppression.fault or not suppression.until:
         return False
     if today is None:

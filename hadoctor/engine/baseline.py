@@ -15,7 +15,7 @@ from hadoctor.collect.inputs.language import read_bytes
 from hadoctor.engine import Baselined, Report
 from hadoctor.finding import Finding, Reported
 from hadoctor.source import Evidence, Span
-from hadoctor.thing import Kind
+from hadoctor.thing import ThingKind
 from hadoctor.util.formats import BASELINE
 
 
@@ -27,7 +27,7 @@ class DamagedError(BaselineError):
     """The file is a damaged baseline, so `--write-baseline` may overwrite it."""
 
 
-class Entry(NamedTuple):
+class BaselineEntry(NamedTuple):
     """One accepted finding, as the baseline stores it."""
 
     path: str
@@ -43,14 +43,14 @@ class Entry(NamedTuple):
     surroundings: str
 
 
-def dump(entries: Iterable[Entry]) -> bytes:
+def dump(entries: Iterable[BaselineEntry]) -> bytes:
     """Returns the text of a baseline: sorted, with one line for each finding, so that a change is easy to
     review."""
     lines = ",\n".join(json.dumps(entry._asdict()) for entry in sorted(entries))
     return f'{{"format": "{BASELINE.mark}", "findings": [\n{lines}\n]}}\n'.encode()
 
 
-def load(path: str) -> list[Entry]:
+def load(path: str) -> list[BaselineEntry]:
     if not os.path.isfile(path):
         raise BaselineError(f"{path}: no such baseline; create it with --write-baseline")
     data = read_bytes(path)
@@ -64,7 +64,7 @@ def load(path: str) -> list[Entry]:
     try:
         document = json.loads(text)
         if document["format"] == BASELINE.mark:
-            return [_entry(fields) for fields in document["findings"]]
+            return [_parse_entry(fields) for fields in document["findings"]]
     except json.JSONDecodeError as error:
         conflict = re.search(r"(?m)^(<<<<<<<|=======|>>>>>>>)", text)
         line = text.count("\n", 0, conflict.start()) + 1 if conflict else error.lineno
@@ -85,23 +85,23 @@ def _json_problem(error: json.JSONDecodeError) -> str:
     return f"not valid JSON: {error.msg.lower()}"
 
 
-def _entry(fields: Mapping[str, Any]) -> Entry:
-    entry = Entry(*(fields[name] for name in Entry._fields))
+def _parse_entry(fields: Mapping[str, Any]) -> BaselineEntry:
+    entry = BaselineEntry(*(fields[name] for name in BaselineEntry._fields))
     kinds = (str, str, str, list, int, str, str, *(str for _ in entry.about))
     if not all(map(isinstance, (*entry, *entry.about), kinds)):
         raise TypeError
     return entry
 
 
-def entries_of(report: Report, path: str) -> list[Entry]:
+def entries_of(report: Report, path: str) -> list[BaselineEntry]:
     """Returns an entry for each finding of a report, in the same order, for the baseline at `path`."""
     relative = _relative_to(path)
     return [
-        Entry(
+        BaselineEntry(
             relative(reported.finding.at.source.name),
             reported.code,
             reported.finding.message,
-            subjects(reported.finding),
+            finding_objects(reported.finding),
             1 + len(reported.finding.notes),
             fingerprint(reported),
             surroundings(reported.finding.at),
@@ -111,15 +111,15 @@ def entries_of(report: Report, path: str) -> list[Entry]:
 
 
 def without_known(
-    report: Report, known: Sequence[Entry], path: str, checked_paths: Iterable[str]
+    report: Report, known: Sequence[BaselineEntry], path: str, checked_paths: Iterable[str]
 ) -> Report:
     """Returns the report with only its new findings. `checked_paths` are the files and folders that were
     checked."""
     current = entries_of(report, path)
-    renamed = _renamed(known, current, os.path.dirname(path))
+    renamed = _find_renamed_files(known, current, os.path.dirname(path))
     unmatched = [entry._replace(path=renamed.get(entry.path, entry.path)) for entry in known]
     new = dict(enumerate(current))
-    for key, fits in _PASSES:
+    for key, fits in _MATCHING_PASSES:
         candidates = defaultdict(list)
         for entry in unmatched:
             candidates[key(entry)].append(entry)
@@ -131,28 +131,30 @@ def without_known(
         unmatched = [entry for alike in candidates.values() for entry in alike]
     spread = {(entry.path, entry.fingerprint) for entry in new.values()}
     missing = (entry for entry in unmatched if (entry.path, entry.fingerprint) not in spread)
-    gone = _looked_for(missing, report, _relative_to(path), checked_paths)
+    gone = _checked_entries(missing, report, _relative_to(path), checked_paths)
     return report._replace(
         findings=tuple(report.findings[number] for number in new),
         baseline=Baselined(path, len(current) - len(new), gone),
     )
 
 
-def _no_larger(new: Entry, old: Entry) -> bool:
+def _has_not_spread(new: BaselineEntry, old: BaselineEntry) -> bool:
     return new.places <= old.places
 
 
-def _partly_fixed(new: Entry, old: Entry) -> bool:
+def _is_partly_fixed(new: BaselineEntry, old: BaselineEntry) -> bool:
     """Returns whether `new` is about only some of the objects of `old`.
 
     One finding can list several resources. Fixing one of them must not fail the build."""
-    return bool(new.about) and set(new.about) < set(old.about) and _no_larger(new, old)
+    return bool(new.about) and set(new.about) < set(old.about) and _has_not_spread(new, old)
 
 
-_PASSES: tuple[tuple[Callable[[Entry], object], Callable[[Entry, Entry], bool]], ...] = (
-    (lambda entry: (entry.path, entry.fingerprint, entry.surroundings), _no_larger),
-    (lambda entry: (entry.path, entry.fingerprint), _no_larger),
-    (lambda entry: (entry.path, entry.code), _partly_fixed),
+_MATCHING_PASSES: tuple[
+    tuple[Callable[[BaselineEntry], object], Callable[[BaselineEntry, BaselineEntry], bool]], ...
+] = (
+    (lambda entry: (entry.path, entry.fingerprint, entry.surroundings), _has_not_spread),
+    (lambda entry: (entry.path, entry.fingerprint), _has_not_spread),
+    (lambda entry: (entry.path, entry.code), _is_partly_fixed),
 )
 """The ways to match a finding with an entry, from the closest to the loosest. Each entry hides one
 finding."""
@@ -168,7 +170,9 @@ def _relative_to(baseline: str) -> Callable[[str], str]:
     return relative
 
 
-def _renamed(known: Sequence[Entry], current: Sequence[Entry], folder: str) -> dict[str, str]:
+def _find_renamed_files(
+    known: Sequence[BaselineEntry], current: Sequence[BaselineEntry], folder: str
+) -> dict[str, str]:
     """Maps each file that no longer exists to the new file that shares most of its findings."""
     old_paths, new_paths = {entry.path for entry in known}, {entry.path for entry in current}
     vanished = {
@@ -199,8 +203,8 @@ def _renamed(known: Sequence[Entry], current: Sequence[Entry], folder: str) -> d
     return renamed
 
 
-def _looked_for(
-    entries: Iterable[Entry],
+def _checked_entries(
+    entries: Iterable[BaselineEntry],
     report: Report,
     relative: Callable[[str], str],
     checked_paths: Iterable[str],
@@ -216,14 +220,14 @@ def _looked_for(
     return tuple(
         (entry.path, entry.code, entry.message)
         for entry in sorted(entries)
-        if (f"{entry.path}/".startswith(roots) or _above(roots, entry.path))
+        if (f"{entry.path}/".startswith(roots) or _is_below_root(roots, entry.path))
         and entry.code in report.checked
         and entry.path not in unread
         and (entry.path, entry.code) not in skipped
     )
 
 
-def _above(roots: tuple[str, ...], path: str) -> bool:
+def _is_below_root(roots: tuple[str, ...], path: str) -> bool:
     """Returns whether a root such as `./` or `../` contains the path."""
     return any(not root.strip("./") and root.count("../") >= path.count("../") for root in roots)
 
@@ -232,23 +236,27 @@ def _above(roots: tuple[str, ...], path: str) -> bool:
 #
 # Baselines store these values: a change here brings back the findings that users have accepted.
 
-REACH = 400
+CONTEXT_BYTES = 400
 """How many bytes around a place are read: a whole CIB can be on one line."""
 _COUNTERS = rb"""\b(?:(?:admin_)?epoch|num_updates|cib-last-written|update-\w+)=["'][^"']*["']"""
-_NAME = rb"[\w.-]*(?:passw|passphrase|secret|credential|api_?key|private_?key|token_?key)[\w.-]*"
-_LEFT_OUT = (
+_SECRET_NAME = (
+    rb"[\w.-]*(?:passw|passphrase|secret|credential|api_?key|private_?key|token_?key)[\w.-]*"
+)
+_SECRET_VALUES = (
     # corosync.conf: the key in the file, and options with names of secrets.
-    rb"(?im)^(?P<before>\s*(?:key|" + _NAME + rb")\s*[:=]\s*)(?P<value>.*\S)",
+    rb"(?im)^(?P<before>\s*(?:key|" + _SECRET_NAME + rb")\s*[:=]\s*)(?P<value>.*\S)",
     # A pair that is quoted as a whole.
-    rb"(?i)(?P<before>(?<![=\w])([\"'])" + _NAME + rb"=)(?P<value>[^\"'\n]+)(?=\2)",
+    rb"(?i)(?P<before>(?<![=\w])([\"'])" + _SECRET_NAME + rb"=)(?P<value>[^\"'\n]+)(?=\2)",
     # crm text, and options anywhere: password=x, "password=x y".
     rb"(?i)(?P<before>(?<![\w.-])[\"']?"
-    + _NAME
+    + _SECRET_NAME
     + rb"=)(?P<value>\"[^\"\n]*\"|'[^'\n]*'|[^\s\"'<>]+)",
     # XML: the name before the value, and after it.
-    rb"(?i)(?P<before>\bname=([\"'])" + _NAME + rb"\2[^<>]*?\bvalue=[\"'])(?P<value>[^\"'<>]+)",
+    rb"(?i)(?P<before>\bname=([\"'])"
+    + _SECRET_NAME
+    + rb"\2[^<>]*?\bvalue=[\"'])(?P<value>[^\"'<>]+)",
     rb"(?i)(?P<before>\bvalue=[\"'])(?P<value>[^\"'<>]+)(?=[\"'][^<>]*?\bname=[\"']"
-    + _NAME
+    + _SECRET_NAME
     + rb"[\"'])",
 )
 """The values that are left out of a fingerprint. This is part of the stored format, so it must not
@@ -260,17 +268,17 @@ def fingerprint(reported: Reported) -> str:
     weight = (
         f"{finding.severity and finding.severity.word} {finding.blocks and finding.blocks.value}"
     )
-    return digest(reported.code, weight, _marked(finding.at), *subjects(finding))
+    return digest(reported.code, weight, _first_line(finding.at), *finding_objects(finding))
 
 
-def subjects(finding: Finding) -> list[str]:
+def finding_objects(finding: Finding) -> list[str]:
     """Returns what a finding is about, apart from the files that it points to."""
     own_files = {at.source.name for at in (finding.at, *(note.at for note in finding.notes))}
     return sorted(
         {
-            f"{kind.value} {os.path.basename(name) if kind is Kind.FILE else name}"
+            f"{kind.value} {os.path.basename(name) if kind is ThingKind.FILE else name}"
             for kind, name in finding.about
-            if kind is not Kind.FILE or name not in own_files
+            if kind is not ThingKind.FILE or name not in own_files
         }
     )
 
@@ -279,36 +287,36 @@ def surroundings(at: Span) -> str:
     """Returns a hash of the lines around a span.
 
     It distinguishes findings with the same fingerprint, as long as those lines do not change."""
-    text, start = _window(at)
+    text, start = _masked_context(at)
     before, after = text[:start].split(b"\n")[-2:], text[start:].split(b"\n")[:2]
-    return digest(*map(_plain, before + after))[:8]
+    return digest(*map(_normalize, before + after))[:8]
 
 
 def digest(*parts: str) -> str:
     return sha256("\0".join(parts).encode("utf-8", "backslashreplace")).hexdigest()[:32]
 
 
-def _marked(at: Span) -> str:
+def _first_line(at: Span) -> str:
     """Returns the first line of a span. Returns nothing for command output, which differs from run to
     run."""
     if isinstance(at.source, Evidence):
         return ""
-    text, start = _window(at)
-    return _plain(text[start : start + at.end - at.start].partition(b"\n")[0])
+    text, start = _masked_context(at)
+    return _normalize(text[start : start + at.end - at.start].partition(b"\n")[0])
 
 
-def _window(at: Span) -> tuple[bytes, int]:
+def _masked_context(at: Span) -> tuple[bytes, int]:
     """Returns the text around a span, and the span's offset in it.
 
     Secrets are masked, because a password could be guessed from its hash."""
-    start = max(0, at.start - REACH)
-    text = at.source.data[start : at.start + REACH]
+    start = max(0, at.start - CONTEXT_BYTES)
+    text = at.source.data[start : at.start + CONTEXT_BYTES]
     if re.search(rb"(?i)key|pass|secret|credential", text):
-        for form in _LEFT_OUT:
+        for form in _SECRET_VALUES:
             text = re.sub(form, lambda match: match["before"] + b"*" * len(match["value"]), text)
     return text, at.start - start
 
 
-def _plain(text: bytes) -> str:
+def _normalize(text: bytes) -> str:
     """Returns the text without blanks, masks, backslashes and the counters of a CIB."""
     return re.sub(rb"[\s*\\]+|" + _COUNTERS, b"", text).decode("latin-1")

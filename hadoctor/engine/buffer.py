@@ -8,12 +8,12 @@ from __future__ import annotations
 from functools import cache
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.files import at_path, given
+from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.language import SIZE_MAX, too_many_bytes
 from hadoctor.collect.probe.local_releases import with_installed
 from hadoctor.engine import Report
 from hadoctor.engine.config import Config, discover
-from hadoctor.engine.registry import RuleSet, chosen
+from hadoctor.engine.registry import RuleSelection, select_rules
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input
@@ -23,7 +23,7 @@ from hadoctor.target import Targets
 class Setup(NamedTuple):
     """The rules, targets and settings with which a text is checked."""
 
-    rules: RuleSet
+    rules: RuleSelection
     targets: Targets
     settings: Settings
     local: bool
@@ -39,7 +39,7 @@ def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
     # Site rules never run here. That is not an error, and settings may still name their codes.
     site = [Input(folder, "rule") for folder in config.rules]
     return Setup(
-        chosen(config.select, config.ignore, site).without_site(),
+        select_rules(config.select, config.ignore, site).without_site(),
         _with_installed(config.targets),
         config.settings(fixes=True),
         local=bool(path),
@@ -57,5 +57,9 @@ def _with_installed(targets: Targets) -> Targets:
 def check(name: str, data: bytes, setup: Setup) -> Report:
     if len(data) > SIZE_MAX:
         return run([Input(name, "unknown", too_many_bytes(data))], setup.rules, setup.targets)
-    inputs = at_path(name, data, setup.targets) if setup.local else given(name, data, setup.targets)
+    inputs = (
+        subjects_at_path(name, data, setup.targets)
+        if setup.local
+        else subjects_in_text(name, data, setup.targets)
+    )
     return run(inputs, setup.rules, setup.targets, setup.settings)

@@ -23,10 +23,10 @@ from hadoctor.phrase import did_you_mean, either
 from hadoctor.source import suggest
 from hadoctor.target import DEFAULTS, PROGRAMS, Targets
 
-NAMES = ("hadoctor.toml", "pyproject.toml")
+FILE_NAMES = ("hadoctor.toml", "pyproject.toml")
 PROFILES = ("lab", "default", "strict")
 SIZE_MAX = 1024 * 1024
-NAMED = "named by --config"
+NAMED_BY_OPTION = "named by --config"
 ABOVE_CWD = "nearest to the working directory"
 ABOVE_INPUT = "nearest to the input"
 KEYS = (
@@ -69,7 +69,7 @@ class Config(NamedTuple):
     """The folders with site rules."""
     written: Mapping[str, Any] = {}
     """The table that these values come from."""
-    origin: str = NAMED
+    origin: str = NAMED_BY_OPTION
     passed_over: tuple[tuple[str, str], ...] = ()
     """Settings files above the inputs that are not used, with the reason."""
     unknown: tuple[str, ...] = ()
@@ -105,8 +105,8 @@ def discover(paths: Sequence[str]) -> Config:
     except FileNotFoundError:  # somebody has removed the folder that we are in
         return Config()
     folders = {path if os.path.isdir(path) else os.path.dirname(path) for path in absolute}
-    candidates = dict.fromkeys(sorted(filter(None, map(_above_input, folders))), "")
-    if candidates and not used and (shared := _above_input(os.path.commonpath(list(folders)))):
+    candidates = dict.fromkeys(sorted(filter(None, map(_find_above_input, folders))), "")
+    if candidates and not used and (shared := _find_above_input(os.path.commonpath(list(folders)))):
         from hadoctor.util.files import exposure
 
         candidates[shared] = exposure(shared)
@@ -120,7 +120,7 @@ def discover(paths: Sequence[str]) -> Config:
     return (load(used) if used else Config())._replace(origin=origin, passed_over=passed_over)
 
 
-def _above_input(folder: str) -> str | None:
+def _find_above_input(folder: str) -> str | None:
     try:
         return find(folder)
     except ConfigError:  # an unreadable pyproject.toml, which is most likely not meant for us
@@ -131,9 +131,9 @@ def find(folder: str) -> str | None:
     """Returns the settings file in a folder, or the nearest one above it. Raises ConfigError if it cannot
     be read."""
     while True:
-        for name in NAMES:
+        for name in FILE_NAMES:
             path = os.path.join(folder, name)
-            if os.path.isfile(path) and (name == NAMES[0] or _has_table(path)):
+            if os.path.isfile(path) and (name == FILE_NAMES[0] or _has_table(path)):
                 return path
         above = os.path.dirname(folder)
         if above == folder:
@@ -143,27 +143,27 @@ def find(folder: str) -> str | None:
 
 def load(path: str) -> Config:
     """Raises ConfigError for an unreadable file and for invalid settings."""
-    from hadoctor.util.compat import TomlError, decoded, parsed
+    from hadoctor.util.compat import TomlError, decode_text, parse_toml
     from hadoctor.util.formats import SETTINGS
 
     raw = _read(path)
     if len(raw) > SIZE_MAX:
         raise ConfigError(f"{path}: larger than 1 MiB")
     try:
-        text = decoded(raw)
+        text = decode_text(raw)
         if why := SETTINGS.refusal_of_text(text):
             raise ConfigError(f"{path}: {why}")
-        data = parsed(text)
+        data = parse_toml(text)
     except UnicodeDecodeError as error:
         raise ConfigError(f"{path}: not UTF-8 (byte {error.start})") from error
     except TomlError as error:
         raise ConfigError(f"{path}: {error}") from error
-    if os.path.basename(path) == NAMES[1]:
-        data = _table(path, "hadoctor", _table(path, "tool", data))
+    if os.path.basename(path) == FILE_NAMES[1]:
+        data = _get_table(path, "hadoctor", _get_table(path, "tool", data))
     # A newer release may have more settings, but not one that looks like a misspelling.
     unknown = tuple(key for key in data if key not in KEYS and not suggest(key, KEYS))
     known = {key: value for key, value in data.items() if key not in unknown}
-    return config_of(path, known)._replace(unknown=unknown)
+    return parse_config(path, known)._replace(unknown=unknown)
 
 
 def _has_table(path: str) -> bool:
@@ -178,7 +178,7 @@ def _read(path: str) -> bytes:
         raise ConfigError(f"{path}: {(error.strerror or str(error)).lower()}") from error
 
 
-def config_of(path: str, data: Mapping[str, Any]) -> Config:
+def parse_config(path: str, data: Mapping[str, Any]) -> Config:
     """Validates the settings in a table; `path` is its name in error messages. Raises ConfigError."""
     for key in data:
         if key not in KEYS:
@@ -187,30 +187,30 @@ def config_of(path: str, data: Mapping[str, Any]) -> Config:
             raise ConfigError(f"{path}: unknown setting {key!r}{hint}")
     return Config(
         path,
-        _codes(path, "select", data.get("select", [])),
-        _codes(path, "ignore", data.get("ignore", [])),
-        _severities(path, data.get("severity", {})),
-        _targets(path, data.get("target", {})),
+        _parse_codes(path, "select", data.get("select", [])),
+        _parse_codes(path, "ignore", data.get("ignore", [])),
+        _parse_severities(path, data.get("severity", {})),
+        _parse_targets(path, data.get("target", {})),
         {
-            pattern: _codes(path, f"per-file-ignores.{pattern}", codes)
-            for pattern, codes in _table(path, "per-file-ignores", data).items()
+            pattern: _parse_codes(path, f"per-file-ignores.{pattern}", codes)
+            for pattern, codes in _get_table(path, "per-file-ignores", data).items()
         },
         per_object_ignores={
-            pattern: split_codes(_codes(path, f"per-object-ignores.{pattern}", codes))
-            for pattern, codes in _table(path, "per-object-ignores", data).items()
+            pattern: split_codes(_parse_codes(path, f"per-object-ignores.{pattern}", codes))
+            for pattern, codes in _get_table(path, "per-object-ignores", data).items()
         },
-        platform=platform_of(f"{path}: platform", data.get("platform", "auto")),
-        profile=profile_of(f"{path}: profile", data.get("profile", "default")),
-        fixable=split_codes(_codes(path, "fixable", data.get("fixable", []))),
-        unfixable=split_codes(_codes(path, "unfixable", data.get("unfixable", []))),
-        baseline=_path(path, "baseline", data.get("baseline", "")),
-        rules=_folders(path, data.get("rules", [])),
+        platform=parse_platform(f"{path}: platform", data.get("platform", "auto")),
+        profile=parse_profile(f"{path}: profile", data.get("profile", "default")),
+        fixable=split_codes(_parse_codes(path, "fixable", data.get("fixable", []))),
+        unfixable=split_codes(_parse_codes(path, "unfixable", data.get("unfixable", []))),
+        baseline=_parse_path(path, "baseline", data.get("baseline", "")),
+        rules=_parse_folders(path, data.get("rules", [])),
         written=data,
-        counted=counted_of(f"{path}: count", data.get("count", [])),
+        counted=parse_count(f"{path}: count", data.get("count", [])),
     )
 
 
-def counted_of(place: str, value: object) -> tuple[str, ...]:
+def parse_count(place: str, value: object) -> tuple[str, ...]:
     """Validates the setting `count`. `place` is its name in error messages."""
     if value in ([], ()):
         return ()
@@ -225,7 +225,7 @@ def counted_of(place: str, value: object) -> tuple[str, ...]:
     return KINDS if "all" in words else tuple(words)
 
 
-def platform_of(place: str, value: object) -> str:
+def parse_platform(place: str, value: object) -> str:
     if value != "auto":
         from hadoctor.model.distributions import PLATFORMS
 
@@ -235,26 +235,26 @@ def platform_of(place: str, value: object) -> str:
     return str(value)
 
 
-def profile_of(place: str, value: object) -> str:
+def parse_profile(place: str, value: object) -> str:
     if value not in PROFILES:
         raise ConfigError(f"{place} must be {either(PROFILES)}, not {value!r}")
     return str(value)
 
 
-def _folders(path: str, value: object) -> tuple[str, ...]:
+def _parse_folders(path: str, value: object) -> tuple[str, ...]:
     if not isinstance(value, list):
         raise ConfigError(f"{path}: rules must be a list of folders")
-    return tuple(_path(path, "each entry of rules", folder) for folder in value)
+    return tuple(_parse_path(path, "each entry of rules", folder) for folder in value)
 
 
-def _path(path: str, key: str, value: object) -> str:
+def _parse_path(path: str, key: str, value: object) -> str:
     """Validates a path, and resolves it relative to the settings file."""
     if not isinstance(value, str) or "\0" in value:
         raise ConfigError(f"{path}: {key} must be a path")
     return value and os.path.normpath(os.path.join(os.path.dirname(path), value))
 
 
-def _targets(path: str, value: object) -> Targets:
+def _parse_targets(path: str, value: object) -> Targets:
     if not isinstance(value, dict) or set(value) - set(PROGRAMS):
         raise ConfigError(
             f'{path}: target must be {{ corosync = "…", pacemaker = "…", crmsh = "…", pcs = "…" }}'
@@ -271,20 +271,20 @@ def _targets(path: str, value: object) -> Targets:
     return targets
 
 
-def _table(path: str, key: str, data: Mapping[str, Any]) -> dict[str, Any]:
+def _get_table(path: str, key: str, data: Mapping[str, Any]) -> dict[str, Any]:
     table = data.get(key, {})
     if not isinstance(table, dict):
         raise ConfigError(f"{path}: {key} must be a table")
     return table
 
 
-def _codes(path: str, key: str, value: object) -> tuple[str, ...]:
+def _parse_codes(path: str, key: str, value: object) -> tuple[str, ...]:
     if not isinstance(value, list) or not all(isinstance(item, str) for item in value):
         raise ConfigError(f"{path}: {key} must be a list of codes")
     return tuple(value)
 
 
-def _severities(path: str, value: object) -> dict[str, Severity]:
+def _parse_severities(path: str, value: object) -> dict[str, Severity]:
     if not isinstance(value, dict):
         raise ConfigError(f"{path}: severity must be a table of codes and severities")
     severities = {}

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.language import CONF
-from hadoctor.engine.judge import Judge, Results, applies, apply, identity
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.judge import Judge, Results, applies, apply_rule, duplicate_key
+from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group
 from hadoctor.facts.kinds import AsCorosync3
@@ -40,16 +40,16 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
     conf = subject.facts.get(Corosync)
     if not isinstance(conf, Corosync) or not conf.target.assumed or conf.target.before("3"):
         return None
-    keys = _keys(conf.source.text)
-    if sum(_signs(conf, keys)) < 2 or _is_newer(conf, keys):
+    keys = _option_names(conf.source.text)
+    if sum(_corosync_2_signs(conf, keys)) < 2 or _uses_corosync_3(conf, keys):
         return None
-    from hadoctor.collect.inputs.folders import is_own_conf
+    from hadoctor.collect.inputs.folders import is_local_conf
 
-    installed = conf.target.origin == "installed" and is_own_conf(subject.input.path)
-    if installed or not _rejected(subject.facts):
+    installed = conf.target.origin == "installed" and is_local_conf(subject.input.path)
+    if installed or not _is_rejected(subject.facts):
         return None
     facts = corosync.subject(conf.source, COROSYNC_2, subject.beside).facts.merged(subject.facts)
-    if _rejected(facts):
+    if _is_rejected(facts):
         return None
     targets = (subject.targets or targets)._replace(corosync=COROSYNC_2)
     return subject._replace(
@@ -57,14 +57,14 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
     )
 
 
-def _keys(text: str) -> set[str]:
+def _option_names(text: str) -> set[str]:
     """Returns the names of all options and sections. This runs in every check, and a regex would be
     slower."""
     lines = (line.partition(":") for line in text.replace("{", ":").split("\n"))
     return {key.strip(" \t") for key, colon, _ in lines if colon}
 
 
-def _signs(conf: Corosync, keys: set[str]) -> Iterator[bool]:
+def _corosync_2_signs(conf: Corosync, keys: set[str]) -> Iterator[bool]:
     """Yields, for each independent sign of corosync 2, whether the file shows it."""
     yield "rrp_mode" in keys
     yield "ringnumber" in keys or ("bindnetaddr" in keys and conf.transport == "knet")
@@ -76,24 +76,24 @@ def _signs(conf: Corosync, keys: set[str]) -> Iterator[bool]:
     yield conf.transport != "knet" and (encrypted or "ring1_addr" in keys)
 
 
-def _is_newer(conf: Corosync, keys: set[str]) -> bool:
+def _uses_corosync_3(conf: Corosync, keys: set[str]) -> bool:
     """Returns whether the file uses something that corosync 3 introduced."""
-    from hadoctor.model.schema import schema
+    from hadoctor.model.schema import schema_for
 
-    old = schema(COROSYNC_2)
+    old = schema_for(COROSYNC_2)
     newer = (conf.schema.elsewhere(key) and not old.elsewhere(key) for key in keys)
     return any(newer) or conf.text("totem.transport") == "knet"
 
 
-def _rejected(facts: Facts) -> bool:
+def _is_rejected(facts: Facts) -> bool:
     """Returns whether corosync would reject the file.
 
     All built-in rules run, so that selecting some of them does not change the target."""
     return any(
         isinstance(answer, Finding) and answer.blocks
-        for rule in chosen((), ()).of(COROSYNC)
+        for rule in select_rules((), ()).of(COROSYNC)
         if applies(rule, facts)
-        for answer in apply(rule, facts)
+        for answer in apply_rule(rule, facts)
     )
 
 
@@ -104,29 +104,35 @@ def with_upgrade(judge: Judge, group: Group, results: Results) -> Results:
         return results
     if isinstance(as_newer := group.facts.get(AsCorosync3), AsCorosync3):
         newer = judge.results(group._replace(facts=as_newer.facts))
-        results.found = list(_combined(results.found, newer.found))
+        results.found = list(_combine_findings(results.found, newer.found))
         results.skipped += (skipped for skipped in newer.skipped if skipped.cut_off)
         results.broken += newer.broken
         results.checked |= newer.checked
     return results
 
 
-def _combined(older: Sequence[Reported], newer: Sequence[Reported]) -> Iterator[Reported]:
+def _combine_findings(older: Sequence[Reported], newer: Sequence[Reported]) -> Iterator[Reported]:
     """Yields the findings for both releases.
 
     A fix is only applied if both have it, since it is not certain which of them will read the file."""
-    newer_only = {identity(reported): reported for reported in newer}
+    newer_only = {duplicate_key(reported): reported for reported in newer}
     for reported in older:
-        other = newer_only.get(identity(reported))
+        other = newer_only.get(duplicate_key(reported))
         if other and not other.finding.blocks:
-            del newer_only[identity(reported)]
-            yield reported if reported.finding.fix == other.finding.fix else _by_hand(reported)
+            del newer_only[duplicate_key(reported)]
+            yield (
+                reported
+                if reported.finding.fix == other.finding.fix
+                else _with_manual_fix(reported)
+            )
         elif not other:
-            yield _by_hand(reported)
-    yield from (_by_hand(reported)._replace(upgrade=True) for reported in newer_only.values())
+            yield _with_manual_fix(reported)
+    yield from (
+        _with_manual_fix(reported)._replace(upgrade=True) for reported in newer_only.values()
+    )
 
 
-def _by_hand(reported: Reported) -> Reported:
+def _with_manual_fix(reported: Reported) -> Reported:
     """Returns the finding with its fix reduced to advice."""
     fix = reported.finding.fix
     return reported._replace(finding=reported.finding._replace(fix=fix and guided(fix.title)))

@@ -15,37 +15,43 @@ from typing import NamedTuple
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.edit import apply
 from hadoctor.engine import Report
-from hadoctor.engine.judge import MOST
-from hadoctor.engine.registry import RuleSet, rule_of
+from hadoctor.engine.judge import MAX_FINDINGS
+from hadoctor.engine.registry import RuleSelection, rule_of
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.subject import Guess, Subject, counted, not_counting, with_guesses
+from hadoctor.facts.subject import (
+    Assumption,
+    Subject,
+    mark_uncounted,
+    split_uncounted,
+    with_assumptions,
+)
 from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
-from hadoctor.model.redaction import Nearby
+from hadoctor.model.redaction import NearbySecrets
 from hadoctor.source import Source, shown
 from hadoctor.target import Targets
 
-PASSES = 50
+MAX_PASSES = 50
 """The maximum number of passes. It is more than any file has needed, and stops fixes that undo each
 other."""
-PASSES_ASKED = 5000
+MAX_INTERACTIVE_PASSES = 5000
 """The maximum number of passes if the user confirms each fix, which then has a pass of its own."""
-DAMAGE = ("COR001", "COR002", "COR003", "COR004", "COR019", "COR020", "COR038")
+SYNTAX_ERROR_CODES = ("COR001", "COR002", "COR003", "COR004", "COR019", "COR020", "COR038")
 """The rules about lines that corosync cannot read."""
 
 Check = Callable[[bytes], Report]
 Choice = Callable[[Reported, bytes, bytes], bool]
 
 
-def checker(
+def make_checker(
     path: str,
-    rules: RuleSet,
+    rules: RuleSelection,
     targets: Targets,
     beside: str | None = None,
     kind: str = "",
     settings: Settings = Settings(),  # noqa: B008 an immutable value
     uncounted: frozenset[str] = frozenset(),
-    guesses: tuple[Guess, ...] = (),
+    guesses: tuple[Assumption, ...] = (),
 ) -> Check:
     """Returns a function that checks a text as if it were at `path`.
 
@@ -56,8 +62,10 @@ def checker(
 
     def check(text: bytes) -> Report:
         subject = from_bytes(path, text, targets, beside, kind)
-        subject = with_guesses(subject, refuted) if isinstance(subject, Subject) else subject
-        return run(counted([not_counting(subject, uncounted)], []), rules, targets, settings)
+        subject = with_assumptions(subject, refuted) if isinstance(subject, Subject) else subject
+        return run(
+            split_uncounted([mark_uncounted(subject, uncounted)], []), rules, targets, settings
+        )
 
     return check
 
@@ -88,24 +96,26 @@ def fix(
     applied: list[Reported] = []
     refused: set[tuple[object, ...]] = set()
     dropped: list[Reported] = []
-    for _ in range(PASSES if choose is None else PASSES_ASKED):
+    for _ in range(MAX_PASSES if choose is None else MAX_INTERACTIVE_PASSES):
         waiting = [
-            reported for reported in usable(report, classes) if reported.identity not in refused
+            reported
+            for reported in fixable_findings(report, classes)
+            if reported.identity not in refused
         ]
-        if _is_misread(report):
+        if _has_syntax_errors(report):
             # A line may only seem useless because another one cannot be read.
             harmless = [reported for reported in waiting if not _removes_lines(reported)]
             waiting = harmless or (waiting if Applicability.UNSAFE in classes else [])
-        batch = apart(waiting)
+        batch = non_overlapping(waiting)
         if not batch:
             break
         if choose is not None:
-            batch = [_cause(batch[0], waiting)]
+            batch = [_covering_finding(batch[0], waiting)]
             after = apply(data, _edits(batch))
             if after == data or not choose(batch[0], data, after):
                 refused.add(batch[0].identity)
                 continue
-        good, bad = _sift(batch, data, report, check)
+        good, bad = _bisect_batch(batch, data, report, check)
         dropped += bad
         refused.update(reported.identity for reported in bad)
         # If some fixes were dropped, try the others together once more. If none were, but there is
@@ -115,22 +125,27 @@ def fix(
             data, report = good[0].data, good[0].report
     else:
         remaining = (
-            reported for reported in usable(report, classes) if reported.identity not in refused
+            reported
+            for reported in fixable_findings(report, classes)
+            if reported.identity not in refused
         )
         dropped += remaining
     return Fixed(data, tuple(applied), tuple(dropped), report)
 
 
-def _is_misread(report: Report) -> bool:
+def _has_syntax_errors(report: Report) -> bool:
     """Returns whether corosync rejects the form of a line, so that it is not known what the text means."""
-    return any(reported.finding.blocks and reported.code in DAMAGE for reported in report.findings)
+    return any(
+        reported.finding.blocks and reported.code in SYNTAX_ERROR_CODES
+        for reported in report.findings
+    )
 
 
 def _removes_lines(reported: Reported) -> bool:
     removed = (
         edit for edit in _edits([reported]) if edit.span.text.count("\n") > edit.text.count("\n")
     )
-    return reported.code not in DAMAGE and any(removed)
+    return reported.code not in SYNTAX_ERROR_CODES and any(removed)
 
 
 def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:
@@ -163,11 +178,11 @@ def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:
     return fixed if new_errors(report, after) else fixed._replace(data=data, report=after)
 
 
-def difference(before: bytes, after: bytes, old: str, new: str, context: int = 3) -> list[str]:
+def masked_diff(before: bytes, after: bytes, old: str, new: str, context: int = 3) -> list[str]:
     """Returns a unified diff without secrets. `old` and `new` are the names of the texts."""
-    from hadoctor.syntax.diff import unified
+    from hadoctor.syntax.diff import unified_hunks
 
-    hunks = list(unified(*_lines_to_show(before, after), context))
+    hunks = list(unified_hunks(*_lines_to_show(before, after), context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]
     return [f"--- {old}", f"+++ {new}", *lines] if lines else []
 
@@ -180,7 +195,7 @@ def _lines_to_show(before: bytes, after: bytes) -> tuple[list[str], list[str]]:
     old, new = (
         Source("", re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
     )
-    near = [Nearby((source.whole,)) for source in (old, new)]
+    near = [NearbySecrets((source.whole,)) for source in (old, new)]
     masked = [shown(source.masked(0, len(source.data))).split("\n") for source in (old, new)]
     unchanged = set(masked[0]).intersection(masked[1])
 
@@ -205,36 +220,36 @@ class _Step(NamedTuple):
     report: Report
 
 
-def _sift(
+def _bisect_batch(
     batch: list[Reported], data: bytes, report: Report, check: Check
 ) -> tuple[list[_Step], list[Reported]]:
     """Splits the batch into groups that work, and fixes that fail even on their own."""
     after = apply(data, _edits(batch))
     if after != data:
         result = check(after)
-        if not new_errors(report, result) and _gone(batch, report, result):
+        if not new_errors(report, result) and _removed_findings(batch, report, result):
             return [_Step(batch, after, result)], []
     if len(batch) == 1:
         return [], batch
     half = len(batch) // 2
-    good, bad = _sift(batch[:half], data, report, check)
-    more_good, more_bad = _sift(batch[half:], data, report, check)
+    good, bad = _bisect_batch(batch[:half], data, report, check)
+    more_good, more_bad = _bisect_batch(batch[half:], data, report, check)
     return good + more_good, bad + more_bad
 
 
-def usable(report: Report, classes: frozenset[Applicability]) -> list[Reported]:
+def fixable_findings(report: Report, classes: frozenset[Applicability]) -> list[Reported]:
     """Returns the findings with a fix of these classes that edits only the finding's own file."""
-    return [reported for reported in report.findings if _wanted(reported, classes)]
+    return [reported for reported in report.findings if _is_fixable(reported, classes)]
 
 
-def _wanted(reported: Reported, classes: frozenset[Applicability]) -> bool:
+def _is_fixable(reported: Reported, classes: frozenset[Applicability]) -> bool:
     fix = reported.finding.fix
     if fix is None or not fix.edits or fix.applicability not in classes:
         return False
     return all(edit.span.source.name == reported.finding.at.source.name for edit in fix.edits)
 
 
-def apart(waiting: list[Reported]) -> list[Reported]:
+def non_overlapping(waiting: list[Reported]) -> list[Reported]:
     """Returns as many fixes as possible that do not touch each other, from top to bottom."""
     chosen: list[Reported] = []
     taken = bytearray(max((edit.span.end for edit in _edits(waiting)), default=0) + 1)
@@ -247,7 +262,7 @@ def apart(waiting: list[Reported]) -> list[Reported]:
     return chosen
 
 
-def _cause(reported: Reported, waiting: list[Reported]) -> Reported:
+def _covering_finding(reported: Reported, waiting: list[Reported]) -> Reported:
     """Returns a waiting finding that covers this one, or else this one: a misspelt option comes before a
     missing one."""
     for other in waiting:
@@ -280,7 +295,7 @@ def new_errors(before: Report, after: Report) -> set[str]:
     )
 
 
-def _gone(batch: list[Reported], before: Report, after: Report) -> bool:
+def _removed_findings(batch: list[Reported], before: Report, after: Report) -> bool:
     """Returns whether the batch has reduced the number of findings. Otherwise the fixes would be applied
     again and again."""
 
@@ -293,6 +308,6 @@ def _gone(batch: list[Reported], before: Report, after: Report) -> bool:
     codes = Counter(reported.code for reported in after.findings)
     return all(
         new_counts[reported.identity] < old_counts[reported.identity]
-        or codes[reported.code] >= MOST
+        or codes[reported.code] >= MAX_FINDINGS
         for reported in batch
     )

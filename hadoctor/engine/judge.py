@@ -8,18 +8,18 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from hadoctor.engine import Broken, Skipped
-from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.facts import OF_NODES, Facts, Unknown
+from hadoctor.facts import NODE_FACTS_PREFIX, Facts, Unknown
 from hadoctor.facts.groups import Group
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Finding, Note, Reported, Severity, Unchecked, guided
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.redaction import Nearby, discreet
+from hadoctor.model.redaction import NearbySecrets, redact_finding
 from hadoctor.rule import Rule
 from hadoctor.source import Source, Span
-from hadoctor.util.compat import exhausted
+from hadoctor.util.compat import is_out_of_memory
 
 
 class Results:
@@ -50,7 +50,9 @@ class Judge:
     A finding in a derived text, such as a rendered template, is moved to its place in the file of one of
     `subjects`. Without subjects, findings stay in the derived texts."""
 
-    def __init__(self, rules: RuleSet, settings: Settings, subjects: Sequence[Subject]) -> None:
+    def __init__(
+        self, rules: RuleSelection, settings: Settings, subjects: Sequence[Subject]
+    ) -> None:
         self.rules = rules
         self.settings = settings
         self._derived = any(
@@ -62,10 +64,10 @@ class Judge:
         self._by_input: dict[tuple[str, frozenset[type]], tuple[Rule, ...]] = {}
 
     @cached_property
-    def nodes(self) -> SharedAnswers:
+    def nodes(self) -> AnswerCache:
         """Returns the cache of rule results that saved nodes share."""
 
-        return SharedAnswers()
+        return AnswerCache()
 
     def results(self, group: Group) -> Results:
         results, facts = Results(), group.facts
@@ -79,11 +81,11 @@ class Judge:
         if all(ignored):
             rules = tuple(rule for rule in rules if not all(map(rule.within, ignored)))
         for rule in rules:
-            answers = self.nodes.ask(rule, facts, prefix) if prefix else apply(rule, facts)
+            answers = self.nodes.ask(rule, facts, prefix) if prefix else apply_rule(rule, facts)
             self._record(rule, answers, name, gaps, results)
         # The input itself comes before the files next to it.
         results.found.sort(
-            key=lambda reported: (reported.finding.at.source.name != name, *place(reported))
+            key=lambda reported: (reported.finding.at.source.name != name, *sort_key(reported))
         )
         return results
 
@@ -106,10 +108,12 @@ class Judge:
             if isinstance(answer, Finding):
                 into.found.append(self._reported(rule, answer))
             elif isinstance(answer, Unchecked):
-                why = Nearby((answer.at,)).sentence(answer.why)
-                into.skipped.append(Skipped(rule.code, rule.name, why, name, _in_file(answer)))
+                why = NearbySecrets((answer.at,)).sentence(answer.why)
+                into.skipped.append(Skipped(rule.code, rule.name, why, name, _span_in_file(answer)))
             elif isinstance(answer, Unknown):
-                cut_off = _worst(into.found[old_count:], rule) if answer == CUT_OFF else None
+                cut_off = (
+                    _highest_severity(into.found[old_count:], rule) if answer == CUT_OFF else None
+                )
                 if answer != gap:
                     into.skipped.append(
                         Skipped(rule.code, rule.name, answer.why, name, None, cut_off)
@@ -138,16 +142,16 @@ class Judge:
         """Returns the finding at its place in the user's file, without secrets and without edits that could
         damage the file."""
         if derived:
-            from hadoctor.syntax.derived import relocated
+            from hadoctor.syntax.derived import relocate_finding
 
             # A secret that a variable has supplied is near the finding only in the derived text.
-            finding = relocated(discreet(finding))
+            finding = relocate_finding(redact_finding(finding))
         fix, allows = finding.fix, self._allows.get(finding.at.source.name)
         if fix and allows and not all(map(allows, fix.edits)):
             finding = finding._replace(fix=guided(fix.title))
         if finding.mirror:
-            finding = finding._replace(mirror=discreet(finding.mirror))
-        return discreet(finding)
+            finding = finding._replace(mirror=redact_finding(finding.mirror))
+        return redact_finding(finding)
 
     def kept(self, findings: list[Reported], group: Group) -> list[Reported]:
         """Returns the findings without those that the settings ignore, or that do not hold for such an
@@ -157,11 +161,11 @@ class Judge:
         return [reported for reported in findings if not self.settings.ignores(reported)]
 
 
-def _worst(findings: Sequence[Reported], rule: Rule) -> Severity:
+def _highest_severity(findings: Sequence[Reported], rule: Rule) -> Severity:
     return max((reported.severity for reported in findings), default=rule.severity)
 
 
-def _in_file(unchecked: Unchecked) -> Span:
+def _span_in_file(unchecked: Unchecked) -> Span:
     if unchecked.at.source.file is unchecked.at.source:
         return unchecked.at
     from hadoctor.syntax.derived import origin
@@ -171,20 +175,20 @@ def _in_file(unchecked: Unchecked) -> Span:
 
 # Runs one rule on a set of facts.
 
-MOST = 1000
+MAX_FINDINGS = 1000
 """The maximum number of findings of one rule on one group: a hostile file could produce a million."""
-CUT_OFF = Unknown(f"cut off at {MOST:,} findings; the rest was not checked")
-MOST_NOTES = 200
-LONGEST = 1000
+CUT_OFF = Unknown(f"cut off at {MAX_FINDINGS:,} findings; the rest was not checked")
+MAX_NOTES = 200
+MAX_TEXT_LENGTH = 1000
 
 
-class Failure(NamedTuple):
+class RuleCrash(NamedTuple):
     """The error that a rule raised."""
 
     error: str
 
 
-Answer = Finding | Unchecked | Unknown | Failure
+Answer = Finding | Unchecked | Unknown | RuleCrash
 
 
 def applies(rule: Rule, facts: Facts) -> bool:
@@ -195,12 +199,14 @@ def applies(rule: Rule, facts: Facts) -> bool:
         return True
     # Facts that only a node can supply do not count.
     from_files = {
-        name for name, kind in rule.needs.items() if not kind.__module__.startswith(OF_NODES)
+        name
+        for name, kind in rule.needs.items()
+        if not kind.__module__.startswith(NODE_FACTS_PREFIX)
     }
     return foreign <= rule.optional and (not from_files or not from_files <= foreign)
 
 
-def apply(rule: Rule, facts: Facts) -> Iterator[Answer]:
+def apply_rule(rule: Rule, facts: Facts) -> Iterator[Answer]:
     """Yields the answers of one rule. An `Unknown` means that it could not check everything."""
     arguments: dict[str, Any] = {}
     missing = []
@@ -218,37 +224,39 @@ def apply(rule: Rule, facts: Facts) -> Iterator[Answer]:
         if rule.samples and _passes_sample(rule, arguments):
             return
         for number, answer in enumerate(rule.check(**arguments)):
-            if number == MOST:
+            if number == MAX_FINDINGS:
                 yield CUT_OFF
                 return
             if isinstance(answer, Finding):
-                yield _advised(_named(_bounded(answer), arguments), rule)
+                yield _with_advice(_with_things(_truncate_finding(answer), arguments), rule)
             else:
                 yield answer
     except Exception as error:  # a broken rule must not stop the others
-        if exhausted(error):
+        if is_out_of_memory(error):
             raise MemoryError from error
-        yield Failure(describe(error))
+        yield RuleCrash(describe_exception(error))
 
 
-def _bounded(finding: Finding) -> Finding:
+def _truncate_finding(finding: Finding) -> Finding:
     """Shortens a finding: a value can have megabytes, and a defect thousands of places."""
-    if len(finding.notes) > MOST_NOTES:
-        finding = finding._replace(notes=finding.notes[:MOST_NOTES])
-    return finding._replace(message=_shortened(finding.message), why=_shortened(finding.why))
+    if len(finding.notes) > MAX_NOTES:
+        finding = finding._replace(notes=finding.notes[:MAX_NOTES])
+    return finding._replace(
+        message=_truncate_text(finding.message), why=_truncate_text(finding.why)
+    )
 
 
-def _shortened(text: str) -> str:
-    return text if len(text) <= LONGEST else f"{text[:200]}…{text[-200:]}"
+def _truncate_text(text: str) -> str:
+    return text if len(text) <= MAX_TEXT_LENGTH else f"{text[:200]}…{text[-200:]}"
 
 
-def _advised(finding: Finding, rule: Rule) -> Finding:
+def _with_advice(finding: Finding, rule: Rule) -> Finding:
     if finding.fix or not rule.advice:
         return finding
     return finding._replace(fix=guided(rule.advice))
 
 
-def _named(finding: Finding, arguments: dict[str, Any]) -> Finding:
+def _with_things(finding: Finding, arguments: dict[str, Any]) -> Finding:
     """Fills in what a finding is about, if it does not say: the things at its place, if a fact has
     `things_at`."""
     if finding.about:
@@ -269,7 +277,7 @@ def _passes_sample(rule: Rule, arguments: dict[str, Any]) -> bool:
     return not any(True for _ in rule.check(**{**arguments, **samples}))
 
 
-def describe(error: Exception) -> str:
+def describe_exception(error: Exception) -> str:
     """Returns one line with the exception and the place where it was raised."""
     place = ""
     trace = error.__traceback__
@@ -284,7 +292,7 @@ def describe(error: Exception) -> str:
 # findings are reported for each node, with that node's file in their places.
 
 
-class SharedAnswers:
+class AnswerCache:
     """A cache of the answers of rules, keyed by the facts that they used."""
 
     def __init__(self) -> None:
@@ -293,10 +301,10 @@ class SharedAnswers:
 
     def ask(self, rule: Rule, facts: Facts, prefix: str) -> Iterator[Answer]:
         """Yields the answers of a rule for a node. The names of the node's sources begin with `prefix`."""
-        key = (rule.code, *(_same(facts.get(kind)) for kind in rule.needs.values()))
+        key = (rule.code, *(_fact_key(facts.get(kind)) for kind in rule.needs.values()))
         if key not in self._known:
             # Keeping the facts ensures that no other fact gets the same id.
-            self._known[key] = facts, prefix, tuple(apply(rule, facts))
+            self._known[key] = facts, prefix, tuple(apply_rule(rule, facts))
         _, first_prefix, answers = self._known[key]
         for answer in answers:
             if isinstance(answer, Finding):
@@ -329,7 +337,7 @@ class SharedAnswers:
         return finding._replace(at=self.named(finding.at, prefix, first), notes=notes, fix=fix)
 
 
-def _same(fact: object) -> object:
+def _fact_key(fact: object) -> object:
     """Returns a key that is equal for facts that give the same results."""
     if isinstance(fact, CorosyncFile):
         return type(fact), fact.source.data, fact.target
@@ -342,34 +350,36 @@ def _same(fact: object) -> object:
 Key = tuple[str, str, str, str]
 
 
-def place(reported: Reported) -> tuple[str, int, str]:
+def sort_key(reported: Reported) -> tuple[str, int, str]:
     """Returns the sort key of a finding: file, position and code."""
     at = reported.finding.at
     return at.source.name, at.start, reported.code
 
 
-def identity(reported: Reported) -> tuple[str, Span, str]:
+def duplicate_key(reported: Reported) -> tuple[str, Span, str]:
     """Returns a key that is equal for duplicate findings."""
     return reported.code, reported.finding.at, reported.finding.message
 
 
-def merged(findings: Iterable[Reported], clusters: Iterable[Iterable[str]]) -> list[Reported]:
+def deduplicate(findings: Iterable[Reported], clusters: Iterable[Iterable[str]]) -> list[Reported]:
     """Returns all findings of a run, file by file, without duplicates.
 
     `clusters` has the prefixes of the nodes of each cluster."""
     unique: dict[tuple[str, Span, str], Reported] = {}
     for reported in findings:
-        unique.setdefault(identity(reported), reported)
+        unique.setdefault(duplicate_key(reported), reported)
     kept = list(unique.values())
     for nodes in clusters:
-        kept = alike(kept, nodes)
+        kept = merge_across_nodes(kept, nodes)
     files: dict[str, int] = {}
     for reported in kept:
         files.setdefault(reported.finding.at.source.name, len(files))
-    return sorted(kept, key=lambda reported: (files[place(reported)[0]], *place(reported)[1:]))
+    return sorted(
+        kept, key=lambda reported: (files[sort_key(reported)[0]], *sort_key(reported)[1:])
+    )
 
 
-def alike(findings: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
+def merge_across_nodes(findings: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
     """Returns the findings, with those that several nodes of a cluster share merged into one.
 
     `nodes` has the prefix of each node's sources. A finding that differs from node to node has a different
@@ -411,7 +421,7 @@ def best_informed(first: Reported, *others: Reported) -> Reported:
 
     Each node knows that an action failed, but only one has its log. The result also gets the notes that
     only the first node was asked for."""
-    best = max((first, *others), key=lambda reported: _sources(reported.finding))
+    best = max((first, *others), key=lambda reported: _count_sources(reported.finding))
     if best is first:
         return first
     known_texts = {note.text for note in best.finding.notes}
@@ -419,5 +429,5 @@ def best_informed(first: Reported, *others: Reported) -> Reported:
     return best._replace(finding=best.finding._replace(notes=(*best.finding.notes, *extra_notes)))
 
 
-def _sources(finding: Finding) -> int:
+def _count_sources(finding: Finding) -> int:
     return len({at.source.name for at in (finding.at, *(note.at for note in finding.notes))})

@@ -21,11 +21,11 @@ from typing import NamedTuple
 
 from hadoctor.facts.subject import COROSYNC, SCOPES, Input
 from hadoctor.rule import Rule, group_code
-from hadoctor.util.package_data import list_folder, read_text, zipped
+from hadoctor.util.package_data import is_zipped, list_folder, read_text
 
 _LOADING = threading.RLock()
 """Plans for several nodes are made at once, and none may see a module that is half loaded."""
-SITE = "hadoctor_site"
+SITE_PACKAGE = "hadoctor_site"
 """The package of the site rules, if any were loaded. Its attributes are the rules, by code."""
 
 
@@ -75,7 +75,7 @@ class RuleFile(NamedTuple):
 
 
 @cache
-def files() -> tuple[RuleFile, ...]:
+def rule_files() -> tuple[RuleFile, ...]:
     """Returns every rule file, sorted by code. Raises ValueError if a code is used twice, or if there are
     no rules."""
     from hadoctor import rules
@@ -83,7 +83,7 @@ def files() -> tuple[RuleFile, ...]:
     by_code: dict[str, RuleFile] = {}
     for folder in rules.__path__:
         for family in list_folder(folder):
-            for file in in_folder(os.path.join(folder, family)):
+            for file in rule_files_in(os.path.join(folder, family)):
                 if file.code in by_code:
                     raise ValueError(f"two files have the code {file.code}")
                 by_code[file.code] = file
@@ -93,7 +93,7 @@ def files() -> tuple[RuleFile, ...]:
     return tuple(by_code[code] for code in sorted(by_code))
 
 
-def in_folder(folder: str) -> Iterator[RuleFile]:
+def rule_files_in(folder: str) -> Iterator[RuleFile]:
     """Yields the rule files in a folder. Its `__init__.py` defines what they check: `SCOPE =
     "pacemaker"`."""
     try:
@@ -105,10 +105,10 @@ def in_folder(folder: str) -> Iterator[RuleFile]:
     scope = remainder.partition('"')[0]
     if scope not in SCOPES:
         raise ValueError(f'{folder}/__init__.py needs a line SCOPE = "...": {", ".join(SCOPES)}')
-    yield from _files(folder, os.path.basename(folder), scope)
+    yield from _walk_rule_files(folder, os.path.basename(folder), scope)
 
 
-def _files(
+def _walk_rule_files(
     folder: str, family: str, scope: str, group: RuleGroup | None = None
 ) -> Iterator[RuleFile]:
     """Yields the rule files in a folder and in its group folders. Files that start with `_` are helper
@@ -124,7 +124,7 @@ def _files(
             subgroup = RuleGroup(
                 code, stem.partition("_")[2].replace("_", "-"), f"{path}/__init__.py"
             )
-            yield from _files(path, family, scope, subgroup)
+            yield from _walk_rule_files(path, family, scope, subgroup)
 
 
 @cache
@@ -132,7 +132,7 @@ def load(file: RuleFile) -> Rule:
     """Returns the rule in a file. Raises ValueError if the file does not contain the rule that it is named
     after."""
     with _LOADING:
-        module = _module(file)
+        module = _import_rule_module(file)
     for value in vars(module).values():
         if isinstance(value, Rule):
             if value.code != file.code:
@@ -141,11 +141,11 @@ def load(file: RuleFile) -> Rule:
     raise ValueError(f"{file.path} holds no rule")
 
 
-def _module(file: RuleFile) -> ModuleType:
+def _import_rule_module(file: RuleFile) -> ModuleType:
     """Imports a rule's module by its path, because searching for it takes longer than loading it."""
     folder = "" if file.group is None else f".{os.path.basename(os.path.dirname(file.path))}"
     name = f"hadoctor.rules.{file.family}{folder}.{file.stem}"
-    if zipped(file.path):
+    if is_zipped(file.path):
         return import_module(name)
     module = sys.modules.get(name)
     if module is None:
@@ -156,7 +156,7 @@ def _module(file: RuleFile) -> ModuleType:
     return module
 
 
-class RuleSet:
+class RuleSelection:
     """The rules of a run; each is loaded when it is first needed."""
 
     def __init__(
@@ -187,8 +187,8 @@ class RuleSet:
         for scope in ("corosync", "pacemaker", "pair", "node", *["peers"] * peers):
             self.of(scope)
 
-    def without_site(self) -> RuleSet:
-        return RuleSet(self._files)
+    def without_site(self) -> RuleSelection:
+        return RuleSelection(self._files)
 
     def names(self, scope: str) -> tuple[tuple[str, str], ...]:
         """Returns the codes and names of the rules for a scope, without loading them."""
@@ -201,34 +201,34 @@ class RuleSet:
 @cache
 def all_rules() -> tuple[Rule, ...]:
     """Returns every built-in rule, sorted by code."""
-    return tuple(map(load, files()))
+    return tuple(map(load, rule_files()))
 
 
 def rule_of(code: str) -> Rule | None:
     """Returns the rule with this code, without loading any other."""
-    return _built_in(code) or getattr(sys.modules.get(SITE), code, None)
+    return _find_built_in(code) or getattr(sys.modules.get(SITE_PACKAGE), code, None)
 
 
 @cache
-def _built_in(code: str) -> Rule | None:
-    file = next((file for file in files() if file.code == code), None)
+def _find_built_in(code: str) -> Rule | None:
+    file = next((file for file in rule_files() if file.code == code), None)
     return None if file is None else load(file)
 
 
-def given(rules: Iterable[Rule]) -> RuleSet:
+def selection_of(rules: Iterable[Rule]) -> RuleSelection:
     """Returns a selection of rules that are already loaded. Rules that are not built in check a
     corosync.conf."""
-    scopes = {file.code: file.scope for file in files()}
-    return RuleSet((), ((scopes.get(rule.code, COROSYNC), rule) for rule in rules))
+    scopes = {file.code: file.scope for file in rule_files()}
+    return RuleSelection((), ((scopes.get(rule.code, COROSYNC), rule) for rule in rules))
 
 
 class UnknownCodeError(ValueError):
     """An unknown code or prefix. The text names it, with a suggestion."""
 
 
-def chosen(
+def select_rules(
     select: Iterable[str] = (), ignore: Iterable[str] = (), site: Sequence[SiteRule | Input] = ()
-) -> RuleSet:
+) -> RuleSelection:
     """Returns the rules whose code, or that of their group, starts with one of `select` and with none of
     `ignore`.
 
@@ -239,20 +239,20 @@ def chosen(
         in_site_rules = any(
             isinstance(entry, Input) or entry.rule.within((prefix,)) for entry in site
         )
-        if not in_site_rules and not any(file.within((prefix,)) for file in files()):
-            raise UnknownCodeError(_unknown(prefix))
+        if not in_site_rules and not any(file.within((prefix,)) for file in rule_files()):
+            raise UnknownCodeError(_unknown_code_message(prefix))
 
     def is_selected(rule: RuleFile | Rule) -> bool:
         return (not wanted or rule.within(wanted)) and not (unwanted and rule.within(unwanted))
 
     kept = [entry for entry in site if isinstance(entry, Input) or is_selected(entry.rule)]
-    return RuleSet(filter(is_selected, files()), site=kept)
+    return RuleSelection(filter(is_selected, rule_files()), site=kept)
 
 
-def find(text: str) -> Rule | None:
+def find_rule(text: str) -> Rule | None:
     """Returns a built-in rule by its code or its name."""
     wanted = text.strip()
-    return _built_in(wanted.upper()) or next(
+    return _find_built_in(wanted.upper()) or next(
         (rule for rule in all_rules() if rule.name == wanted.lower()), None
     )
 
@@ -262,7 +262,7 @@ def find_group(text: str) -> tuple[RuleGroup, tuple[Rule, ...]] | None:
     wanted = text.strip()
     members = [
         file
-        for file in files()
+        for file in rule_files()
         if file.group and (wanted.upper() == file.group.code or wanted.lower() == file.group.name)
     ]
     group = members[0].group if members else None
@@ -273,18 +273,18 @@ def split_codes(texts: Iterable[str]) -> tuple[str, ...]:
     return tuple(code.strip().upper() for text in texts for code in text.split(",") if code.strip())
 
 
-def _unknown(prefix: str) -> str:
+def _unknown_code_message(prefix: str) -> str:
     from hadoctor.phrase import did_you_mean
     from hadoctor.source import suggest
 
-    suggestion = suggest(prefix, [file.code for file in files()], distance=1)
+    suggestion = suggest(prefix, [file.code for file in rule_files()], distance=1)
     return f"no rule code starts with {prefix!r}{did_you_mean(suggestion)}"
 
 
 SECTIONS = ("Why", "When to ignore it", "Bad", "Good", "Sources")
 
 
-class Page(NamedTuple):
+class RulePage(NamedTuple):
     """The documentation of a rule: its title, its introduction (`lead`), and its sections by heading."""
 
     title: str
@@ -292,7 +292,7 @@ class Page(NamedTuple):
     sections: dict[str, str]
 
 
-def parse(text: str) -> Page:
+def parse_page(text: str) -> RulePage:
     """Parses the page in the docstring of a rule's module."""
     head, *parts = re.split(r"^## ", text.strip() + "\n", flags=re.MULTILINE)
     title, _, lead = head.removeprefix("# ").partition("\n")
@@ -300,4 +300,4 @@ def parse(text: str) -> Page:
     for part in parts:
         name, _, body = part.partition("\n")
         sections[name.strip()] = body.strip("\n")
-    return Page(title.strip(), lead.strip(), sections)
+    return RulePage(title.strip(), lead.strip(), sections)

@@ -10,37 +10,51 @@ from typing import TYPE_CHECKING
 
 from hadoctor import engine
 from hadoctor.collect.inputs.language import CONF, NOTATIONS
-from hadoctor.defect import Dated, Early
+from hadoctor.defect import ForNewerRelease, ForOlderRelease
 from hadoctor.engine import ClusterFiles, Report, Skipped, corosync_2
-from hadoctor.engine.judge import MOST, Judge, Results, describe, merged
-from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.judge import MAX_FINDINGS, Judge, Results, deduplicate, describe_exception
+from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.groups import Group, groups
+from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.kinds import Taken
-from hadoctor.facts.node.cluster import ClusterState, by_resource, down, free_to_start
-from hadoctor.facts.subject import FLEET, NODE, PEERS, Guess, Input, Subject, Template, with_parts
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    by_resource,
+    can_start_resources,
+    stopped_resources,
+)
+from hadoctor.facts.subject import (
+    FLEET,
+    NODE,
+    PEERS,
+    Assumption,
+    Input,
+    Subject,
+    Template,
+    with_parts,
+)
 from hadoctor.finding import Reported, Severity
 from hadoctor.target import DEFAULTS, Target, Targets
 
 if TYPE_CHECKING:
-    from hadoctor.collect.remote.route import Route
+    from hadoctor.collect.remote.route import SshRoute
     from hadoctor.facts.node.gaps import Unseen
     from hadoctor.facts.reasons import Question, Reasons
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-__all__ = ["MOST", "Report", "Settings", "Skipped", "describe", "run"]
+__all__ = ["MAX_FINDINGS", "Report", "Settings", "Skipped", "describe_exception", "run"]
 
 
 def run(
     inputs: Iterable[Subject | Input],
-    rules: RuleSet,
+    rules: RuleSelection,
     targets: Targets = DEFAULTS,
     settings: Settings = Settings(),  # noqa: B008 an immutable value
     *,
     per_node: bool = False,
     early: Callable[[list[Reported]], None] | None = None,
-    routes: Mapping[str, Route] | None = None,
+    routes: Mapping[str, SshRoute] | None = None,
     source: tuple[str, ...] | None = None,
 ) -> Report:
     """Checks all inputs.
@@ -62,27 +76,29 @@ def run(
     judge, total = Judge(rules, settings, subjects), Results()
     clusters: tuple[ClusterFiles, ...] = ()
     nodes: list[tuple[str, ...]] = []
-    suppressions = [comment for subject in subjects for comment in _comments(judge, subject)]
+    suppressions = [comment for subject in subjects for comment in _suppressions_in(judge, subject)]
     by_file: dict[str, list[engine.Suppression]] = {}
     for comment in suppressions:
         by_file.setdefault(comment.at.source.name, []).append(comment)
     assumptions = {subject.input.path: subject.guesses for subject in subjects if subject.guesses}
-    for group in groups(subjects, settings.platform):
+    for group in group_subjects(subjects, settings.platform):
         if isinstance(group, Input):
             seen.append(group)
             continue
-        results = _results(judge, group)
+        results = _judge_group(judge, group)
         if assumptions:
-            weigh(results, assumptions, targets, settings)
+            downgrade_assumed(results, assumptions, targets, settings)
         total.add(results)
         # The findings of saved nodes may still be merged.
         if early and not any(member.saved for member in group.members):
-            early(_unsuppressed(merged(results.found, ()), by_file))
+            early(_unsuppressed(deduplicate(results.found, ()), by_file))
         if group.scope == FLEET:
-            clusters = _clusters(group)
+            clusters = _cluster_files(group)
         elif group.scope == PEERS and not per_node:
             nodes.append(tuple(member.prefix for member in group.members))
-    kept, suppressed, unused = engine.apply(merged(total.found, nodes), suppressions, None)
+    kept, suppressed, unused = engine.apply_suppressions(
+        deduplicate(total.found, nodes), suppressions, None
+    )
     # A suppression in a template may be for the text that is rendered from it.
     templated = {
         subject.input.path
@@ -95,7 +111,7 @@ def run(
     releases = tuple(sorted(set(_releases(subjects, targets))))
     return Report(
         __version__,
-        _common(subjects, targets)._replace(**dict(releases)),
+        _common_targets(subjects, targets)._replace(**dict(releases)),
         (*seen, *rules.unloaded, *total.failed.values()),
         tuple(kept),
         tuple(total.skipped),
@@ -105,12 +121,12 @@ def run(
         tuple(unused),
         frozenset(total.checked),
         clusters,
-        unseen=tuple(_unseen(subjects)),
+        unseen=tuple(_unknown_facts(subjects)),
         releases=releases,
     )
 
 
-def _results(judge: Judge, group: Group) -> Results:
+def _judge_group(judge: Judge, group: Group) -> Results:
     first = group.members[0]
     template = first.facts.get(Template)
     if isinstance(template, Unknown):
@@ -118,16 +134,16 @@ def _results(judge: Judge, group: Group) -> Results:
     elif group.scope == first.language:
         from hadoctor.engine import templates
 
-        results = templates.results(judge, group, template)
+        results = templates.judge_template(judge, group, template)
     else:
         results = Results()  # A template is not compared with other files.
     results.found = judge.kept(results.found, group)
     return results
 
 
-def _comments(judge: Judge, subject: Subject) -> list[engine.Suppression]:
+def _suppressions_in(judge: Judge, subject: Subject) -> list[engine.Suppression]:
     """Returns the suppressions in an input."""
-    suppressions, prefix = engine.find(subject.remarks), subject.prefix
+    suppressions, prefix = engine.find_suppressions(subject.remarks), subject.prefix
     if not prefix:
         return suppressions
     return [comment._replace(at=judge.nodes.named(comment.at, prefix)) for comment in suppressions]
@@ -138,7 +154,7 @@ def _unsuppressed(
 ) -> list[Reported]:
     names = {reported.finding.at.source.name for reported in findings}
     names |= {note.at.source.name for reported in findings for note in reported.finding.notes}
-    return engine.apply(
+    return engine.apply_suppressions(
         findings, [comment for name in names for comment in by_file.get(name, ())], None
     )[0]
 
@@ -149,21 +165,21 @@ def _releases(subjects: tuple[Subject, ...], targets: Targets) -> Iterator[tuple
             yield program, getattr(subject.targets or targets, program)
 
 
-def _common(subjects: tuple[Subject, ...], targets: Targets) -> Targets:
+def _common_targets(subjects: tuple[Subject, ...], targets: Targets) -> Targets:
     """Returns the targets that all subjects share, otherwise `targets`."""
     distinct = {subject.targets or targets for subject in subjects}
     return distinct.pop() if len(distinct) == 1 else targets
 
 
-def _unseen(subjects: tuple[Subject, ...]) -> Iterator[Unseen]:
+def _unknown_facts(subjects: tuple[Subject, ...]) -> Iterator[Unseen]:
     for subject in subjects:
         if subject.language == NODE:
-            from hadoctor.facts.node.gaps import unseen
+            from hadoctor.facts.node.gaps import unexamined_parts
 
-            yield from unseen(subject.input.path, subject.facts)
+            yield from unexamined_parts(subject.input.path, subject.facts)
 
 
-def _clusters(fleet: Group) -> tuple[ClusterFiles, ...]:
+def _cluster_files(fleet: Group) -> tuple[ClusterFiles, ...]:
     from hadoctor.facts.kinds import Fleet
 
     known = fleet.facts.get(Fleet) if isinstance(fleet.facts, Facts) else None
@@ -174,9 +190,9 @@ def _clusters(fleet: Group) -> tuple[ClusterFiles, ...]:
 # A finding is only as certain as the assumptions about its files: see `collect/inputs/heuristics.py`.
 
 
-def weigh(
+def downgrade_assumed(
     results: Results,
-    assumptions: Mapping[str, Sequence[Guess]],
+    assumptions: Mapping[str, Sequence[Assumption]],
     targets: Targets,
     settings: Settings,
 ) -> None:
@@ -187,7 +203,7 @@ def weigh(
     findings, results.found = results.found, []
 
     @cache
-    def assumptions_for(file: str) -> list[Guess]:
+    def assumptions_for(file: str) -> list[Assumption]:
         return [
             assumption
             for assumption in assumptions.get(file, ())
@@ -220,7 +236,7 @@ def weigh(
 def _assumes_release(reported: Reported, targets: Targets) -> bool:
     """Returns whether another release would accept this, and the user has not ruled that out."""
     data = reported.finding.data
-    if not isinstance(data, Dated | Early):
+    if not isinstance(data, ForOlderRelease | ForNewerRelease):
         return reported.upgrade
     deciding = (
         (targets.corosync,) if data.program == "corosync" else (targets.pacemaker, targets.pcs)
@@ -228,7 +244,7 @@ def _assumes_release(reported: Reported, targets: Targets) -> bool:
     return all(target.origin != "chosen" for target in deciding)
 
 
-def _as_warning(reported: Reported, assumption: Guess, settings: Settings) -> Reported:
+def _as_warning(reported: Reported, assumption: Assumption, settings: Settings) -> Reported:
     """Returns the finding as a warning that names the assumption. A severity that the user has chosen
     stays."""
     chosen = reported.code in settings.severity or reported.group in settings.severity
@@ -243,7 +259,11 @@ def _as_warning(reported: Reported, assumption: Guess, settings: Settings) -> Re
 
 
 def with_uncounted(
-    report: Report, aside: Sequence[Subject], rules: RuleSet, targets: Targets, settings: Settings
+    report: Report,
+    aside: Sequence[Subject],
+    rules: RuleSelection,
+    targets: Targets,
+    settings: Settings,
 ) -> Report:
     """Returns the report with the results for the subjects `aside`, whose findings do not affect the exit
     code."""
@@ -284,21 +304,21 @@ def with_uncounted(
 #
 # Rules run no program, so they get the answers as a fact. If all resources run, nothing is asked or loaded.
 
-LIMIT = 15.0
+SCHEDULER_TIMEOUT = 15.0
 """The timeout in seconds for all nodes together. A search usually reaches its maximum number of runs long
 before."""
-LARGE, LARGE_LIMIT = 200_000, 3.0
+LARGE_CIB_SIZE, LARGE_CIB_TIMEOUT = 200_000, 3.0
 """The size in bytes above which the runs on a CIB are slow, and the timeout in seconds for such a CIB."""
 
 
 def with_reasons(
-    subjects: Sequence[Subject], routes: Mapping[str, Route], source: tuple[str, ...] | None
+    subjects: Sequence[Subject], routes: Mapping[str, SshRoute], source: tuple[str, ...] | None
 ) -> tuple[Subject, ...]:
     """Returns the subjects with the scheduler's reasons for their stopped resources.
 
     `routes` lead to the nodes whose own scheduler is to be used, by `Subject.saved`. `source` has the
     arguments with which `hadoctor why` reads the same cluster, or is None for files with saved facts."""
-    finder = _Asker()
+    finder = _ReasonFinder()
     return tuple(
         finder.explained(
             subject, routes.get(subject.saved), (subject.saved,) if source is None else source
@@ -307,20 +327,25 @@ def with_reasons(
     )
 
 
-class _Asker:
+class _ReasonFinder:
     """Asks the scheduler within one overall timeout, and only once for nodes with the same CIB."""
 
     def __init__(self) -> None:
-        self._until = time.monotonic() + LIMIT
+        self._until = time.monotonic() + SCHEDULER_TIMEOUT
         self._known: dict[object, Reasons] = {}
 
-    def explained(self, subject: Subject, route: Route | None, source: tuple[str, ...]) -> Subject:
+    def explained(
+        self, subject: Subject, route: SshRoute | None, source: tuple[str, ...]
+    ) -> Subject:
         """Returns the subject with a `Reasons` fact, if resources are down and the scheduler can be asked
         why."""
         cluster = subject.facts.get(ClusterState)
-        if not (isinstance(cluster, ClusterState) and free_to_start(cluster)):
+        if not (isinstance(cluster, ClusterState) and can_start_resources(cluster)):
             return subject
-        if not (down(cluster) or any(resource.unpromoted for resource in by_resource(cluster))):
+        if not (
+            stopped_resources(cluster)
+            or any(resource.unpromoted for resource in by_resource(cluster))
+        ):
             return subject
         from hadoctor.facts.kinds import PacemakerFile
         from hadoctor.facts.reasons import Reasons
@@ -333,7 +358,7 @@ class _Asker:
         if not questions:
             return subject
         from hadoctor.scheduler.preview import Situation, has_status
-        from hadoctor.scheduler.reasons import reasons
+        from hadoctor.scheduler.reasons import find_reasons
         from hadoctor.scheduler.simulate import Scheduler
 
         if not has_status(file):
@@ -342,13 +367,15 @@ class _Asker:
         # The copies of the nodes differ in their counters.
         key = cib.partition(b"<configuration")[2], cluster.quorate, questions
         if key not in self._known:
-            limit = LARGE_LIMIT if len(cib) > LARGE else LIMIT
+            limit = LARGE_CIB_TIMEOUT if len(cib) > LARGE_CIB_SIZE else SCHEDULER_TIMEOUT
             remaining = round(max(0, self._until - time.monotonic()))
             situation = Situation(
                 pacemaker, cib, taken=taken.seconds if isinstance(taken, Taken) else 0
             )
             with Scheduler(min(limit, remaining), route) as scheduler:
-                self._known[key] = reasons(scheduler, situation, questions)._replace(source=source)
+                self._known[key] = find_reasons(scheduler, situation, questions)._replace(
+                    source=source
+                )
         return subject._replace(facts=subject.facts.with_({Reasons: self._known[key]}))
 
 
@@ -356,10 +383,14 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question
     """Yields the questions for the scheduler, the most urgent first.
 
     Among resources that wait for each other, the first one has the reason."""
-    from hadoctor.facts.reasons import Question, Waiting
+    from hadoctor.facts.reasons import Question, WaitFinder
 
-    stopped = {id_: state for id_, state in down(cluster).items() if id_ in pacemaker.resources}
-    firsts = Waiting(pacemaker, cluster).firsts(stopped)
+    stopped = {
+        id_: state
+        for id_, state in stopped_resources(cluster).items()
+        if id_ in pacemaker.resources
+    }
+    firsts = WaitFinder(pacemaker, cluster).firsts(stopped)
     idle = [id_ for id_, state in stopped.items() if state.wanted]
     for state in by_resource(cluster):
         if state.unpromoted and state.wanted and state.id in pacemaker.resources:

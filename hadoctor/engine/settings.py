@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from hadoctor.finding import Reported, Severity, guided
-from hadoctor.thing import Kind
+from hadoctor.thing import ThingKind
 
 
 class Settings(NamedTuple):
@@ -51,7 +51,7 @@ class Settings(NamedTuple):
         patterns = [
             pattern for pattern, codes in self.per_object_ignores.items() if reported.within(codes)
         ]
-        for kind in (Kind.RESOURCE, Kind.NODE):
+        for kind in (ThingKind.RESOURCE, ThingKind.NODE):
             names = [thing.name for thing in reported.finding.about if thing.kind is kind]
             if names and all(
                 any(fnmatchcase(name, pattern) for pattern in patterns) for name in names
@@ -65,7 +65,7 @@ class Settings(NamedTuple):
         if chosen or self.profile == "default":
             return chosen or reported.severity
 
-        return severity_in(self.profile, reported)
+        return profile_severity(self.profile, reported)
 
     def adjusted(self, reported: Reported) -> Reported:
         """Returns the finding with its configured severity. A fix that must not be applied remains as
@@ -86,14 +86,14 @@ USUAL_IN_A_LAB = (
     *("SYS004", "SYS005", "SYS014"),  # disposable nodes
 )
 """The rules about shortcuts that are usual in a lab, and with which a cluster still runs."""
-CRITICAL = ("FEN", "QUO", "SEC")
+CRITICAL_FAMILIES = ("FEN", "QUO", "SEC")
 
 
-def severity_in(profile: str, reported: Reported) -> Severity:
+def profile_severity(profile: str, reported: Reported) -> Severity:
     if profile == "lab" and reported.code in USUAL_IN_A_LAB and not reported.finding.blocks:
         return Severity.INFO
     if profile == "strict" and reported.severity is Severity.INFO:
         return Severity.WARNING
-    if profile == "strict" and reported.within(CRITICAL):
+    if profile == "strict" and reported.within(CRITICAL_FAMILIES):
         return Severity.ERROR
     return reported.severity

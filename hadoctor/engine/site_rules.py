@@ -18,11 +18,12 @@ from types import ModuleType
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.engine.config import NAMED, Config
-from hadoctor.engine.examples import Example, examples, run_example
-from hadoctor.engine.judge import MOST, describe
-from hadoctor.engine.registry import SECTIONS, SITE, RuleSet, SiteRule, parse
-from hadoctor.facts import OF_NODES
+from hadoctor.engine import old_names
+from hadoctor.engine.config import NAMED_BY_OPTION, Config
+from hadoctor.engine.examples import Example, rule_examples, run_example
+from hadoctor.engine.judge import MAX_FINDINGS, describe_exception
+from hadoctor.engine.registry import SECTIONS, SITE_PACKAGE, RuleSelection, SiteRule, parse_page
+from hadoctor.facts import NODE_FACTS_PREFIX
 from hadoctor.facts.subject import COROSYNC, FLEET, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
 from hadoctor.finding import Finding, Fix, Severity, Unchecked
 from hadoctor.rule import FAMILIES, LAYERS, Check, Findings, Rule
@@ -40,29 +41,32 @@ class _InvalidError(Exception):
     """A file is not in the form of a rule."""
 
 
-def of_config(config: Config) -> list[SiteRule | Input]:
+def load_site_rules(config: Config) -> list[SiteRule | Input]:
     """Loads the rules that a settings file names, if they may run."""
-    if why := refusal(config):
+    if why := why_untrusted(config):
         return [Input(config.path, "rule", f"site rules not loaded: {why}")]
-    return in_folders(config.rules)
+    return load_rule_folders(config.rules)
 
 
-def in_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
+def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
     """Loads the rules in the folders. Returns an `Input` with the reason for each file that cannot be
     used."""
-    for name in [name for name in sys.modules if name.startswith(f"{SITE}.")]:
+    for name in [name for name in sys.modules if name.startswith(f"{SITE_PACKAGE}.")]:
         del sys.modules[name]
     invalidate_caches()
-    by_code = vars(_package(SITE))
+    old_names.install()
+    by_code = vars(_register_package(SITE_PACKAGE))
     results: list[SiteRule | Input] = []
     for number, folder in enumerate(dict.fromkeys(folders)):
-        why = unsafe(folder) if os.path.isdir(folder) else "no such folder"
+        why = why_unsafe(folder) if os.path.isdir(folder) else "no such folder"
         paths = [] if why else _rule_files(Path(folder))
         if not paths:
             results.append(
                 Input(folder, "rule", f"site rules not loaded: {why or 'no rule files'}")
             )
-        package = _package(f"{SITE}.folder{number}", os.path.realpath(folder)).__name__
+        package = _register_package(
+            f"{SITE_PACKAGE}.folder{number}", os.path.realpath(folder)
+        ).__name__
         for path in paths:
             module = ".".join((package, *path.relative_to(folder).with_suffix("").parts))
             try:
@@ -72,7 +76,7 @@ def in_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
                 results.append(loaded)
             except Exception as error:
                 is_expected = isinstance(error, _InvalidError | SyntaxError)
-                why = str(error) if is_expected else describe(error)
+                why = str(error) if is_expected else describe_exception(error)
                 results.append(Input(str(path), "rule", f"site rule not loaded: {why}"))
     return results
 
@@ -85,7 +89,7 @@ def _rule_files(folder: Path) -> list[Path]:
     ]
 
 
-def _package(name: str, *folders: str) -> ModuleType:
+def _register_package(name: str, *folders: str) -> ModuleType:
     """Registers a package for the folders. They never get into sys.path, where their files could replace
     other modules."""
     package = sys.modules[name] = ModuleType(name)
@@ -103,7 +107,7 @@ def _load(path: Path, name: str) -> SiteRule:
             raise _InvalidError(f"codes that start with {family} are reserved for built-in rules")
     if why := RULE.refusal_of_text(path.read_text("utf-8", "replace")):
         raise _InvalidError(why)
-    with _contained():
+    with _isolated():
         module = import_module(name)
     rules = [
         value for value in vars(module).values() if isinstance(value, Rule) and value.module == name
@@ -117,21 +121,21 @@ def _load(path: Path, name: str) -> SiteRule:
         raise _InvalidError("covers and explains must be tuples of codes")
     if not all(isinstance(value, Condition) for value in (rule.shows, rule.causes, rule.may_cause)):
         raise _InvalidError("shows, causes and may_cause must be a Condition; join several with |")
-    scope = getattr(module, "SCOPE", None) or _scope(rule)
+    scope = getattr(module, "SCOPE", None) or _infer_scope(rule)
     if scope not in SCOPES:
         raise _InvalidError(f"SCOPE must be one of {', '.join(SCOPES)}")
     layer = _LAYERS.get(scope, rule.layer) if rule.layer == LAYERS[0] else rule.layer
-    rule = rule._replace(check=_guarded(rule.check), layer=layer, since="")
+    rule = rule._replace(check=_validating(rule.check), layer=layer, since="")
     return SiteRule(str(path), scope, rule)
 
 
-def _scope(rule: Rule) -> str:
+def _infer_scope(rule: Rule) -> str:
     """Returns what a rule checks, judging by the facts that it needs."""
     needed = [kind for name, kind in rule.needs.items() if name not in rule.optional]
     names = {kind.__name__.removesuffix("File") for kind in needed}
     if names & {"Peers", "Fleet"}:
         return PEERS if "Peers" in names else FLEET
-    if any(kind.__module__.startswith(OF_NODES) for kind in needed):
+    if any(kind.__module__.startswith(NODE_FACTS_PREFIX) for kind in needed):
         return NODE
     if "Pacemaker" in names:
         return PAIR if "Corosync" in names else PACEMAKER
@@ -139,7 +143,7 @@ def _scope(rule: Rule) -> str:
 
 
 @contextmanager
-def _contained() -> Iterator[None]:
+def _isolated() -> Iterator[None]:
     """Isolates the code of a site rule.
 
     A stray print() must not spoil a JSON report, and exit() must not make a build pass. No bytecode is left
@@ -154,20 +158,20 @@ def _contained() -> Iterator[None]:
         sys.dont_write_bytecode = before
 
 
-def _guarded(check: Check) -> Check:
+def _validating(check: Check) -> Check:
     """Wraps a check so that it rejects malformed findings, which would later break the whole report."""
 
     def guarded(**facts: object) -> Findings:
-        with _contained():
-            answers = list(islice(check(**facts), MOST + 1))
-        if not all(map(_well_formed, answers)):
+        with _isolated():
+            answers = list(islice(check(**facts), MAX_FINDINGS + 1))
+        if not all(map(_is_well_formed, answers)):
             raise TypeError("expected Finding(text, at=span) or Unchecked(text, span)")
         yield from answers
 
     return guarded
 
 
-def _well_formed(answer: object) -> bool:
+def _is_well_formed(answer: object) -> bool:
     if isinstance(answer, Unchecked):
         return isinstance(answer.why, str) and isinstance(answer.at, Span)
     return (
@@ -186,7 +190,7 @@ def _well_formed(answer: object) -> bool:
 # command line or once in the list of trusted files.
 
 
-def trust_list() -> str:
+def trust_list_path() -> str:
     """Returns the path of the list of trusted settings files."""
     folder = os.environ.get("XDG_CONFIG_HOME", "")
     folder = folder if os.path.isabs(folder) else os.path.expanduser("~/.config")
@@ -195,12 +199,12 @@ def trust_list() -> str:
 
 def trust(settings: str) -> None:
     """Adds a settings file to the list. Raises OSError, or ValueError with the reason."""
-    entry, path = _entry(settings), trust_list()
+    entry, path = _trust_entry(settings), trust_list_path()
     if b"\n" in entry:
         raise ValueError("its path contains a line break")
-    if why := _too_new():
+    if why := _why_list_too_new():
         raise ValueError(why)
-    if entry in _trusted():
+    if entry in _trusted_entries():
         return
     os.makedirs(os.path.dirname(path), 0o700, exist_ok=True)
     if why := exposure(path if os.path.lexists(path) else os.path.dirname(path)):
@@ -210,24 +214,24 @@ def trust(settings: str) -> None:
         stream.write(entry + b"\n")
 
 
-def refusal(config: Config) -> str:
+def why_untrusted(config: Config) -> str:
     """Returns why the rules of a settings file must not run; empty if they may."""
-    if why := unsafe(config.path):
+    if why := why_unsafe(config.path):
         return why
-    if config.origin == NAMED:
+    if config.origin == NAMED_BY_OPTION:
         return ""
-    if (why := _too_new()) or _entry(config.path) in _trusted():
+    if (why := _why_list_too_new()) or _trust_entry(config.path) in _trusted_entries():
         return why
     return sh("they are code; if they are yours, run: hadoctor rule trust -- {}", config.path)
 
 
-def unsafe(path: str) -> str:
+def why_unsafe(path: str) -> str:
     """Returns why root must not run code from a file or folder; empty if it may."""
     why = exposure(path, with_content=True) if os.geteuid() == 0 else ""
     return why and f"running as root, and {why}"
 
 
-def _entry(settings: str) -> bytes:
+def _trust_entry(settings: str) -> bytes:
     """Returns the line for a settings file in the list of trusted files.
 
     A link to a trusted file is not trusted, because the rules are looked up next to the link."""
@@ -235,15 +239,15 @@ def _entry(settings: str) -> bytes:
     return os.fsencode(os.path.join(os.path.realpath(folder), name))
 
 
-def _too_new() -> str:
+def _why_list_too_new() -> str:
     """Returns an error message if a newer hadoctor wrote the list of trusted files; otherwise an empty
     string."""
-    why = TRUSTED.refusal_of_text(b"\n".join(_trusted()).decode("latin-1"))
-    return why and f"{trust_list()} was {why}"
+    why = TRUSTED.refusal_of_text(b"\n".join(_trusted_entries()).decode("latin-1"))
+    return why and f"{trust_list_path()} was {why}"
 
 
-def _trusted() -> list[bytes]:
-    path = trust_list()
+def _trusted_entries() -> list[bytes]:
+    path = trust_list_path()
     if exposure(path) or not os.path.isfile(path) or not os.access(path, os.R_OK):
         return []
     with open(path, "rb") as stream:
@@ -253,9 +257,9 @@ def _trusted() -> list[bytes]:
 # Tests a site rule against its page, as the built-in rules are tested.
 
 
-def failures(site: SiteRule) -> Iterator[str]:
+def page_failures(site: SiteRule) -> Iterator[str]:
     """Yields each way in which a site rule and its page disagree."""
-    rule, page = site.rule, parse(site.rule.page)
+    rule, page = site.rule, parse_page(site.rule.page)
     if page.title != f"{rule.code} {rule.name}" or not page.lead:
         yield f"the page must start with '# {rule.code} {rule.name}' and a summary"
     if missing := [name for name in SECTIONS if not page.sections.get(name)]:
@@ -263,16 +267,18 @@ def failures(site: SiteRule) -> Iterator[str]:
         return
     try:
         for heading in ("Bad", "Good"):
-            for number, example in enumerate(examples(rule, heading, Path(site.path).parent), 1):
-                if why := _failure(site, example, bad=heading == "Bad"):
+            for number, example in enumerate(
+                rule_examples(rule, heading, Path(site.path).parent), 1
+            ):
+                if why := _example_failure(site, example, bad=heading == "Bad"):
                     yield f"{heading} example {number}: {why}"
     except (ValueError, LookupError, AttributeError, OSError) as error:
         yield f"cannot read an example: {error}"
 
 
-def _failure(site: SiteRule, example: Example, *, bad: bool) -> str:
+def _example_failure(site: SiteRule, example: Example, *, bad: bool) -> str:
     with TemporaryDirectory() as folder:
-        report = run_example(example, RuleSet((), site=[site]), Path(folder))
+        report = run_example(example, RuleSelection((), site=[site]), Path(folder))
     if report.unreadable:
         return report.unreadable[0].error
     if site.rule.code not in report.checked:

@@ -12,21 +12,21 @@ from itertools import accumulate
 
 from hadoctor.engine import Skipped, corosync_2
 from hadoctor.engine.judge import Judge, Results
-from hadoctor.facts.groups import Group, groups
+from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.subject import Input, Reading, Subject, Template
 from hadoctor.finding import Blocks, Finding, Fix, Note, Reach, Reported, guided
 from hadoctor.source import Span
 from hadoctor.syntax.derived import origin
 
 
-def results(judge: Judge, group: Group, template: Template) -> Results:
+def judge_template(judge: Judge, group: Group, template: Template) -> Results:
     # Readings are compared by the places in their own texts.
     in_place = Judge(judge.rules, judge.settings, ())
-    template_results = _of_groups(in_place, [group])
-    readings = [_of_reading(in_place, reading.subject) for reading in template.readings]
+    template_results = _judge_groups(in_place, [group])
+    readings = [_judge_reading(in_place, reading.subject) for reading in template.readings]
     agreement = Agreement(template)
     if template.literal:
-        literal = _of_reading(in_place, template.literal).found
+        literal = _judge_reading(in_place, template.literal).found
         template_results.found = [
             agreement.blocking(reported, literal) for reported in template_results.found
         ]
@@ -48,12 +48,12 @@ def results(judge: Judge, group: Group, template: Template) -> Results:
     return total
 
 
-def _of_reading(judge: Judge, subject: Subject) -> Results:
+def _judge_reading(judge: Judge, subject: Subject) -> Results:
     subjects = (corosync_2.for_its_release(subject), *subject.parts)
-    return _of_groups(judge, groups(subjects, judge.settings.platform))
+    return _judge_groups(judge, group_subjects(subjects, judge.settings.platform))
 
 
-def _of_groups(judge: Judge, input_groups: Iterable[Group | Input]) -> Results:
+def _judge_groups(judge: Judge, input_groups: Iterable[Group | Input]) -> Results:
     total = Results()
     for group in input_groups:
         if isinstance(group, Group):
@@ -94,7 +94,9 @@ class Agreement:
         for number, reading in enumerate(self._template.readings):
             for reported in per_reading[number]:
                 if self._is_literal(reported, reading):
-                    named = reported._replace(finding=_named(reported.finding, reading))
+                    named = reported._replace(
+                        finding=_restore_placeholders(reported.finding, reading)
+                    )
                     key = (
                         reported.code,
                         reported.severity,
@@ -104,8 +106,8 @@ class Agreement:
                     by_key.setdefault(key, {}).setdefault(number, named)
         for versions in by_key.values():
             number, first = next(iter(versions.items()))
-            if self._agreed(first.finding.at, number, set(versions)):
-                finding = _common([reported.finding for reported in versions.values()])
+            if self._is_agreed(first.finding.at, number, set(versions)):
+                finding = _common_finding([reported.finding for reported in versions.values()])
                 # No program reads the template itself.
                 blocks = None if self._template.rendered else finding.blocks
                 yield first._replace(finding=finding._replace(blocks=blocks))
@@ -129,7 +131,7 @@ class Agreement:
         first, *others = [dict.fromkeys(skips) for skips in per_reading] or [{}]
         return [skip for skip in first if all(skip in other for other in others)]
 
-    def _agreed(self, at: Span, number: int, reporting: set[int]) -> bool:
+    def _is_agreed(self, at: Span, number: int, reporting: set[int]) -> bool:
         """Returns whether several readings report a finding, including all that contain its place."""
         place = self._template.readings[number].place(at)
         needed = {
@@ -159,7 +161,9 @@ class Agreement:
         conditions = self._conditions_at(at)
         for note, place in zip(reported.finding.notes, notes, strict=True):
             # Conditions may exclude each other, or keep a line to one round of its loop.
-            repeated = place and _has(place, at) and not _has(note.at, reported.finding.at)
+            repeated = (
+                place and _contains(place, at) and not _contains(note.at, reported.finding.at)
+            )
             if place and (repeated or not self._conditions_at(place).items() <= conditions.items()):
                 return False
         places = [(place.start, place.end) for place in (at, *notes) if place]
@@ -175,11 +179,11 @@ class Agreement:
         ]
 
 
-def _has(outer: Span, inner: Span) -> bool:
+def _contains(outer: Span, inner: Span) -> bool:
     return outer.start <= inner.start and inner.end <= outer.end
 
 
-def _named(finding: Finding, reading: Reading) -> Finding:
+def _restore_placeholders(finding: Finding, reading: Reading) -> Finding:
     """Returns the finding with the placeholders instead of their stand-in names."""
 
     def restore(text: str) -> str:
@@ -194,7 +198,7 @@ def _named(finding: Finding, reading: Reading) -> Finding:
     )
 
 
-def _common(versions: list[Finding]) -> Finding:
+def _common_finding(versions: list[Finding]) -> Finding:
     """Returns the finding without what differs from reading to reading, as that comes from a stand-in
     value."""
     first = versions[0]

@@ -8,29 +8,33 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.inputs.files import from_bytes
-from hadoctor.collect.inputs.pacemaker import as_partial, with_names
-from hadoctor.defect import Dated
+from hadoctor.collect.inputs.pacemaker import as_partial, with_cib_names
+from hadoctor.defect import ForOlderRelease
 from hadoctor.edit import apply
-from hadoctor.engine import Change, Report, Upgrade, located
+from hadoctor.engine import Change, Report, Upgrade, location_key
 from hadoctor.engine.corosync_2 import for_its_release
-from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, Subject
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.pacemaker.agent_history import dropped
+from hadoctor.model.pacemaker.agent_history import dropped_features
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULTS, DISTRIBUTIONS, Targets
 
 
 def with_upgrade(
-    report: Report, targets: Targets, rules: RuleSet, settings: Settings, limits: Sequence[str] = ()
+    report: Report,
+    targets: Targets,
+    rules: RuleSelection,
+    settings: Settings,
+    limits: Sequence[str] = (),
 ) -> Report:
     """Returns the report with its `upgrade` filled in.
 
     `targets` must name a distribution. `limits` describes what else was not checked."""
-    judge = _Judge(targets, rules, settings)
+    judge = _UpgradeChecker(targets, rules, settings)
     configurations = [subject for subject in report.subjects if subject.language != NODE]
     files: list[Subject] = []
     nodes: dict[str, list[Subject]] = {}
@@ -42,33 +46,33 @@ def with_upgrade(
         (nodes.setdefault(subject.saved, []) if of_node else files).insert(0, subject)
     names = {file.input.path for file in files}
     changes = judge.changes(
-        files, [reported for reported in report.findings if located(reported)[1] in names]
+        files, [reported for reported in report.findings if location_key(reported)[1] in names]
     )
     shared: dict[tuple[object, ...], Change] = {}
     for node_subjects in reversed(nodes.values()):
         for change in judge.changes(
-            node_subjects, judge.findings(_for_target(node_subjects, targets))
+            node_subjects, judge.findings(_read_for_target(node_subjects, targets))
         ):
             shared.setdefault((change.reported.code, change.reported.finding.message), change)
     changes += shared.values()
-    listed = {located(change.reported) for change in changes}
+    listed = {location_key(change.reported) for change in changes}
     errors = (reported for reported in report.findings if reported.severity is Severity.ERROR)
     unchecked = (*limits, *_unchecked(report, configurations, targets.distribution))
     upgrade = Upgrade(
         targets.distribution,
         tuple(sorted(changes, key=lambda change: -change.reported.severity)),
-        tuple(_missing(report)),
+        tuple(_missing_inputs(report)),
         tuple(dict.fromkeys(unchecked)),
         needs_stop=judge.needs_stop,
-        other_errors=sum(located(error) not in listed for error in errors),
+        other_errors=sum(location_key(error) not in listed for error in errors),
     )
     return report._replace(upgrade=upgrade)
 
 
-class _Judge:
+class _UpgradeChecker:
     """Runs the rules on configurations alone."""
 
-    def __init__(self, targets: Targets, rules: RuleSet, settings: Settings) -> None:
+    def __init__(self, targets: Targets, rules: RuleSelection, settings: Settings) -> None:
         self.targets, self.rules, self.settings = targets, rules, settings
         self.needs_stop = False
 
@@ -79,19 +83,19 @@ class _Judge:
         """Returns those `findings` for the target that matter for the upgrade."""
         today = {subject.input.path: subject for subject in self._today(subjects)}
         known = {
-            (*located(reported), reported.severity)
+            (*location_key(reported), reported.severity)
             for reported in self.findings(list(today.values()))
         }
         self.needs_stop |= any(map(self._leaves_corosync_2, today.values()))
         return [
-            Change(reported, self._possible_today(reported, today.get(located(reported)[1])))
+            Change(reported, self._possible_today(reported, today.get(location_key(reported)[1])))
             for reported in findings
             if reported.severity > Severity.INFO
             and (
-                (*located(reported), reported.severity) not in known
+                (*location_key(reported), reported.severity) not in known
                 # The current release may be wrongly assumed, or the node may be half upgraded.
                 or reported.finding.blocks
-                or isinstance(reported.finding.data, Dated)
+                or isinstance(reported.finding.data, ForOlderRelease)
             )
         ]
 
@@ -155,14 +159,16 @@ def _read_again(subject: Subject, targets: Targets) -> Subject | None:
     return subject._replace(facts=facts, targets=new_targets, saved="", parts=new.parts)
 
 
-def _for_target(subjects: Sequence[Subject], targets: Targets) -> list[Subject]:
+def _read_for_target(subjects: Sequence[Subject], targets: Targets) -> list[Subject]:
     """Returns the configurations of one node, read for the target."""
     return [
-        with_names(new, *subjects) for subject in subjects if (new := _read_again(subject, targets))
+        with_cib_names(new, *subjects)
+        for subject in subjects
+        if (new := _read_again(subject, targets))
     ]
 
 
-def _missing(report: Report) -> Iterator[str]:
+def _missing_inputs(report: Report) -> Iterator[str]:
     """Yields the missing inputs without which it is unknown whether the upgrade is possible."""
     yield from (f"{item.path} could not be read" for item in report.unreadable)
     if not report.subjects:
@@ -183,7 +189,7 @@ def _missing(report: Report) -> Iterator[str]:
 
 def _unchecked(report: Report, configurations: Sequence[Subject], name: str) -> Iterator[str]:
     """Yields what the upgrade check could not cover."""
-    dropped_agents, title = dropped(name), DISTRIBUTIONS[name].title
+    dropped_agents, title = dropped_features(name), DISTRIBUTIONS[name].title
     cibs = (configuration.facts.get(Pacemaker) for configuration in configurations)
     used = [
         primitive.agent

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple, TypeVar, cast
 
 T = TypeVar("T")
 
-OF_NODES = "hadoctor.facts.node."
+NODE_FACTS_PREFIX = "hadoctor.facts.node."
 """The prefix of the modules that define the facts that only a node can supply."""
 NEEDS_NODE = "needs the node: run 'hadoctor diagnose' there, or check its saved facts"
 
@@ -69,7 +69,7 @@ class Facts:
                 self._derived[kind] = derived(self)
             computed: T | Unknown = self._derived[kind]
             return computed
-        return _absent(cast(type, kind))
+        return _unknown_for(cast(type, kind))
 
     def applies_to(self, kind: type) -> bool:
         """Returns whether this type of input can have such a fact at all. If not, rules that need the fact
@@ -94,9 +94,9 @@ class Facts:
 
 
 @cache
-def _absent(kind: type) -> Unknown:
+def _unknown_for(kind: type) -> Unknown:
     """Returns the `Unknown` for a fact that no input supplied. A kind can give the reason in its attribute
     `ABSENT`."""
-    needs_node = kind.__module__.startswith(OF_NODES)
+    needs_node = kind.__module__.startswith(NODE_FACTS_PREFIX)
     why = getattr(kind, "ABSENT", NEEDS_NODE if needs_node else "not among the inputs")
     return Unknown(why, Missing.NOT_GIVEN)

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple, TypeVar
 Record = TypeVar("Record", bound=type)
 
 
-class Topic(Flag):
+class SymptomTopic(Flag):
     """The areas in which a difference may cause symptoms."""
 
     NONE = 0
@@ -43,7 +43,7 @@ class Field(NamedTuple):
     words: str = ""
     """The label in reports. For a collection, `{}` is replaced by each key or element."""
     nature: Nature = Nature.SETTING
-    topic: Topic | None = None
+    topic: SymptomTopic | None = None
     """None to use the topic of the record."""
     read: Callable[[Any], object] | None = None
     """Converts the field's value into the value to compare. If it is declared under a name that is not a
@@ -54,23 +54,26 @@ class Field(NamedTuple):
     """Whether resources add entries on the node where they run."""
 
 
-class Compared(NamedTuple):
+class ComparisonSpec(NamedTuple):
     """The arguments of `@compared` for one record type."""
 
     title: str
-    topic: Topic | None
+    topic: SymptomTopic | None
     nature: Nature
     fields: Mapping[str, Field]
 
 
 STATE, VARYING = Field(nature=Nature.STATE), Field(nature=Nature.VARYING)
 MODE = Field("mode", read=lambda mode: None if mode is None else f"{mode:o}")
-AT_BOOT = Field("starts at boot", topic=Topic.NONE)
-DECLARED: dict[type, Compared] = {}
+AT_BOOT = Field("starts at boot", topic=SymptomTopic.NONE)
+COMPARISON_SPECS: dict[type, ComparisonSpec] = {}
 
 
 def compared(
-    title: str = "", topic: Topic | None = None, whole: Field | None = None, **fields: Field | str
+    title: str = "",
+    topic: SymptomTopic | None = None,
+    whole: Field | None = None,
+    **fields: Field | str,
 ) -> Callable[[Record], Record]:
     """Returns a class decorator that declares how a record is compared.
 
@@ -82,7 +85,9 @@ def compared(
             name: Field(field) if isinstance(field, str) else field
             for name, field in fields.items()
         }
-        DECLARED[record] = Compared(title, topic, whole.nature if whole else Nature.SETTING, named)
+        COMPARISON_SPECS[record] = ComparisonSpec(
+            title, topic, whole.nature if whole else Nature.SETTING, named
+        )
         return record
 
     return declare

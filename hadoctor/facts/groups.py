@@ -50,34 +50,34 @@ class Group(NamedTuple):
         return "" if others else prefix
 
 
-def groups(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Group | Input]:
+def group_subjects(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Group | Input]:
     """Yields the groups in the order in which they are checked, and an Input with an error for each file
     that duplicates another. `platform` is the name of a cloud platform, `auto` or `none`."""
     by_example: dict[str, list[Subject]] = {}
     for subject in subjects:
         if subject.whole:
             by_example.setdefault(subject.example, []).append(subject)
-    paired = tuple(pair for related in by_example.values() for pair in pairs(related))
+    paired = tuple(pair for related in by_example.values() for pair in pair_configurations(related))
     pair_facts = {id(cib): cib.facts.merged(conf.facts) for conf, cib in paired if conf and cib}
-    with_sbd = {id(conf): sbd for conf, cib in paired if conf and cib and (sbd := _sbd(cib))}
+    with_sbd = {id(conf): sbd for conf, cib in paired if conf and cib and (sbd := _sbd_in_use(cib))}
     for subject in subjects:
         facts = pair_facts.get(id(subject), subject.facts)
         if id(subject) in with_sbd:
             facts = facts.with_({SbdInUse: with_sbd[id(subject)]})
-        agents = _agents(subject)
+        agents = _agent_types(subject)
         if subject.language == PACEMAKER:
-            facts = facts.with_(_platform(platform, agents))
+            facts = facts.with_(_platform_fact(platform, agents))
         yield Group(subject.language, subject.input.path, (subject,), facts)
         if any(agent.startswith("SAP") for agent in agents):
             yield Group(SAP, subject.input.path, (subject,), facts)
-    yield from _fleet(
+    yield from _fleet_groups(
         [
             subject
             for subject in by_example.get("", ())
-            if subject.language == COROSYNC and verbatim(subject)
+            if subject.language == COROSYNC and is_verbatim(subject)
         ]
     )
-    yield from _peers(
+    yield from _peer_groups(
         [subject for subject in subjects if subject.saved and subject.language == NODE]
     )
     for corosync, cib in paired:
@@ -85,12 +85,14 @@ def groups(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Grou
         missing = "corosync.conf" if corosync is None else "CIB"
         known = pair_facts.get(id(cib), Unknown(f"no {missing} of this cluster"))
         yield Group(PAIR, members[0].input.path, members, known)
-        if cloud := _platform(platform, _agents(members[0])):
-            facts = pair_facts.get(id(cib)) or _alone(members[0], f"no {missing} of this cluster")
+        if cloud := _platform_fact(platform, _agent_types(members[0])):
+            facts = pair_facts.get(id(cib)) or _unpaired_facts(
+                members[0], f"no {missing} of this cluster"
+            )
             yield Group(CLOUD, members[0].input.path, members, facts.with_(cloud))
 
 
-def _agents(subject: Subject) -> set[str]:
+def _agent_types(subject: Subject) -> set[str]:
     """Returns the types of the agents in a Pacemaker configuration."""
     if subject.language != PACEMAKER:
         return set()
@@ -101,7 +103,7 @@ def _agents(subject: Subject) -> set[str]:
     return {primitive.agent.type for primitive in primitives if primitive.agent}
 
 
-def _sbd(cib: Subject) -> SbdInUse | None:
+def _sbd_in_use(cib: Subject) -> SbdInUse | None:
     """Returns the fact that the cluster runs SBD, or None if its CIB does not show that."""
     from hadoctor.model.pacemaker import fencing
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -111,22 +113,22 @@ def _sbd(cib: Subject) -> SbdInUse | None:
         return None
     timeout = fencing.watchdog_timeout(pacemaker)
     if timeout is None:
-        return SbdInUse("") if fencing.runs(pacemaker) else None
+        return SbdInUse("") if fencing.is_sbd_running(pacemaker) else None
     return SbdInUse("" if (timeout.value or "").startswith("-") else timeout.name)
 
 
-def _platform(name: str, agents: set[str]) -> dict[type, object]:
+def _platform_fact(name: str, agents: set[str]) -> dict[type, object]:
     """Returns the cloud platform as a fact; empty if there is none. With `auto`, it is detected from the
     agents."""
     if name == "auto" and not agents:
         return {}
-    from hadoctor.model.distributions import PLATFORMS, Platform, detect
+    from hadoctor.model.distributions import PLATFORMS, Platform, detect_platform
 
-    platform = detect(agents) if name == "auto" else PLATFORMS.get(name)
+    platform = detect_platform(agents) if name == "auto" else PLATFORMS.get(name)
     return {Platform: platform} if platform else {}
 
 
-def _alone(subject: Subject, why: str) -> Facts:
+def _unpaired_facts(subject: Subject, why: str) -> Facts:
     """Returns the facts of one half of a pair. `why` is the reason why the other half is unknown."""
     from hadoctor.model.corosync import Corosync
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -136,7 +138,7 @@ def _alone(subject: Subject, why: str) -> Facts:
     )
 
 
-def _fleet(subjects: Sequence[Subject]) -> Iterator[Group]:
+def _fleet_groups(subjects: Sequence[Subject]) -> Iterator[Group]:
     """Yields one group of all readable corosync.conf files, if there are at least two."""
     if len(subjects) < 2:
         return
@@ -160,14 +162,14 @@ def _host_names(nodes: Sequence[Subject]) -> list[str]:
     return [identity.hostname if isinstance(identity, Identity) else "" for identity in identities]
 
 
-def _peers(nodes: Sequence[Subject]) -> Iterator[Group | Input]:
+def _peer_groups(nodes: Sequence[Subject]) -> Iterator[Group | Input]:
     """Yields a group for the saved nodes of each cluster and for each node that cannot be compared, and an
     Input with an error for each duplicate."""
     if len(nodes) < 2:
         return
-    from hadoctor.facts.peers import Peers, gather
+    from hadoctor.facts.peers import Peers, group_peers
 
-    gathered = gather(nodes)
+    gathered = group_peers(nodes)
     by_file = {node.saved: node for node in nodes}
     yield from (Input(file, "facts", why) for file, why in gathered.twice)
     for file, why in gathered.left:
@@ -182,7 +184,7 @@ def _peers(nodes: Sequence[Subject]) -> Iterator[Group | Input]:
 Pair = tuple[Subject | None, Subject | None]
 
 
-class _Half(NamedTuple):
+class _PairCandidate(NamedTuple):
     """A corosync.conf or a CIB, with the clues about which cluster it belongs to."""
 
     subject: Subject
@@ -194,23 +196,23 @@ class _Half(NamedTuple):
     common: bool = False
     """Whether many clusters use this cluster name, so that an equal name proves nothing."""
 
-    def other_name(self, other: _Half) -> bool:
+    def names_differ(self, other: _PairCandidate) -> bool:
         return bool(self.name and other.name and self.name != other.name)
 
-    def same_name(self, other: _Half) -> bool:
+    def same_name(self, other: _PairCandidate) -> bool:
         return bool(self.name) and self.name == other.name and not self.common
 
-    def other_hosts(self, other: _Half) -> bool:
+    def hosts_differ(self, other: _PairCandidate) -> bool:
         return bool(self.hosts and other.hosts) and self.hosts.isdisjoint(other.hosts)
 
-    def nearness(self, other: _Half) -> tuple[int, bool]:
+    def nearness(self, other: _PairCandidate) -> tuple[int, bool]:
         """Returns how many leading folders both paths share, and whether both files are in the same
         folder."""
         shared = sum(takewhile(bool, map(eq, self.folder, other.folder)))
         return shared, self.folder == other.folder
 
 
-def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
+def pair_configurations(subjects: Iterable[Subject]) -> Iterator[Pair]:
     """Yields each Pacemaker configuration with its corosync.conf, then each corosync.conf without a
     partner. A missing half is None.
 
@@ -218,15 +220,15 @@ def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
     cluster name and the node names decide. A configuration that could belong to several clusters gets no
     partner."""
     subjects = list(subjects)
-    confs = [_conf(subject) for subject in subjects if subject.language == COROSYNC]
+    confs = [_conf_candidate(subject) for subject in subjects if subject.language == COROSYNC]
     cib_subjects = [subject for subject in subjects if subject.language == PACEMAKER]
     if not confs:
         yield from ((None, subject) for subject in cib_subjects)
         return
-    cibs = [_cib(subject) for subject in cib_subjects]
+    cibs = [_cib_candidate(subject) for subject in cib_subjects]
     paired: set[int] = set()
     for cib in cibs:
-        partner = _partner(cib, confs, cibs)
+        partner = _find_partner(cib, confs, cibs)
         if partner is None or partner.corosync is None:
             yield None, cib.subject
         else:
@@ -235,48 +237,54 @@ def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
     yield from ((conf.subject, None) for conf in confs if conf.corosync and id(conf) not in paired)
 
 
-def verbatim(subject: Subject) -> bool:
+def is_verbatim(subject: Subject) -> bool:
     """Returns whether the subject is a file as a node could have it, and not generated from a template or
     from commands."""
     return subject.source is None or subject.source.file is subject.source
 
 
-def _conf(subject: Subject) -> _Half:
+def _conf_candidate(subject: Subject) -> _PairCandidate:
     from hadoctor.model.corosync import Corosync
 
     corosync = subject.facts.get(Corosync)
     if not isinstance(corosync, Corosync):
-        return _Half(subject, _folder(subject))
+        return _PairCandidate(subject, _folder_parts(subject))
     names = [node.name or node.addresses.get(0) for node in corosync.nodes]
-    hosts = _hosts(name.text for name in names if name)
-    return _Half(subject, _folder(subject), corosync.text("totem.cluster_name"), hosts, corosync)
+    hosts = _short_host_names(name.text for name in names if name)
+    return _PairCandidate(
+        subject, _folder_parts(subject), corosync.text("totem.cluster_name"), hosts, corosync
+    )
 
 
-def _cib(subject: Subject) -> _Half:
-    from hadoctor.model.clusters import COMMON_NAMES
+def _cib_candidate(subject: Subject) -> _PairCandidate:
+    from hadoctor.model.clusters import EXAMPLE_CLUSTER_NAMES
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
     pacemaker = subject.facts.get(Pacemaker)
     if isinstance(pacemaker, Unknown):
-        return _Half(subject, _folder(subject))
+        return _PairCandidate(subject, _folder_parts(subject))
     setting = pacemaker.property("cluster-name")
-    hosts = _hosts(node.name for node in pacemaker.members)
+    hosts = _short_host_names(node.name for node in pacemaker.members)
     name = setting.value if setting else None
-    return _Half(subject, _folder(subject), name, hosts, common=name in COMMON_NAMES)
+    return _PairCandidate(
+        subject, _folder_parts(subject), name, hosts, common=name in EXAMPLE_CLUSTER_NAMES
+    )
 
 
-def _folder(subject: Subject) -> tuple[str, ...]:
+def _folder_parts(subject: Subject) -> tuple[str, ...]:
     return tuple(os.path.normpath(subject.input.path).split(os.sep)[:-1])
 
 
-def _hosts(names: Iterable[str]) -> frozenset[str]:
+def _short_host_names(names: Iterable[str]) -> frozenset[str]:
     """Returns the short host names in lower case. IP addresses are left out: Pacemaker knows such a node by
     a name that the file does not show."""
     short = (name.partition(".")[0].lower() for name in names if ":" not in name)
     return frozenset(name for name in short if name and not name.isdigit())
 
 
-def _partner(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
+def _find_partner(
+    cib: _PairCandidate, confs: list[_PairCandidate], cibs: list[_PairCandidate]
+) -> _PairCandidate | None:
     """Returns the corosync.conf that belongs to a CIB; None if there is none or the choice is ambiguous."""
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
@@ -288,48 +296,54 @@ def _partner(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
     if same_file := [conf for conf in confs if conf.subject.input.path == cib.subject.input.path]:
         # A guide may set up one cluster in several ways, or several clusters.
         return same_file[-1] if len({conf.hosts for conf in same_file}) == 1 else None
-    files = [conf for conf in confs if verbatim(conf.subject)]
+    files = [conf for conf in confs if is_verbatim(conf.subject)]
     # An example in a guide must not cause findings in a configuration file.
-    is_config_file = verbatim(cib.subject) and cib.subject.input.kind != "pcs"
-    return _nearest(cib, files, cibs) or (None if is_config_file else _nearest(cib, confs, cibs))
+    is_config_file = is_verbatim(cib.subject) and cib.subject.input.kind != "pcs"
+    return _best_match(cib, files, cibs) or (
+        None if is_config_file else _best_match(cib, confs, cibs)
+    )
 
 
-def _nearest(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
+def _best_match(
+    cib: _PairCandidate, confs: list[_PairCandidate], cibs: list[_PairCandidate]
+) -> _PairCandidate | None:
     """Returns the corosync.conf that matches a CIB best; None if the best matches belong to different
     clusters, or if another CIB is closer to the match."""
-    from hadoctor.model.clusters import clusters
+    from hadoctor.model.clusters import group_by_cluster
 
-    def rank(conf: _Half) -> tuple[object, ...]:
+    def rank(conf: _PairCandidate) -> tuple[object, ...]:
         agreement = (
-            not cib.other_name(conf),
-            not cib.other_hosts(conf),
+            not cib.names_differ(conf),
+            not cib.hosts_differ(conf),
             bool(cib.hosts & conf.hosts),
         )
         return conf.folder == cib.folder, cib.same_name(conf), cib.nearness(conf), agreement
 
-    possible = [conf for conf in confs if _possible(cib, conf)]
+    possible = [conf for conf in confs if _may_be_same_cluster(cib, conf)]
     highest = max(map(rank, possible), default=None)
     best = [conf for conf in possible if rank(conf) == highest]
     files = [conf.corosync for conf in best if conf.corosync]
-    if not files or (len(files) > 1 and len(clusters(files)) > 1):
+    if not files or (len(files) > 1 and len(group_by_cluster(files)) > 1):
         return None
     partner = next(conf for conf in best if conf.corosync)
-    return None if _taken(partner, cib, cibs) else partner
+    return None if _is_closer_to_other_cib(partner, cib, cibs) else partner
 
 
-def _possible(cib: _Half, conf: _Half) -> bool:
+def _may_be_same_cluster(cib: _PairCandidate, conf: _PairCandidate) -> bool:
     """Returns whether both may belong to the same cluster.
 
     In one folder, or with text from a pipe, a single contradiction (cluster name or hosts) is a mistake for
     the rules to report. Elsewhere it indicates another cluster."""
     if conf.folder == cib.folder or cib.subject.beside is None:
-        return not (cib.other_name(conf) and cib.other_hosts(conf))
+        return not (cib.names_differ(conf) and cib.hosts_differ(conf))
     if cib.subject.apart:
-        return cib.same_name(conf) and not cib.other_hosts(conf)
-    return cib.same_name(conf) or not (cib.other_name(conf) or cib.other_hosts(conf))
+        return cib.same_name(conf) and not cib.hosts_differ(conf)
+    return cib.same_name(conf) or not (cib.names_differ(conf) or cib.hosts_differ(conf))
 
 
-def _taken(conf: _Half, cib: _Half, cibs: list[_Half]) -> bool:
+def _is_closer_to_other_cib(
+    conf: _PairCandidate, cib: _PairCandidate, cibs: list[_PairCandidate]
+) -> bool:
     """Returns whether a corosync.conf in an unrelated folder is nearer to another Pacemaker
     configuration."""
     if cib.same_name(conf) or (conf.folder and cib.folder[: len(conf.folder)] == conf.folder):

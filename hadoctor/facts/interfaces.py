@@ -11,7 +11,7 @@ from hadoctor.model.address import Literal, parse
 from hadoctor.model.addresses import BITS, Network, network
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.source import Source, Span
 
 # A host's network interfaces: the output of `ip -j addr`.
@@ -134,7 +134,7 @@ class Interfaces:
                 return addresses[0]
         return None
 
-    def nodes_here(self, corosync: Corosync) -> list[Node]:
+    def nodes_here(self, corosync: Corosync) -> list[NodelistNode]:
         """Returns the nodes in the nodelist that have an address of this host."""
         return [
             node
@@ -142,12 +142,14 @@ class Interfaces:
             if any(self.own(parse(entry.text)) for entry in node.addresses.values())
         ]
 
-    def denies(self, node: Node, literal: Literal, local: Node | Unknown | None) -> bool:
+    def denies(
+        self, node: NodelistNode, literal: Literal, local: NodelistNode | Unknown | None
+    ) -> bool:
         """Returns whether this host's addresses contradict the claim that `literal` belongs to `node`.
 
         `local` is the node that this host is. The claim is wrong if the host lacks an address of that node,
         or has an address of another node."""
-        return isinstance(local, Node) and (self.own(literal) is None) == (node is local)
+        return isinstance(local, NodelistNode) and (self.own(literal) is None) == (node is local)
 
     def bound(self, corosync: Corosync) -> dict[int, Entry] | None:
         """Returns the bindnetaddr entries that corosync uses on this host, by link; None if unknown.
@@ -161,25 +163,25 @@ class Interfaces:
             for link, keys in corosync.interfaces.items()
             if "bindnetaddr" in keys
         }
-        if not corosync.nodelist_read and 0 in binds:
+        if not corosync.reads_nodelist and 0 in binds:
             return binds
         for node in corosync.nodes:
             entry = node.addresses.get(0)
             usable = corosync.usable(entry.text) if entry else False
             if usable is None:
                 return None
-            if entry and usable and self._by_value.get(_literal(entry)):
+            if entry and usable and self._by_value.get(_entry_address(entry)):
                 return {link: bind for link, bind in binds.items() if link not in node.addresses}
         return binds
 
 
-def _literal(entry: Entry) -> Literal:
+def _entry_address(entry: Entry) -> Literal:
     literal = parse(entry.text)
     assert isinstance(literal, Literal)
     return literal
 
 
-def read(source: Source) -> Interfaces | Unknown:
+def read_interfaces(source: Source) -> Interfaces | Unknown:
     """Parses the output of `ip -j addr`, or returns why that is not possible. Unexpected parts are
     ignored."""
     import json
@@ -190,49 +192,49 @@ def read(source: Source) -> Interfaces | Unknown:
         return Unknown(f"{source.name} is not the output of 'ip -j addr': invalid JSON")
     items = parsed if isinstance(parsed, list) else []
     interfaces = tuple(
-        _interface(item) for item in items if isinstance(item, dict) and "ifname" in item
+        _parse_interface(item) for item in items if isinstance(item, dict) and "ifname" in item
     )
     if not interfaces:
         return Unknown(f"{source.name} is not the output of 'ip -j addr': no interfaces")
     return Interfaces(source, interfaces)
 
 
-def _interface(item: dict[str, Any]) -> Interface:
+def _parse_interface(item: dict[str, Any]) -> Interface:
     name = item["ifname"]
     if not (isinstance(name, str) and name.isprintable() and len(name) < 64):
         name = "?"
     flags, infos, altnames = item.get("flags"), item.get("addr_info"), item.get("altnames")
     return Interface(
         name,
-        _number(item.get("ifindex"), 1 << 31) or 0,
+        _bounded_int(item.get("ifindex"), 1 << 31) or 0,
         frozenset(flag for flag in flags if isinstance(flag, str))
         if isinstance(flags, list)
         else frozenset(),
-        tuple(address for info in infos if (address := _local(info, name)))
+        tuple(address for info in infos if (address := _parse_address(info, name)))
         if isinstance(infos, list)
         else (),
-        _number(item.get("mtu"), 1 << 31) or 0,
+        _bounded_int(item.get("mtu"), 1 << 31) or 0,
         tuple(altname for altname in altnames if isinstance(altname, str))
         if isinstance(altnames, list)
         else (),
-        _mac(item),
+        _parse_mac(item),
         master if isinstance(master := item.get("master"), str) else "",
     )
 
 
-def _mac(item: dict[str, Any]) -> str:
+def _parse_mac(item: dict[str, Any]) -> str:
     address = item.get("address") if item.get("link_type") == "ether" else None
     return address if isinstance(address, str) and re.fullmatch(_MAC, address) else ""
 
 
-def _local(info: object, interface: str) -> Local | None:
+def _parse_address(info: object, interface: str) -> Local | None:
     text = info.get("local") if isinstance(info, dict) else None
     if not isinstance(info, dict) or not isinstance(text, str) or len(text) > 45:
         return None
     literal = parse(text)
     if not isinstance(literal, Literal):
         return None
-    length = _number(info.get("prefixlen"), BITS[literal.family])
+    length = _bounded_int(info.get("prefixlen"), BITS[literal.family])
     if length is None:
         return None
     secondary = info.get("secondary") is True and literal.family == 4
@@ -246,7 +248,7 @@ def _local(info: object, interface: str) -> Local | None:
     )
 
 
-def _number(value: object, maximum: int) -> int | None:
+def _bounded_int(value: object, maximum: int) -> int | None:
     """Returns the value if it is an integer from 0 to `maximum`; otherwise None."""
     if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= maximum:
         return None
@@ -299,7 +301,7 @@ class Hosts:
         for start, end, name_start, name_end in self._places.get(
             name.encode("latin-1", "replace").lower(), ()
         ):
-            literal = _strict(self.source.text[start:end])
+            literal = _parse_strict_address(self.source.text[start:end])
             if literal is not None:
                 spans = self.source.span(start, end), self.source.span(name_start, name_end)
                 mappings.append(Mapping(literal, *spans))
@@ -327,7 +329,7 @@ class Hosts:
         return None
 
 
-def _strict(text: str) -> Literal | None:
+def _parse_strict_address(text: str) -> Literal | None:
     """Parses an IP address, but only in the notations that inet_pton(3) accepts."""
     if len(text) > 45:
         return None

@@ -9,12 +9,12 @@ from enum import Enum
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.defect import Dated
+from hadoctor.defect import ForOlderRelease
 from hadoctor.facts import Facts
 from hadoctor.finding import Blocks, Finding, Unchecked
-from hadoctor.model.clusters import Cluster, clusters
+from hadoctor.model.clusters import Cluster, group_by_cluster
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.refusal import Refusal, Topic
+from hadoctor.model.refusal import ConfigRefusal, Topic
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.tree import Document
@@ -23,7 +23,7 @@ from hadoctor.target import Targets
 if TYPE_CHECKING:
     from hadoctor.model.pacemaker.fencing import Sbd
     from hadoctor.model.pcs.cib import OldForm
-    from hadoctor.model.pcs.load import Undone
+    from hadoctor.model.pcs.load import UndoneCommand
 
 
 class AlteredConf(NamedTuple):
@@ -119,7 +119,7 @@ class PacemakerFile(NamedTuple):
     source: Source
     notation: str
     """The key of its notation in `NOTATIONS`, such as `crm`, `cib` or `pcs`."""
-    refusals: tuple[Refusal, ...]
+    refusals: tuple[ConfigRefusal, ...]
     targets: Targets
     accepted: bool
     """Whether the crm shell accepts the text for an empty CIB, or the schema accepts the CIB."""
@@ -143,7 +143,7 @@ class PacemakerFile(NamedTuple):
     """Each corosync.conf that the commands write, and whether it is for corosync 2."""
     old_forms: tuple[OldForm, ...] = ()
     """Syntax that the chosen release of pcs no longer accepts; by default, the assumed release."""
-    undone: tuple[Undone, ...] = ()
+    undone: tuple[UndoneCommand, ...] = ()
     """Commands whose change a later `cib-push` overwrites."""
     excerpt: Source | None = None
     """The settings that commands change in an existing corosync.conf, as a partial file."""
@@ -159,7 +159,7 @@ class PacemakerFile(NamedTuple):
                     refusal.at,
                     refusal.notes,
                     blocks=Blocks.LOAD if refusal.refused else None,
-                    data=Dated("pacemaker") if refusal.dated else None,
+                    data=ForOlderRelease("pacemaker") if refusal.dated else None,
                 )
 
     def refused(self) -> Callable[[Span], bool]:
@@ -195,13 +195,13 @@ class Fleet:
 
     @cached_property
     def clusters(self) -> tuple[Cluster, ...]:
-        return clusters(self.files, self._hosts)
+        return group_by_cluster(self.files, self._hosts)
 
 
 # Nodes that could not be queried.
 
 
-class Failure(Enum):
+class ConnectionFailure(Enum):
     """The stage at which the connection to a node failed, from the earliest to the latest."""
 
     OTHER = "other"
@@ -229,7 +229,7 @@ class Unreachable(NamedTuple):
     """A node of the cluster that hadoctor could not connect to, with the reason."""
 
     name: str
-    kind: Failure
+    kind: ConnectionFailure
     why: str
     hint: str = ""
     """What the user can do about it."""

@@ -17,9 +17,9 @@ from hadoctor.facts.node.running import number
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Unchecked
-from hadoctor.model.clusters import clusters
+from hadoctor.model.clusters import group_by_cluster
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.source import Source, Span
 
 if TYPE_CHECKING:
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 T = TypeVar("T")
-MOMENT = 60.0
+SIMULTANEOUS_SECONDS = 60.0
 """Facts gathered within this many seconds are compared as one state of the network."""
 
 
@@ -78,13 +78,13 @@ class Peer:
         return Here(interfaces, identity, Names(()) if isinstance(names, Unknown) else names)
 
     @cached_property
-    def taken_for(self) -> Node | None:
+    def taken_for(self) -> NodelistNode | None:
         """Returns the nodelist entry that corosync uses on this node."""
         node = self.here.node(self.corosync) if self.here is not None else None
-        return node if isinstance(node, Node) else None
+        return node if isinstance(node, NodelistNode) else None
 
     @cached_property
-    def node(self) -> Node | None:
+    def node(self) -> NodelistNode | None:
         """Returns this node's entry in the nodelist: the only one with an address of the host, otherwise
         the one that corosync uses. Addresses are unique among working hosts."""
         interfaces = self.get(Interfaces)
@@ -140,7 +140,7 @@ class Peers:
         """Returns whether the nodes were seen at about the same time, even if their clocks differ."""
         ahead = {peer: offset.seconds for peer, offset in self.each(ClockOffset)}
         times = [log.now - ahead.get(peer, 0) for peer, log in self.each(Log)]
-        return not times or max(times) - min(times) <= MOMENT
+        return not times or max(times) - min(times) <= SIMULTANEOUS_SECONDS
 
     @cached_property
     def links(self) -> tuple[int, ...]:
@@ -180,7 +180,7 @@ def cib_version(file: PacemakerFile | None) -> tuple[int, ...]:
     return tuple(number(text) for text in texts)
 
 
-class Gathered(NamedTuple):
+class GroupedPeers(NamedTuple):
     """The saved nodes of a run, grouped by cluster."""
 
     clusters: tuple[Peers, ...]
@@ -190,7 +190,7 @@ class Gathered(NamedTuple):
     """Files that repeat a node of the run, each with an error text."""
 
 
-def gather(subjects: Iterable[Subject]) -> Gathered:
+def group_peers(subjects: Iterable[Subject]) -> GroupedPeers:
     """Returns the saved nodes of a run, grouped by cluster."""
     subjects = tuple(subjects)
     hosts = Counter(map(_hostname, subjects))
@@ -204,7 +204,7 @@ def gather(subjects: Iterable[Subject]) -> Gathered:
         peer = None
         if not isinstance(corosync, Unknown):
             peer = Peer(name, subject.saved, subject.facts, corosync)
-        identity = _identity(subject, peer)
+        identity = _node_key(subject, peer)
         if identity in seen:
             duplicates.append((subject.saved, f"the same node as in '{seen[identity]}'"))
             continue
@@ -218,18 +218,21 @@ def gather(subjects: Iterable[Subject]) -> Gathered:
         else:
             peers.append(peer)
     by_conf = {id(peer.corosync): peer for peer in peers}
-    groups = clusters((peer.corosync for peer in peers), [peer.hostname for peer in peers])
+    groups = group_by_cluster((peer.corosync for peer in peers), [peer.hostname for peer in peers])
     grouped = [
-        Peers((by_conf[id(file)] for file in group.files), _unconfigured(subjects, group.files[0]))
+        Peers(
+            (by_conf[id(file)] for file in group.files),
+            _unconfigured_peers(subjects, group.files[0]),
+        )
         for group in groups
     ]
     comparable = tuple(
         cluster for cluster in grouped if len(cluster.members) > 1 or cluster.unconfigured
     )
-    return Gathered(comparable, tuple(skipped), tuple(duplicates))
+    return GroupedPeers(comparable, tuple(skipped), tuple(duplicates))
 
 
-def _unconfigured(subjects: Iterable[Subject], corosync: Corosync) -> Iterator[Peer]:
+def _unconfigured_peers(subjects: Iterable[Subject], corosync: Corosync) -> Iterator[Peer]:
     """Yields the hosts that have an address in this nodelist but no corosync.conf."""
     for subject in subjects:
         conf, interfaces = subject.facts.get(Corosync), subject.facts.get(Interfaces)
@@ -244,7 +247,7 @@ def _hostname(subject: Subject) -> str:
     return subject.saved if isinstance(identity, Unknown) else identity.hostname
 
 
-def _identity(subject: Subject, peer: Peer | None) -> Hashable:
+def _node_key(subject: Subject, peer: Peer | None) -> Hashable:
     """Returns a key that is equal for two files of the same node.
 
     A cloned host differs in its hardware addresses. Only the interfaces of corosync's links count, if there

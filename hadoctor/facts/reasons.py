@@ -12,13 +12,17 @@ from hadoctor.facts.node.cluster import ClusterState, plain
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import Need, is_promoted, needs
-from hadoctor.model.pacemaker.resources import UNPROMOTED, Resource
+from hadoctor.model.pacemaker.relations import (
+    MandatoryDependency,
+    is_promoted,
+    mandatory_dependencies,
+)
+from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES, Resource
 
 NONE_FOUND = "no reason found"
-_WHOLE = (None, "Started")
+_ALL_INSTANCE_ROLES = (None, "Started")
 """The roles with which a location constraint applies to every instance."""
-LATE = 5000
+LONG_TRANSITION_DELAY = 5000
 """The transition-delay, in milliseconds, from which it explains why a resource has not started."""
 
 
@@ -40,7 +44,7 @@ class Reason(NamedTuple):
     """The IDs of the constraints, tickets and settings involved."""
 
 
-class Answer(NamedTuple):
+class SchedulerAnswer(NamedTuple):
     """The scheduler's answer for one resource."""
 
     reasons: tuple[Reason, ...] = ()
@@ -54,7 +58,7 @@ class Answer(NamedTuple):
 class Reasons(NamedTuple):
     """The scheduler's answers for the resources of a cluster."""
 
-    answers: Mapping[Question, Answer] = {}
+    answers: Mapping[Question, SchedulerAnswer] = {}
     unasked: str = ""
     """Why other questions have no answer."""
     source: tuple[str, ...] = ()
@@ -64,19 +68,19 @@ class Reasons(NamedTuple):
     def derived(_: Facts) -> Reasons:
         return NOT_SEARCHED
 
-    def of(self, question: Question) -> Answer:
-        return self.answers.get(question, Answer(limit=self.unasked))
+    def of(self, question: Question) -> SchedulerAnswer:
+        return self.answers.get(question, SchedulerAnswer(limit=self.unasked))
 
 
 NOT_SEARCHED = Reasons()
 
 
-class Explanation:
+class DownExplainer:
     """Explains in one line why a resource is down."""
 
     def __init__(self, pacemaker: Pacemaker, cluster: ClusterState, reasons: Reasons) -> None:
         self._pacemaker, self._cluster, self._reasons = pacemaker, cluster, reasons
-        self.waiting = Waiting(pacemaker, cluster)
+        self.waiting = WaitFinder(pacemaker, cluster)
 
     def why(self, question: Question) -> str:
         answer = self._reasons.of(question)
@@ -84,7 +88,10 @@ class Explanation:
             more = f" (there may be more: {answer.limit})" if answer.limit else ""
             return "; also, ".join(reason.words for reason in answer.reasons) + more
         delay = self._property("transition-delay")
-        if answer.starts and (values.interval(delay, self._pacemaker.target) or 0) >= LATE:
+        if (
+            answer.starts
+            and (values.interval(delay, self._pacemaker.target) or 0) >= LONG_TRANSITION_DELAY
+        ):
             return f"transition-delay is '{delay}': the cluster waits that long before it acts"
         if answer.starts:
             return f"{NONE_FOUND}: nothing in the CIB prevents it"
@@ -102,7 +109,7 @@ class Explanation:
 
     def _disabling_settings(self, resource: Resource, promoted: bool) -> Iterator[str]:
         for name, bad in (
-            ("target-role", ("stopped", *UNPROMOTED * promoted)),
+            ("target-role", ("stopped", *UNPROMOTED_ROLES * promoted)),
             ("is-managed", (False,)),
             ("maintenance", (True,)),
         ):
@@ -116,7 +123,7 @@ class Explanation:
 
     def _no_usable_node(self, resource: Resource) -> Iterator[str]:
         """Yields a reason if every online node is in standby, in maintenance or banned."""
-        known = self._pacemaker.once(_bans)
+        known = self._pacemaker.once(_location_bans)
         bans = {
             node: location
             for ancestor in resource.lineage
@@ -137,7 +144,7 @@ class Explanation:
         return (setting.value or "") if setting else ""
 
 
-def _bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
+def _location_bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
     """Returns the ID of an unconditional location constraint that bans a resource from a node, by resource
     and node."""
     bans: dict[str, dict[str, str]] = {}
@@ -145,10 +152,12 @@ def _bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
         if (
             location.node
             and location.score == -INFINITY
-            and location.role in _WHOLE
+            and location.role in _ALL_INSTANCE_ROLES
             and not location.has_lifetime
         ):
-            for member in (member for member in location.members() if member.role in _WHOLE):
+            for member in (
+                member for member in location.members() if member.role in _ALL_INSTANCE_ROLES
+            ):
                 for resource in pacemaker.named(member.name):
                     bans.setdefault(resource.id, {})[location.node] = location.id
     return bans
@@ -160,7 +169,7 @@ def _bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
 class Wait(NamedTuple):
     """A dependency on another resource that is not met."""
 
-    need: Need
+    need: MandatoryDependency
     state: str
     """The state of the other resource: `down` or `not promoted`."""
 
@@ -172,7 +181,7 @@ class Wait(NamedTuple):
         return f"'{by}' {verb} '{other}', which is {self.state}"
 
 
-class Waiting:
+class WaitFinder:
     """Finds out which resources wait for others."""
 
     def __init__(self, pacemaker: Pacemaker, cluster: ClusterState) -> None:
@@ -214,9 +223,14 @@ class Waiting:
             roots[name] = roots.get(last, last)
         return roots
 
-    def _dependencies(self, id_: str, promoted: bool) -> Iterator[tuple[Need, Resource]]:
+    def _dependencies(
+        self, id_: str, promoted: bool
+    ) -> Iterator[tuple[MandatoryDependency, Resource]]:
         """Yields the dependencies of a resource and of its parents, each with a resource that it needs."""
-        resource, known = self._pacemaker.resources.get(id_), self._pacemaker.once(needs)
+        resource, known = (
+            self._pacemaker.resources.get(id_),
+            self._pacemaker.once(mandatory_dependencies),
+        )
         lineage = resource.lineage if resource else ()
         for need in (need for ancestor in lineage for need in known.get(ancestor.id, ())):
             met = any(self._runs(name, need.other_promoted) for name in need.any_of)

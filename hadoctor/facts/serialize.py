@@ -16,7 +16,7 @@ from typing import Any
 from hadoctor.facts import Unknown
 from hadoctor.facts.wire import dump_unknown, load_unknown
 
-LARGEST = 1 << 63
+NUMBER_LIMIT = 1 << 63
 """The bound for numbers, larger than any count, size or time. NaN (not a number) fails the comparison with
 it, too."""
 
@@ -66,30 +66,30 @@ def load(kind: Any, data: Any, at: str = "") -> Any:
     if unknown is not None:
         return unknown
     try:
-        return _reader(kind)(data)
+        return _reader_for(kind)(data)
     except LoadError as error:
         raise error.within(at or (kind.__name__ if hasattr(kind, "_fields") else "")) from None
 
 
 @cache
-def _reader(kind: Any) -> Reader:
+def _reader_for(kind: Any) -> Reader:
     """Returns the function that reads a type. Cached, because inspecting a type takes longer than reading a
     value."""
     origin = typing.get_origin(kind)
     if origin in (typing.Union, types.UnionType):
-        return _union(typing.get_args(kind))
+        return _union_reader(typing.get_args(kind))
     if origin is tuple:
-        return _tuple(*typing.get_args(kind))
+        return _tuple_reader(*typing.get_args(kind))
     if origin in (dict, Mapping):
-        return _dict(_reader(typing.get_args(kind)[1]))
+        return _dict_reader(_reader_for(typing.get_args(kind)[1]))
     if isinstance(kind, type) and issubclass(kind, tuple) and hasattr(kind, "_fields"):
-        return _named(kind)
+        return _named_tuple_reader(kind)
     if isinstance(kind, type) and issubclass(kind, Enum):
-        return _enum(kind)
-    return _plain(kind)
+        return _enum_reader(kind)
+    return _scalar_reader(kind)
 
 
-def _plain(kind: Any) -> Reader:
+def _scalar_reader(kind: Any) -> Reader:
     if kind is Any:
         return lambda data: data
     accepted = (int, float) if kind is float else kind
@@ -100,7 +100,7 @@ def _plain(kind: Any) -> Reader:
         raise LoadError(f"is not of type {kind.__name__}")
 
     def read(data: Any) -> Any:
-        if isinstance(data, (int, float)) and not -LARGEST < data < LARGEST:
+        if isinstance(data, (int, float)) and not -NUMBER_LIMIT < data < NUMBER_LIMIT:
             raise LoadError("is not a number that a node would report")
         if not isinstance(data, accepted) or (isinstance(data, bool) and kind in (int, float)):
             raise LoadError(f"is not of type {kind.__name__}")
@@ -109,7 +109,7 @@ def _plain(kind: Any) -> Reader:
     return read if kind in (int, float) else read_exact
 
 
-def _enum(kind: type[Enum]) -> Reader:
+def _enum_reader(kind: type[Enum]) -> Reader:
     def read(data: Any) -> Any:
         try:
             return kind(data)
@@ -120,8 +120,8 @@ def _enum(kind: type[Enum]) -> Reader:
     return read
 
 
-def _union(kinds: tuple[Any, ...]) -> Reader:
-    choices = [(frozenset(getattr(kind, "_fields", ())), _reader(kind)) for kind in kinds]
+def _union_reader(kinds: tuple[Any, ...]) -> Reader:
+    choices = [(frozenset(getattr(kind, "_fields", ())), _reader_for(kind)) for kind in kinds]
 
     def read(data: Any) -> Any:
         ordered = choices
@@ -139,7 +139,7 @@ def _union(kinds: tuple[Any, ...]) -> Reader:
     return read
 
 
-def _dict(reader: Reader) -> Reader:
+def _dict_reader(reader: Reader) -> Reader:
     def read(data: Any) -> Any:
         if not isinstance(data, dict):
             raise LoadError("is not an object")
@@ -154,9 +154,9 @@ def _dict(reader: Reader) -> Reader:
     return read
 
 
-def _tuple(*kinds: Any) -> Reader:
+def _tuple_reader(*kinds: Any) -> Reader:
     repeated = len(kinds) == 2 and kinds[1] is Ellipsis
-    readers = tuple(_reader(kind) for kind in kinds if kind is not Ellipsis)
+    readers = tuple(_reader_for(kind) for kind in kinds if kind is not Ellipsis)
 
     def read(data: Any) -> Any:
         if not isinstance(data, list):
@@ -174,7 +174,7 @@ def _tuple(*kinds: Any) -> Reader:
     return read
 
 
-def _named(kind: Any) -> Reader:
+def _named_tuple_reader(kind: Any) -> Reader:
     readers: dict[str, Reader] = {}
 
     def read(data: Any) -> Any:
@@ -187,7 +187,7 @@ def _named(kind: Any) -> Reader:
             raise LoadError("is not an object")
         if not readers:  # only now: a type can contain itself
             hints = typing.get_type_hints(kind)
-            readers.update((name, _reader(hints[name])) for name in kind._fields)
+            readers.update((name, _reader_for(hints[name])) for name in kind._fields)
         fields = {}
         try:
             for name, item in data.items():

@@ -14,7 +14,7 @@ from hadoctor.syntax.derived import Remark
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
-    from hadoctor.syntax.derived import Derived
+    from hadoctor.syntax.derived import DerivedSource
 
 # Scopes: what a rule checks. Each folder of rules has one of them.
 COROSYNC = "corosync"
@@ -44,7 +44,7 @@ class Input(NamedTuple):
     error: str = ""
 
 
-class Guess(NamedTuple):
+class Assumption(NamedTuple):
     """An assumption about a file that was found by searching a folder, such as that the file is
     complete."""
 
@@ -66,7 +66,7 @@ def holds_in_excerpt(_code: str, finding: Finding) -> bool:
     return finding.reach < Reach.FILE
 
 
-def never(_edit: Edit) -> bool:
+def allow_no_edit(_edit: Edit) -> bool:
     """Allows no edit. It is a value for `Subject.allows`."""
     return False
 
@@ -106,7 +106,7 @@ class Subject(NamedTuple):
     """The notations in this file whose findings are reported, but do not count for the result."""
     excerpt: bool = False
     """Whether it has only some settings of a configuration."""
-    guesses: tuple[Guess, ...] = ()
+    guesses: tuple[Assumption, ...] = ()
     """The assumptions about the file; empty for a file that the user has named."""
 
     @property
@@ -127,17 +127,19 @@ def with_parts(subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]
         yield from subject.parts if isinstance(subject, Subject) else ()
 
 
-def not_counting(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
+def mark_uncounted(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
     """Returns the subject, marked so that findings in these notations do not count."""
     return subject._replace(uncounted=kinds) if isinstance(subject, Subject) else subject
 
 
-def with_guesses(subject: Subject, guesses: tuple[Guess, ...]) -> Subject:
+def with_assumptions(subject: Subject, guesses: tuple[Assumption, ...]) -> Subject:
     parts = tuple(part._replace(guesses=guesses) for part in subject.parts)
     return subject._replace(guesses=guesses, parts=parts)
 
 
-def counted(subjects: Iterable[Subject | Input], aside: list[Subject]) -> Iterator[Subject | Input]:
+def split_uncounted(
+    subjects: Iterable[Subject | Input], aside: list[Subject]
+) -> Iterator[Subject | Input]:
     """Yields the configurations whose findings count, and appends the others to `aside`."""
     for subject in subjects:
         if isinstance(subject, Input) or not subject.uncounted:
@@ -150,17 +152,17 @@ def counted(subjects: Iterable[Subject | Input], aside: list[Subject]) -> Iterat
         if any(part.language == COROSYNC for part in kept):
             # Without their own corosync.conf, they must not get that of another file.
             others = [part._replace(example=subject.input.path) for part in others]
-        aside += _as_one(others, remarks)
-        yield from _as_one(kept, remarks)
+        aside += _join_parts(others, remarks)
+        yield from _join_parts(kept, remarks)
 
 
-def _as_one(parts: list[Subject], remarks: tuple[Remark, ...]) -> list[Subject]:
+def _join_parts(parts: list[Subject], remarks: tuple[Remark, ...]) -> list[Subject]:
     """Returns a list with the parts of a file joined into one subject; empty if there are no parts."""
     others = tuple(part._replace(remarks=()) for part in parts[1:])
     return [first._replace(parts=others, remarks=remarks) for first in parts[:1]]
 
 
-def once_each(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterator[Subject | Input]:
+def unique_files(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterator[Subject | Input]:
     """Yields each file only once, even if it was given both by name and through its folder."""
     for subject in subjects:
         file = subject.input if isinstance(subject, Subject) else subject
@@ -170,7 +172,9 @@ def once_each(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterator[S
             yield subject
 
 
-def noted(subjects: Iterator[Subject | Input], seen: list[Subject]) -> Iterator[Subject | Input]:
+def record_subjects(
+    subjects: Iterator[Subject | Input], seen: list[Subject]
+) -> Iterator[Subject | Input]:
     """Yields everything unchanged, and appends the subjects and their parts to `seen`."""
     for subject in subjects:
         if isinstance(subject, Subject):
@@ -190,7 +194,7 @@ class Reading(NamedTuple):
     each condition. `included` has the ranges of the chosen branches."""
 
     subject: Subject
-    text: Derived
+    text: DerivedSource
     included: Ranges
     names: dict[str, str]
     """The placeholder behind each made-up name."""

@@ -12,7 +12,7 @@ from hadoctor.facts import Missing, Unknown
 
 # Converts `Unknown` to JSON and back: `{"unknown": "why", "kind": "no file"}`.
 
-_ENDINGS = {
+_KIND_BY_ENDING = {
     "does not exist": Missing.NO_FILE,
     "is not a regular file": Missing.NOT_A_FILE,
     "is a directory": Missing.NOT_A_FILE,
@@ -20,7 +20,7 @@ _ENDINGS = {
     "is not installed": Missing.NOT_INSTALLED,
     "did not answer": Missing.NO_ANSWER,
 }
-_BUSY = ("TRY_AGAIN", "error 6", "timed out")
+_BUSY_WORDS = ("TRY_AGAIN", "error 6", "timed out")
 
 
 def dump_unknown(unknown: Unknown) -> dict[str, str]:
@@ -34,17 +34,17 @@ def load_unknown(data: Any) -> Unknown | None:
         return None
     why = str(data["unknown"])
     if "kind" not in data:
-        return Unknown(why, _old_kind(why))
+        return Unknown(why, _infer_kind(why))
     known = {kind.value: kind for kind in Missing}
     return Unknown(why, known.get(str(data["kind"]), Missing.OTHER))
 
 
-def _old_kind(why: str) -> Missing:
+def _infer_kind(why: str) -> Missing:
     """Infers the kind from the text. Early files of format 1 store no kind, but their texts are fixed."""
-    for ending, kind in _ENDINGS.items():
+    for ending, kind in _KIND_BY_ENDING.items():
         if why.endswith(ending):
             return kind
-    busy = why.startswith("corosync-") and any(word in why for word in _BUSY)
+    busy = why.startswith("corosync-") and any(word in why for word in _BUSY_WORDS)
     if busy or " did not answer in " in why:
         return Missing.NO_ANSWER
     return Missing.NO_PERMISSION if why.endswith("(not asked as root)") else Missing.OTHER
@@ -54,35 +54,35 @@ def _old_kind(why: str) -> Missing:
 #
 # A request is `[number, function, arguments]`, its answer `[number, succeeded, value]`.
 
-HEARTBEAT = 1.0
+HEARTBEAT_SECONDS = 1.0
 """Seconds between two heartbeats, in both directions."""
 LINE_MAX = 48 * 1024 * 1024
 """The maximum length of a line: enough for the largest stdout and stderr of a command, in base64."""
 VALUES_MAX = 300_000
 """The maximum number of values in a line. A line of tiny values would take thirty times its size in
 memory."""
-_BYTES = "$base64"
+_BYTES_KEY = "$base64"
 
 
 def encode(message: Any) -> bytes:
-    return json.dumps(_plain(message), separators=(",", ":")).encode("ascii") + b"\n"
+    return json.dumps(_to_json_data(message), separators=(",", ":")).encode("ascii") + b"\n"
 
 
-def fits(line: bytes) -> bool:
+def is_within_limits(line: bytes) -> bool:
     return len(line) <= LINE_MAX and sum(map(line.count, (b",", b"[", b"{"))) <= VALUES_MAX
 
 
 def decode(line: bytes) -> Any:
     """Parses one line. Raises ValueError if it is too large or malformed."""
-    if not fits(line):
+    if not is_within_limits(line):
         raise ValueError("too large")
     try:
-        return json.loads(line.decode("ascii"), object_hook=_object)
+        return json.loads(line.decode("ascii"), object_hook=_decode_object)
     except (TypeError, RecursionError) as error:
         raise ValueError("malformed") from error
 
 
-def _plain(value: Any) -> Any:
+def _to_json_data(value: Any) -> Any:
     """Converts a value to JSON data, in the form that `facts.serialize.load` reads."""
     if isinstance(value, (str, int)):
         return value
@@ -91,13 +91,13 @@ def _plain(value: Any) -> Any:
     if isinstance(value, Enum):
         return value.value
     if isinstance(value, bytes):
-        return {_BYTES: b2a_base64(value, newline=False).decode("ascii")}
+        return {_BYTES_KEY: b2a_base64(value, newline=False).decode("ascii")}
     if hasattr(value, "_asdict"):
         value = value._asdict()
     if isinstance(value, dict):
-        return {key: _plain(item) for key, item in value.items()}
-    return [_plain(item) for item in value] if isinstance(value, (list, tuple)) else value
+        return {key: _to_json_data(item) for key, item in value.items()}
+    return [_to_json_data(item) for item in value] if isinstance(value, (list, tuple)) else value
 
 
-def _object(fields: dict[str, Any]) -> Any:
-    return a2b_base64(fields[_BYTES]) if _BYTES in fields else fields
+def _decode_object(fields: dict[str, Any]) -> Any:
+    return a2b_base64(fields[_BYTES_KEY]) if _BYTES_KEY in fields else fields

@@ -13,17 +13,17 @@ from hadoctor.collect.probe.firewall import firewall_units
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown, interfaces
 from hadoctor.facts.interfaces import Local
-from hadoctor.generate.description import FIREWALLS, NONE, Node, transports
-from hadoctor.generate.read import CLUSTER, OPEN
+from hadoctor.generate.description import FIREWALLS, NONE, NodeSpec, transports
+from hadoctor.generate.read import CLUSTER_NAME, OPEN_PORT
 from hadoctor.generate.read_nodes import (
+    FENCE_AGENT,
     HOST,
     ID,
-    NAME,
-    READ_ADDRESSES_AGENT,
-    READ_FENCING_AGENT,
+    NODE_NAME,
+    SERVICE_AGENT,
     read_fencing,
 )
-from hadoctor.generate.values import Form, Places, Values, is_address
+from hadoctor.generate.values import Form, TomlPositions, Values, is_address
 from hadoctor.model.address import parse
 from hadoctor.model.distributions import BOOT_FILES
 from hadoctor.phrase import either
@@ -37,13 +37,13 @@ Answers = MutableMapping[str, str]
 Check = Callable[[str], str]
 """Validates an answer: returns why it is invalid, or an empty string."""
 Data = dict[str, Any]
-DEVICE = "device "
+SECRET_KEY_PREFIX = "device "
 """The prefix of keys whose answers are secret."""
-NOTHING = "-"
+NONE_ANSWER = "-"
 """The answer that means "none" when an empty answer would select the default."""
 
 
-class Known(NamedTuple):
+class HostDefaults(NamedTuple):
     """Facts about this host, used as defaults for the questions."""
 
     name: str = ""
@@ -66,11 +66,11 @@ class Questions:
         and `none` tells the user what it means."""
         default = self._answers.get(key, default)
         if none:
-            question += f" ({NOTHING if default else 'empty'}: {none})"
+            question += f" ({NONE_ANSWER if default else 'empty'}: {none})"
         error = ""
         while True:
             answer = self._ask(f"{error}{question}", default)
-            answer = "" if none and answer == NOTHING else answer
+            answer = "" if none and answer == NONE_ANSWER else answer
             error = "" if none and not answer else check(answer)
             if not error:
                 self._answers[key] = answer
@@ -78,54 +78,60 @@ class Questions:
             error += ". "
 
 
-def ask_all(ask: Ask, known: Known, answers: Answers | None = None) -> Data:
+def ask_all(ask: Ask, known: HostDefaults, answers: Answers | None = None) -> Data:
     """Asks all questions and returns the description as TOML data. `answers` holds earlier answers; new
     ones are added to it immediately."""
     questions = Questions(ask, {} if answers is None else answers)
     ask_until_valid = questions.ask_until_valid
-    cluster: Data = {"name": ask_until_valid("name", "Cluster name", "cluster", _form(CLUSTER))}
+    cluster: Data = {
+        "name": ask_until_valid("name", "Cluster name", "cluster", _check_form(CLUSTER_NAME))
+    }
     usable = transports(known.corosync)
     names = tuple(usable)
-    transport = ask_until_valid("transport", f"Transport, {either(names)}", names[0], _word(names))
+    transport = ask_until_valid(
+        "transport", f"Transport, {either(names)}", names[0], _check_choice(names)
+    )
     if transport != "knet":
         cluster["transport"] = transport
-    nodes = _nodes(questions, known, usable[transport].links)
+    nodes = _ask_nodes(questions, known, usable[transport].links)
     data: Data = {"cluster": cluster, "nodes": nodes}
     if known.corosync != DEFAULT:
         data["versions"] = {"corosync": known.corosync.name}
     if len(nodes) % 2 == 0:
         question = "Host of a quorum device, outside of the cluster"
-        device = ask_until_valid("quorum device", question, "", _form(HOST), none="none")
+        device = ask_until_valid("quorum device", question, "", _check_form(HOST), none="none")
         if device:
             data["quorum"] = {"device": device}
-    addresses = _ask_addresses(questions, known)
+    addresses = _ask_floating_ips(questions, known)
     if addresses:
         data["addresses"] = addresses
-    data["fencing"] = _fencing(questions, [str(node["name"]) for node in nodes])
+    data["fencing"] = _ask_fencing(questions, [str(node["name"]) for node in nodes])
     question = f"Firewall, {either(FIREWALLS)}"
-    firewall = ask_until_valid("firewall", question, known.firewall, _word(FIREWALLS))
+    firewall = ask_until_valid("firewall", question, known.firewall, _check_choice(FIREWALLS))
     data["host"] = {"firewall": firewall}
     if firewall != NONE:
         question = "Ports open to everyone, e.g. tcp/22 tcp/443"
-        data["host"]["open"] = _listed(ask_until_valid("open", question, "tcp/22", _each(OPEN)))
+        data["host"]["open"] = _split_words(
+            ask_until_valid("open", question, "tcp/22", _check_list(OPEN_PORT))
+        )
     return data
 
 
-def _form(form: Form) -> Check:
+def _check_form(form: Form) -> Check:
     return lambda text: "" if form.fits(text) else f"'{text}' is not valid; expected {form.words}"
 
 
-def _each(form: Form) -> Check:
+def _check_list(form: Form) -> Check:
     """Returns a check that every word of a list has the given form."""
-    check = _form(form)
-    return lambda text: next(filter(None, map(check, _listed(text))), "")
+    check = _check_form(form)
+    return lambda text: next(filter(None, map(check, _split_words(text))), "")
 
 
-def _word(words: tuple[str, ...]) -> Check:
+def _check_choice(words: tuple[str, ...]) -> Check:
     return lambda text: "" if text in words else f"'{text}' is not {either(words)}"
 
 
-def _nodes(questions: Questions, known: Known, max_links: int) -> list[Data]:
+def _ask_nodes(questions: Questions, known: HostDefaults, max_links: int) -> list[Data]:
     nodes: list[Data] = []
     local_addresses = [str(address.literal) for address in known.addresses[:max_links]]
     while True:
@@ -135,7 +141,7 @@ def _nodes(questions: Questions, known: Known, max_links: int) -> list[Data]:
             f"node {number}",
             f"Name of node {number}",
             default,
-            _new(NAME, [str(node["name"]) for node in nodes]),
+            _check_unused(NODE_NAME, [str(node["name"]) for node in nodes]),
             none="no more" if number > 2 else "",
         )
         if not name:
@@ -144,20 +150,22 @@ def _nodes(questions: Questions, known: Known, max_links: int) -> list[Data]:
             f"addresses {number}",
             f"IP addresses of {name}, one per link, comma-separated",
             ", ".join(local_addresses) if number == 1 else "",
-            _addresses_of(max_links, [address for node in nodes for address in node["addresses"]]),
+            _check_node_addresses(
+                max_links, [address for node in nodes for address in node["addresses"]]
+            ),
         )
-        nodes.append({"name": name, "addresses": _listed(text)})
+        nodes.append({"name": name, "addresses": _split_words(text)})
 
 
-def _new(form: Form, used: list[str]) -> Check:
+def _check_unused(form: Form, used: list[str]) -> Check:
     """Returns a check that an answer has the given form and is not in `used`."""
-    check = _form(form)
+    check = _check_form(form)
     return lambda text: f"'{text}' is used already" if text in used else check(text)
 
 
-def _addresses_of(max_links: int, used: list[str]) -> Check:
+def _check_node_addresses(max_links: int, used: list[str]) -> Check:
     def check(text: str) -> str:
-        addresses = _listed(text)
+        addresses = _split_words(text)
         if not addresses:
             return "A node needs an address"
         if len(addresses) > max_links:
@@ -171,57 +179,57 @@ def _addresses_of(max_links: int, used: list[str]) -> Check:
     return check
 
 
-def _listed(text: str) -> list[str]:
+def _split_words(text: str) -> list[str]:
     return [word for word in re.split(r"[,\s]+", text) if word]
 
 
-def _ask_addresses(questions: Questions, known: Known) -> list[Data]:
+def _ask_floating_ips(questions: Questions, known: HostDefaults) -> list[Data]:
     addresses: list[Data] = []
     while True:
         number = len(addresses) + 1
         question = "Floating address, e.g. 10.0.0.100 or 10.0.0.100/24"
         ip = questions.ask_until_valid(
-            f"floating {number}", question, "", _floating, none="no more"
+            f"floating {number}", question, "", _floating_ip_error, none="no more"
         )
         if not ip:
             return addresses
         address, slash, prefix = ip.partition("/")
         default = f"vip{number if addresses else ''}"
         name = questions.ask_until_valid(
-            f"floating name {number}", f"Name of {address}", default, _form(ID)
+            f"floating name {number}", f"Name of {address}", default, _check_form(ID)
         )
         entry: Data = {"name": name, "ip": address}
         if slash:
             entry["prefix"] = int(prefix)
-        elif (length := _length(address, known)) is not None:
+        elif (length := _prefix_length(address, known)) is not None:
             entry["prefix"] = length
-        addresses.append({**entry, "services": _services(questions, number, name)})
+        addresses.append({**entry, "services": _ask_services(questions, number, name)})
 
 
-def _services(questions: Questions, number: int, address: str) -> list[Data]:
+def _ask_services(questions: Questions, number: int, address: str) -> list[Data]:
     services: list[Data] = []
     while True:
         key = f"{number}.{len(services) + 1}"
         question = f"Service that moves with {address}, e.g. systemd:haproxy"
         agent = questions.ask_until_valid(
-            f"service {key}", question, "", _form(READ_ADDRESSES_AGENT), none="no more"
+            f"service {key}", question, "", _check_form(SERVICE_AGENT), none="no more"
         )
         if not agent:
             return services
         default = re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
         name = questions.ask_until_valid(
-            f"service name {key}", f"Name of {agent}", default, _form(ID)
+            f"service name {key}", f"Name of {agent}", default, _check_form(ID)
         )
         services.append({"name": name, "agent": agent})
 
 
-def _floating(text: str) -> str:
+def _floating_ip_error(text: str) -> str:
     address, slash, prefix = text.partition("/")
     fits = is_address(address) and (not slash or re.fullmatch(r"[0-9]{1,3}", prefix))
     return "" if fits else f"'{text}' is not an IP address"
 
 
-def _length(address: str, known: Known) -> int | None:
+def _prefix_length(address: str, known: HostDefaults) -> int | None:
     """Returns the prefix length of the host's network that contains the address."""
     literal = parse(address)
     for local in known.addresses:
@@ -230,12 +238,12 @@ def _length(address: str, known: Known) -> int | None:
     return None
 
 
-def _fencing(questions: Questions, names: list[str]) -> Data:
+def _ask_fencing(questions: Questions, names: list[str]) -> Data:
     question = (
         "Fence agent, e.g. fence_ipmilan, or 'none' (a hung node can then corrupt shared data)"
     )
     confirmation = "Run without fencing? yes or no"
-    check_agent = _form(READ_FENCING_AGENT)
+    check_agent = _check_form(FENCE_AGENT)
     while True:
         agent = questions.ask_until_valid(
             "fencing", question, "", lambda answer: "" if answer == NONE else check_agent(answer)
@@ -243,48 +251,50 @@ def _fencing(questions: Questions, names: list[str]) -> Data:
         if agent != NONE:
             break
         if (
-            questions.ask_until_valid("no fencing", confirmation, "no", _word(("yes", "no")))
+            questions.ask_until_valid(
+                "no fencing", confirmation, "no", _check_choice(("yes", "no"))
+            )
             == "yes"
         ):
             return {"agent": NONE}
     nodes: Data = {}
     for name in names:
         text = questions.ask_until_valid(
-            f"{DEVICE}{name}",
+            f"{SECRET_KEY_PREFIX}{name}",
             f"Parameters of the fence device of {name}, e.g. ip=10.0.9.1 username=x password='a b'",
             "",
-            _device(agent, name),
+            _check_fence_device(agent, name),
         )
-        nodes[name] = _pairs(text)
+        nodes[name] = _parse_parameters(text)
     return {"agent": agent, "nodes": nodes}
 
 
-def _device(agent: str, name: str) -> Check:
+def _check_fence_device(agent: str, name: str) -> Check:
     """Returns a check that rejects the device parameters that the description would reject. Its messages do
     not repeat the answer, which contains secrets."""
 
     def check(text: str) -> str:
         try:
-            parameters = _pairs(text)
+            parameters = _parse_parameters(text)
         except ValueError:
             return "A quotation mark is not closed"
         if "" in parameters or not all("=" in word for word in shlex.split(text)):
             return "Each parameter has the form NAME=VALUE"
-        values = Values(Places(""))
-        read_fencing(values, {"agent": agent, "nodes": {name: parameters}}, [Node(name, 1, ())])
+        values = Values(TomlPositions(""))
+        read_fencing(values, {"agent": agent, "nodes": {name: parameters}}, [NodeSpec(name, 1, ())])
         return values.problems[0].message if values.problems else ""
 
     return check
 
 
-def _pairs(text: str) -> dict[str, str]:
+def _parse_parameters(text: str) -> dict[str, str]:
     words = (word.partition("=") for word in shlex.split(text))
     return {key: value for key, _, value in words}
 
 
 # Facts about this host, as defaults for the questions.
 
-_MANAGERS = {
+_FIREWALL_BY_UNIT = {
     "ufw": "ufw",
     "firewalld": "firewalld",
     "nftables": "nftables",
@@ -292,18 +302,18 @@ _MANAGERS = {
 }
 
 
-def known(world: World) -> Known:
+def read_host_defaults(world: World) -> HostDefaults:
     """Collects this host's name, addresses, firewall manager and corosync release."""
     name = world.read("/proc/sys/kernel/hostname", 256)
-    return Known(
+    return HostDefaults(
         "" if isinstance(name, Unknown) else name.decode("ascii", "replace").strip(),
-        _known_addresses(world),
-        _firewall(world),
-        _corosync(world),
+        _reachable_addresses(world),
+        _active_firewall(world),
+        _installed_corosync(world),
     )
 
 
-def _corosync(world: World) -> Target:
+def _installed_corosync(world: World) -> Target:
     """Returns the target for the installed corosync. All releases of corosync 3 get the same files."""
     result = world.run("corosync", "-v")
     return (
@@ -311,27 +321,29 @@ def _corosync(world: World) -> Target:
     )
 
 
-def _known_addresses(world: World) -> tuple[Local, ...]:
+def _reachable_addresses(world: World) -> tuple[Local, ...]:
     """Returns one address per interface that other hosts can reach, in the order of the interfaces."""
     result = world.run("ip", "-j", "addr")
     if isinstance(result, Unknown) or not result.ok:
         return ()
-    parsed = interfaces.read(Source("ip -j addr", result.out.encode()))
+    parsed = interfaces.read_interfaces(Source("ip -j addr", result.out.encode()))
     if isinstance(parsed, Unknown):
         return ()
     by_interface: dict[str, Local] = {}
     for interface in parsed.interfaces:
         for local in interface.addresses:
-            link_local = local.literal.family == 6 and local.literal.value >> 118 == 0xFE80 >> 6
+            link_local = local.literal.link_local
             if interface.up and not local.literal.loopback and not link_local:
                 by_interface.setdefault(interface.name, local)
     return tuple(by_interface.values())
 
 
-def _firewall(world: World) -> str:
+def _active_firewall(world: World) -> str:
     """Returns the firewall manager whose rules are active now or loaded at boot."""
     unit_states = firewall_units(world)
     if isinstance(unit_states, Unknown):
         return "none"
     units = [unit for unit in unit_states.units if unit.active or unit.boots]
-    return next((_MANAGERS[unit.name] for unit in units if unit.name in _MANAGERS), "none")
+    return next(
+        (_FIREWALL_BY_UNIT[unit.name] for unit in units if unit.name in _FIREWALL_BY_UNIT), "none"
+    )

@@ -7,13 +7,13 @@ from typing import NamedTuple
 
 from hadoctor.generate.description import (
     NONE,
-    Ban,
+    BanSpec,
     Description,
     Element,
-    Floating,
-    Group,
-    Operation,
-    Primitive,
+    FloatingIp,
+    GroupSpec,
+    OpSpec,
+    PrimitiveSpec,
     Settings,
     monitor,
     timeouts,
@@ -21,21 +21,25 @@ from hadoctor.generate.description import (
 from hadoctor.generate.read_nodes import platform_of
 from hadoctor.model.distributions import GUEST_AGENT_FILE, GUEST_AGENT_SETTINGS, PLATFORMS
 from hadoctor.model.pacemaker.options import spellings
-from hadoctor.model.pacemaker.timing import advised, seconds
+from hadoctor.model.pacemaker.timing import agent_recommendation, format_milliseconds
 
-MONITOR = {
+MONITOR_BY_CLASS = {
     "systemd": ("60s", 100),
     "ocf": ("20s", 30),
     "lsb": ("30s", 60),
     "service": ("60s", 100),
 }
 """Monitor interval and minimum timeout in seconds, by class; systemd answers slowly under load."""
-DELAY = 5
+FENCING_DELAY = 5
 """Seconds before the first node is fenced, so that two nodes which lose contact do not fence each other."""
 RANDOM_DELAY, PRIORITY_DELAY = "15s", "30s"
 """The delays that replace the fixed fencing delay if the node with the more important resources should
 survive."""
-_DEFAULTS = {"resource-stickiness": "100", "migration-threshold": "3", "failure-timeout": "10min"}
+_RESOURCE_DEFAULTS = {
+    "resource-stickiness": "100",
+    "migration-threshold": "3",
+    "failure-timeout": "10min",
+}
 _CLOUD_FENCING = {
     "fence_azure_arm": (
         {"power_timeout": "240", "pcmk_monitor_timeout": "120", "pcmk_monitor_retries": "4"},
@@ -57,11 +61,11 @@ def properties(cluster: Description) -> dict[str, str]:
         "start-failure-is-fatal": "false",
         **(cluster.workload.properties if cluster.workload else {}),
     }
-    if _fenced_by_cloud(cluster):
+    if _uses_cloud_fencing(cluster):
         settings["fencing-timeout"] = f"{PLATFORMS[cluster.platform].fence_timeout}s"
     elif cluster.platform == "azure" and cluster.fencing.agent == "fence_sbd":
         settings["fencing-timeout"] = "210s"
-    if _fenced_by_priority(cluster):
+    if _uses_priority_fencing(cluster):
         settings["priority-fencing-delay"] = PRIORITY_DELAY
     return {
         spellings(name, cluster.targets.pacemaker)[0]: value for name, value in settings.items()
@@ -69,7 +73,7 @@ def properties(cluster: Description) -> dict[str, str]:
 
 
 def defaults(cluster: Description) -> Settings:
-    return cluster.workload.defaults if cluster.workload else _DEFAULTS
+    return cluster.workload.defaults if cluster.workload else _RESOURCE_DEFAULTS
 
 
 def operation_defaults(cluster: Description) -> Settings:
@@ -86,36 +90,40 @@ def elements(cluster: Description) -> Iterator[Element]:
         groups.setdefault(address.group, []).extend(resource.id for resource in resources)
         yield from resources
         for name, agent, parameters in address.services:
-            yield Primitive(name, agent, dict(parameters), _operations(agent))
+            yield PrimitiveSpec(name, agent, dict(parameters), _operations(agent))
     for address in cluster.addresses:
         groups[address.group] += [service.name for service in address.services]
-    yield from (Group(name, tuple(members)) for name, members in groups.items() if len(members) > 1)
+    yield from (
+        GroupSpec(name, tuple(members)) for name, members in groups.items() if len(members) > 1
+    )
     if cluster.workload:
         yield from cluster.workload.elements
-    yield from (Ban(f"fence-{node}-elsewhere", f"fence-{node}", node) for node in fenced)
+    yield from (BanSpec(f"fence-{node}-elsewhere", f"fence-{node}", node) for node in fenced)
 
 
-def primitives(cluster: Description) -> list[Primitive]:
-    return [element for element in elements(cluster) if isinstance(element, Primitive)]
+def primitives(cluster: Description) -> list[PrimitiveSpec]:
+    return [element for element in elements(cluster) if isinstance(element, PrimitiveSpec)]
 
 
-def _fence_device(cluster: Description, node: str) -> Primitive:
+def _fence_device(cluster: Description, node: str) -> PrimitiveSpec:
     agent = cluster.fencing.agent
     added, monitor_operation = dict[str, str](), monitor(60, 60)
-    if _fenced_by_cloud(cluster):
+    if _uses_cloud_fencing(cluster):
         required, monitor_operation = _CLOUD_FENCING.get(agent, ({}, monitor_operation))
         added = {**required, "pcmk_reboot_timeout": str(PLATFORMS[cluster.platform].fence_timeout)}
-    if _fenced_by_priority(cluster):
+    if _uses_priority_fencing(cluster):
         added["pcmk_delay_max"] = RANDOM_DELAY
     elif _can_fence_each_other(cluster) and node == cluster.nodes[0].name:
-        platform_delay = PLATFORMS[cluster.platform].fence_delay if _fenced_by_cloud(cluster) else 0
-        added["pcmk_delay_base"] = f"{max(DELAY, platform_delay)}s"
+        platform_delay = (
+            PLATFORMS[cluster.platform].fence_delay if _uses_cloud_fencing(cluster) else 0
+        )
+        added["pcmk_delay_base"] = f"{max(FENCING_DELAY, platform_delay)}s"
     parameters = {"pcmk_host_list": node, **dict(cluster.fencing.parameters_for(node))}
     parameters |= {name: value for name, value in added.items() if name not in parameters}
-    return Primitive(f"fence-{node}", f"stonith:{agent}", parameters, (monitor_operation,))
+    return PrimitiveSpec(f"fence-{node}", f"stonith:{agent}", parameters, (monitor_operation,))
 
 
-def _fenced_by_cloud(cluster: Description) -> bool:
+def _uses_cloud_fencing(cluster: Description) -> bool:
     platform = PLATFORMS.get(cluster.platform)
     return platform is not None and cluster.fencing.agent in platform.fence_agents
 
@@ -124,7 +132,7 @@ def _can_fence_each_other(cluster: Description) -> bool:
     return cluster.fenced and len(cluster.nodes) == 2 and cluster.device is None
 
 
-def _fenced_by_priority(cluster: Description) -> bool:
+def _uses_priority_fencing(cluster: Description) -> bool:
     """Returns whether to use priority-fencing-delay. It is not used if the description sets its own fencing
     delays."""
     parts = cluster.workload.elements if cluster.workload else ()
@@ -132,27 +140,23 @@ def _fenced_by_priority(cluster: Description) -> bool:
         key for node in cluster.nodes for key, _ in cluster.fencing.parameters_for(node.name)
     )
     return (
-        any(isinstance(part, Primitive) and "priority" in part.meta for part in parts)
+        any(isinstance(part, PrimitiveSpec) and "priority" in part.meta for part in parts)
         and _can_fence_each_other(cluster)
         and cluster.targets.pacemaker.since("2.0.4")
         and not any(key.startswith("pcmk_delay") for key in parameter_names)
     )
 
 
-def _operations(agent: str) -> tuple[Operation, ...]:
+def _operations(agent: str) -> tuple[OpSpec, ...]:
     kind = agent.partition(":")[0]
-    interval, timeout = MONITOR.get(kind, ("30s", 60))
+    interval, timeout = MONITOR_BY_CLASS.get(kind, ("30s", 60))
     start_stop_timeout = 100 if kind in ("systemd", "service") else 60
     return (
-        Operation(
-            "monitor", {"interval": interval, "timeout": _timeout(agent, "monitor", timeout)}
-        ),
-        Operation(
+        OpSpec("monitor", {"interval": interval, "timeout": _timeout(agent, "monitor", timeout)}),
+        OpSpec(
             "start", {"interval": "0s", "timeout": _timeout(agent, "start", start_stop_timeout)}
         ),
-        Operation(
-            "stop", {"interval": "0s", "timeout": _timeout(agent, "stop", start_stop_timeout)}
-        ),
+        OpSpec("stop", {"interval": "0s", "timeout": _timeout(agent, "stop", start_stop_timeout)}),
     )
 
 
@@ -160,17 +164,19 @@ def _timeout(agent: str, action: str, minimum: int) -> str:
     """Returns the agent's recommended timeout for an action, but at least `minimum` seconds."""
     kind, _, name = agent.partition(":")
     provider, _, type_ = name.rpartition(":")
-    return seconds(max(advised(kind, provider, type_, action) or 0, minimum * 1000))
+    return format_milliseconds(
+        max(agent_recommendation(kind, provider, type_, action) or 0, minimum * 1000)
+    )
 
 
 # The resources of a floating IP. Cloud networks ignore ARP, so a load balancer or a route has to
 # follow the address there.
 
-_QUICK = (monitor(10, 20), *timeouts(start=20, stop=20))
+_ADDRESS_OPERATIONS = (monitor(10, 20), *timeouts(start=20, stop=20))
 _NOT_STICKY = {"resource-stickiness": "0"}
 """Meta attributes that turn off stickiness, which adds up in a group and would outweigh the promotion
 scores of a database."""
-_ON_EVERY_NODE = {
+_NODE_PREPARATIONS = {
     "aws": "On every instance, turn off the source/destination check, set up the AWS CLI for root,"
     " and allow it to describe and replace these routes.",
     "azure": "On every node, set `net.ipv4.tcp_timestamps = 0` in a file in /etc/sysctl.d, and in"
@@ -182,35 +188,37 @@ _ON_EVERY_NODE = {
 }
 
 
-def address_resources(cluster: Description, floating: Floating) -> tuple[Primitive, ...]:
+def address_resources(cluster: Description, floating: FloatingIp) -> tuple[PrimitiveSpec, ...]:
     """Returns the resources of a floating IP, in the order in which they start."""
     parameters = {"ip": str(floating.address)}
     if floating.routing_table:
         parameters |= {"routing_table": floating.routing_table, "interface": floating.nic}
         operations = (monitor(60, 60), *timeouts(start=180, stop=180))
-        return (Primitive(floating.name, "ocf:heartbeat:aws-vpc-move-ip", parameters, operations),)
+        return (
+            PrimitiveSpec(floating.name, "ocf:heartbeat:aws-vpc-move-ip", parameters, operations),
+        )
     if floating.prefix is not None:
         parameters["cidr_netmask"] = str(floating.prefix)
     if floating.nic:
         parameters["nic"] = floating.nic
-    address = Primitive(floating.name, "ocf:heartbeat:IPaddr2", parameters, _QUICK)
-    return (address, _probe(cluster, floating)) if floating.probe_port else (address,)
+    address = PrimitiveSpec(floating.name, "ocf:heartbeat:IPaddr2", parameters, _ADDRESS_OPERATIONS)
+    return (address, _probe_resource(cluster, floating)) if floating.probe_port else (address,)
 
 
-def _probe(cluster: Description, floating: Floating) -> Primitive:
+def _probe_resource(cluster: Description, floating: FloatingIp) -> PrimitiveSpec:
     """Returns the resource that answers the health probe of the load balancer."""
     name = f"{floating.name}-probe"
     if cluster.platform == "azure":
         port = {"port": str(floating.probe_port)}
-        return Primitive(name, "ocf:heartbeat:azure-lb", port, _QUICK, _NOT_STICKY)
+        return PrimitiveSpec(name, "ocf:heartbeat:azure-lb", port, _ADDRESS_OPERATIONS, _NOT_STICKY)
     if cluster.distribution == "rhel":
         operations = (monitor(10, 100), *timeouts(start=100, stop=100))
-        return Primitive(name, f"systemd:haproxy@{floating.name}", {}, operations, _NOT_STICKY)
+        return PrimitiveSpec(name, f"systemd:haproxy@{floating.name}", {}, operations, _NOT_STICKY)
     socat = {
         "binfile": "/usr/bin/socat",
         "cmdline_options": f"-U TCP-LISTEN:{floating.probe_port},backlog=10,fork,reuseaddr /dev/null",
     }
-    return Primitive(name, "ocf:heartbeat:anything", socat, _QUICK, _NOT_STICKY)
+    return PrimitiveSpec(name, "ocf:heartbeat:anything", socat, _ADDRESS_OPERATIONS, _NOT_STICKY)
 
 
 def cloud_preparations(cluster: Description) -> Iterator[str]:
@@ -225,13 +233,13 @@ def cloud_preparations(cluster: Description) -> Iterator[str]:
             yield (
                 f"Create an internal load balancer with the frontend {floating.address}, all nodes as"
                 f" backends, and a TCP health probe on port {floating.probe_port}."
-                f" {_listener(cluster, floating)}"
+                f" {_probe_instructions(cluster, floating)}"
             )
-    if cluster.all_addresses and cluster.platform in _ON_EVERY_NODE:
-        yield _ON_EVERY_NODE[cluster.platform]
+    if cluster.all_addresses and cluster.platform in _NODE_PREPARATIONS:
+        yield _NODE_PREPARATIONS[cluster.platform]
 
 
-def _listener(cluster: Description, floating: Floating) -> str:
+def _probe_instructions(cluster: Description, floating: FloatingIp) -> str:
     if cluster.platform == "azure":
         return "Enable Floating IP in its rule. azure-lb needs nc or socat on every node."
     if cluster.distribution == "rhel":

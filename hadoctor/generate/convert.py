@@ -15,11 +15,11 @@ from hadoctor.collect.inputs.language import CONF, PCS, is_template, may_have_pl
 from hadoctor.collect.inputs.pacemaker import subject
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.subject import Input
-from hadoctor.model.cib.load import newest, number_of, schema_name
+from hadoctor.model.cib.load import newest_schema, schema_version_of_cib, schema_version_text
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pcs.write import steps
-from hadoctor.model.pcs.write.step import Call, Lost, Xml
+from hadoctor.model.pcs.write import configuration_steps
+from hadoctor.model.pcs.write.step import CibadminCall, PcsCall, Unwritable
 from hadoctor.source import Source, Span, TooLargeError, shown
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.derived import origin
@@ -28,22 +28,22 @@ from hadoctor.syntax.tree import Comment, Document, Pair, Section
 from hadoctor.target import Target, Targets
 
 
-def configurations(source: Source, kind: str, targets: Targets) -> Iterator[Configuration]:
+def configurations(source: Source, kind: str, targets: Targets) -> Iterator[Convertible]:
     """Yields the configurations in a file, in any notation. Raises TooLargeError."""
     for part in embedded.parts_or_whole(source, kind):
-        warnings = _placeholders(part)
-        for config in _in_part(part, targets):
+        warnings = _placeholder_warnings(part)
+        for config in _part_configurations(part, targets):
             yield config._replace(refusals=warnings)
 
 
-def _in_part(part: embedded.Part, targets: Targets) -> Iterator[Configuration]:
+def _part_configurations(part: embedded.EmbeddedPart, targets: Targets) -> Iterator[Convertible]:
     if part.kind == CONF:
-        yield configuration(part.source, targets)
+        yield corosync_configuration(part.source, targets)
     else:
-        yield from with_confs(part.source, part.kind, targets)
+        yield from pacemaker_configurations(part.source, part.kind, targets)
 
 
-def _placeholders(part: embedded.Part) -> Messages:
+def _placeholder_warnings(part: embedded.EmbeddedPart) -> Messages:
     """Returns a warning if the part has placeholders. There is none for a plain corosync.conf, crm file or
     CIB, where the real program would also treat them as text."""
     source, kind = part.source, part.kind
@@ -60,7 +60,7 @@ def _placeholders(part: embedded.Part) -> Messages:
     return ((source.span(*min(places)), why),) if places else ()
 
 
-def convert(configs: list[Configuration], to: str) -> Converted | None:
+def convert(configs: list[Convertible], to: str) -> Converted | None:
     """Converts the first configuration that supports the format `to`; returns None if none does."""
     convertible = [config for config in configs if to in config.forms]
     if not convertible:
@@ -87,7 +87,7 @@ class Converted(NamedTuple):
     """Remarks for the user that do not mean that anything was lost."""
 
 
-class Configuration(NamedTuple):
+class Convertible(NamedTuple):
     """A configuration in an input: its location, the formats that it supports, and a function that converts
     it."""
 
@@ -105,78 +105,78 @@ def cmap(document: Document, target: Target) -> str:
     nodelist, that node's own addresses replace every bindnetaddr."""
     corosync = Corosync(document, target)
     values: dict[str, int | str] = {
-        path: entry.value if isinstance(entry.value, int) else _text(entry.value)
+        path: entry.value if isinstance(entry.value, int) else _decode(entry.value)
         for path, entry in corosync.cmap.entries.items()
     }
     if corosync.local is not None:
         for number, entry in corosync.local.addresses.items():
             path = f"totem.interface.{number}.bindnetaddr"
             if path in values:
-                values[path] = _text(entry.text)
+                values[path] = _decode(entry.text)
     return json.dumps(dict(sorted(values.items())), indent=2, ensure_ascii=False) + "\n"
 
 
-def corosync_nested(document: Document, target: Target) -> str:
+def corosync_json(document: Document, target: Target) -> str:
     """Returns the sections and keys as nested JSON, in file order and including repeated ones."""
 
     def section(node: Section, depth: int) -> list[Any]:
         content: list[Any] = []
         for child in node.children:
             if isinstance(child, Pair):
-                content.append({"key": _text(child.key), "value": _text(child.value)})
-            elif isinstance(child, Section) and depth < DEEPEST:
+                content.append({"key": _decode(child.key), "value": _decode(child.value)})
+            elif isinstance(child, Section) and depth < MAX_SECTION_DEPTH:
                 inner = section(child, depth + 1)
-                content.append({"section": _text(child.name), "content": inner})
+                content.append({"section": _decode(child.name), "content": inner})
         return content
 
     return json.dumps(section(document.root, 0), indent=2, ensure_ascii=False) + "\n"
 
 
-DEEPEST = 127
+MAX_SECTION_DEPTH = 127
 """The maximum depth of sections. A cmap path has at most 254 characters, and so cannot have more parts."""
 
 
 def corosync_tree(document: Document, target: Target) -> str:
     """Returns the syntax tree as text, with the line and column of every node."""
-    return "".join(line + "\n" for line in _corosync_tree(document.root))
+    return "".join(line + "\n" for line in _corosync_tree_lines(document.root))
 
 
-def _corosync_tree(root: Section) -> Iterator[str]:
+def _corosync_tree_lines(root: Section) -> Iterator[str]:
     todo: list[tuple[int, Any]] = [(0, child) for child in reversed(root.children)]
     while todo:
         depth, node = todo.pop()
         line, column = origin(node.name_span if isinstance(node, Section) else node.span).first
-        place = f"{line}:{column}".ljust(8) + "  " * min(depth, DEEPEST)
+        place = f"{line}:{column}".ljust(8) + "  " * min(depth, MAX_SECTION_DEPTH)
         if isinstance(node, Pair):
-            yield f"{place}pair {_text(node.key)} = {_text(node.value)}"
+            yield f"{place}pair {_decode(node.key)} = {_decode(node.value)}"
         elif isinstance(node, Section):
-            end = document_line(node)
-            yield f"{place}section {_text(node.name)} {end}"
+            end = describe_section_end(node)
+            yield f"{place}section {_decode(node.name)} {end}"
             todo.extend((depth + 1, child) for child in reversed(node.children))
         elif isinstance(node, Comment):
             yield f"{place}comment {node.text}"
         else:
-            yield f"{place}junk {_text(node.text)}"
+            yield f"{place}junk {_decode(node.text)}"
 
 
-def document_line(section: Section) -> str:
+def describe_section_end(section: Section) -> str:
     if not section.closed:
         return "(not closed)"
     return f"(to line {origin(section.source.span(section.close_start, section.close_start)).line})"
 
 
-def _text(latin: str) -> str:
+def _decode(latin: str) -> str:
     return shown(latin.encode("latin-1"))
 
 
 COROSYNC_FORMS: dict[str, Callable[[Document, Target], str]] = {
     "cmap": cmap,
-    "json": corosync_nested,
+    "json": corosync_json,
     "tree": corosync_tree,
 }
 
 
-def configuration(source: Source, targets: Targets) -> Configuration:
+def corosync_configuration(source: Source, targets: Targets) -> Convertible:
     def convert(to: str) -> Converted:
         document = parse(source, targets.corosync)
         refusals = (
@@ -184,41 +184,45 @@ def configuration(source: Source, targets: Targets) -> Configuration:
         )
         return Converted(COROSYNC_FORMS[to](document, targets.corosync), tuple(refusals))
 
-    return Configuration(source.span(0, 0), COROSYNC_FORMS, convert)
+    return Convertible(source.span(0, 0), COROSYNC_FORMS, convert)
 
 
 # Output formats for a Pacemaker configuration.
 
 
-def with_confs(source: Source, kind: str, targets: Targets) -> Iterator[Configuration]:
+def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Iterator[Convertible]:
     """Yields the Pacemaker configuration in a text, and each corosync.conf that its commands write."""
     at, loaded = source.span(0, 0), subject(source, kind, targets)
     if isinstance(loaded, Input):
         if loaded.kind == kind:
             raise TooLargeError(loaded.error)
         foreign = Converted("", ((at, f"this is {loaded.error}"),))
-        yield Configuration(at, PACEMAKER_FORMS, lambda _: foreign)
+        yield Convertible(at, PACEMAKER_FORMS, lambda _: foreign)
         return
     file, model = loaded.facts.get(PacemakerFile), loaded.facts.get(Pacemaker)
     assert isinstance(file, PacemakerFile)
     pacemaker = model if isinstance(model, Pacemaker) else None
-    missing = tuple(_missing(file))
+    missing = tuple(_omissions(file))
 
     def convert(to: str) -> Converted:
         if pacemaker is None:
             return Converted("", missing or ((at, "there is no <configuration> in it"),))
-        schema = schema_name(file.cib, targets) or number_of(newest(targets.pacemaker))
+        schema = schema_version_of_cib(file.cib, targets) or schema_version_text(
+            newest_schema(targets.pacemaker)
+        )
         converted = PACEMAKER_FORMS[to](pacemaker.configuration, targets, schema)
         return converted._replace(refusals=(*missing, *converted.refusals))
 
     has_content = pacemaker and any(child.children for child in pacemaker.configuration.children)
     if has_content or missing or not file.confs:
-        yield Configuration(at, PACEMAKER_FORMS, convert)
+        yield Convertible(at, PACEMAKER_FORMS, convert)
     for conf, corosync_2 in file.confs:
-        yield configuration(conf, targets.with_("corosync", "2.4") if corosync_2 else targets)
+        yield corosync_configuration(
+            conf, targets.with_("corosync", "2.4") if corosync_2 else targets
+        )
 
 
-def _missing(file: PacemakerFile) -> Iterator[tuple[Span, str]]:
+def _omissions(file: PacemakerFile) -> Iterator[tuple[Span, str]]:
     """Yields the location and reason of everything that the conversion leaves out."""
     yield from ((refusal.at, refusal.text) for refusal in file.refusals if refusal.refused)
     yield from ((at, f"'{at.text}' is not defined in this file") for at in file.elsewhere)
@@ -244,10 +248,10 @@ def crm(configuration: Element, targets: Targets, schema: str) -> Converted:
 
 def pcs(configuration: Element, targets: Targets, schema: str) -> Converted:
 
-    return script(configuration, targets)
+    return pcs_script(configuration, targets)
 
 
-def pacemaker_nested(configuration: Element, targets: Targets, schema: str) -> Converted:
+def pacemaker_json(configuration: Element, targets: Targets, schema: str) -> Converted:
     """Returns the elements and their attributes as nested JSON."""
     # Building from the leaves up avoids recursion. Input that is too deep is not a CIB and is not printed.
     converted: dict[int, dict[str, Any]] = {}
@@ -263,10 +267,10 @@ def pacemaker_nested(configuration: Element, targets: Targets, schema: str) -> C
 def pacemaker_tree(configuration: Element, targets: Targets, schema: str) -> Converted:
     """Returns the element tree as text, with the line and column of every element. Attributes that are not
     in the input are marked `(made)`."""
-    return Converted("".join(f"{line}\n" for line in _pacemaker_tree(configuration)))
+    return Converted("".join(f"{line}\n" for line in _pacemaker_tree_lines(configuration)))
 
 
-def _pacemaker_tree(configuration: Element) -> Iterator[str]:
+def _pacemaker_tree_lines(configuration: Element) -> Iterator[str]:
     todo = [(0, configuration)]
     while todo:
         depth, element = todo.pop()
@@ -283,14 +287,14 @@ PACEMAKER_FORMS: dict[str, Callable[[Element, Targets, str], Converted]] = {
     "cib": cib,
     "crm": crm,
     "pcs": pcs,
-    "json": pacemaker_nested,
+    "json": pacemaker_json,
     "tree": pacemaker_tree,
 }
 
 
 # A Pacemaker configuration as a shell script with pcs commands.
 
-_BEGIN = """\
+_PCS_SCRIPT_HEADER = """\
 #!/bin/sh
 # For pcs {}. Run this once, on one node of a cluster that has these nodes but not these resources.
 # The cluster gets all changes at the end, or none if pcs rejects a command.
@@ -301,21 +305,21 @@ cd "$work"
 pcs cluster cib old.xml
 cp old.xml new.xml
 """
-_END = "pcs cluster cib-push new.xml diff-against=old.xml\n"
+_PCS_SCRIPT_FOOTER = "pcs cluster cib-push new.xml diff-against=old.xml\n"
 
 
-def script(configuration: Element, targets: Targets) -> Converted:
+def pcs_script(configuration: Element, targets: Targets) -> Converted:
     lines, lost, notes = [], [], []
-    for step in steps(configuration, targets):
+    for step in configuration_steps(configuration, targets):
         match step:
-            case Call(words):
+            case PcsCall(words):
                 lines.append(shlex.join(("pcs", "-f", "new.xml", *words)))
-            case Xml(words, at, what):
+            case CibadminCall(words, at, what):
                 lines.append(f"CIB_file=new.xml {shlex.join(('cibadmin', *words))}")
                 notes.append((at, f"written as XML for cibadmin: pcs has no command for {what}"))
-            case Lost(at, what):
+            case Unwritable(at, what):
                 lost.append((at, f"not converted: pcs has no command for {what}"))
     if not lines:
         return Converted("", tuple(lost))
-    text = "\n".join([_BEGIN.format(targets.pcs.name), *lines, "", _END])
+    text = "\n".join([_PCS_SCRIPT_HEADER.format(targets.pcs.name), *lines, "", _PCS_SCRIPT_FOOTER])
     return Converted(text, tuple(lost), tuple(notes))

@@ -11,7 +11,7 @@ from hadoctor.target import DEFAULTS, Target, Targets
 
 TRANSPORTS = ("knet", "udpu", "udp")
 FIREWALLS = ("none", "ufw", "firewalld", "nftables", "iptables")
-TIME = ("chrony", "none")
+TIME_SERVICES = ("chrony", "none")
 DISTRIBUTIONS = ("debian", "rhel", "suse")
 NONE = "none"
 
@@ -34,14 +34,14 @@ def transports(corosync: Target) -> dict[str, Transport]:
     }
 
 
-class Node(NamedTuple):
+class NodeSpec(NamedTuple):
     name: str
     id: int
     addresses: tuple[Literal, ...]
     """The addresses, indexed by link number."""
 
 
-class Service(NamedTuple):
+class ServiceSpec(NamedTuple):
     """A resource that runs on the node with the floating IP. `agent` is e.g. systemd:haproxy or
     ocf:heartbeat:nginx."""
 
@@ -56,7 +56,7 @@ class Service(NamedTuple):
         return name if kind in ("systemd", "service", "lsb") else ""
 
 
-class Floating(NamedTuple):
+class FloatingIp(NamedTuple):
     """A floating IP, which moves between the nodes together with its services."""
 
     name: str
@@ -64,7 +64,7 @@ class Floating(NamedTuple):
     prefix: int | None = None
     """None: the agent uses the prefix length of the network that contains the address."""
     nic: str = ""
-    services: tuple[Service, ...] = ()
+    services: tuple[ServiceSpec, ...] = ()
     group: str = ""
     """The resource group of the address and its services. Addresses in the same group move together."""
     probe_port: int | None = None
@@ -77,7 +77,7 @@ class Workload(NamedTuple):
     """An application whose vendor prescribes the cluster's configuration."""
 
     elements: tuple[Element, ...]
-    addresses: tuple[Floating, ...]
+    addresses: tuple[FloatingIp, ...]
     """The floating IPs of the workload. Their resources are included in `elements`."""
     defaults: Settings
     operation_defaults: Settings
@@ -109,7 +109,7 @@ class Fencing(NamedTuple):
         return (*self.parameters, *node_parameters)
 
 
-class Device(NamedTuple):
+class QuorumDeviceSpec(NamedTuple):
     """A quorum device: a host outside the cluster that provides a vote."""
 
     host: str
@@ -120,11 +120,11 @@ class Description(NamedTuple):
     """The complete, validated description of a cluster."""
 
     name: str
-    nodes: tuple[Node, ...]
+    nodes: tuple[NodeSpec, ...]
     transport: str = "knet"
     encrypted: bool = True
-    device: Device | None = None
-    addresses: tuple[Floating, ...] = ()
+    device: QuorumDeviceSpec | None = None
+    addresses: tuple[FloatingIp, ...] = ()
     fencing: Fencing = Fencing(NONE)
     firewall: str = NONE
     open: tuple[str, ...] = ("tcp/22",)
@@ -154,11 +154,11 @@ class Description(NamedTuple):
         return self.fencing.agent != NONE
 
     @property
-    def services(self) -> tuple[Service, ...]:
+    def services(self) -> tuple[ServiceSpec, ...]:
         return tuple(service for address in self.addresses for service in address.services)
 
     @property
-    def all_addresses(self) -> tuple[Floating, ...]:
+    def all_addresses(self) -> tuple[FloatingIp, ...]:
         return (*self.addresses, *(self.workload.addresses if self.workload else ()))
 
 
@@ -169,26 +169,26 @@ EMPTY: Settings = MappingProxyType({})
 INFINITY = "INFINITY"
 
 
-class Operation(NamedTuple):
+class OpSpec(NamedTuple):
     name: str
     attributes: Settings
 
 
-class Primitive(NamedTuple):
+class PrimitiveSpec(NamedTuple):
     id: str
     agent: str
     parameters: Settings
-    operations: tuple[Operation, ...]
+    operations: tuple[OpSpec, ...]
     meta: Settings = EMPTY
 
 
-class Group(NamedTuple):
+class GroupSpec(NamedTuple):
     id: str
     members: tuple[str, ...]
     meta: Settings = EMPTY
 
 
-class Clone(NamedTuple):
+class CloneSpec(NamedTuple):
     resource: str
     meta: Settings
 
@@ -198,7 +198,7 @@ class Clone(NamedTuple):
         return f"{self.resource}-clone"
 
 
-class Ban(NamedTuple):
+class BanSpec(NamedTuple):
     """A location constraint that keeps a resource off a node."""
 
     id: str
@@ -206,7 +206,7 @@ class Ban(NamedTuple):
     node: str
 
 
-class Colocation(NamedTuple):
+class ColocationSpec(NamedTuple):
     id: str
     score: str
     resource: str
@@ -214,7 +214,7 @@ class Colocation(NamedTuple):
     primary_role: str = ""
 
 
-class Order(NamedTuple):
+class OrderSpec(NamedTuple):
     id: str
     kind: str
     first: tuple[str, str]
@@ -223,22 +223,22 @@ class Order(NamedTuple):
     options: Settings = EMPTY
 
 
-Element = Primitive | Group | Clone | Ban | Colocation | Order
+Element = PrimitiveSpec | GroupSpec | CloneSpec | BanSpec | ColocationSpec | OrderSpec
 
 
 def assignments(settings: Settings) -> list[str]:
     return [f"{key}={value}" for key, value in settings.items()]
 
 
-def monitor(interval: int, timeout: int, **more: str) -> Operation:
+def monitor(interval: int, timeout: int, **more: str) -> OpSpec:
     """Returns a monitor operation. The times are in seconds."""
-    return Operation("monitor", {"interval": f"{interval}s", "timeout": f"{timeout}s", **more})
+    return OpSpec("monitor", {"interval": f"{interval}s", "timeout": f"{timeout}s", **more})
 
 
-def timeouts(**seconds: int) -> tuple[Operation, ...]:
+def timeouts(**seconds: int) -> tuple[OpSpec, ...]:
     """Returns non-recurring operations with timeouts in seconds, e.g. `timeouts(start=60)`."""
     return tuple(
-        Operation(name, {"interval": "0s", "timeout": f"{timeout}s"})
+        OpSpec(name, {"interval": "0s", "timeout": f"{timeout}s"})
         for name, timeout in seconds.items()
     )
 
@@ -248,7 +248,7 @@ def roles(targets: Targets) -> tuple[str, str]:
     return ("Promoted", "Unpromoted") if targets.pacemaker.since("2.1") else ("Master", "Slave")
 
 
-def role_monitors(targets: Targets, interval: int, timeout: int) -> tuple[Operation, ...]:
+def role_monitors(targets: Targets, interval: int, timeout: int) -> tuple[OpSpec, ...]:
     """Returns a monitor for each role. Their intervals differ, as Pacemaker tells monitors apart only by
     interval."""
     return tuple(

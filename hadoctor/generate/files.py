@@ -12,12 +12,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.corosync import subject
-from hadoctor.facts.node.files import CONF as PROXMOX
+from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.finding import Reported
 from hadoctor.generate.configuration import Choice, choices
-from hadoctor.generate.description import Description, Node
-from hadoctor.generate.node_files import chrony, corosync_conf, firewall, hosts
-from hadoctor.generate.read import MOST_VERSION
+from hadoctor.generate.description import Description, NodeSpec
+from hadoctor.generate.node_files import chrony_conf, corosync_conf, firewall_files, hosts_file
+from hadoctor.generate.read import MAX_CONFIG_VERSION
 from hadoctor.generate.readme import readme
 from hadoctor.generate.scripts import crm_script, pcs_commands
 from hadoctor.generate.write_toml import toml
@@ -31,8 +31,8 @@ from hadoctor.model.distributions import (
     BootFile,
     settings_files,
 )
-from hadoctor.model.firewall.managers import names
-from hadoctor.model.host_files import hosts_edit_without
+from hadoctor.model.firewall.managers import mentions_path
+from hadoctor.model.host_files import remove_host_names
 from hadoctor.repair.disk import digest
 from hadoctor.source import Source
 from hadoctor.target import Targets
@@ -56,8 +56,8 @@ def generate(cluster: Description, allow: Iterable[str] = ()) -> Generated:
     allowed = frozenset(allow)
     deliberate = tuple(choices(cluster))
     accepted_codes = frozenset().union(*(choice.codes for choice in deliberate))
-    texts = _texts(cluster)
-    first_check = judged(_encoded(texts), cluster.targets)
+    texts = _generate_texts(cluster)
+    first_check = check_files(_encode_files(texts), cluster.targets)
     # A file that the daemon rejects cannot be a deliberate choice.
     chosen = tuple(
         reported
@@ -65,18 +65,18 @@ def generate(cluster: Description, allow: Iterable[str] = ()) -> Generated:
         if reported.code in allowed
         or (reported.code in accepted_codes and reported.finding.blocks is None)
     )
-    marked = _marked(texts, chosen, deliberate)
+    marked = _add_suppressions(texts, chosen, deliberate)
     marked["README.md"] = readme(
         cluster,
         deliberate,
         [reported for reported in chosen if reported.code in allowed],
-        _told_on_the_nodes(chosen),
+        _codes_expected_on_nodes(chosen),
     )
-    final_check = judged(_encoded(marked), cluster.targets)
-    return Generated(_encoded(marked), chosen, final_check.findings, final_check.broken)
+    final_check = check_files(_encode_files(marked), cluster.targets)
+    return Generated(_encode_files(marked), chosen, final_check.findings, final_check.broken)
 
 
-def _told_on_the_nodes(chosen: tuple[Reported, ...]) -> list[str]:
+def _codes_expected_on_nodes(chosen: tuple[Reported, ...]) -> list[str]:
     """Returns the codes that `diagnose` will report about the resources, because suppression comments in
     the file have no effect on the running cluster."""
     return sorted(
@@ -88,11 +88,11 @@ def _told_on_the_nodes(chosen: tuple[Reported, ...]) -> list[str]:
     )
 
 
-def _encoded(texts: dict[str, str]) -> dict[str, bytes]:
+def _encode_files(texts: dict[str, str]) -> dict[str, bytes]:
     return {name: text.encode() for name, text in texts.items()}
 
 
-def _texts(cluster: Description) -> dict[str, str]:
+def _generate_texts(cluster: Description) -> dict[str, str]:
     conf = corosync_conf(cluster)
     corosync = subject(Source("corosync.conf", conf.encode()), cluster.targets.corosync).facts.get(
         Corosync
@@ -102,25 +102,25 @@ def _texts(cluster: Description) -> dict[str, str]:
         "corosync.conf": conf,
         "cluster.crm": crm_script(cluster),
         "cluster.pcs.sh": pcs_commands(cluster),
-        "hosts": hosts(cluster),
-        **firewall(cluster, corosync),
+        "hosts": hosts_file(cluster),
+        **firewall_files(cluster, corosync),
     }
     if cluster.time == "chrony" and cluster.time_servers:
-        texts["chrony.conf"] = chrony(cluster)
+        texts["chrony.conf"] = chrony_conf(cluster)
     if cluster.corosync_2:
-        texts["hadoctor.toml"] = _files_settings(cluster)
+        texts["hadoctor.toml"] = _hadoctor_toml(cluster)
     for node in cluster.nodes:
-        texts[f"install-{node.name}.sh"] = install(cluster, node)
+        texts[f"install-{node.name}.sh"] = install_script(cluster, node)
     return texts
 
 
-def _files_settings(cluster: Description) -> str:
+def _hadoctor_toml(cluster: Description) -> str:
     """Returns a hadoctor.toml with the corosync release. Without it, `hadoctor check` would also report
     what corosync 3 rejects."""
     return toml({"target": {"corosync": cluster.targets.corosync.name}}, SETTINGS)
 
 
-def _marked(
+def _add_suppressions(
     texts: dict[str, str], chosen: tuple[Reported, ...], deliberate: tuple[Choice, ...]
 ) -> dict[str, str]:
     """Adds comments about deliberate choices to the files, which also silence the rules."""
@@ -147,52 +147,55 @@ def _marked(
 # Checks the generated files with the rules before they are written.
 
 
-class Judged(NamedTuple):
+class FileCheck(NamedTuple):
     """The findings in the generated files, and the errors that prevented a check."""
 
     findings: tuple[Reported, ...]
     broken: tuple[str, ...] = ()
 
 
-def judged(files: Mapping[str, bytes], targets: Targets) -> Judged:
+def check_files(files: Mapping[str, bytes], targets: Targets) -> FileCheck:
     """Returns what `hadoctor check` reports for the files. Only comments in the files can suppress
     findings; any hadoctor.toml is ignored."""
     from hadoctor.collect.inputs.files import subjects
-    from hadoctor.engine.registry import chosen
+    from hadoctor.engine.registry import select_rules
     from hadoctor.engine.run import run
 
     with tempfile.TemporaryDirectory(prefix="hadoctor-") as folder:
         for name, data in files.items():
             with open(os.path.join(folder, name), "wb") as stream:
                 stream.write(data)
-        report = run(subjects([folder], targets), chosen((), ()), targets)
+        report = run(subjects([folder], targets), select_rules((), ()), targets)
     unread = tuple(f"{unreadable.path}: {unreadable.error}" for unreadable in report.unreadable)
     broken = tuple(f"{failure.code}: {failure.error}" for failure in report.broken)
-    return Judged(report.findings, (*unread, *broken))
+    return FileCheck(report.findings, (*unread, *broken))
 
 
 # An install script for each node: the part that depends on node and cluster, followed by
 # install.sh, which is always the same.
 
-SCRIPT = Path(__file__).with_name("install.sh")
-_PROGRAMS = {
+INSTALL_SCRIPT = Path(__file__).with_name("install.sh")
+_FIREWALL_PROGRAMS = {
     "none": (),
     "nftables": ("nft",),
     "iptables": ("iptables-restore", "ip6tables-restore"),
     "ufw": ("ufw",),
     "firewalld": ("firewall-cmd",),
 }
-_INSTALL_TOOLS = {"nftables": ("nft",), "iptables": ("iptables", "ip6tables")}
+_BOOT_FILE_TOOLS = {"nftables": ("nft",), "iptables": ("iptables", "ip6tables")}
 """The tools of the firewall managers whose rules are loaded from files."""
 
 
-def install(cluster: Description, node: Node) -> str:
+def install_script(cluster: Description, node: NodeSpec) -> str:
     """Returns the install script of a node."""
-    programs = (*_PROGRAMS[cluster.firewall], *(("corosync-qdevice",) if cluster.device else ()))
+    programs = (
+        *_FIREWALL_PROGRAMS[cluster.firewall],
+        *(("corosync-qdevice",) if cluster.device else ()),
+    )
     files = [
         boot_file
         for boot_file in BOOT_FILES
-        if boot_file.tool in _INSTALL_TOOLS.get(cluster.firewall, ())
+        if boot_file.tool in _BOOT_FILE_TOOLS.get(cluster.firewall, ())
     ]
     units = dict.fromkeys(service.unit for service in cluster.services if service.unit)
     variables = {
@@ -207,7 +210,7 @@ def install(cluster: Description, node: Node) -> str:
         "BOOT_FILES": " ".join(
             f"{file.tool}:{file.unit}:{file.path}:{file.plugin}" for file in files
         ),
-        "BOOT_PACKAGES": _packages(files),
+        "BOOT_PACKAGES": _describe_packages(files),
         "FIREWALL_UNITS": " ".join(FIREWALL_UNITS),
         "SETTINGS": " ".join(settings_files("corosync")),
         "CHRONY_FILES": " ".join(CHRONY_FILES),
@@ -224,10 +227,10 @@ def install(cluster: Description, node: Node) -> str:
         "",
         *(f"{name}={shlex.quote(value)}" for name, value in variables.items()),
     ]
-    return "\n".join(head) + "\n" + read_text(str(SCRIPT))
+    return "\n".join(head) + "\n" + read_text(str(INSTALL_SCRIPT))
 
 
-def _packages(files: list[BootFile]) -> str:
+def _describe_packages(files: list[BootFile]) -> str:
     """Returns, in words, the package that loads these files on each distribution."""
     packages = {
         distribution.name: boot_file.package
@@ -241,8 +244,8 @@ def _packages(files: list[BootFile]) -> str:
 # SHA256SUMS: the files that a run has written to a folder, so that the next run recognises them
 # and notices later changes.
 
-NAME = "SHA256SUMS"
-_LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9_.-]{0,127})")
+MANIFEST_NAME = "SHA256SUMS"
+_MANIFEST_LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9_.-]{0,127})")
 
 
 def manifest(files: Mapping[str, bytes]) -> bytes:
@@ -251,15 +254,15 @@ def manifest(files: Mapping[str, bytes]) -> bytes:
     return (FOLDER.comment + "".join(lines)).encode()
 
 
-def written(data: bytes) -> dict[str, str]:
+def parse_manifest(data: bytes) -> dict[str, str]:
     """Returns the checksums in a manifest, by file name. Only plain names in the same folder are accepted,
     as anybody can edit the manifest."""
     lines = data.decode("ascii", "replace").splitlines()
-    matches = (_LINE.fullmatch(line) for line in lines)
+    matches = (_MANIFEST_LINE.fullmatch(line) for line in lines)
     return {match[2]: match[1] for match in matches if match}
 
 
-class Change(NamedTuple):
+class FolderChanges(NamedTuple):
     """The changes that bring an output folder up to date."""
 
     put: tuple[str, ...]
@@ -272,19 +275,19 @@ class Change(NamedTuple):
     """Conflicting files, which hadoctor did not write or which were changed since."""
 
 
-def change(
+def plan_changes(
     existing: Mapping[str, bytes | None], files: Mapping[str, bytes], old_manifest: bytes
-) -> Change:
+) -> FolderChanges:
     """Returns the changes needed to write `files` to a folder. `existing` is the content of the folder,
     with None for anything that cannot be read as a file."""
-    sums = written(old_manifest)
+    sums = parse_manifest(old_manifest)
 
     def is_generated(name: str) -> bool:
         data = existing[name]
         return data is not None and (digest(data) == sums.get(name) or data == files.get(name))
 
     obsolete = [name for name in sums if name in existing and name not in files]
-    return Change(
+    return FolderChanges(
         tuple(name for name in files if existing.get(name) != files[name]),
         tuple(name for name in obsolete if is_generated(name)),
         tuple(name for name in obsolete if not is_generated(name)),
@@ -297,24 +300,24 @@ def change(
 Read = Callable[[str], str | None]
 """Reads a file relative to the root of the node; None if it cannot be read."""
 
-_PLACES = {
+_INSTALL_PATHS = {
     # On Proxmox VE the file in /etc/corosync is a copy of the first one.
-    "corosync.conf": (PROXMOX[1:], "etc/corosync/corosync.conf"),
+    "corosync.conf": (PROXMOX_CONF[1:], "etc/corosync/corosync.conf"),
     "chrony.conf": tuple(path[1:] for path in CHRONY_FILES),
     "hosts": ("etc/hosts",),
 }
 """The possible paths of each file, relative to the root of the node. The last path is used if none
 exists."""
-_PLACED_TOOLS = {"nftables.conf": "nft", "rules.v4": "iptables", "rules.v6": "ip6tables"}
-_UNITS = ("etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/system")
+_TOOL_BY_RULES_FILE = {"nftables.conf": "nft", "rules.v4": "iptables", "rules.v6": "ip6tables"}
+_UNIT_FOLDERS = ("etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/system")
 """systemd's folders for units, in order of precedence."""
 
 
-def place(name: str, read: Read) -> str | None:
+def install_path(name: str, read: Read) -> str | None:
     """Returns the path of a generated file on the node; None if the file is not installed as a file."""
-    if name in _PLACED_TOOLS:
-        return _boot_file(_PLACED_TOOLS[name], read)
-    places = _PLACES.get(name)
+    if name in _TOOL_BY_RULES_FILE:
+        return _boot_file(_TOOL_BY_RULES_FILE[name], read)
+    places = _INSTALL_PATHS.get(name)
     return (
         next((place for place in places if read(place) is not None), places[-1]) if places else None
     )
@@ -325,16 +328,16 @@ def _boot_file(tool: str, read: Read) -> str:
     rules file."""
     files = [boot_file for boot_file in BOOT_FILES if boot_file.tool == tool]
     for file in files:
-        if any(names(text, file.path) for text in _started(file, read)):
+        if any(mentions_path(text, file.path) for text in _loader_texts(file, read)):
             return file.path[1:]
     existing = (file.path[1:] for file in files if read(file.path[1:]) is not None)
     return next(existing, files[0].path[1:])
 
 
-def _started(file: BootFile, read: Read) -> Iterator[str]:
+def _loader_texts(file: BootFile, read: Read) -> Iterator[str]:
     """Yields the text of the unit that loads a rules file, and the text of the plugin that the unit
     starts."""
-    texts = (read(f"{folder}/{file.unit}.service") for folder in _UNITS)
+    texts = (read(f"{folder}/{file.unit}.service") for folder in _UNIT_FOLDERS)
     unit_text = next((text for text in texts if text is not None), None)
     if unit_text is None:
         return
@@ -343,61 +346,63 @@ def _started(file: BootFile, read: Read) -> Iterator[str]:
         yield read(file.plugin[1:]) or ""
 
 
-def after(name: str, data: bytes, before: bytes) -> bytes:
+def installed_content(name: str, data: bytes, before: bytes) -> bytes:
     """Returns the content of a file after installation. The new content replaces the old, except that the
     hosts file is merged."""
-    return _hosts(data, before) if name == "hosts" else data
+    return _merge_hosts(data, before) if name == "hosts" else data
 
 
-def _hosts(data: bytes, before: bytes) -> bytes:
+def _merge_hosts(data: bytes, before: bytes) -> bytes:
     """Adds the nodes to a hosts file, and removes the entries that map them to loopback addresses."""
     text = before.decode("latin-1")
     wanted = [
-        (address, name) for address, name in _entries(data.decode()) if not _loopback(address)
+        (address, name)
+        for address, name in _hosts_entries(data.decode())
+        if not _is_loopback(address)
     ]
     names = {name.lower() for _, name in wanted}
-    existing = {(address, name.lower()) for address, name in _entries(text)}
+    existing = {(address, name.lower()) for address, name in _hosts_entries(text)}
     wrong = [
         (address, name)
-        for address, name in _entries(text)
-        if _loopback(address) and name.lower() in names
+        for address, name in _hosts_entries(text)
+        if _is_loopback(address) and name.lower() in names
     ]
     missing = [
         (address, name) for address, name in wanted if (address, name.lower()) not in existing
     ]
-    kept = hosts_edit_without(text, wrong, "not reachable by others:")
+    kept = remove_host_names(text, wrong, "not reachable by others:")
     added = "".join(f"{address}\t{name}\n" for address, name in missing)
     separator = "" if not kept or kept.endswith("\n") else "\n"
     return (kept + separator + added if added else kept).encode("latin-1")
 
 
-def _entries(text: str) -> list[tuple[str, str]]:
+def _hosts_entries(text: str) -> list[tuple[str, str]]:
     rows = [re.sub(r"#.*", "", line).split() for line in text.split("\n")]
     return [(row[0], name) for row in rows for name in row[1:]]
 
 
-def _loopback(address: str) -> bool:
+def _is_loopback(address: str) -> bool:
     return address.startswith("127.") or address == "::1"
 
 
 # config_version of a corosync.conf that replaces an earlier one: a node whose file has a lower version than
 # that of the other nodes stops.
 
-_VERSION = re.compile(rb"^([ \t]*config_version:[ \t]*)(\d+)", re.MULTILINE)
+_CONFIG_VERSION = re.compile(rb"^([ \t]*config_version:[ \t]*)(\d+)", re.MULTILINE)
 
 
-def raised(conf: bytes, before: bytes) -> bytes:
+def raise_config_version(conf: bytes, before: bytes) -> bytes:
     """Returns corosync.conf with a higher config_version than the earlier file, or at least the same
     version if only comments differ."""
-    new, old = _VERSION.search(conf), _VERSION.search(before)
+    new, old = _CONFIG_VERSION.search(conf), _CONFIG_VERSION.search(before)
     if new is None or old is None:
         return conf
     minimum = min(
-        int(old[2]) + (_conf_version_settings(conf) != _conf_version_settings(before)), MOST_VERSION
+        int(old[2]) + (_significant_lines(conf) != _significant_lines(before)), MAX_CONFIG_VERSION
     )
     return b"%s%d%s" % (conf[: new.start(2)], max(int(new[2]), minimum), conf[new.end(2) :])
 
 
-def _conf_version_settings(conf: bytes) -> list[bytes]:
-    lines = _VERSION.sub(rb"\1", conf).splitlines()
+def _significant_lines(conf: bytes) -> list[bytes]:
+    lines = _CONFIG_VERSION.sub(rb"\1", conf).splitlines()
     return [line for line in lines if not line.lstrip().startswith(b"#")]

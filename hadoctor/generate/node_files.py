@@ -5,11 +5,18 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator
 
-from hadoctor.generate.description import Description, Node
+from hadoctor.generate.description import Description, NodeSpec
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import PLATFORMS
-from hadoctor.model.firewall.managers import Gate, Keeper, Opening, Place, gates, opening
-from hadoctor.model.firewall.packets import Direction, Host, helpers, packets
+from hadoctor.model.firewall.managers import (
+    AcceptRule,
+    BlockingChain,
+    Manager,
+    PeerFlow,
+    accept_rules,
+    group_flows,
+)
+from hadoctor.model.firewall.packets import Direction, Host, other_service_packets, packets
 from hadoctor.model.links import DEFAULT_PORT
 
 # corosync.conf, which is the same on all nodes.
@@ -67,7 +74,7 @@ def _nodelist(cluster: Description) -> Lines:
     yield ""
 
 
-def _node(node: Node) -> Lines:
+def _node(node: NodeSpec) -> Lines:
     yield "    node {"
     yield f"        name: {node.name}"
     yield f"        nodeid: {node.id}"
@@ -114,13 +121,13 @@ _LOGGING = (
 # /etc/hosts and the time service, as far as the cluster needs them.
 
 
-def hosts(cluster: Description) -> str:
+def hosts_file(cluster: Description) -> str:
     """Returns a hosts file with each node's address on link 0."""
     lines = [f"{node.addresses[0]}\t{node.name}" for node in cluster.nodes]
     return "\n".join(["127.0.0.1\tlocalhost", "::1\tlocalhost ip6-localhost", *lines, ""])
 
 
-def chrony(cluster: Description) -> str:
+def chrony_conf(cluster: Description) -> str:
     """Returns a complete chrony.conf. It is only generated if the description names time servers."""
     sources = [f"server {name} iburst" for name in cluster.time_servers]
     return "\n".join(
@@ -138,61 +145,73 @@ def chrony(cluster: Description) -> str:
 # Firewall rules that accept the cluster's packets only from its nodes and survive a reboot. They
 # look like those that a repair adds. One file for all nodes.
 
-TAG = "hadoctor:cluster"
+RULE_TAG = "hadoctor:cluster"
 
 
-def firewall(cluster: Description, corosync: Corosync) -> dict[str, str]:
+def firewall_files(cluster: Description, corosync: Corosync) -> dict[str, str]:
     """Returns the firewall manager's files, by file name."""
-    flows = (*incoming(corosync, pcsd=cluster.pcsd), *replication(cluster))
+    flows = (*incoming_traffic(corosync, pcsd=cluster.pcsd), *replication_traffic(cluster))
     if cluster.firewall == "nftables":
-        return {"nftables.conf": _text(_nftables(cluster, flows))}
+        return {"nftables.conf": _join_lines(_nftables(cluster, flows))}
     if cluster.firewall == "iptables":
-        return {f"rules.v{family}": _text(_iptables(cluster, flows, family)) for family in (4, 6)}
+        return {
+            f"rules.v{family}": _join_lines(_iptables(cluster, flows, family)) for family in (4, 6)
+        }
     if cluster.firewall == "ufw":
-        return {"ufw.sh": _text(_ufw(cluster, flows))}
+        return {"ufw.sh": _join_lines(_ufw(cluster, flows))}
     if cluster.firewall == "firewalld":
-        return {"firewalld.sh": _text(_firewalld(cluster, flows))}
+        return {"firewalld.sh": _join_lines(_firewalld(cluster, flows))}
     return {}
 
 
-def incoming(corosync: Corosync, *, pcsd: bool = False) -> tuple[Gate, ...]:
+def incoming_traffic(corosync: Corosync, *, pcsd: bool = False) -> tuple[PeerFlow, ...]:
     """Returns the kinds of packets that any node receives from the others."""
     hosts = [Host(node) for node in corosync.nodes]
     sent = [packet for host in hosts for packet in packets(corosync, host)]
-    sent += [packet for host in hosts for packet in helpers(corosync, host, pcsd=pcsd, dlm=False)]
+    sent += [
+        packet
+        for host in hosts
+        for packet in other_service_packets(corosync, host, pcsd=pcsd, dlm=False)
+    ]
     # Packets from a node to itself arrive on lo, which every ruleset here accepts.
-    return gates(
+    return group_flows(
         packet for packet in sent if packet.direction is Direction.IN and packet.interface != "lo"
     )
 
 
-def replication(cluster: Description) -> Iterator[Gate]:
+def replication_traffic(cluster: Description) -> Iterator[PeerFlow]:
     """Yields the connections of the workload between the nodes, on every link."""
     for low, high in cluster.workload.ports if cluster.workload else ():
         for node in cluster.nodes:
-            yield from (Gate(Direction.IN, "tcp", peer, "", low, high) for peer in node.addresses)
+            yield from (
+                PeerFlow(Direction.IN, "tcp", peer, "", low, high) for peer in node.addresses
+            )
 
 
-def _text(lines: Lines) -> str:
+def _join_lines(lines: Lines) -> str:
     return "\n".join([*lines, ""])
 
 
-def _openings(gate: Gate, tool: str, table: str = "", chain: str = "") -> tuple[Opening, ...]:
+def _accept_rules(
+    gate: PeerFlow, tool: str, table: str = "", chain: str = ""
+) -> tuple[AcceptRule, ...]:
     """Returns the rules with which a firewall tool accepts one kind of packet."""
-    place = Place(Keeper(tool), table, chain)
-    return opening(place, gate, zone="of the link" if tool == "firewalld" else "", tag=TAG)
+    place = BlockingChain(Manager(tool), table, chain)
+    return accept_rules(
+        place, gate, zone="of the link" if tool == "firewalld" else "", tag=RULE_TAG
+    )
 
 
-def _opened(cluster: Description) -> Iterator[tuple[str, str]]:
+def _public_ports(cluster: Description) -> Iterator[tuple[str, str]]:
     """Yields the protocol and number of each port that is open to everybody."""
     for text in cluster.open:
         protocol, _, port = text.partition("/")
         yield protocol, port
 
 
-def _nftables(cluster: Description, flows: tuple[Gate, ...]) -> Lines:
+def _nftables(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
     yield "#!/usr/sbin/nft -f"
-    yield f"# {TAG}: all rules of the host. Loading this file removes every other rule."
+    yield f"# {RULE_TAG}: all rules of the host. Loading this file removes every other rule."
     yield "flush ruleset"
     yield ""
     yield "table inet filter {"
@@ -203,19 +222,19 @@ def _nftables(cluster: Description, flows: tuple[Gate, ...]) -> Lines:
     yield "        meta l4proto { icmp, ipv6-icmp } accept"
     # A DHCPv6 server answers a multicast, so the kernel does not treat its answer as a reply.
     yield "        ip6 saddr fe80::/10 ip6 daddr fe80::/10 udp sport 547 udp dport 546 accept"
-    for protocol, port in _opened(cluster):
+    for protocol, port in _public_ports(cluster):
         yield f"        {protocol} dport {port} accept"
     for gate in flows:
-        for accept in _openings(gate, "nft", "inet filter", "input"):
+        for accept in _accept_rules(gate, "nft", "inet filter", "input"):
             yield f'        {" ".join(accept.rule)} comment "{accept.tag}"'
     yield "    }"
     yield "}"
 
 
-def _iptables(cluster: Description, flows: tuple[Gate, ...], family: int) -> Lines:
+def _iptables(cluster: Description, flows: tuple[PeerFlow, ...], family: int) -> Lines:
     """Yields the rules for one IP version, in the format of iptables-save."""
     icmp = "icmp" if family == 4 else "ipv6-icmp"
-    yield f"# {TAG}: all rules of the host."
+    yield f"# {RULE_TAG}: all rules of the host."
     yield "*filter"
     yield ":INPUT DROP [0:0]"
     yield ":FORWARD DROP [0:0]"
@@ -225,17 +244,17 @@ def _iptables(cluster: Description, flows: tuple[Gate, ...], family: int) -> Lin
     yield f"-A INPUT -p {icmp} -j ACCEPT"
     if family == 6:
         yield "-A INPUT -s fe80::/10 -d fe80::/10 -p udp -m udp --sport 547 --dport 546 -j ACCEPT"
-    for protocol, port in _opened(cluster):
+    for protocol, port in _public_ports(cluster):
         yield f"-A INPUT -p {protocol} -m {protocol} --dport {port} -j ACCEPT"
     for gate in flows:
         if gate.peer.family == family:
             tool = "iptables" if family == 4 else "ip6tables"
-            for accept in _openings(gate, tool, "ip filter", "INPUT"):
+            for accept in _accept_rules(gate, tool, "ip filter", "INPUT"):
                 yield f"-A INPUT {' '.join(accept.rule)}"
     yield "COMMIT"
 
 
-_CHECK = (
+_SCRIPT_HEADER = (
     "#!/bin/sh",
     "# Adds missing rules, now and permanently. --check: exit with 0 if none are missing.",
     "set -eu",
@@ -243,8 +262,8 @@ _CHECK = (
 )
 
 
-def _ufw(cluster: Description, flows: tuple[Gate, ...]) -> Lines:
-    yield from _CHECK
+def _ufw(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
+    yield from _SCRIPT_HEADER
     yield "added=$(ufw show added)"
     yield 'rule() { # the rule as "ufw show added" prints it; arguments of ufw'
     yield "    shown=$1"
@@ -253,22 +272,22 @@ def _ufw(cluster: Description, flows: tuple[Gate, ...]) -> Lines:
     yield '    [ -z "$check" ] || exit 1'
     yield '    ufw "$@"'
     yield "}"
-    for protocol, port in _opened(cluster):
+    for protocol, port in _public_ports(cluster):
         yield f"rule 'ufw allow {port}/{protocol}' allow {port}/{protocol}"
     for gate in flows:
         shown = (
             f"ufw allow from {gate.peer} to any port {gate.ports(':')} proto {gate.protocol}"
-            f" comment '{TAG}'"
+            f" comment '{RULE_TAG}'"
         )
-        for accept in _openings(gate, "ufw"):
+        for accept in _accept_rules(gate, "ufw"):
             yield f'rule "{shown}" {shlex.join(accept.do[1:])}'
     yield "if LC_ALL=C ufw status | grep -q '^Status: active'; then exit 0; fi"
     yield '[ -z "$check" ] || exit 1'
     yield "ufw --force enable"
 
 
-def _firewalld(cluster: Description, flows: tuple[Gate, ...]) -> Lines:
-    yield from _CHECK
+def _firewalld(cluster: Description, flows: tuple[PeerFlow, ...]) -> Lines:
+    yield from _SCRIPT_HEADER
     yield "# Ports for everybody are opened in the default zone, ports for the nodes in the zone where their"
     yield "# packets arrive."
     yield "zone_to() {"
@@ -281,12 +300,12 @@ def _firewalld(cluster: Description, flows: tuple[Gate, ...]) -> Lines:
     yield '    if [ -n "$check" ]; then firewall-cmd --quiet "$@" "--query-$words" || exit 1'
     yield '    else firewall-cmd --quiet "$@" "--add-$words"; fi'
     yield "}"
-    for protocol, port in _opened(cluster):
+    for protocol, port in _public_ports(cluster):
         for scope in (" --permanent", ""):
             yield f"rule port={port}/{protocol}{scope}"
     for gate in flows:
         yield f"zone=$(zone_to {gate.peer})"
-        for accept in _openings(gate, "firewalld"):
-            scope = " --permanent" if accept.lasts else ""
+        for accept in _accept_rules(gate, "firewalld"):
+            scope = " --permanent" if accept.permanent else ""
             words = shlex.quote(f"rich-rule={accept.rule[0]}")
             yield f'rule {words}{scope} --zone="$zone"'

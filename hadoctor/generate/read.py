@@ -12,12 +12,12 @@ from hadoctor.generate.description import (
     DISTRIBUTIONS,
     FIREWALLS,
     NONE,
-    TIME,
+    TIME_SERVICES,
     TRANSPORTS,
     Description,
-    Device,
     Fencing,
-    Node,
+    NodeSpec,
+    QuorumDeviceSpec,
     Transport,
     Workload,
     transports,
@@ -31,46 +31,54 @@ from hadoctor.generate.read_nodes import (
     read_fencing,
     read_nodes,
 )
-from hadoctor.generate.values import DescriptionError, Form, Places, Problem, Values
-from hadoctor.generate.workloads import Section
+from hadoctor.generate.values import (
+    DescriptionError,
+    DescriptionProblem,
+    Form,
+    TomlPositions,
+    Values,
+)
+from hadoctor.generate.workloads import WorkloadTable
 from hadoctor.generate.workloads.databases import drbd_postgresql, sqlserver
 from hadoctor.generate.workloads.sap import hana, s4hana
 from hadoctor.model.distributions import PLATFORMS
 from hadoctor.target import DEFAULTS, PROGRAMS, Target, Targets
-from hadoctor.util.compat import TomlError, parsed
+from hadoctor.util.compat import TomlError, parse_toml
 from hadoctor.util.formats import DESCRIPTION
 
-OPEN = Form(
+OPEN_PORT = Form(
     re.compile(
         r"(?:tcp|udp)/(?:[1-9]\d{0,3}|[1-5]\d{4}|6[0-4]\d{3}|65[0-4]\d\d|655[0-2]\d|6553[0-5])"
     ).fullmatch,
     "protocol and port, e.g. tcp/443",
 )
-MOST_VERSION = 2**31 - 1
-LONGEST_NAME = 15
+MAX_CONFIG_VERSION = 2**31 - 1
+MAX_CLUSTER_NAME_LENGTH = 15
 """The maximum length of a cluster name, because of dlm and the file systems that use it."""
-CLUSTER = Form(
-    lambda text: ID.fits(text) and len(text) <= LONGEST_NAME,
-    f"{ID.words}, at most {LONGEST_NAME} characters",
+CLUSTER_NAME = Form(
+    lambda text: ID.fits(text) and len(text) <= MAX_CLUSTER_NAME_LENGTH,
+    f"{ID.words}, at most {MAX_CLUSTER_NAME_LENGTH} characters",
 )
 
 
 def read(text: str) -> Description:
     """Returns the description in a TOML text. Raises DescriptionError if it is invalid."""
     if why := DESCRIPTION.refusal_of_text(text):
-        raise DescriptionError([Problem(1, 1, why)])
+        raise DescriptionError([DescriptionProblem(1, 1, why)])
     try:
-        data = parsed(text)
+        data = parse_toml(text)
     except TomlError as error:
-        raise DescriptionError([Problem(error.line, error.column, error.problem)]) from error
-    values = Values(Places(text))
-    description = _description(values, data)
+        raise DescriptionError(
+            [DescriptionProblem(error.line, error.column, error.problem)]
+        ) from error
+    values = Values(TomlPositions(text))
+    description = _read_description(values, data)
     if values.problems:
         raise DescriptionError(values.problems)
     return description
 
 
-def _description(values: Values, data: dict[str, Any]) -> Description:
+def _read_description(values: Values, data: dict[str, Any]) -> Description:
     """Builds the description from TOML data. Invalid values are replaced by defaults, which are never used
     because an error is recorded too."""
     values.keys(
@@ -84,24 +92,24 @@ def _description(values: Values, data: dict[str, Any]) -> Description:
     )
     distribution, targets = read_system(values, host, data.get("versions", {}))
     table = values.table(data.get("cluster", {}), ("cluster",))
-    name, transport, encrypted = _cluster(values, table, targets.corosync)
-    version = values.number(table, ("cluster", "config_version"), 1, MOST_VERSION, 1)
+    name, transport, encrypted = _read_cluster(values, table, targets.corosync)
+    version = values.number(table, ("cluster", "config_version"), 1, MAX_CONFIG_VERSION, 1)
     nodes = read_nodes(values, data.get("nodes", []), transport)
     fencing = read_fencing(values, data.get("fencing"), nodes)
-    platform = _platform(values, data, fencing)
+    platform = _read_platform(values, data, fencing)
     addresses = AddressReader(values, nodes, platform)
     cluster = Description(
         name=name,
         nodes=nodes,
         transport=transport.name,
         encrypted=encrypted,
-        device=_device(values, data.get("quorum", {}), nodes),
+        device=_read_quorum_device(values, data.get("quorum", {}), nodes),
         addresses=read_addresses(values, data.get("addresses", []), nodes, addresses),
         fencing=fencing,
         firewall=values.word(host, ("host", "firewall"), FIREWALLS, NONE),
-        open=values.texts(host, ("host", "open"), OPEN, ("tcp/22",)),
+        open=values.texts(host, ("host", "open"), OPEN_PORT, ("tcp/22",)),
         pcsd=values.switch(host, ("host", "pcsd"), default=False),
-        time=values.word(host, ("host", "time"), TIME, "chrony"),
+        time=values.word(host, ("host", "time"), TIME_SERVICES, "chrony"),
         time_servers=values.texts(host, ("host", "time_servers"), HOST, ()),
         targets=targets,
         config_version=version or 1,
@@ -110,9 +118,9 @@ def _description(values: Values, data: dict[str, Any]) -> Description:
     )
     cluster = cluster._replace(workload=read_workload(values, data, cluster, addresses))
     if not values.problems:
-        _rings(values, cluster)
-        _instance_ids(values, cluster)
-        _unique_ids(values, cluster)
+        _check_rings(values, cluster)
+        _check_instance_ids(values, cluster)
+        _check_unique_ids(values, cluster)
     probes = (
         f"tcp/{floating.probe_port}" for floating in cluster.all_addresses if floating.probe_port
     )
@@ -121,7 +129,7 @@ def _description(values: Values, data: dict[str, Any]) -> Description:
     )
 
 
-def _platform(values: Values, data: dict[str, Any], fencing: Fencing) -> str:
+def _read_platform(values: Values, data: dict[str, Any], fencing: Fencing) -> str:
     """Returns the cloud platform. It defaults to the fence agent's platform only if there is a workload:
     other descriptions may have been written without a platform, and lack the keys that an address needs
     there."""
@@ -135,7 +143,7 @@ def _platform(values: Values, data: dict[str, Any], fencing: Fencing) -> str:
     return platform
 
 
-def _rings(values: Values, cluster: Description) -> None:
+def _check_rings(values: Values, cluster: Description) -> None:
     if cluster.corosync_2 and len({address.family for address in cluster.nodes[0].addresses}) > 1:
         values.report_value(
             ("nodes", 0, "addresses"), "corosync 2 needs the same IP version on both rings"
@@ -146,17 +154,17 @@ def _rings(values: Values, cluster: Description) -> None:
         )
 
 
-def _instance_ids(values: Values, cluster: Description) -> None:
+def _check_instance_ids(values: Values, cluster: Description) -> None:
     """Checks that each node has an instance id for fencing on AWS, which does not know the node names."""
     for node in cluster.nodes if cluster.platform == platform_of(cluster.fencing) == "aws" else ():
         if not {"plug", "port"} & dict(dict(cluster.fencing.nodes).get(node.name, ())).keys():
-            values.bad_key(
+            values.report_key(
                 ("fencing", "nodes", node.name),
                 f"{cluster.fencing.agent} needs 'plug' for '{node.name}': its instance id",
             )
 
 
-def _unique_ids(values: Values, cluster: Description) -> None:
+def _check_unique_ids(values: Values, cluster: Description) -> None:
     """Checks that the names in the description differ from the generated ids."""
     ids = Counter(["op-options"] if cluster.workload else [])
     ids.update(element.id for element in elements(cluster))
@@ -171,10 +179,10 @@ def _unique_ids(values: Values, cluster: Description) -> None:
         names += [(("addresses", number), name) for name in resource_names]
     for path, name in names:
         if ids[name] > 1:
-            values.bad_key(path, f"the name '{name}' is needed for a generated resource")
+            values.report_key(path, f"the name '{name}' is needed for a generated resource")
 
 
-def _cluster(
+def _read_cluster(
     values: Values, table: dict[str, Any], corosync: Target
 ) -> tuple[str, Transport, bool]:
     """Returns the cluster's name, its transport, and whether it is encrypted."""
@@ -182,13 +190,13 @@ def _cluster(
         table, ("cluster",), ("name", "transport", "encryption", "config_version", "platform")
     )
     if "name" not in table:
-        values.bad_key(("cluster",), "the cluster needs a name")
+        values.report_key(("cluster",), "the cluster needs a name")
     name = values.text(table, ("cluster", "name"), ID, "cluster")
-    if len(name) > LONGEST_NAME:
+    if len(name) > MAX_CLUSTER_NAME_LENGTH:
         values.report_value(
-            ("cluster", "name"), f"'{name}' is longer than {LONGEST_NAME} characters"
+            ("cluster", "name"), f"'{name}' is longer than {MAX_CLUSTER_NAME_LENGTH} characters"
         )
-    transport = _transport(values, table, corosync)
+    transport = _read_transport(values, table, corosync)
     path = ("cluster", "encryption")
     encryption = values.switch(table, path, default=transport.encrypts)
     if encryption and not transport.encrypts:
@@ -196,7 +204,7 @@ def _cluster(
     return name, transport, encryption
 
 
-def _transport(values: Values, table: dict[str, Any], corosync: Target) -> Transport:
+def _read_transport(values: Values, table: dict[str, Any], corosync: Target) -> Transport:
     path, usable = ("cluster", "transport"), transports(corosync)
     default = next(iter(usable))
     name = values.word(table, path, TRANSPORTS, default)
@@ -207,14 +215,16 @@ def _transport(values: Values, table: dict[str, Any], corosync: Target) -> Trans
     return usable.get(name, usable[default])
 
 
-def _device(values: Values, value: object, nodes: Sequence[Node]) -> Device | None:
+def _read_quorum_device(
+    values: Values, value: object, nodes: Sequence[NodeSpec]
+) -> QuorumDeviceSpec | None:
     table = values.table(value, ("quorum",))
     values.keys(table, ("quorum",), ("device", "algorithm"))
     algorithm = "ffsplit" if len(nodes) % 2 == 0 else "lms"
     algorithm = values.word(table, ("quorum", "algorithm"), ("ffsplit", "lms"), algorithm)
     if "device" not in table:
         if "algorithm" in table:
-            values.bad_key(("quorum", "algorithm"), "an algorithm without a device")
+            values.report_key(("quorum", "algorithm"), "an algorithm without a device")
         return None
     (host,) = values.texts({"device": [table["device"]]}, ("quorum", "device"), HOST, ("",))
     if host in {node.name for node in nodes} | {
@@ -224,7 +234,7 @@ def _device(values: Values, value: object, nodes: Sequence[Node]) -> Device | No
             ("quorum", "device"),
             f"'{host}' is a node: a quorum device must be outside of the cluster",
         )
-    return Device(host, algorithm)
+    return QuorumDeviceSpec(host, algorithm)
 
 
 # Reads the distribution and the program versions that the files are written for.
@@ -262,10 +272,10 @@ def read_system(values: Values, host: dict[str, Any], versions: object) -> tuple
             ("host", "firewall"),
             f"{release.title} has no service that loads {firewall} rules at boot; use firewalld",
         )
-    return release.distribution, _targets(values, versions, release)
+    return release.distribution, _read_targets(values, versions, release)
 
 
-def _targets(values: Values, value: object, release: Release) -> Targets:
+def _read_targets(values: Values, value: object, release: Release) -> Targets:
     targets = DEFAULTS
     table = values.table(value, ("versions",))
     values.keys(table, ("versions",), tuple(PROGRAMS))
@@ -304,10 +314,10 @@ def read_workload(
         return None
     name, *others = names
     for other in others:
-        values.bad_key(
+        values.report_key(
             (other,), f"[{name}] and [{other}] need different defaults: describe a cluster for each"
         )
     table = values.table(data[name], (name,))
     if table is not data[name]:
         return None
-    return WORKLOADS[name](Section(values, table, (name,), addresses), cluster)
+    return WORKLOADS[name](WorkloadTable(values, table, (name,), addresses), cluster)

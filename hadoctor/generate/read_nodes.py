@@ -6,7 +6,14 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from hadoctor.generate.description import NONE, Fencing, Floating, Node, Service, Transport
+from hadoctor.generate.description import (
+    NONE,
+    Fencing,
+    FloatingIp,
+    NodeSpec,
+    ServiceSpec,
+    Transport,
+)
 from hadoctor.generate.values import Form, Path, Values, is_address
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.addresses import BITS
@@ -15,39 +22,39 @@ from hadoctor.model.pacemaker.agents import agent as known_agent
 
 # Reads the nodes of a description, and checks each one and their consistency.
 
-NAME = Form(
+NODE_NAME = Form(
     re.compile(r"[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?").fullmatch,
     "a host name of letters, digits, '-' and '.'",
 )
 HOST = Form(
-    lambda text: is_address(text) or (NAME.fits(text) and isinstance(parse(text), Name)),
+    lambda text: is_address(text) or (NODE_NAME.fits(text) and isinstance(parse(text), Name)),
     "a host name or an IP address",
 )
-MOST_NODES = 32
-MOST_ID = 2**31 - 1
+MAX_NODES = 32
+MAX_NODE_ID = 2**31 - 1
 
 
-def read_nodes(values: Values, value: object, transport: Transport) -> tuple[Node, ...]:
+def read_nodes(values: Values, value: object, transport: Transport) -> tuple[NodeSpec, ...]:
     tables = values.tables(value, ("nodes",))
-    if not 2 <= len(tables) <= MOST_NODES:
-        values.bad_key(("nodes",), f"a cluster has 2 to {MOST_NODES} nodes, not {len(tables)}")
-    nodes: list[Node] = []
+    if not 2 <= len(tables) <= MAX_NODES:
+        values.report_key(("nodes",), f"a cluster has 2 to {MAX_NODES} nodes, not {len(tables)}")
+    nodes: list[NodeSpec] = []
     for number, table in enumerate(tables):
         path: Path = ("nodes", number)
         values.keys(table, path, ("name", "id", "addresses"))
         default = f"node{number + 1}"
         if "name" not in table:
-            values.bad_key(path, "the node needs a name")
-        name = values.text(table, (*path, "name"), NAME, default)
+            values.report_key(path, "the node needs a name")
+        name = values.text(table, (*path, "name"), NODE_NAME, default)
         if name.lower() in ("localhost", "localhost.localdomain") or isinstance(
             parse(name), Literal
         ):
             values.report_value((*path, "name"), f"'{name}' is not the name of a single host")
-        node_id = values.number(table, (*path, "id"), 1, MOST_ID, number + 1)
+        node_id = values.number(table, (*path, "id"), 1, MAX_NODE_ID, number + 1)
         listed = table.get("addresses", [])
         at = (*path, "addresses")
         if not isinstance(listed, list) or not listed:
-            (values.report_value if listed else values.bad_key)(
+            (values.report_value if listed else values.report_key)(
                 at, f"node '{name}' needs a list of addresses, one per link"
             )
             listed = []
@@ -60,13 +67,15 @@ def read_nodes(values: Values, value: object, transport: Transport) -> tuple[Nod
             )
         valid = tuple(literal for literal in literals if literal is not None)
         # If one address is invalid, the next one must not take its link.
-        nodes.append(Node(name, node_id or number + 1, valid if len(valid) == len(listed) else ()))
-    _apart(values, nodes)
-    _alike(values, nodes)
+        nodes.append(
+            NodeSpec(name, node_id or number + 1, valid if len(valid) == len(listed) else ())
+        )
+    _check_unique(values, nodes)
+    _check_links_match(values, nodes)
     return tuple(nodes)
 
 
-def _apart(values: Values, nodes: Sequence[Node]) -> None:
+def _check_unique(values: Values, nodes: Sequence[NodeSpec]) -> None:
     """Checks that names, ids and addresses are unique."""
     names: set[str] = set()
     ids: set[int] = set()
@@ -88,7 +97,7 @@ def _apart(values: Values, nodes: Sequence[Node]) -> None:
             addresses[literal] = node.name
 
 
-def _alike(values: Values, nodes: Sequence[Node]) -> None:
+def _check_links_match(values: Values, nodes: Sequence[NodeSpec]) -> None:
     """Checks that all nodes have the same number of links, and one address family per link."""
     first = next((node for node in nodes if node.addresses), None)
     for number, node in enumerate(nodes):
@@ -118,7 +127,7 @@ ID = Form(
     re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,63}").fullmatch,
     "a letter, then letters, digits, '_', '-' and '.'",
 )
-READ_ADDRESSES_AGENT = Form(
+SERVICE_AGENT = Form(
     re.compile(
         r"(?:systemd|lsb|service):[A-Za-z0-9_.@-]+|ocf:[A-Za-z0-9_.-]+:[A-Za-z0-9_.-]+"
     ).fullmatch,
@@ -127,7 +136,7 @@ READ_ADDRESSES_AGENT = Form(
 _NIC = Form(
     re.compile(r"[A-Za-z0-9_.-]{1,15}").fullmatch, "an interface such as eth0, not an alias"
 )
-_TABLES = Form(
+_ROUTING_TABLES = Form(
     re.compile(r"rtb-[0-9a-f]{8,17}(?:,rtb-[0-9a-f]{8,17}){0,49}").fullmatch,
     "ids such as rtb-0a1b2c3d, separated by commas",
 )
@@ -143,7 +152,7 @@ _PLATFORM_KEYS = {
 class AddressReader:
     """Reads the ADDRESS_KEYS of tables. No address or probe port may occur twice."""
 
-    def __init__(self, values: Values, nodes: Sequence[Node], platform: str) -> None:
+    def __init__(self, values: Values, nodes: Sequence[NodeSpec], platform: str) -> None:
         self._values = values
         self._platform = platform
         self._used = {
@@ -151,11 +160,11 @@ class AddressReader:
         }
         self._ports: dict[int, str] = {}
 
-    def read(self, table: dict[str, Any], path: Path, name: str) -> Floating | None:
+    def read(self, table: dict[str, Any], path: Path, name: str) -> FloatingIp | None:
         values, platform = self._values, self._platform
-        _platform_keys(values, table, path, platform)
+        _check_platform_keys(values, table, path, platform)
         if "ip" not in table:
-            values.bad_key(path, f"'{name}' needs its ip")
+            values.report_key(path, f"'{name}' needs its ip")
             return None
         literal = values.address(table["ip"], (*path, "ip"))
         if literal is None:
@@ -176,40 +185,40 @@ class AddressReader:
                 values.report_value((*path, "prefix"), f"the prefix must be 32 on {platform}")
             prefix = 32
         nic = values.text(table, (*path, "nic"), _NIC, "")
-        tables = values.text(table, (*path, "routing_table"), _TABLES, "")
-        return Floating(name, literal, prefix, nic, probe_port=port, routing_table=tables)
+        tables = values.text(table, (*path, "routing_table"), _ROUTING_TABLES, "")
+        return FloatingIp(name, literal, prefix, nic, probe_port=port, routing_table=tables)
 
 
-def _platform_keys(values: Values, table: dict[str, Any], path: Path, platform: str) -> None:
+def _check_platform_keys(values: Values, table: dict[str, Any], path: Path, platform: str) -> None:
     needed = _PLATFORM_KEYS.get(platform, ())
     for key in needed:
         if table.get(key, "") == "":
-            values.bad_key(path, f"an address on {platform} needs '{key}'")
+            values.report_key(path, f"an address on {platform} needs '{key}'")
     for key in ("probe_port", "routing_table"):
         if key in table and key not in needed:
             names = " or ".join(f"'{name}'" for name, keys in _PLATFORM_KEYS.items() if key in keys)
-            values.bad_key((*path, key), f"{key} is only for cluster.platform {names}")
+            values.report_key((*path, key), f"{key} is only for cluster.platform {names}")
 
 
 def read_addresses(
-    values: Values, value: object, nodes: Sequence[Node], reader: AddressReader
-) -> tuple[Floating, ...]:
-    addresses: list[Floating] = []
+    values: Values, value: object, nodes: Sequence[NodeSpec], reader: AddressReader
+) -> tuple[FloatingIp, ...]:
+    addresses: list[FloatingIp] = []
     tables = values.tables(value, ("addresses",))
     # If a group has several addresses, it is enough to give the services for one of them.
     served = [table["group"] for table in tables if "group" in table and "services" in table]
-    names = _Names(values, nodes)
+    names = _UniqueNames(values, nodes)
     for number, table in enumerate(tables):
         path: Path = ("addresses", number)
         values.keys(table, path, ("name", *ADDRESS_KEYS, "group", "services"))
         name = values.text(table, (*path, "name"), ID, f"vip{number + 1}")
         if "services" not in table and table.get("group") not in served:
-            values.bad_key(
+            values.report_key(
                 path,
                 f"no service given for address '{name}': set services = [{{ agent = \"systemd:haproxy\" }}],"
                 " or services = [] (the address then stays when the service behind it fails)",
             )
-        services = _services(values, table.get("services", []), (*path, "services"))
+        services = _read_services(values, table.get("services", []), (*path, "services"))
         group = values.text(table, (*path, "group"), ID, f"{name}-group")
         names.register(path, name, group, services)
         if address := reader.read(table, path, name):
@@ -217,14 +226,14 @@ def read_addresses(
     return tuple(addresses)
 
 
-_WORDS = frozenset(("params", "meta"))
+_CRM_KEYWORDS = frozenset(("params", "meta"))
 """The words at which the crm shell silently ends a group's member list."""
 
 
-class _Names:
+class _UniqueNames:
     """Names that must be unique: nodes, resources and groups, and the units that resources start."""
 
-    def __init__(self, values: Values, nodes: Sequence[Node]) -> None:
+    def __init__(self, values: Values, nodes: Sequence[NodeSpec]) -> None:
         self._values = values
         # The ids of fence devices, their constraints, and the settings.
         self._used = {"cib-bootstrap-options", "rsc-options"}
@@ -233,81 +242,83 @@ class _Names:
         self._groups: set[str] = set()
         self._units: set[str] = set()
 
-    def register(self, path: Path, name: str, group: str, services: Sequence[Service]) -> None:
+    def register(self, path: Path, name: str, group: str, services: Sequence[ServiceSpec]) -> None:
         """Registers the names of an address, its group and its services, and reports any conflict."""
         resource_names = (name, *(service.name for service in services))
         for identity in resource_names if group in self._groups else (*resource_names, group):
             if identity in self._used:
-                self._values.bad_key(path, f"the name '{identity}' is used twice")
-            if identity in _WORDS:
-                self._values.bad_key(
+                self._values.report_key(path, f"the name '{identity}' is used twice")
+            if identity in _CRM_KEYWORDS:
+                self._values.report_key(
                     path, f"'{identity}' cannot be a name: it is a crm shell keyword"
                 )
             self._used.add(identity)
         self._groups.add(group)
         for unit in filter(None, (service.unit for service in services)):
             if unit in self._units:
-                self._values.bad_key(
+                self._values.report_key(
                     path,
                     f"'{unit}' is started twice: addresses that share a service need the same group",
                 )
             self._units.add(unit)
 
 
-def _services(values: Values, value: object, path: Path) -> tuple[Service, ...]:
+def _read_services(values: Values, value: object, path: Path) -> tuple[ServiceSpec, ...]:
     services = []
     for number, table in enumerate(values.tables(value, path)):
         service_path: Path = (*path, number)
         values.keys(table, service_path, ("name", "agent", "parameters"))
         if "agent" not in table:
-            values.bad_key(service_path, "the service needs an agent, such as systemd:haproxy")
-        agent = values.text(table, (*service_path, "agent"), READ_ADDRESSES_AGENT, "systemd:none")
+            values.report_key(service_path, "the service needs an agent, such as systemd:haproxy")
+        agent = values.text(table, (*service_path, "agent"), SERVICE_AGENT, "systemd:none")
         default = re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
         name = values.text(table, (*service_path, "name"), ID, default)
         parameters = values.parameters(table.get("parameters", {}), (*service_path, "parameters"))
-        services.append(Service(name, agent, parameters))
+        services.append(ServiceSpec(name, agent, parameters))
     return tuple(services)
 
 
 # Reads the fencing of a description: an agent, and the parameters of each node's device.
 
-READ_FENCING_AGENT = Form(
+FENCE_AGENT = Form(
     re.compile(r"fence_[A-Za-z0-9_]{1,40}").fullmatch,
     "a fence agent such as fence_ipmilan, or none",
 )
-_PATH = ("fencing",)
-_BY_ITSELF = frozenset(("plug", "port", "action"))
+_FENCING_PATH = ("fencing",)
+_PASSED_BY_PACEMAKER = frozenset(("plug", "port", "action"))
 """The parameters that may be left out, because Pacemaker passes the node's name and the action to the
 agent."""
 
 
-def read_fencing(values: Values, value: object, nodes: Sequence[Node]) -> Fencing:
+def read_fencing(values: Values, value: object, nodes: Sequence[NodeSpec]) -> Fencing:
     if value is None:
-        values.bad_key(
-            _PATH,
+        values.report_key(
+            _FENCING_PATH,
             'no fence agent given: set [fencing] agent = "fence_…", or "none" (a hung node can then corrupt'
             " shared data)",
         )
         return Fencing(NONE)
     earlier_problems = len(values.problems)
-    table = values.table(value, _PATH)
-    values.keys(table, _PATH, ("agent", "parameters", "nodes"))
+    table = values.table(value, _FENCING_PATH)
+    values.keys(table, _FENCING_PATH, ("agent", "parameters", "nodes"))
     if "agent" not in table:
-        values.bad_key(_PATH, 'the fencing needs an agent such as "fence_ipmilan", or "none"')
-    agent = values.text(table, (*_PATH, "agent"), READ_FENCING_AGENT, NONE)
-    common = values.parameters(table.get("parameters", {}), (*_PATH, "parameters"))
-    node_tables = values.table(table.get("nodes", {}), (*_PATH, "nodes"))
-    values.keys(node_tables, (*_PATH, "nodes"), tuple(node.name for node in nodes))
+        values.report_key(
+            _FENCING_PATH, 'the fencing needs an agent such as "fence_ipmilan", or "none"'
+        )
+    agent = values.text(table, (*_FENCING_PATH, "agent"), FENCE_AGENT, NONE)
+    common = values.parameters(table.get("parameters", {}), (*_FENCING_PATH, "parameters"))
+    node_tables = values.table(table.get("nodes", {}), (*_FENCING_PATH, "nodes"))
+    values.keys(node_tables, (*_FENCING_PATH, "nodes"), tuple(node.name for node in nodes))
     by_node = tuple(
-        (name, values.parameters(node_table, (*_PATH, "nodes", name)))
+        (name, values.parameters(node_table, (*_FENCING_PATH, "nodes", name)))
         for name, node_table in node_tables.items()
     )
     fencing = Fencing(agent, common, by_node)
     if table.get("agent") == NONE and (common or by_node):
-        values.report_value((*_PATH, "agent"), "parameters without a fence agent")
+        values.report_value((*_FENCING_PATH, "agent"), "parameters without a fence agent")
     # Invalid parameters are not missing.
     for node in nodes if len(values.problems) == earlier_problems else ():
-        _device(values, fencing, node.name)
+        _check_fence_device(values, fencing, node.name)
     return fencing
 
 
@@ -319,18 +330,20 @@ def platform_of(fencing: Fencing) -> str:
     )
 
 
-def _device(values: Values, fencing: Fencing, name: str) -> None:
+def _check_fence_device(values: Values, fencing: Fencing, name: str) -> None:
     keys = {key for key, _ in fencing.parameters_for(name)}
-    at = (*_PATH, "nodes", name)
+    at = (*_FENCING_PATH, "nodes", name)
     if any(key.startswith("pcmk_host") for key in keys):
-        values.bad_key(at, "remove pcmk_host_…: generate sets which node a device fences")
-    missing = [aliases for aliases in _needed(fencing.agent) if not keys.intersection(aliases)]
+        values.report_key(at, "remove pcmk_host_…: generate sets which node a device fences")
+    missing = [
+        aliases for aliases in _required_parameters(fencing.agent) if not keys.intersection(aliases)
+    ]
     if missing:
         names = " and ".join(f"'{aliases[0]}'" for aliases in missing)
-        values.bad_key(at, f"{fencing.agent} needs {names} for '{name}'")
+        values.report_key(at, f"{fencing.agent} needs {names} for '{name}'")
 
 
-def _needed(agent: str) -> Iterator[tuple[str, ...]]:
+def _required_parameters(agent: str) -> Iterator[tuple[str, ...]]:
     """Yields the required parameters according to the agent's metadata, each with its old name. `ip` counts
     as required: many agents do not mark it so, but fail without it."""
     metadata = known_agent("stonith", "", agent)
@@ -339,15 +352,15 @@ def _needed(agent: str) -> Iterator[tuple[str, ...]]:
         if (
             needed
             and not parameter.deprecated
-            and parameter.name not in _BY_ITSELF
-            and not _old(agent, parameter.name)
+            and parameter.name not in _PASSED_BY_PACEMAKER
+            and not _is_obsolete(agent, parameter.name)
         ):
             yield (
                 (parameter.name, parameter.obsoletes) if parameter.obsoletes else (parameter.name,)
             )
 
 
-def _old(agent: str, name: str) -> bool:
+def _is_obsolete(agent: str, name: str) -> bool:
     metadata = known_agent("stonith", "", agent)
     return metadata is not None and any(
         parameter.obsoletes == name for parameter in metadata.parameters.values()

@@ -11,11 +11,11 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Reported
 from hadoctor.generate.configuration import Choice, cloud_preparations, primitives
 from hadoctor.generate.description import NONE, Description
-from hadoctor.generate.node_files import replication
+from hadoctor.generate.node_files import replication_traffic
 from hadoctor.generate.read_nodes import platform_of
 
 Lines = Iterator[str]
-EVERYWHERE = Shell.NONE
+NATIVE_TOOLS = Shell.NONE
 """Builds commands with Pacemaker's own tools. Every node has these, but may have only one of crmsh and
 pcs."""
 MAINTENANCE = "maintenance-mode"
@@ -29,13 +29,18 @@ def readme(
 ) -> str:
     """Returns the README. `allowed` has the findings permitted by --allow, and `known` the codes that
     `diagnose` will report on the healthy cluster."""
-    steps: list[Lines] = [_copy(), _key(cluster), _install(cluster), _resources(cluster)]
+    steps: list[Lines] = [
+        _copy_step(),
+        _authkey_step(cluster),
+        _install_step(cluster),
+        _resources_step(cluster),
+    ]
     lines = [f"# Cluster {cluster.name}: {', '.join(node.name for node in cluster.nodes)}", ""]
     lines += [*_preface(cluster), *_preparations(cluster)]
-    for number, step in enumerate([*steps, _prove(cluster, known)], 1):
+    for number, step in enumerate([*steps, _test_step(cluster, known)], 1):
         first_line, *other_lines = step
         lines += [f"{number}. {first_line}", *(f"   {line}".rstrip() for line in other_lines), ""]
-    lines += [*_choices(chosen, allowed), *_LATER]
+    lines += [*_choices_section(chosen, allowed), *_LATER_CHANGES]
     return "\n".join([*lines, ""])
 
 
@@ -74,12 +79,12 @@ def _preparations(cluster: Description) -> Lines:
         "",
     )
     for item in items:
-        first_line, *other_lines = _wrapped(item)
+        first_line, *other_lines = _wrap(item)
         yield from (f"* {first_line}", *(f"  {line}" for line in other_lines))
     yield from ("", "## Set up the cluster", "")
 
 
-def _wrapped(text: str) -> list[str]:
+def _wrap(text: str) -> list[str]:
     """Wraps a text, but keeps each command on one line so that it can be copied."""
     joined = re.sub(r"`[^`]*`", lambda command: command[0].replace(" ", "\0"), text)
     lines = textwrap.wrap(joined, 100, break_long_words=False, break_on_hyphens=False)
@@ -97,19 +102,19 @@ def _agents(cluster: Description) -> list[str]:
     return list(dict.fromkeys(agents)) or ["none yet"]
 
 
-def _copy() -> Lines:
+def _copy_step() -> Lines:
     yield "Copy this folder to every node."
     yield "Check: `sha256sum -c SHA256SUMS` prints OK there for each file."
     yield ""
     yield "If a cluster already runs on the nodes (Debian starts one with a single node when it installs"
     yield "corosync), first run the scripts of step 3: they find all other obstacles, then stop without any"
     yield "change. To keep the resources of that cluster running meanwhile, run"
-    yield f"`{EVERYWHERE.set_property(MAINTENANCE, 'true')}`. Then stop it on all nodes:"
+    yield f"`{NATIVE_TOOLS.set_property(MAINTENANCE, 'true')}`. Then stop it on all nodes:"
     yield "`systemctl stop pacemaker corosync`."
     yield "Check: `pidof corosync` prints nothing."
 
 
-def _key(cluster: Description) -> Lines:
+def _authkey_step(cluster: Description) -> Lines:
     if not cluster.encrypted:
         yield "You don't need a key, as traffic between the nodes is neither encrypted nor authenticated."
         return
@@ -121,7 +126,7 @@ def _key(cluster: Description) -> Lines:
     yield "`authkey` from this folder."
 
 
-def _install(cluster: Description) -> Lines:
+def _install_step(cluster: Description) -> Lines:
     names = ", ".join(f"`sh install-{node.name}.sh`" for node in cluster.nodes)
     yield f"On each node, run the script that has its name: {names}."
     yield "It asks before each change, keeps a copy of what it replaces, and can be run again."
@@ -139,7 +144,7 @@ def _install(cluster: Description) -> Lines:
         yield f"The firewall ({cluster.firewall}) accepts cluster traffic only from the nodes."
         yield f"Open to everyone: {', '.join(cluster.open) or 'nothing'}."
         if cluster.workload:
-            ports = dict.fromkeys(f"tcp/{gate.ports('-')}" for gate in replication(cluster))
+            ports = dict.fromkeys(f"tcp/{gate.ports('-')}" for gate in replication_traffic(cluster))
             yield f"Open between the nodes' addresses in cluster.toml: {', '.join(ports)}."
         if cluster.all_addresses:
             names = ", ".join(floating.name for floating in cluster.all_addresses)
@@ -157,16 +162,19 @@ def _install(cluster: Description) -> Lines:
         yield "Check: `corosync-qdevice-tool -s` prints `State: Connected`."
 
 
-def _resources(cluster: Description) -> Lines:
+def _resources_step(cluster: Description) -> Lines:
     units = [service.unit for service in cluster.services if service.unit]
     if units:
         stop = sh("systemctl stop -- {}", [*dict.fromkeys(units)])
         yield f"Stop the services on all nodes, as the cluster will start them: `{stop}`."
     yield "When all nodes are online, load the resources once, on one node:"
     yield "`crm configure load update cluster.crm`, or with pcs `sh cluster.pcs.sh`."
-    yield f"If the cluster is in maintenance mode, end it: `{EVERYWHERE.set_property(MAINTENANCE, 'false')}`."
+    yield (
+        f"If the cluster is in maintenance mode, end it:"
+        f" `{NATIVE_TOOLS.set_property(MAINTENANCE, 'false')}`."
+    )
     healthy = cluster.workload.healthy if cluster.workload else "everything `Started`"
-    yield from _wrapped(
+    yield from _wrap(
         f"Check: `crm_mon --one-shot --inactive` shows {healthy}, and no failed actions."
     )
     for floating in cluster.all_addresses:
@@ -174,13 +182,13 @@ def _resources(cluster: Description) -> Lines:
         yield f"`{show}` prints a line on the node that has {floating.name}."
 
 
-def _prove(cluster: Description, expected_codes: Sequence[str]) -> Lines:
+def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Lines:
     exceptions = f" but {', '.join(expected_codes)}" if expected_codes else ""
     yield f"Test it before you need it. `hadoctor diagnose` on every node finds nothing{exceptions}."
     if cluster.workload:
-        yield from _wrapped(cluster.workload.takeover)
-        yield f"`{EVERYWHERE.standby('NODE')}` moves everything off a node,"
-        yield f"`{EVERYWHERE.online('NODE')}` brings it back online."
+        yield from _wrap(cluster.workload.takeover)
+        yield f"`{NATIVE_TOOLS.standby('NODE')}` moves everything off a node,"
+        yield f"`{NATIVE_TOOLS.online('NODE')}` brings it back online."
     elif cluster.addresses:
         name = cluster.nodes[0].name
         ignored = f" --ignore {','.join(expected_codes)}" if expected_codes else ""
@@ -191,16 +199,16 @@ def _prove(cluster: Description, expected_codes: Sequence[str]) -> Lines:
             " and brings it"
         )
         yield "back online."
-        yield f"By hand: `{EVERYWHERE.standby(name)}` moves the resources of {name} to another node,"
-        yield f"`{EVERYWHERE.online(name)}` brings {name} back online."
+        yield f"By hand: `{NATIVE_TOOLS.standby(name)}` moves the resources of {name} to another node,"
+        yield f"`{NATIVE_TOOLS.online(name)}` brings {name} back online."
     if cluster.fenced:
-        yield f"Fence each node once: `{EVERYWHERE.standby('NODE')}`, then on another node"
+        yield f"Fence each node once: `{NATIVE_TOOLS.standby('NODE')}`, then on another node"
         yield "`stonith_admin --reboot NODE`."
         yield "Check: the right machine reboots, and comes back online. Then run"
-        yield f"`{EVERYWHERE.online('NODE')}`."
+        yield f"`{NATIVE_TOOLS.online('NODE')}`."
 
 
-def _choices(chosen: Sequence[Choice], allowed: Sequence[Reported]) -> Lines:
+def _choices_section(chosen: Sequence[Choice], allowed: Sequence[Reported]) -> Lines:
     if not chosen and not allowed:
         return
     yield "## Deliberate choices and their consequences"
@@ -217,7 +225,7 @@ def _choices(chosen: Sequence[Choice], allowed: Sequence[Reported]) -> Lines:
         yield ""
 
 
-_LATER = (
+_LATER_CHANGES = (
     "## Later changes",
     "",
     "To change corosync.conf, edit cluster.toml and generate again into this folder, which also increases",

@@ -8,25 +8,25 @@ import string
 from hadoctor.generate.configuration import defaults, elements, operation_defaults, properties
 from hadoctor.generate.description import (
     INFINITY,
-    Ban,
-    Clone,
-    Colocation,
+    BanSpec,
+    CloneSpec,
+    ColocationSpec,
     Description,
     Element,
-    Group,
-    Order,
-    Primitive,
+    GroupSpec,
+    OrderSpec,
+    PrimitiveSpec,
     Settings,
     assignments,
 )
 from hadoctor.model.crm.load import load
-from hadoctor.model.pcs.write import steps
-from hadoctor.model.pcs.write.step import Call, Lost, Step, copy
+from hadoctor.model.pcs.write import configuration_steps
+from hadoctor.model.pcs.write.step import PcsCall, Step, Unwritable, copy_element
 from hadoctor.source import Source
 
 # Pacemaker's configuration, for `crm configure load`.
 
-_CONTINUED = " \\\n    "
+_LINE_CONTINUATION = " \\\n    "
 
 
 def crm_script(cluster: Description) -> str:
@@ -41,66 +41,64 @@ def crm_script(cluster: Description) -> str:
         ("op_defaults op-options:", operation_defaults(cluster)),
     ):
         if settings:
-            lines.append(_CONTINUED.join([head, *assignments(settings)]))
+            lines.append(_LINE_CONTINUATION.join([head, *assignments(settings)]))
     return "\n".join([*lines, ""])
 
 
 def _statement(element: Element) -> str:
     match element:
-        case Primitive():
+        case PrimitiveSpec():
             return _primitive(element)
-        case Group(name, members, meta):
-            return _CONTINUED.join([f"group {name} {' '.join(members)}", *_meta(meta)])
-        case Clone(resource, meta):
-            return _CONTINUED.join([f"clone {element.id} {resource}", *_meta(meta)])
-        case Ban(name, resource, node):
+        case GroupSpec(name, members, meta):
+            return _LINE_CONTINUATION.join([f"group {name} {' '.join(members)}", *_meta(meta)])
+        case CloneSpec(resource, meta):
+            return _LINE_CONTINUATION.join([f"clone {element.id} {resource}", *_meta(meta)])
+        case BanSpec(name, resource, node):
             return f"location {name} {resource} -inf: {node}"
-        case Colocation(name, score, resource, primary, role):
+        case ColocationSpec(name, score, resource, primary, role):
             other = f"{primary}:{role}" if role else primary
             return f"colocation {name} {score.replace(INFINITY, 'inf')}: {resource} {other}"
-        case Order(name, kind, first_action, then_action, options):
+        case OrderSpec(name, kind, first_action, then_action, options):
             words = [":".join(first_action), ":".join(then_action), *assignments(options)]
             return f"order {name} {kind}: {' '.join(words)}"
 
 
-def _primitive(primitive: Primitive) -> str:
-    if not all(map(_is_kept, primitive.parameters.values())):
+def _primitive(primitive: PrimitiveSpec) -> str:
+    if not all(map(_is_stored_unchanged, primitive.parameters.values())):
         return primitive_xml(primitive)
     parts = [f"primitive {primitive.id} {primitive.agent}"]
     if primitive.parameters:
-        quoted = (
-            f"{key}={_crm_script_quoted(value)}" for key, value in primitive.parameters.items()
-        )
+        quoted = (f"{key}={_quote_crm_value(value)}" for key, value in primitive.parameters.items())
         parts.append(f"params {' '.join(quoted)}")
     parts += _meta(primitive.meta)
     parts += [
         f"op {name} {' '.join(assignments(attributes))}"
         for name, attributes in primitive.operations
     ]
-    return _CONTINUED.join(parts)
+    return _LINE_CONTINUATION.join(parts)
 
 
 def _meta(meta: Settings) -> list[str]:
     return [f"meta {' '.join(assignments(meta))}"] if meta else []
 
 
-def _is_kept(value: str) -> bool:
+def _is_stored_unchanged(value: str) -> bool:
     """Returns whether the crm shell stores a parameter unchanged. It turns `ü` into the text `&#252;`, and
     mistakes a first parameter that ends with a colon for a score."""
     return value.isascii() and not value.endswith(":")
 
 
-def _crm_script_quoted(value: str) -> str:
+def _quote_crm_value(value: str) -> str:
     return value if value.replace(".", "").replace("-", "").isalnum() else f'"{value}"'
 
 
 # A resource as XML inside crm text, which the crm shell passes on with every character unchanged.
 
 Pairs = list[tuple[str, str]]
-_PLAIN = frozenset(string.ascii_letters + string.digits + "_-.:/@=+,")
+_PLAIN_CHARACTERS = frozenset(string.ascii_letters + string.digits + "_-.:/@=+,")
 
 
-def primitive_xml(primitive: Primitive) -> str:
+def primitive_xml(primitive: PrimitiveSpec) -> str:
     """Returns the `xml` statement for a primitive, with the ids that the crm shell itself would
     generate."""
     name, agent, parameters, actions, meta = primitive
@@ -109,8 +107,8 @@ def primitive_xml(primitive: Primitive) -> str:
     classes = [("class", kind), ("provider", provider), ("type", type_)]
     lines = [
         f"xml <primitive {_attributes([('id', name), *(pair for pair in classes if pair[1])])}>",
-        *_set(name, "instance_attributes", parameters),
-        *(_set(name, "meta_attributes", meta) if meta else ()),
+        *_nvset_lines(name, "instance_attributes", parameters),
+        *(_nvset_lines(name, "meta_attributes", meta) if meta else ()),
         "  <operations>",
     ]
     for action, attributes in actions:
@@ -120,7 +118,7 @@ def primitive_xml(primitive: Primitive) -> str:
     return " \\\n".join([*lines, "  </operations>", "</primitive>"])
 
 
-def _set(resource: str, tag: str, settings: Settings) -> list[str]:
+def _nvset_lines(resource: str, tag: str, settings: Settings) -> list[str]:
     name = f"{resource}-{tag}"
     lines = [f"  <{tag} {_attributes([('id', name)])}>"]
     for key, value in settings.items():
@@ -130,19 +128,19 @@ def _set(resource: str, tag: str, settings: Settings) -> list[str]:
 
 
 def _attributes(pairs: Pairs) -> str:
-    return " ".join(f"{key}={_crm_xml_quoted(value)}" for key, value in pairs)
+    return " ".join(f"{key}={_quote_xml_value(value)}" for key, value in pairs)
 
 
-def _crm_xml_quoted(value: str) -> str:
+def _quote_xml_value(value: str) -> str:
     """Quotes an XML attribute value. Everything except plain characters becomes a character reference,
     because the crm shell merges consecutive spaces."""
-    escaped = (char if char in _PLAIN else f"&#{ord(char)};" for char in value)
+    escaped = (char if char in _PLAIN_CHARACTERS else f"&#{ord(char)};" for char in value)
     return f'"{"".join(escaped)}"'
 
 
 # The same configuration as the crm script, as pcs commands.
 
-_AT_ONCE = (
+_ATOMIC_UPDATE = (
     "# The cluster gets all changes at once, so that no resource starts before its constraints exist.",
     "if [ $# -eq 0 ]; then",
     "    work=$(mktemp -d)",
@@ -162,9 +160,9 @@ def pcs_commands(cluster: Description) -> str:
         f"# Cluster {cluster.name}, with pcs. Run this once, on one node, when all nodes are online.",
         "# `sh cluster.pcs.sh -f FILE` changes FILE (from `pcs cluster cib FILE`), not the cluster.",
         "set -eu",
-        *(_AT_ONCE if cluster.workload else ()),
+        *(_ATOMIC_UPDATE if cluster.workload else ()),
     ]
-    return "\n".join([*head, *map(_line, commands(cluster)), ""])
+    return "\n".join([*head, *map(_shell_line, commands(cluster)), ""])
 
 
 def commands(cluster: Description) -> list[Step]:
@@ -174,12 +172,13 @@ def commands(cluster: Description) -> list[Step]:
     for section in loaded.all("constraints"):
         # The pcs command for a ban is the same in all releases of pcs only if the ban has no id.
         section.children = [
-            copy(child, id=None) if child.get("node") else child for child in section.children
+            copy_element(child, id=None) if child.get("node") else child
+            for child in section.children
         ]
-    return list(steps(loaded, cluster.targets))
+    return list(configuration_steps(loaded, cluster.targets))
 
 
-def _line(step: Step) -> str:
-    assert not isinstance(step, Lost), "only attributes of nodes get lost"
-    program = 'pcs "$@"' if isinstance(step, Call) else '${2:+env "CIB_file=$2"} cibadmin'
+def _shell_line(step: Step) -> str:
+    assert not isinstance(step, Unwritable), "only attributes of nodes get lost"
+    program = 'pcs "$@"' if isinstance(step, PcsCall) else '${2:+env "CIB_file=$2"} cibadmin'
     return f"{program} {shlex.join(step.words)}"

@@ -10,18 +10,18 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Hosts
 from hadoctor.facts.subject import Input, Subject, Template, with_parts
 from hadoctor.generate.description import transports
-from hadoctor.generate.read import CLUSTER, MOST_VERSION
+from hadoctor.generate.read import CLUSTER_NAME, MAX_CONFIG_VERSION
 from hadoctor.generate.read_nodes import ID
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.addresses import BITS
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.source import shown
 from hadoctor.target import DEFAULT, Target
 
-_KEPT = frozenset(
+_GENERATED_SETTINGS = frozenset(
     "totem.version totem.cluster_name totem.config_version totem.transport totem.secauth"
     " totem.crypto_cipher totem.crypto_hash totem.clear_node_high_bit totem.rrp_mode totem.ip_version"
     " quorum.provider quorum.two_node quorum.wait_for_all quorum.expected_votes"
@@ -31,7 +31,7 @@ _KEPT = frozenset(
 _SECTIONS = ("totem.", "quorum.")
 
 
-class Start(NamedTuple):
+class ImportedCluster(NamedTuple):
     """A description derived from an existing cluster."""
 
     data: dict[str, Any]
@@ -40,7 +40,9 @@ class Start(NamedTuple):
     """The parts of the existing cluster that the description cannot keep."""
 
 
-def start_from(subjects: Iterable[Subject | Input], target: Target = DEFAULT) -> Start | str:
+def start_from(
+    subjects: Iterable[Subject | Input], target: Target = DEFAULT
+) -> ImportedCluster | str:
     """Returns the description of an existing cluster for a release of corosync, or an error message."""
     corosync: Corosync | None = None
     pacemaker: Pacemaker | None = None
@@ -66,33 +68,33 @@ def start_from(subjects: Iterable[Subject | Input], target: Target = DEFAULT) ->
     if corosync is None:
         return "; ".join(("no corosync.conf with a nodelist found", *dict.fromkeys(templates)))
     lost: list[str] = []
-    data: dict[str, Any] = {"cluster": {"name": _name(corosync, lost)}}
+    data: dict[str, Any] = {"cluster": {"name": _cluster_name(corosync, lost)}}
     old_version = corosync.number("totem.config_version") or 0
-    if 0 < old_version < MOST_VERSION:
+    if 0 < old_version < MAX_CONFIG_VERSION:
         data["cluster"]["config_version"] = old_version + 1
     data["nodes"] = [_node(number, node, facts, lost) for number, node in enumerate(corosync.nodes)]
     if corosync.text("quorum.device.model") == "net":
         data["quorum"] = {"device": corosync.text("quorum.device.net.host") or ""}
     data["cluster"] |= _transport(corosync, target, lost)
-    _settings(corosync, lost)
-    data, lost = _decoded(data), _decoded(lost)
+    _note_lost_settings(corosync, lost)
+    data, lost = _decode_strings(data), _decode_strings(lost)
     if pacemaker is not None:
         data.update(resources(pacemaker, lost))
-    return Start(data, (*unused, *lost))
+    return ImportedCluster(data, (*unused, *lost))
 
 
-def _decoded(value: Any) -> Any:
+def _decode_strings(value: Any) -> Any:
     """Decodes all strings in a value as UTF-8. The model of a corosync.conf has one character per byte."""
     if isinstance(value, dict):
-        return {key: _decoded(item) for key, item in value.items()}
+        return {key: _decode_strings(item) for key, item in value.items()}
     if isinstance(value, list):
-        return [_decoded(item) for item in value]
+        return [_decode_strings(item) for item in value]
     return shown(value.encode("latin-1", "replace")) if isinstance(value, str) else value
 
 
-def _name(corosync: Corosync, lost: list[str]) -> str:
+def _cluster_name(corosync: Corosync, lost: list[str]) -> str:
     name = corosync.text("totem.cluster_name") or ""
-    if CLUSTER.fits(name):
+    if CLUSTER_NAME.fits(name):
         return name
     if name:
         lost.append(f"cluster name '{name}': expected {ID.words}")
@@ -115,14 +117,14 @@ def _transport(corosync: Corosync, target: Target, lost: list[str]) -> dict[str,
     return {} if name == usable[0] else {"transport": name}
 
 
-def _settings(corosync: Corosync, lost: list[str]) -> None:
+def _note_lost_settings(corosync: Corosync, lost: list[str]) -> None:
     for path, entry in corosync.cmap.entries.items():
         deep = path.count(".") > 1
-        if path.startswith(_SECTIONS) and path not in _KEPT and not deep:
+        if path.startswith(_SECTIONS) and path not in _GENERATED_SETTINGS and not deep:
             lost.append(f"{path} {entry.text}")
 
 
-def _node(number: int, node: Node, facts: Facts, lost: list[str]) -> dict[str, Any]:
+def _node(number: int, node: NodelistNode, facts: Facts, lost: list[str]) -> dict[str, Any]:
     hosts = facts.get(Hosts)
     addresses = []
     for entry in node.addresses.values():
@@ -148,13 +150,13 @@ def _node(number: int, node: Node, facts: Facts, lost: list[str]) -> dict[str, A
 # The resources of an existing cluster, in the form of a description.
 
 Data = dict[str, Any]
-_OWN_PROPERTIES = frozenset(
+_IGNORED_PROPERTIES = frozenset(
     "fencing-enabled no-quorum-policy start-failure-is-fatal have-watchdog dc-version"
     " cluster-infrastructure cluster-name last-lrm-refresh maintenance-mode".split()
 )
 """Settings that are generated anew, that Pacemaker writes itself, or that a healthy cluster does
 not have."""
-_ADDRESS = frozenset(("ip", "cidr_netmask", "nic"))
+_ADDRESS_PARAMETERS = frozenset(("ip", "cidr_netmask", "nic"))
 
 
 def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
@@ -165,8 +167,8 @@ def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
     fence_ids = {fence_device.id for fence_device in pacemaker.fence_devices}
     for top in pacemaker.top:
         if top.kind == "primitive" and top.is_fencing:
-            _fence(top, fencing, lost)
-        elif floating_ips := _floating(top, lost):
+            _add_fence_device(top, fencing, lost)
+        elif floating_ips := _floating_ips(top, lost):
             addresses += floating_ips
         else:
             lost.append(
@@ -178,7 +180,7 @@ def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
         if constraint.element.get("rsc") not in fence_ids
     ]
     generated = {
-        name for property_name in _OWN_PROPERTIES for name in pacemaker.spellings(property_name)
+        name for property_name in _IGNORED_PROPERTIES for name in pacemaker.spellings(property_name)
     }
     lost += [
         f"property {setting.name} {setting.value}"
@@ -189,7 +191,7 @@ def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
     return {**data, "fencing": fencing} if fencing else data
 
 
-def _floating(top: Resource, lost: list[str]) -> list[Data]:
+def _floating_ips(top: Resource, lost: list[str]) -> list[Data]:
     """Returns the floating IPs in a top-level resource; empty if it has none or is neither a primitive nor
     a group."""
     members = [resource for resource in top.walk() if resource.kind == "primitive"]
@@ -219,7 +221,7 @@ def _parameters(resource: Resource) -> dict[str, str]:
     }
 
 
-def _meta(resource: Resource, lost: list[str]) -> None:
+def _note_lost_meta(resource: Resource, lost: list[str]) -> None:
     lost += [
         f"{attribute.name} {attribute.value} of '{resource.id}'" for attribute in resource.own_meta
     ]
@@ -238,21 +240,23 @@ def _address(resource: Resource, lost: list[str]) -> Data:
     if parameters.get("nic"):
         address["nic"] = parameters["nic"]
     lost += [
-        f"{key} {parameters[key]} of '{resource.id}'" for key in parameters if key not in _ADDRESS
+        f"{key} {parameters[key]} of '{resource.id}'"
+        for key in parameters
+        if key not in _ADDRESS_PARAMETERS
     ]
-    _meta(resource, lost)
+    _note_lost_meta(resource, lost)
     return address
 
 
 def _service(resource: Resource, lost: list[str]) -> Data:
-    _meta(resource, lost)
+    _note_lost_meta(resource, lost)
     agent = resource.agent.name if resource.agent else ""
     service: Data = {"name": resource.id, "agent": agent}
     parameters = _parameters(resource)
     return {**service, "parameters": parameters} if parameters else service
 
 
-def _fence(resource: Resource, fencing: Data, lost: list[str]) -> None:
+def _add_fence_device(resource: Resource, fencing: Data, lost: list[str]) -> None:
     """Adds a fence device to `fencing`, or to `lost` if the description cannot express it."""
     agent = (resource.agent.name if resource.agent else "").partition(":")[2]
     parameters = _parameters(resource)

@@ -11,7 +11,7 @@ from hadoctor.phrase import did_you_mean
 from hadoctor.source import suggest
 from hadoctor.util.secrets import is_secret_name
 
-_MEANT = {
+_CORRECT_KEYS = {
     "ip": "addresses",
     "vip": "addresses",
     "vips": "addresses",
@@ -30,7 +30,7 @@ _VALUE = re.compile(r"[^\x00-\x1f\x7f\"'\\`$\ud800-\udfff\ufffe\uffff]{1,255}")
 # Pacemaker 2.1.5 escapes nothing after the first character that is not ASCII, and so writes a CIB
 # that it cannot read.
 _UNREADABLE = re.compile(r"[^\x00-\x7f].*[<&]")
-MOST_PROBLEMS = 100
+MAX_PROBLEMS = 100
 Parameters = tuple[tuple[str, str], ...]
 
 
@@ -42,7 +42,7 @@ class Form(NamedTuple):
     """The valid form in words, for error messages."""
 
 
-class Problem(NamedTuple):
+class DescriptionProblem(NamedTuple):
     """An error in a description, with its position."""
 
     line: int
@@ -53,7 +53,7 @@ class Problem(NamedTuple):
 class DescriptionError(ValueError):
     """The errors in a description."""
 
-    def __init__(self, problems: list[Problem]) -> None:
+    def __init__(self, problems: list[DescriptionProblem]) -> None:
         super().__init__("; ".join(problem.message for problem in problems))
         self.problems = sorted(problems)
 
@@ -64,25 +64,25 @@ class Values:
     The reading methods return a default for an invalid value, so that reading can continue. `path` is the
     TOML path of the value; where a method takes a table, the last part of `path` is the key."""
 
-    def __init__(self, places: Places) -> None:
+    def __init__(self, places: TomlPositions) -> None:
         self._places = places
-        self.problems: list[Problem] = []
+        self.problems: list[DescriptionProblem] = []
 
     def report_value(self, path: Path, message: str) -> None:
         """Reports an invalid value."""
         if not self.full:
-            self._note(Problem(*self._places.value(path), message))
+            self._note(DescriptionProblem(*self._places.value(path), message))
 
-    def bad_key(self, path: Path, message: str) -> None:
+    def report_key(self, path: Path, message: str) -> None:
         """Reports an invalid key, or something missing in its table."""
-        self._note(Problem(*self._places.key(path), message))
+        self._note(DescriptionProblem(*self._places.key(path), message))
 
     @property
     def full(self) -> bool:
         """Returns whether the maximum number of errors has been reached."""
-        return len(self.problems) >= MOST_PROBLEMS
+        return len(self.problems) >= MAX_PROBLEMS
 
-    def _note(self, problem: Problem) -> None:
+    def _note(self, problem: DescriptionProblem) -> None:
         if problem not in self.problems and not self.full:
             self.problems.append(problem)
 
@@ -92,29 +92,31 @@ class Values:
             if self.full:
                 return
             if key not in known:
-                correct_key = _MEANT.get(key)
+                correct_key = _CORRECT_KEYS.get(key)
                 suggestion = correct_key if correct_key in known else suggest(key, known)
                 hint = did_you_mean(suggestion) or f"; known keys: {', '.join(known)}"
-                self.bad_key((*path, key), f"unknown key '{_short(key)}'{hint}")
+                self.report_key((*path, key), f"unknown key '{_truncate(key)}'{hint}")
 
     def table(self, value: object, path: Path) -> dict[str, Any]:
         if isinstance(value, dict):
             return value
-        self.report_value(path, f"{named(path)} must be a table")
+        self.report_value(path, f"{dotted_path(path)} must be a table")
         return {}
 
     def tables(self, value: object, path: Path) -> list[dict[str, Any]]:
         if isinstance(value, list) and all(isinstance(item, dict) for item in value):
             return value
-        form = f"[[{named(path)}]]" if len(path) == 1 else "[{ key = value }]"
-        self.report_value(path, f"{named(path)} must be a list of tables: {form}")
+        form = f"[[{dotted_path(path)}]]" if len(path) == 1 else "[{ key = value }]"
+        self.report_value(path, f"{dotted_path(path)} must be a list of tables: {form}")
         return []
 
     def text(self, table: dict[str, Any], path: Path, form: Form, default: str) -> str:
         value = table.get(str(path[-1]), default)
         if isinstance(value, str) and (form.fits(value) or value == default):
             return value
-        self.report_value(path, f"{named(path)} cannot be {shown(value)}; expected {form.words}")
+        self.report_value(
+            path, f"{dotted_path(path)} cannot be {format_value(value)}; expected {form.words}"
+        )
         return default
 
     def word(self, table: dict[str, Any], path: Path, words: tuple[str, ...], default: str) -> str:
@@ -125,7 +127,10 @@ class Values:
         hint = did_you_mean(suggest(value, words)) if isinstance(value, str) else ""
         self.report_value(
             path,
-            f"{named(path)} must be {' or '.join(map(shown, words))}, not {shown(value)}{hint}",
+            (
+                f"{dotted_path(path)} must be"
+                f" {' or '.join(map(format_value, words))}, not {format_value(value)}{hint}"
+            ),
         )
         return default
 
@@ -134,7 +139,9 @@ class Values:
         value = table.get(str(path[-1]), default)
         if isinstance(value, bool):
             return value
-        self.report_value(path, f"{named(path)} must be true or false, not {shown(value)}")
+        self.report_value(
+            path, f"{dotted_path(path)} must be true or false, not {format_value(value)}"
+        )
         return default
 
     def texts(
@@ -142,13 +149,13 @@ class Values:
     ) -> tuple[str, ...]:
         value = table.get(str(path[-1]), list(default))
         if not isinstance(value, list):
-            self.report_value(path, f"{named(path)} must be a list: [{shown(value)}]")
+            self.report_value(path, f"{dotted_path(path)} must be a list: [{format_value(value)}]")
             return default
         for number, item in enumerate(value):
             if not isinstance(item, str) or not form.fits(item):
                 self.report_value(
                     (*path, number),
-                    f"{named(path)} cannot contain {shown(item)}; expected {form.words}",
+                    f"{dotted_path(path)} cannot contain {format_value(item)}; expected {form.words}",
                 )
         return tuple(str(item) for item in value)
 
@@ -160,7 +167,8 @@ class Values:
         if value is None or (is_integer and low <= value <= high):
             return value
         self.report_value(
-            path, f"{named(path)} must be a number from {low} to {high}, not {shown(value)}"
+            path,
+            f"{dotted_path(path)} must be a number from {low} to {high}, not {format_value(value)}",
         )
         return default
 
@@ -173,7 +181,7 @@ class Values:
                 if has_prefix
                 else "write an IP address such as 10.0.0.1 or fd00::1"
             )
-            self.report_value(path, f"{shown(value)} is not an address: {hint}")
+            self.report_value(path, f"{format_value(value)} is not an address: {hint}")
         elif (
             address.loopback
             or address.unspecified
@@ -181,7 +189,7 @@ class Values:
             or address.value == 2**32 - 1
         ):
             self.report_value(path, f"{address} is not an address that other hosts can reach")
-        elif address.family == 6 and address.value >> 118 == 0xFE80 >> 6:
+        elif address.link_local:
             self.report_value(path, f"{address} is link-local: it needs an interface")
         else:
             return address
@@ -190,11 +198,11 @@ class Values:
     def parameters(self, value: object, path: Path) -> Parameters:
         parameters = []
         for key, raw_value in self.table(value, path).items():
-            text = raw_value if isinstance(raw_value, str) else shown(raw_value).lower()
+            text = raw_value if isinstance(raw_value, str) else format_value(raw_value).lower()
             if not _PARAMETER.fullmatch(key):
-                self.bad_key((*path, key), f"'{_short(key)}' is not a parameter name")
+                self.report_key((*path, key), f"'{_truncate(key)}' is not a parameter name")
             elif not isinstance(raw_value, (str, int)) or not _VALUE.fullmatch(text):
-                display = "this value" if is_secret(key) else shown(raw_value)
+                display = "this value" if is_secret(key) else format_value(raw_value)
                 self.report_value(
                     (*path, key),
                     f"{key}: {display} cannot be used: quotes, backslashes, $ and control characters are"
@@ -227,20 +235,20 @@ def is_address(text: str) -> bool:
     return literal(text) is not None
 
 
-def named(path: Path) -> str:
+def dotted_path(path: Path) -> str:
     return ".".join(str(part) for part in path if isinstance(part, str))
 
 
-def shown(value: object) -> str:
+def format_value(value: object) -> str:
     if isinstance(value, str):
-        return _short(f"'{value}'")
+        return _truncate(f"'{value}'")
     try:
-        return _short(repr(value))
+        return _truncate(repr(value))
     except ValueError:  # a number with more digits than Python prints
         return "that number"
 
 
-def _short(text: str) -> str:
+def _truncate(text: str) -> str:
     return text if len(text) <= 60 else text[:59] + "…"
 
 
@@ -261,7 +269,7 @@ _BARE_KEY = re.compile(r"[A-Za-z0-9_-]+")
 _BARE_VALUE = re.compile(r"[^,\]}#\n]+")
 
 
-class At(NamedTuple):
+class TomlPosition(NamedTuple):
     """A position in the TOML text."""
 
     line: int
@@ -269,7 +277,7 @@ class At(NamedTuple):
     """The column; like the line, it starts at 1."""
 
 
-class Places:
+class TomlPositions:
     """The positions of all keys and values in a TOML text, by path."""
 
     def __init__(self, text: str) -> None:
@@ -280,27 +288,27 @@ class Places:
         self._counts: dict[Path, int] = {}
         self._document()
 
-    def key(self, path: Path) -> At:
+    def key(self, path: Path) -> TomlPosition:
         """Returns the position of a key or table header. Falls back to the enclosing table, then to the
         beginning of the file."""
         return self._first((self._keys, self._values), path)
 
-    def value(self, path: Path) -> At:
+    def value(self, path: Path) -> TomlPosition:
         """Returns the position of a key's value."""
         return self._first((self._values, self._keys), path)
 
-    def _first(self, maps: tuple[dict[Path, int], ...], path: Path) -> At:
+    def _first(self, maps: tuple[dict[Path, int], ...], path: Path) -> TomlPosition:
         """Returns the position of the path, or of its nearest parent, in the first map that has it."""
         while path:
             for places in maps:
                 if path in places:
                     return self._place(places[path])
             path = path[:-1]
-        return At(1, 1)
+        return TomlPosition(1, 1)
 
-    def _place(self, offset: int) -> At:
+    def _place(self, offset: int) -> TomlPosition:
         line = self._text.count("\n", 0, offset) + 1
-        return At(line, offset - self._text.rfind("\n", 0, offset))
+        return TomlPosition(line, offset - self._text.rfind("\n", 0, offset))
 
     # The scanner. Each step either advances or ends the document.
 
@@ -312,7 +320,7 @@ class Places:
             if self._text[start] == "[":
                 is_array = self._text.startswith("[[", start)
                 self._at += 2 if is_array else 1
-                table = self._under(self._dotted())
+                table = self._resolve_arrays(self._dotted_key())
                 if is_array:
                     self._keys.setdefault(table, start)
                     count = self._counts.get(table, 0)
@@ -326,7 +334,7 @@ class Places:
             if self._at == start:
                 return
 
-    def _under(self, path: Path) -> Path:
+    def _resolve_arrays(self, path: Path) -> Path:
         """Inserts array indexes into a table's path: a table below an array of tables belongs to the last
         table in that array."""
         resolved: Path = ()
@@ -338,21 +346,21 @@ class Places:
 
     def _pair(self, table: Path, depth: int = 0) -> None:
         start = self._at
-        path = (*table, *self._dotted())
+        path = (*table, *self._dotted_key())
         self._keys.setdefault(path, start)
         self._skip(_BLANK)
         self._take("=")
         self._skip(_BLANK)
         self._value(path, depth)
 
-    def _dotted(self) -> Path:
+    def _dotted_key(self) -> Path:
         parts: list[str] = []
         while True:
             self._skip(_BLANK)
             match = _BARE_KEY.match(self._text, self._at) or _STRING.match(self._text, self._at)
             if not match:
                 return tuple(parts)
-            parts.append(_unquoted(match[0]) if match[0][0] in "\"'" else match[0])
+            parts.append(_unquote(match[0]) if match[0][0] in "\"'" else match[0])
             self._at = match.end()
             self._skip(_BLANK)
             if not self._take("."):
@@ -365,7 +373,7 @@ class Places:
         elif self._take("["):
             self._array(path, depth)
         elif self._take("{"):
-            self._inline(path, depth)
+            self._inline_table(path, depth)
         else:
             match = _STRING.match(self._text, self._at) or _BARE_VALUE.match(self._text, self._at)
             self._at = match.end() if match else self._at
@@ -384,7 +392,7 @@ class Places:
             if self._at == start:
                 return
 
-    def _inline(self, path: Path, depth: int) -> None:
+    def _inline_table(self, path: Path, depth: int) -> None:
         while True:
             self._skip(_SPACE)
             start = self._at
@@ -408,7 +416,7 @@ class Places:
         return False
 
 
-def _unquoted(text: str) -> str:
+def _unquote(text: str) -> str:
     """Returns a quoted key without its quotes; the TOML library decodes the escapes."""
     from hadoctor.util.compat import tomllib
 

@@ -24,35 +24,35 @@ def without_secrets(text: str) -> str:
     filled in."""
     from hadoctor.util.compat import tomllib
 
-    return toml(_emptied(tomllib.loads(text)))
+    return toml(_empty_secrets(tomllib.loads(text)))
 
 
-def _emptied(value: Any, key: str = "") -> Any:
+def _empty_secrets(value: Any, key: str = "") -> Any:
     if isinstance(value, Mapping):
-        return {name: _emptied(item, name) for name, item in value.items()}
+        return {name: _empty_secrets(item, name) for name, item in value.items()}
     if isinstance(value, list):
-        return [_emptied(item) for item in value]
+        return [_empty_secrets(item) for item in value]
     return "" if is_secret(key) else value
 
 
 def _table(data: Mapping[str, Any], path: tuple[str, ...]) -> Lines:
     for key, value in data.items():
-        if not _deep(value):
+        if not _is_table(value):
             yield f"{_key(key)} = {_value(value)}"
     for key, value in data.items():
         child_path = (*path, key)
         name = ".".join(map(_key, child_path))
         if isinstance(value, Mapping):
-            if not value or not all(map(_deep, value.values())):
+            if not value or not all(map(_is_table, value.values())):
                 yield from ("", f"[{name}]")
             yield from _table(value, child_path)
-        elif _deep(value):
+        elif _is_table(value):
             for item in value:
                 yield from ("", f"[[{name}]]")
                 yield from _table(item, child_path)
 
 
-def _deep(value: Any) -> bool:
+def _is_table(value: Any) -> bool:
     """Returns whether a value is a table or an array of tables."""
     if isinstance(value, Mapping):
         return True
@@ -85,7 +85,7 @@ def _string(text: str) -> str:
 Data = dict[str, Any]
 
 
-class Said(NamedTuple):
+class DescriptionOptions(NamedTuple):
     """The command line options of `generate` that describe the cluster."""
 
     name: str | None = None
@@ -100,45 +100,45 @@ class Said(NamedTuple):
     distribution: str | None = None
 
 
-def with_options(data: Data, options: Said) -> Data | str:
+def with_options(data: Data, options: DescriptionOptions) -> Data | str:
     """Adds the options to the description; they replace nodes and addresses with the same name.
     Returns an error text for an invalid option."""
     merged = {**data}
     cluster = {"name": options.name, "transport": options.transport}
-    _into(merged, "cluster", {key: value for key, value in cluster.items() if value})
+    _update_table(merged, "cluster", {key: value for key, value in cluster.items() if value})
     for text in options.nodes:
         name, equals, addresses = text.partition("=")
         if not equals:
             return f"--node '{text}' is not NAME=ADDRESS"
-        _by_name(merged, "nodes", {"name": name, "addresses": addresses.split(",")})
+        _merge_by_name(merged, "nodes", {"name": name, "addresses": addresses.split(",")})
     for text in options.addresses:
         name, equals, ip = text.partition("=")
         ip, slash, prefix = ip.partition("/")
         if not equals or (slash and not (prefix.isascii() and prefix.isdecimal())):
             return f"--address '{text}' is not NAME=IP or NAME=IP/PREFIX"
         length = {"prefix": int(prefix[:9])} if slash else {}
-        _by_name(merged, "addresses", {"name": name, "ip": ip, **length})
+        _merge_by_name(merged, "addresses", {"name": name, "ip": ip, **length})
     for text in options.services:
-        error = _service(merged, text)
+        error = _add_service(merged, text)
         if error:
             return error
-    _into(merged, "quorum", {"device": options.device} if options.device else {})
-    _into(merged, "fencing", {"agent": options.fencing} if options.fencing else {})
+    _update_table(merged, "quorum", {"device": options.device} if options.device else {})
+    _update_table(merged, "fencing", {"agent": options.fencing} if options.fencing else {})
     for text in options.fence_options:
-        error = _fence_option(merged, text)
+        error = _add_fence_option(merged, text)
         if error:
             return error
     host = {"firewall": options.firewall, "distribution": options.distribution}
-    _into(merged, "host", {key: value for key, value in host.items() if value})
+    _update_table(merged, "host", {key: value for key, value in host.items() if value})
     return merged
 
 
-def _into(data: Data, key: str, values: Data) -> None:
+def _update_table(data: Data, key: str, values: Data) -> None:
     if values:
         data[key] = {**data.get(key, {}), **values}
 
 
-def _by_name(data: Data, key: str, entry: Data) -> None:
+def _merge_by_name(data: Data, key: str, entry: Data) -> None:
     """Adds an entry to the list `data[key]`, or merges it into the entry with the same name."""
     entries = data.get(key, [])
     known = [old["name"] for old in entries]
@@ -148,7 +148,7 @@ def _by_name(data: Data, key: str, entry: Data) -> None:
         data[key] = [*entries, entry]
 
 
-def _service(data: Data, text: str) -> str | None:
+def _add_service(data: Data, text: str) -> str | None:
     """Applies a --service option, which is ADDRESS=AGENT or ADDRESS=none. Returns an error message if it is
     invalid."""
     name, equal, agent = text.partition("=")
@@ -157,14 +157,14 @@ def _service(data: Data, text: str) -> str | None:
     for address in data.get("addresses", []):
         if address["name"] == name:
             added = [] if agent == "none" else [{"agent": agent}]
-            _by_name(
+            _merge_by_name(
                 data, "addresses", {**address, "services": [*address.get("services", []), *added]}
             )
             return None
     return f"--service '{text}': unknown address '{name}'"
 
 
-def _fence_option(data: Data, text: str) -> str | None:
+def _add_fence_option(data: Data, text: str) -> str | None:
     """Applies a --fence-option, which is KEY=VALUE for all nodes or NODE:KEY=VALUE for one. Returns an
     error message if it is invalid."""
     key, equal, value = text.partition("=")
@@ -174,9 +174,9 @@ def _fence_option(data: Data, text: str) -> str | None:
     fencing = data.get("fencing", {})
     if not colon:
         common = {**fencing.get("parameters", {}), key: value}
-        _into(data, "fencing", {"parameters": common})
+        _update_table(data, "fencing", {"parameters": common})
         return None
     nodes = fencing.get("nodes", {})
     node_parameters = {**nodes.get(node, {}), node_key: value}
-    _into(data, "fencing", {"nodes": {**nodes, node: node_parameters}})
+    _update_table(data, "fencing", {"nodes": {**nodes, node: node_parameters}})
     return None

@@ -1,12 +1,15 @@
 """Parses addresses as corosync does: with getaddrinfo(3), restricted to the family that ip_version selects.
 
-netaddr is only imported for IPv6 addresses."""
+netaddr is only imported when an IPv6 address or a network needs it."""
 
 from __future__ import annotations
 
 import re
 from functools import lru_cache
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    from netaddr import IPAddress
 
 
 class Literal(NamedTuple):
@@ -18,9 +21,7 @@ class Literal(NamedTuple):
     def __str__(self) -> str:
         if self.family == 4:
             return ".".join(str(self.value >> shift & 255) for shift in (24, 16, 8, 0))
-        from netaddr import IPAddress
-
-        return str(IPAddress(self.value, 6))
+        return str(self.to_netaddr())
 
     # These predicates run for every address of every file. With netaddr they would take about ten
     # times as long, and every check would have to import it.
@@ -34,6 +35,16 @@ class Literal(NamedTuple):
         return self.value >> 24 == 127 if self.family == 4 else self.value == 1
 
     @property
+    def link_local(self) -> bool:
+        """Returns whether it is an IPv6 address that is only valid on its own link."""
+        return self.family == 6 and self.to_netaddr().is_link_local()
+
+    def to_netaddr(self) -> IPAddress:
+        from netaddr import IPAddress
+
+        return IPAddress(self.value, 4 if self.family == 4 else 6)
+
+    @property
     def unspecified(self) -> bool:
         return self.value == 0
 
@@ -45,7 +56,7 @@ class Name(NamedTuple):
 
 
 # These patterns are compiled on demand: most files contain only plain addresses.
-_LABELS = r"[A-Za-z0-9_][A-Za-z0-9_-]*(\.[A-Za-z0-9_][A-Za-z0-9_-]*)*\.?"
+_HOST_NAME = r"[A-Za-z0-9_][A-Za-z0-9_-]*(\.[A-Za-z0-9_][A-Za-z0-9_-]*)*\.?"
 _NUMBER = r"0[xX][0-9A-Fa-f]*|[0-9]+"
 
 
@@ -53,22 +64,22 @@ _NUMBER = r"0[xX][0-9A-Fa-f]*|[0-9]+"
 def parse(text: str) -> Literal | Name | None:
     """Returns the address or host name in `text`, or None if it is neither an address nor a name that could
     ever resolve."""
-    value = _plain_ipv4(text)
+    value = _parse_dotted_decimal(text)
     if value is not None:
         return Literal(4, value)
     if ":" in text:
-        return _ipv6(text)
+        return _parse_ipv6(text)
     legacy_value = _inet_aton(text)
     if legacy_value is not None:
         return Literal(4, legacy_value)
     # A numeric last label is not a top-level domain, so such a text can only be an invalid address.
     last_label = text.rstrip(".").rpartition(".")[2]
-    if not re.fullmatch(_LABELS, text) or re.fullmatch(_NUMBER, last_label):
+    if not re.fullmatch(_HOST_NAME, text) or re.fullmatch(_NUMBER, last_label):
         return None
     return Name(text)
 
 
-def _plain_ipv4(text: str) -> int | None:
+def _parse_dotted_decimal(text: str) -> int | None:
     """Returns the number for an address in dotted decimal notation, as in nearly every file; otherwise
     None."""
     parts = text.split(".")
@@ -85,7 +96,7 @@ def _plain_ipv4(text: str) -> int | None:
     return value
 
 
-def _ipv6(text: str) -> Literal | Name | None:
+def _parse_ipv6(text: str) -> Literal | Name | None:
     from netaddr import AddrFormatError, IPAddress
 
     address, percent, scope = text.partition("%")

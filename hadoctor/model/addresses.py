@@ -9,7 +9,7 @@ from hadoctor.finding import Blocks
 from hadoctor.model.address import Literal
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import LINKS_MAX, Link, Node
+from hadoctor.model.links import LINKS_MAX, Link, NodelistNode
 
 # netaddr does the network arithmetic. It is imported on first use, because the import takes a tenth of a
 # check's time.
@@ -58,7 +58,7 @@ def network(literal: Literal, length: int) -> Network:
     from netaddr import AddrFormatError, IPNetwork
 
     try:
-        cidr = IPNetwork((literal.value, length), version=literal.family)
+        cidr = IPNetwork((literal.value, length), version=4 if literal.family == 4 else 6)
     except AddrFormatError as error:
         raise ValueError(f"invalid prefix length {length}") from error
     return Network(literal.family, cidr.first, length)
@@ -69,43 +69,48 @@ def common(literals: Sequence[Literal]) -> Network | None:
     families differ."""
     if len({literal.family for literal in literals}) != 1:
         return None
-    from netaddr import IPAddress, spanning_cidr
+    from netaddr import spanning_cidr
 
     # spanning_cidr needs at least two addresses, and only the lowest and the highest matter.
     bounds = (min(literals), max(literals))
-    cidr = spanning_cidr([IPAddress(bound.value, bound.family) for bound in bounds])
+    cidr = spanning_cidr([bound.to_netaddr() for bound in bounds])
     return Network(cidr.version, cidr.first, cidr.prefixlen)
 
 
 def overridden(corosync: Corosync, number: int) -> bool:
     """Returns whether the nodelist has the local address of link `number`, so that the link's bindnetaddr
     has no effect."""
-    candidates = corosync.candidates if corosync.nodelist_read else ()
+    candidates = corosync.candidates if corosync.reads_nodelist else ()
     return bool(candidates) and all(number in node.addresses for node in candidates)
 
 
 # All addresses in a file that corosync resolves, and the effect if it cannot.
 
 
-class Use(NamedTuple):
+class AddressUse(NamedTuple):
     """An address in the file. `blocks` is the effect if corosync cannot use the address; None if corosync
     then silently ignores it."""
 
     key: str
     entry: Entry
-    node: Node | None
+    node: NodelistNode | None
     blocks: Blocks | None
 
 
-def uses(corosync: Corosync) -> Iterator[Use]:
+def address_uses(corosync: Corosync) -> Iterator[AddressUse]:
     """Yields the node, bind and multicast addresses that corosync resolves."""
     is_v2 = corosync.target.before("3.0")
     for node in corosync.nodes:
         for number, entry in node.addresses.items():
             if number < (2 if is_v2 else LINKS_MAX):  # rule TOT012 reports higher numbers
-                yield Use(f"ring{number}_addr", entry, node, _of_node(corosync, node, number))
+                yield AddressUse(
+                    f"ring{number}_addr",
+                    entry,
+                    node,
+                    _effect_of_bad_node_address(corosync, node, number),
+                )
     nodelist_links = set.intersection(
-        *(set(node.addresses) for node in corosync.candidates or _NONE)
+        *(set(node.addresses) for node in corosync.candidates or _NODES_WITHOUT_ADDRESSES)
     )
     broadcast = any(link.broadcast for link in corosync.links)
     # 2.x reads the multicast address only with udp.
@@ -113,19 +118,23 @@ def uses(corosync: Corosync) -> Iterator[Use]:
     for link in corosync.links if is_v2 or corosync.candidates else ():
         bind = link.keys.get("bindnetaddr")
         if bind and link.number not in nodelist_links:
-            yield Use("bindnetaddr", bind, None, _bind(corosync, link, broadcast))
+            yield AddressUse(
+                "bindnetaddr", bind, None, _effect_of_bad_bindnetaddr(corosync, link, broadcast)
+            )
         if link.mcastaddr and reads_mcastaddr:
-            yield Use("mcastaddr", link.mcastaddr, None, Blocks.LOAD)
+            yield AddressUse("mcastaddr", link.mcastaddr, None, Blocks.LOAD)
 
 
-_NONE = (Node(0, {}),)
+_NODES_WITHOUT_ADDRESSES = (NodelistNode(0, {}),)
 
 
-def _of_node(corosync: Corosync, node: Node, number: int) -> Blocks | None:
+def _effect_of_bad_node_address(
+    corosync: Corosync, node: NodelistNode, number: int
+) -> Blocks | None:
     """Returns the effect if corosync cannot use the address of `node` on link `number`."""
     is_local = node is corosync.local
     if corosync.target.since("3.0"):
-        return Blocks.LOAD if corosync.nodelist_read or is_local else None
+        return Blocks.LOAD if corosync.reads_nodelist or is_local else None
     if is_local:
         # The first ring is usable, otherwise this would not be the local node; all rings must have
         # the same family.
@@ -136,7 +145,7 @@ def _of_node(corosync: Corosync, node: Node, number: int) -> Blocks | None:
     return None
 
 
-def _bind(corosync: Corosync, link: Link, broadcast: bool) -> Blocks | None:
+def _effect_of_bad_bindnetaddr(corosync: Corosync, link: Link, broadcast: bool) -> Blocks | None:
     """Returns the effect if corosync cannot use the bindnetaddr of `link`."""
     if corosync.target.since("3.0") or link.number > 0:
         return Blocks.LOAD

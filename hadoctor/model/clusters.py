@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.model import address
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import DEFAULT_PORT, LINKS_MAX, Link, Node
+from hadoctor.model.links import DEFAULT_PORT, LINKS_MAX, Link, NodelistNode
 from hadoctor.model.option import Kind
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Section
@@ -24,9 +24,9 @@ if TYPE_CHECKING:
 
 BROADCAST = address.Literal(4, 0xFFFFFFFF)
 """The address that udp sends to with `broadcast: yes`."""
-COMMON_NAMES = ("debian", "hacluster", "cluster", "mycluster", "my_cluster", "ha_cluster")
+EXAMPLE_CLUSTER_NAMES = ("debian", "hacluster", "cluster", "mycluster", "my_cluster", "ha_cluster")
 """The cluster names of Debian's package, of the crm shell and of the usual guides."""
-_COMMON_NODE = r"(?i)(?:ha-?)?(?:node|n|host|server|vm|pcmk|pve)[-_]?(?:\d+|[a-c])"
+_EXAMPLE_NODE_NAME = r"(?i)(?:ha-?)?(?:node|n|host|server|vm|pcmk|pve)[-_]?(?:\d+|[a-c])"
 
 
 class Cluster:
@@ -59,7 +59,7 @@ class Cluster:
         )
 
 
-def clusters(files: Iterable[Corosync], hosts: Sequence[str] = ()) -> tuple[Cluster, ...]:
+def group_by_cluster(files: Iterable[Corosync], hosts: Sequence[str] = ()) -> tuple[Cluster, ...]:
     """Returns the clusters of these files. Files of one cluster have the same cluster_name, and a common
     address or the same nodes.
 
@@ -74,23 +74,23 @@ def clusters(files: Iterable[Corosync], hosts: Sequence[str] = ()) -> tuple[Clus
         key: number
         for number, file in enumerate(all_files)
         if file.nodes
-        for key in (file.text("totem.cluster_name"), _members(file))
+        for key in (file.text("totem.cluster_name"), _membership_key(file))
     }
-    nodelist_keys = _shared_nodelists(all_files, hosts)
+    nodelist_keys = _nodelist_keys(all_files, hosts)
     for number, file in enumerate(all_files):
-        for key in (*_identity(file, bool(hosts)), *nodelist_keys.get(number, ())):
+        for key in (*_grouping_keys(file, bool(hosts)), *nodelist_keys.get(number, ())):
             other_root, root = (
-                _top(parents, file_by_key.setdefault(key, number)),
-                _top(parents, number),
+                _find_root(parents, file_by_key.setdefault(key, number)),
+                _find_root(parents, number),
             )
             parents[max(other_root, root)] = min(other_root, root)
     files_by_root: dict[int, list[Corosync]] = {}
     for number, file in enumerate(all_files):
-        files_by_root.setdefault(_top(parents, number), []).append(file)
+        files_by_root.setdefault(_find_root(parents, number), []).append(file)
     return tuple(Cluster(group) for group in files_by_root.values())
 
 
-def _shared_nodelists(files: Sequence[Corosync], hosts: Sequence[str]) -> dict[int, list[Hashable]]:
+def _nodelist_keys(files: Sequence[Corosync], hosts: Sequence[str]) -> dict[int, list[Hashable]]:
     """Returns an extra grouping key, by file index, for the files of different hosts with the same
     nodelist.
 
@@ -99,7 +99,9 @@ def _shared_nodelists(files: Sequence[Corosync], hosts: Sequence[str]) -> dict[i
     files_by_nodelist: dict[Hashable, list[int]] = {}
     for number, file in enumerate(files if hosts else ()):
         if len(file.nodes) > 1:
-            files_by_nodelist.setdefault(frozenset(map(_whole, file.nodes)), []).append(number)
+            files_by_nodelist.setdefault(
+                frozenset(map(_label_and_addresses, file.nodes)), []
+            ).append(number)
     return {
         number: [nodes]
         for nodes, numbers in files_by_nodelist.items()
@@ -108,7 +110,7 @@ def _shared_nodelists(files: Sequence[Corosync], hosts: Sequence[str]) -> dict[i
     }
 
 
-def _top(parents: list[int], number: int) -> int:
+def _find_root(parents: list[int], number: int) -> int:
     """Returns the root of an element in a union-find forest, and shortens the path to it."""
     while parents[number] != number:
         parents[number] = parents[parents[number]]
@@ -116,20 +118,20 @@ def _top(parents: list[int], number: int) -> int:
     return number
 
 
-def _identity(file: Corosync, examined_together: bool) -> Iterator[Hashable]:
+def _grouping_keys(file: Corosync, examined_together: bool) -> Iterator[Hashable]:
     """Yields the grouping keys of a file. Files with a common key belong to one cluster."""
     name = file.text("totem.cluster_name") or ""
     if not file.nodes:
         if name:
             yield name
-        for group in groups(file) if not name else ():
+        for group in multicast_groups(file) if not name else ():
             yield name, group.what, group.ports
         return
-    has_example_names = name in COMMON_NAMES or all(
-        re.fullmatch(_COMMON_NODE, _node(node)) for node in file.nodes
+    has_example_names = name in EXAMPLE_CLUSTER_NAMES or all(
+        re.fullmatch(_EXAMPLE_NODE_NAME, _node_name(node)) for node in file.nodes
     )
     if examined_together or not has_example_names or not any(node_addresses(file)):
-        yield _members(file)
+        yield _membership_key(file)
     for node in file.nodes:
         for entry in node.addresses.values():
             parsed = address.parse(entry.text)
@@ -140,19 +142,19 @@ def _identity(file: Corosync, examined_together: bool) -> Iterator[Hashable]:
                 yield name, entry.text
 
 
-def _members(file: Corosync) -> Hashable:
+def _membership_key(file: Corosync) -> Hashable:
     """Returns a grouping key from the cluster name and the nodes."""
     name = file.text("totem.cluster_name") or ""
     # Without a cluster name, node names are not enough: many clusters have a node1.
-    return name, frozenset(map(_node if name else _whole, file.nodes))
+    return name, frozenset(map(_node_name if name else _label_and_addresses, file.nodes))
 
 
-def _node(node: Node) -> str:
+def _node_name(node: NodelistNode) -> str:
     """Returns the name of a node, or else its first address, or else the value of its first key."""
     return (node.name or node.addresses.get(0) or next(iter(node.keys.values()))).text
 
 
-def _whole(node: Node) -> tuple[str, tuple[str, ...]]:
+def _label_and_addresses(node: NodelistNode) -> tuple[str, tuple[str, ...]]:
     return node.label, tuple(entry.text for entry in node.addresses.values())
 
 
@@ -180,7 +182,7 @@ class Clash(NamedTuple):
     owner: Cluster
 
 
-def groups(file: Corosync) -> Iterator[Claim]:
+def multicast_groups(file: Corosync) -> Iterator[Claim]:
     """Yields the multicast addresses that the udp transport sends to. A ring uses its port and the port
     below."""
     if file.transport != "udp" or file.target.since("3.1.11"):
@@ -198,12 +200,12 @@ def groups(file: Corosync) -> Iterator[Claim]:
             if isinstance(parsed, address.Literal) and parsed.multicast:
                 yield Claim(parsed, ports, link.mcastaddr.span)
         elif name and "mcastaddr" not in link.keys:
-            group = derived(name.text, link.number, _family(file))
+            group = derived_mcastaddr(name.text, link.number, _local_family(file))
             if group:
                 yield Claim(group, ports, name.span, derived=True)
 
 
-def derived(name: str, link: int, family: int) -> address.Literal | None:
+def derived_mcastaddr(name: str, link: int, family: int) -> address.Literal | None:
     """Returns the multicast address that corosync derives from cluster_name.
 
     Returns None for a name that is not ASCII, because the result then depends on whether `char` is signed
@@ -220,7 +222,7 @@ def derived(name: str, link: int, family: int) -> address.Literal | None:
     return address.Literal(4, 239 << 24 | 192 << 16 | cluster_id >> 8 << 8 | cluster_id % 255)
 
 
-def _family(file: Corosync) -> int:
+def _local_family(file: Corosync) -> int:
     """Returns the family of the local address; if that is unknown, the family that ip_version prefers."""
     link0 = next((link for link in file.links if link.number == 0), None)
     local_entry = link0 and (link0.local or link0.keys.get("bindnetaddr"))
@@ -230,7 +232,7 @@ def _family(file: Corosync) -> int:
 
 def node_addresses(file: Corosync) -> Iterator[Claim]:
     """Yields the addresses of the nodes, with the ports that corosync uses on them."""
-    ports = {link.number: _ports(link, file) for link in file.links}
+    ports = {link.number: _link_ports(link, file) for link in file.links}
     for node in file.nodes:
         for number, entry in node.addresses.items():
             parsed = address.parse(entry.text)
@@ -238,12 +240,12 @@ def node_addresses(file: Corosync) -> Iterator[Claim]:
                 yield Claim(parsed, ports.get(number, ()), entry.span)
 
 
-def _ports(link: Link, file: Corosync) -> tuple[int, ...]:
+def _link_ports(link: Link, file: Corosync) -> tuple[int, ...]:
     port = link.port or DEFAULT_PORT + link.number
     return (port, port - 1) if file.transport == "udp" else (port,)
 
 
-def clashes(claims: Iterable[tuple[Cluster, Claim]], *, by_port: bool) -> Iterator[Clash]:
+def find_clashes(claims: Iterable[tuple[Cluster, Claim]], *, by_port: bool) -> Iterator[Clash]:
     """Yields the claims that an earlier cluster has already made. With `by_port`, a port must be the same
     too."""
     first_claims: dict[Hashable, tuple[Cluster, Claim]] = {}
@@ -285,20 +287,18 @@ def _non_unique_networks() -> tuple[IPNetwork, ...]:
     return tuple(map(IPNetwork, _NOT_UNIQUE))
 
 
-def unique(literal: address.Literal) -> bool:
+def is_globally_unique(literal: address.Literal) -> bool:
     """Returns whether the address is globally unique: not private, not link-local, not reserved for
     documentation or tests."""
-    from netaddr import IPAddress
-
-    ip = IPAddress(literal.value, literal.family)
+    ip = literal.to_netaddr()
     return not any(ip in network for network in _non_unique_networks())
 
 
 # Settings that differ between the files of one cluster, compared as corosync reads them.
 
-SHARED = ("totem", "nodelist", "quorum")
+SHARED_SECTIONS = ("totem", "nodelist", "quorum")
 """Sections that must be equal on all nodes; logging, system, uidgid and resources may differ."""
-_OWN = frozenset(
+_MAY_DIFFER = frozenset(
     (
         "totem.config_version",  # rule CLU003 compares it
         "totem.interface.bindnetaddr",
@@ -308,14 +308,14 @@ _OWN = frozenset(
     )
 )
 """The keys in those sections that are not compared."""
-_CRYPTO = ("totem.secauth", "totem.crypto_cipher", "totem.crypto_hash")
+_CRYPTO_KEYS = ("totem.secauth", "totem.crypto_cipher", "totem.crypto_hash")
 
 Key = tuple[str, str]
 """The path of an option, and the label of the node that it belongs to, if any. With an empty path, the key
 refers to the presence of the node."""
 
 
-class Answer(NamedTuple):
+class EffectiveValue(NamedTuple):
     """The value of a key in one file. If `entry` is None, the value is the default."""
 
     file: Corosync
@@ -325,26 +325,26 @@ class Answer(NamedTuple):
     """The section of the node that the key belongs to."""
 
 
-class Difference(NamedTuple):
+class SettingDifference(NamedTuple):
     """A key whose value in one file (`mine`) differs from the most frequent value in the cluster
     (`other`)."""
 
     option: str
     """The path of the option in the map; empty if the node itself is missing in one of the files."""
     node: str
-    mine: Answer
-    other: Answer
+    mine: EffectiveValue
+    other: EffectiveValue
     """The most frequent value; the first one if several are equally frequent."""
     at: Span
     other_at: Span
 
 
-def differences(cluster: Cluster) -> Iterator[Difference]:
+def differences(cluster: Cluster) -> Iterator[SettingDifference]:
     """Yields the differences between the files of a cluster, ordered by key and then by file."""
     if len(cluster.files) < 2:
         return
-    labels, places = _Labels(cluster), _Places()
-    values_by_file = [_answers(file, labels) for file in cluster.files]
+    labels, places = _NodeLabels(cluster), _PlaceFinder()
+    values_by_file = [_shared_values(file, labels) for file in cluster.files]
     nodes_by_file = [{key[1] for key in values if key[1]} for values in values_by_file]
     for key in dict.fromkeys(key for values in values_by_file for key in values):
         settings = []
@@ -354,7 +354,7 @@ def differences(cluster: Cluster) -> Iterator[Difference]:
         ):
             if key[1] and key[0] and key[1] not in file_nodes:
                 continue  # the missing node is a difference of its own
-            setting = file_values.get(key) or _default_answer(file, key, sample)
+            setting = file_values.get(key) or _default_setting(file, key, sample)
             if setting:
                 presence = file_values.get(("", key[1]))
                 settings.append(setting._replace(section=presence and presence.section))
@@ -363,20 +363,20 @@ def differences(cluster: Cluster) -> Iterator[Difference]:
             majority = counts.most_common(1)[0][0]
             reference = next(setting for setting in settings if setting.value == majority)
             for outlier in settings:
-                if outlier.value != majority and not _maybe_equal(outlier, reference):
-                    yield Difference(
+                if outlier.value != majority and not _may_be_equal(outlier, reference):
+                    yield SettingDifference(
                         *key, outlier, reference, places(key, outlier), places(key, reference)
                     )
 
 
-class _Places:
+class _PlaceFinder:
     """Finds the place of a value in its file, or where it would be set. Finding a section needs a walk
     through the file, so the result is cached."""
 
     def __init__(self) -> None:
         self.known: dict[tuple[Corosync, str], Span] = {}
 
-    def __call__(self, key: Key, setting: Answer) -> Span:
+    def __call__(self, key: Key, setting: EffectiveValue) -> Span:
         if setting.entry and key[0]:
             return setting.entry.span
         if setting.section:
@@ -387,24 +387,24 @@ class _Places:
         return self.known[setting.file, section]
 
 
-class _Labels:
+class _NodeLabels:
     """Gives each node a label that is the same in all files of a cluster, usually its name. A node without
     a name, or with a name that no other file has, gets the name of the first node with the same address."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.names: dict[Corosync, set[str]] = {}
-        self.of_address: dict[str, str] = {}
+        self.names_by_address: dict[str, str] = {}
         for file in cluster.files:
             self.names[file] = {node.name.text for node in file.nodes if node.name}
             for node in file.nodes:
                 if node.name and 0 in node.addresses:
-                    self.of_address.setdefault(node.addresses[0].text, node.name.text)
+                    self.names_by_address.setdefault(node.addresses[0].text, node.name.text)
         self.files = Counter(name for names in self.names.values() for name in names)
         """The number of files that have each node name."""
 
-    def label(self, file: Corosync, node: Node) -> str:
+    def label(self, file: Corosync, node: NodelistNode) -> str:
         ring = node.addresses.get(0)
-        name_by_address = self.of_address.get(ring.text) if ring else None
+        name_by_address = self.names_by_address.get(ring.text) if ring else None
         if name_by_address is None or name_by_address in self.names[file]:
             return node.label
         return (
@@ -412,32 +412,34 @@ class _Labels:
         )
 
 
-def _answers(file: Corosync, labels: _Labels) -> dict[Key, Answer]:
+def _shared_values(file: Corosync, labels: _NodeLabels) -> dict[Key, EffectiveValue]:
     """Returns the values of a file that must be equal on all nodes."""
-    values: dict[Key, Answer] = {}
+    values: dict[Key, EffectiveValue] = {}
     for path, entry in file.cmap.entries.items():
         option = entry.option
         if option is None or option.dead or path.startswith("nodelist."):
             continue
-        if option.path in _OWN or path.partition(".")[0] not in SHARED:
+        if option.path in _MAY_DIFFER or path.partition(".")[0] not in SHARED_SECTIONS:
             continue
         if option.transports and file.transport not in option.transports.split():
             continue
-        value = _value(entry)
-        if path in _CRYPTO:
-            value = getattr(file.crypto, "hash" if path == _CRYPTO[2] else "cipher")
-        values[path, ""] = Answer(file, value, entry)
+        value = _comparable_value(entry)
+        if path in _CRYPTO_KEYS:
+            value = getattr(file.crypto, "hash" if path == _CRYPTO_KEYS[2] else "cipher")
+        values[path, ""] = EffectiveValue(file, value, entry)
     for node in file.nodes:
         label = labels.label(file, node)
         first_entry = next(iter(node.keys.values()))
-        values["", label] = Answer(file, True, first_entry, node.section)
+        values["", label] = EffectiveValue(file, True, first_entry, node.section)
         for key, entry in node.keys.items():
             if entry.option is not None:
-                values[f"nodelist.node.{key}", label] = Answer(file, _value(entry), entry)
+                values[f"nodelist.node.{key}", label] = EffectiveValue(
+                    file, _comparable_value(entry), entry
+                )
     return values
 
 
-def _value(entry: Entry) -> object:
+def _comparable_value(entry: Entry) -> object:
     """Returns the value of an entry in a form that is equal if corosync treats it as equal."""
     option = entry.option
     if option and option.kind is Kind.ADDRESS:
@@ -450,25 +452,27 @@ def _value(entry: Entry) -> object:
     return entry.value
 
 
-def _default_answer(file: Corosync, key: Key, sample: Answer) -> Answer | None:
+def _default_setting(file: Corosync, key: Key, sample: EffectiveValue) -> EffectiveValue | None:
     """Returns the effective value of a key that the file does not have. Returns None if the file has the
     key with an unreadable value, which is another finding."""
     path, _ = key
     if not path:
-        return Answer(file, False, None)
+        return EffectiveValue(file, False, None)
     entry = sample.entry
-    if entry is None or not _missing(file, entry):
+    if entry is None or not _has_no_bad_value(file, entry):
         return None
-    if path in _CRYPTO:
-        return Answer(file, getattr(file.crypto, "hash" if path == _CRYPTO[2] else "cipher"), None)
-    default = default_of(file, path, entry)
+    if path in _CRYPTO_KEYS:
+        return EffectiveValue(
+            file, getattr(file.crypto, "hash" if path == _CRYPTO_KEYS[2] else "cipher"), None
+        )
+    default = default_value(file, path, entry)
     value: object = default or None
     if isinstance(sample.value, int) and default.isdigit():
         value = int(default)
-    return Answer(file, value, None)
+    return EffectiveValue(file, value, None)
 
 
-def default_of(file: Corosync, path: str, entry: Entry) -> str:
+def default_value(file: Corosync, path: str, entry: Entry) -> str:
     """Returns the default value of a key that `file` does not have. `entry` is that key in another file."""
     if path == "quorum.expected_votes":
         return str(file.votes.node_votes)
@@ -481,13 +485,13 @@ def default_of(file: Corosync, path: str, entry: Entry) -> str:
     return entry.option.default if entry.option else ""
 
 
-def _missing(file: Corosync, entry: Entry) -> bool:
+def _has_no_bad_value(file: Corosync, entry: Entry) -> bool:
     """Returns False if `file` seems to have the key of `entry`, but with an unreadable value."""
     path = f"{entry.schema_path.rpartition('.')[0]}.{entry.pair.key}"
     return path in file.cmap.entries or file.absent(path)
 
 
-def _maybe_equal(outlier: Answer, reference: Answer) -> bool:
+def _may_be_equal(outlier: EffectiveValue, reference: EffectiveValue) -> bool:
     """Returns whether two different values may mean the same.
 
     Only the node can tell which address a host name resolves to. And if two releases read the same word

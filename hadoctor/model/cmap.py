@@ -11,30 +11,30 @@ from __future__ import annotations
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.model.option import Kind, Option, dscp, strtol
-from hadoctor.model.schema import Schema, schema
+from hadoctor.model.option import Kind, Option, parse_dscp, strtol
+from hadoctor.model.schema import Schema, schema_for
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Pair, Section
 from hadoctor.target import Target
 
 PATH_MAX = 255
 """Corosync rejects paths of this length or more."""
-_NAME = frozenset("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-/:")
+_KEY_CHARACTERS = frozenset("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-/:")
 
 # The sections that change how the keys inside them are read; all others inherit this from the
 # enclosing section.
-_STATES = frozenset(
+_STATE_SECTIONS = frozenset(
     (
         "totem totem.interface totem.interface.member quorum quorum.device nodelist nodelist.node"
         " logging.logger_subsys logging.logging_daemon uidgid resources resources.system"
         " resources.system.memory_used resources.process resources.process.memory_used"
     ).split()
 )
-_COLLECTED = "bindnetaddr mcastaddr broadcast mcastport ttl"
-_COLLECTED_2 = frozenset(f"ringnumber {_COLLECTED}".split())
-_COLLECTED_3 = frozenset(
+_INTERFACE_KEYS = "bindnetaddr mcastaddr broadcast mcastport ttl"
+_INTERFACE_KEYS_V2 = frozenset(f"ringnumber {_INTERFACE_KEYS}".split())
+_INTERFACE_KEYS_V3 = frozenset(
     (
-        f"linknumber {_COLLECTED} knet_link_priority knet_ping_interval knet_ping_timeout"
+        f"linknumber {_INTERFACE_KEYS} knet_link_priority knet_ping_interval knet_ping_timeout"
         " knet_ping_precision knet_pong_count knet_transport"
     ).split()
 )
@@ -113,7 +113,7 @@ class Cmap(NamedTuple):
 
 
 def load(document: Document, target: Target) -> Cmap:
-    loader = _Loader(schema(target))
+    loader = _Loader(schema_for(target))
     loader.section(document.root)
     return Cmap(
         {entry.path: entry for entry in loader.stored},
@@ -144,13 +144,13 @@ class _Loader:
         """Whether this is corosync 2, which skips a key with an invalid name instead of failing."""
         self.nested = target.since("3.1.10")
         """Whether a section inside a state section only extends the path of its keys."""
-        self.collects = _COLLECTED_2 if self.lenient else _COLLECTED_3
+        self.interface_keys = _INTERFACE_KEYS_V2 if self.lenient else _INTERFACE_KEYS_V3
         self.stored: list[Entry] = []
         self.faults: list[CmapFault] = []
         self.spoiled: set[str] = set()
         """The schema paths of the keys that could not be stored."""
         self.node_number = 0
-        self.ring0 = False
+        self.has_ring0 = False
         self.link = 0
         """The link number of the open interface section."""
         self.interface: dict[str, Entry] = {}
@@ -186,7 +186,7 @@ class _Loader:
                 CmapFault(FaultKind.PATH_TOO_LONG, node.name_span, path, section=node)
             )
             return None
-        state = path if path in _STATES else parent.state
+        state = path if path in _STATE_SECTIONS else parent.state
         if path == "totem.interface":
             self.link, self.interface, self.members = 0, {}, []
         elif path in ("logging.logger_subsys", "logging.logging_daemon"):
@@ -194,7 +194,7 @@ class _Loader:
         elif path == "nodelist":
             self.node_number = 0
         elif path == "nodelist.node":
-            self.ring0 = False
+            self.has_ring0 = False
         elif state != path and (
             (state in ("uidgid", "totem.interface.member") and self.nested)
             or (state == "logging.logger_subsys" and not self.nested)
@@ -223,7 +223,7 @@ class _Loader:
         subpath = path[len(state) + 1 :] + "." if self.nested and path != state else ""
         entry = Entry(full_path, value, pair, frame.node, f"{section}.{key}".lstrip("."), option)
         match state:
-            case "totem.interface" if path == state and key in self.collects:
+            case "totem.interface" if path == state and key in self.interface_keys:
                 if key in ("linknumber", "ringnumber"):
                     self.link = value if isinstance(value, int) else 0
                 else:
@@ -243,7 +243,7 @@ class _Loader:
                 else:
                     self.account(entry, key)
             case "nodelist.node":
-                self.ring0 = self.ring0 or key == "ring0_addr"
+                self.has_ring0 = self.has_ring0 or key == "ring0_addr"
                 self.store(entry, f"nodelist.node.{self.node_number}.{subpath}{key}")
             case _:
                 self.store(entry, full_path)
@@ -255,7 +255,7 @@ class _Loader:
         invalid."""
         text = pair.value
         if kind is Kind.DSCP:
-            number = dscp(text)
+            number = parse_dscp(text)
             if number is None:
                 self.fault(FaultKind.BAD_DSCP, pair, path, frame, option)
             return number
@@ -288,7 +288,7 @@ class _Loader:
 
     def store(self, entry: Entry, path: str) -> None:
         path = path[: PATH_MAX - 1]
-        if not storable(path):
+        if not is_storable(path):
             pair = entry.pair
             self.faults.append(
                 CmapFault(
@@ -309,7 +309,7 @@ class _Loader:
         except root, which is always 0."""
         number = strtol(entry.text)
         name = "0" if entry.text == "root" else str(number) if number is not None else entry.text
-        if storable(f"uidgid.config.{key}.{name}"):
+        if is_storable(f"uidgid.config.{key}.{name}"):
             self.store(entry._replace(value=1), f"uidgid.config.{key}.{name}")
 
     def end(self, frame: _Frame) -> None:
@@ -337,7 +337,7 @@ class _Loader:
             case "logging.logging_daemon" if is_state_section:
                 self.daemon(frame)
             case "nodelist.node" if is_state_section or not self.nested:
-                if self.lenient and not self.ring0:
+                if self.lenient and not self.has_ring0:
                     self.missing(FaultKind.NO_RING0, frame)
                 self.node_number += 1
 
@@ -375,6 +375,6 @@ class _Loader:
 _KEY_FAULTS = (FaultKind.FOREIGN_IN_UIDGID, FaultKind.FOREIGN_IN_MEMBER)
 
 
-def storable(path: str) -> bool:
+def is_storable(path: str) -> bool:
     """Returns whether corosync can store a key of this name."""
-    return 3 <= len(path) <= PATH_MAX and _NAME.issuperset(path)
+    return 3 <= len(path) <= PATH_MAX and _KEY_CHARACTERS.issuperset(path)

@@ -12,14 +12,14 @@ from hadoctor.model.corosync import CorosyncFile
 from hadoctor.target import Target
 
 
-def without(corosync: CorosyncFile, *paths: str) -> tuple[Edit, ...]:
+def remove_keys(corosync: CorosyncFile, *paths: str) -> tuple[Edit, ...]:
     """Returns the edits that remove these keys from the file. If a key is repeated, all its lines are
     removed, because an earlier line would apply otherwise."""
     pairs = {entry.pair.start: entry.pair for entry in corosync.cmap.stored if entry.path in paths}
     return tuple(delete(pairs[start]) for start in sorted(pairs))
 
 
-def with_value(corosync: CorosyncFile, path: str, value: str) -> tuple[Edit, ...]:
+def set_key(corosync: CorosyncFile, path: str, value: str) -> tuple[Edit, ...]:
     """Returns the edits that set the value of a key: in its line, or in a new last line of its section.
     There are none if the section does not exist."""
     entry = corosync.entry(path)
@@ -32,13 +32,13 @@ def with_value(corosync: CorosyncFile, path: str, value: str) -> tuple[Edit, ...
 
 # Writing a corosync.conf from the keys of a map: the reverse of `cmap.load`.
 
-_REPEATED = ("node", "interface", "logger_subsys", "logging_daemon")
+_REPEATED_SECTIONS = ("node", "interface", "logger_subsys", "logging_daemon")
 """In the map, a number or a name follows these sections."""
 _KEY = re.compile(r"[\w/-]+(?:\.[\w/-]+){0,5}", re.ASCII)
-Row = tuple[list[str], str]
+KeyRow = tuple[list[str], str]
 
 
-def as_text(keys: Mapping[str, str], target: Target) -> bytes:
+def format_conf(keys: Mapping[str, str], target: Target) -> bytes:
     """Returns a corosync.conf with these keys. It leaves out the members of an interface, and keys and
     values that a file cannot express."""
     rows = sorted(
@@ -47,23 +47,23 @@ def as_text(keys: Mapping[str, str], target: Target) -> bytes:
         if _KEY.fullmatch(key) and ".member." not in key and not re.search(r"[{}\n]", value)
     )
     link_key = "linknumber" if target.since("3.0") else "ringnumber"
-    return "\n".join((*_lines(rows, link_key), "")).encode(errors="replace")
+    return "\n".join((*_format_lines(rows, link_key), "")).encode(errors="replace")
 
 
-def _lines(rows: list[Row], link_key: str) -> Iterator[str]:
+def _format_lines(rows: list[KeyRow], link_key: str) -> Iterator[str]:
     yield from (f"{path[0]}: {value}" for path, value in rows if len(path) == 1)
-    for name, section_rows in _sections(rows):
+    for name, section_rows in _group_by_section(rows):
         for label, instance_rows in (
-            _sections(section_rows) if name in _REPEATED else [("", section_rows)]
+            _group_by_section(section_rows) if name in _REPEATED_SECTIONS else [("", section_rows)]
         ):
             yield f"{name} {{"
             if name == "interface":
                 yield f"{link_key}: {label}"
-            yield from _lines(instance_rows, link_key)
+            yield from _format_lines(instance_rows, link_key)
             yield "}"
 
 
-def _sections(rows: list[Row]) -> Iterator[tuple[str, list[Row]]]:
+def _group_by_section(rows: list[KeyRow]) -> Iterator[tuple[str, list[KeyRow]]]:
     """Yields the first component of the paths, each with its rows without that component."""
     for name, group in groupby((row for row in rows if len(row[0]) > 1), lambda row: row[0][0]):
         yield name, [(path[1:], value) for path, value in group]

@@ -10,11 +10,18 @@ from typing import NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.cmap import Cmap, Entry, load
-from hadoctor.model.links import Link, Member, Node, interface_keys, links, nodes
+from hadoctor.model.links import (
+    Link,
+    LinkMember,
+    NodelistNode,
+    interface_keys,
+    read_links,
+    read_nodes,
+)
 from hadoctor.model.options.totem import CIPHERS, KNET_CIPHERS
 from hadoctor.model.outline import outline
-from hadoctor.model.schema import Schema, schema
-from hadoctor.model.votes import Votes, votes
+from hadoctor.model.schema import Schema, schema_for
+from hadoctor.model.votes import Votes, read_votes
 from hadoctor.source import Source, Span
 from hadoctor.syntax.tree import Document, Junk, Section
 from hadoctor.target import Target
@@ -36,7 +43,7 @@ class CorosyncFile:
 
     @cached_property
     def schema(self) -> Schema:
-        return schema(self.target)
+        return schema_for(self.target)
 
     @cached_property
     def cmap(self) -> Cmap:
@@ -112,14 +119,14 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def crypto(self) -> Crypto:
-        return crypto(self.cmap, self.target)
+        return read_crypto(self.cmap, self.target)
 
     @cached_property
-    def nodes(self) -> tuple[Node, ...]:
-        return nodes(self.cmap)
+    def nodes(self) -> tuple[NodelistNode, ...]:
+        return read_nodes(self.cmap)
 
     @cached_property
-    def local(self) -> Node | None:
+    def local(self) -> NodelistNode | None:
         """Returns the node that the file is checked for: the first node that an address can identify.
 
         Returns None without a nodelist, or if the nodes have host names, which only the host can
@@ -134,12 +141,12 @@ class Corosync(CorosyncFile):
         return None
 
     @cached_property
-    def candidates(self) -> tuple[Node, ...]:
+    def candidates(self) -> tuple[NodelistNode, ...]:
         """Returns the nodes that can be the local node; only `local`, if that is known."""
         if self.local:
             return (self.local,)
         if self.target.since("3.0"):
-            return tuple(node for node in self.nodes if node.nameable)
+            return tuple(node for node in self.nodes if node.is_identifiable)
         return tuple(
             node
             for node in self.nodes
@@ -147,13 +154,15 @@ class Corosync(CorosyncFile):
         )
 
     @cached_property
-    def nodelist_read(self) -> bool:
+    def reads_nodelist(self) -> bool:
         """Returns whether corosync reads the nodes at all. That requires a name or a ring0_addr in the
         first node (2.x: a ring0_addr)."""
         first_node = next((node for node in self.nodes if node.position == 0), None)
         if first_node is None:
             return False
-        return "ring0_addr" in first_node.keys or (self.target.since("3.0") and first_node.nameable)
+        return "ring0_addr" in first_node.keys or (
+            self.target.since("3.0") and first_node.is_identifiable
+        )
 
     @property
     def families(self) -> tuple[int, ...]:
@@ -175,11 +184,11 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def links(self) -> tuple[Link, ...]:
-        read_nodes = self.nodes if self.nodelist_read else ()
-        return links(self.cmap, read_nodes, self.candidates, self.transport, self.target)
+        read_nodes = self.nodes if self.reads_nodelist else ()
+        return read_links(self.cmap, read_nodes, self.candidates, self.transport, self.target)
 
     @cached_property
-    def members(self) -> tuple[Member, ...]:
+    def members(self) -> tuple[LinkMember, ...]:
         """Returns every address of every node, ordered by link."""
         return tuple(member for link in self.links for member in link.members)
 
@@ -190,7 +199,7 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def timers(self) -> Timers:
-        return timers(self.cmap, self.target, self.counted_members)
+        return effective_timers(self.cmap, self.target, self.counted_members)
 
     @cached_property
     def counted_members(self) -> int:
@@ -210,7 +219,7 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def votes(self) -> Votes:
-        return votes(self.cmap, self.nodes, self.target)
+        return read_votes(self.cmap, self.nodes, self.target)
 
 
 # The cipher and hash for the traffic between the nodes, by release.
@@ -237,9 +246,9 @@ class Crypto(NamedTuple):
 _HASHES = ("none", "md5", "sha1", "sha256", "sha384", "sha512")
 
 
-def crypto(cmap: Cmap, target: Target) -> Crypto:
+def read_crypto(cmap: Cmap, target: Target) -> Crypto:
     """Returns the effective cipher and hash of a file."""
-    return effective(
+    return effective_crypto(
         cmap.text("totem.secauth"),
         cmap.text("totem.crypto_cipher"),
         cmap.text("totem.crypto_hash"),
@@ -247,7 +256,7 @@ def crypto(cmap: Cmap, target: Target) -> Crypto:
     )
 
 
-def effective(
+def effective_crypto(
     secauth: str | None, chosen_cipher: str | None, chosen_hash: str | None, target: Target
 ) -> Crypto:
     """Returns the cipher and hash for these settings. secauth is applied first, then crypto_cipher and
@@ -277,8 +286,8 @@ def effective(
 #
 # All times are in milliseconds. The calculation is that of corosync, including its 32-bit overflows.
 
-TOKEN_COEFFICIENT = 650
-_32_BITS = 0xFFFFFFFF
+DEFAULT_TOKEN_COEFFICIENT = 650
+_UINT32_MASK = 0xFFFFFFFF
 
 
 class Timers(NamedTuple):
@@ -294,7 +303,7 @@ class Timers(NamedTuple):
     max_network_delay: int
 
 
-def timers(cmap: Cmap, target: Target, members: int) -> Timers:
+def effective_timers(cmap: Cmap, target: Target, members: int) -> Timers:
     """Returns the effective timers. `members` is the number of addresses on link 0; more than two extend
     the token timeout."""
 
@@ -304,36 +313,36 @@ def timers(cmap: Cmap, target: Target, members: int) -> Timers:
     token = value("token", 3000 if target.since("3.1") else 1000)
     if members > 2:
         coefficient = cmap.number("totem.token_coefficient")
-        per_member = TOKEN_COEFFICIENT if coefficient is None else coefficient
-        token = (token + (members - 2) * per_member) & _32_BITS
+        per_member = DEFAULT_TOKEN_COEFFICIENT if coefficient is None else coefficient
+        token = (token + (members - 2) * per_member) & _UINT32_MASK
     retransmits = value("token_retransmits_before_loss_const", 4)
-    retransmit = value("token_retransmit", _int(token / (retransmits + 0.2)))
+    retransmit = value("token_retransmit", _to_uint32(token / (retransmits + 0.2)))
     warning = cmap.number("totem.token_warning")
     return Timers(
         token=token,
         token_warning=75 if warning is None else warning,
         token_retransmit=retransmit,
         retransmits=retransmits,
-        hold=value("hold", _int(retransmit * 0.8 - 10)),
+        hold=value("hold", _to_uint32(retransmit * 0.8 - 10)),
         join=value("join", 50),
-        consensus=value("consensus", _int(_float(1.2 * token))),
+        consensus=value("consensus", _to_uint32(_to_float32(1.2 * token))),
         merge=value("merge", 200),
         downcheck=value("downcheck", 1000),
         max_network_delay=value("max_network_delay", 50),
     )
 
 
-class Pings(NamedTuple):
+class PingTimers(NamedTuple):
     """The ping interval and timeout with which knet monitors a link, in milliseconds."""
 
     interval: int
     timeout: int
 
 
-PONG_COUNT = 2
+DEFAULT_PONG_COUNT = 2
 
 
-def pings(keys: Mapping[str, Entry], token: int) -> Pings:
+def ping_timers(keys: Mapping[str, Entry], token: int) -> PingTimers:
     """Returns the effective ping timers of a link, from the keys of its interface section. A timer that is
     0 or not set is derived from the token timeout."""
 
@@ -341,25 +350,25 @@ def pings(keys: Mapping[str, Entry], token: int) -> Pings:
         entry = keys.get(key)
         return (entry.number if entry else None) or 0
 
-    count = value("knet_pong_count") or PONG_COUNT
-    return Pings(
+    count = value("knet_pong_count") or DEFAULT_PONG_COUNT
+    return PingTimers(
         value("knet_ping_interval") or token // (count * 2),
         value("knet_ping_timeout") or token // count,
     )
 
 
-def _float(number: float) -> float:
+def _to_float32(number: float) -> float:
     """Rounds to single precision, as corosync does for the default consensus."""
     return float(struct.unpack("f", struct.pack("f", number))[0])
 
 
-def _int(number: float) -> int:
+def _to_uint32(number: float) -> int:
     """Returns a float cast to int and stored as unsigned, as in C. If it is out of range, the processor
     returns 0x80000000."""
     truncated = int(number)
     if not -(2**31) <= truncated < 2**31:
         return 0x80000000
-    return truncated & _32_BITS
+    return truncated & _UINT32_MASK
 
 
 # The effective settings of the logging section.
@@ -367,7 +376,7 @@ def _int(number: float) -> int:
 _SUBSYS = re.compile(r"logging\.logger_subsys\.([^.]+)\.subsys")
 SUBSYS_MAX = 63
 """Corosync rejects longer names of subsystems."""
-DEFAULTS = {"to_stderr": "yes", "to_syslog": "yes", "to_logfile": "no"}
+LOGGING_DEFAULTS = {"to_stderr": "yes", "to_syslog": "yes", "to_logfile": "no"}
 
 
 def subsystems(corosync: CorosyncFile) -> Iterator[Entry]:
@@ -390,23 +399,23 @@ def logfiles(corosync: CorosyncFile) -> Iterator[Entry]:
             yield entry
 
 
-def on(corosync: CorosyncFile, key: str) -> bool:
+def logs_to(corosync: CorosyncFile, key: str) -> bool:
     """Returns whether a log destination is on: stderr, syslog or the log file. An unknown word does not
     mean off, because corosync rejects it.
 
     `to_file` does not count: corosync reads `to_logfile` after it, and uses the default if that is not
     set."""
     text = corosync.text(f"logging.{key}")
-    return (DEFAULTS[key] if text is None else text) not in ("no", "off")
+    return (LOGGING_DEFAULTS[key] if text is None else text) not in ("no", "off")
 
 
 # How corosync-qdevice reads quorum.device.
 
-ALGORITHM = "ffsplit"
+DEFAULT_QDEVICE_ALGORITHM = "ffsplit"
 """The default of net.algorithm."""
-_OFF = ("off", "no", "0")
+_OFF_WORDS = ("off", "no", "0")
 
 
-def off(text: str) -> bool:
+def is_qdevice_switch_off(text: str) -> bool:
     """Returns whether a switch of corosync-qdevice is off."""
-    return text.lower() in _OFF
+    return text.lower() in _OFF_WORDS

@@ -178,28 +178,30 @@ DISTRIBUTIONS = (DEBIAN, UBUNTU, RHEL, SUSE)
 """The known distributions. Proxmox VE counts as Debian; `facts/node/files.py` handles its differences."""
 
 
-def distribution(*ids: str) -> Distribution | None:
+def find_distribution(*ids: str) -> Distribution | None:
     """Returns the distribution for the first known ID. Pass ID from os-release(5), then the words of
     ID_LIKE."""
     return next((distro for name in ids for distro in DISTRIBUTIONS if name in distro.ids), None)
 
 
-def anywhere(select: Callable[[Distribution], Iterable[T]]) -> tuple[T, ...]:
+def from_all_distributions(select: Callable[[Distribution], Iterable[T]]) -> tuple[T, ...]:
     """Returns the entries that `select` gives for all distributions, without duplicates."""
     return tuple(dict.fromkeys(entry for distro in DISTRIBUTIONS for entry in select(distro)))
 
 
 def settings_files(*services: str) -> tuple[str, ...]:
     """Returns the possible paths of the environment files of these services."""
-    return anywhere(lambda distro: (f"{distro.settings}/{service}" for service in services))
+    return from_all_distributions(
+        lambda distro: (f"{distro.settings}/{service}" for service in services)
+    )
 
 
-BOOT_FILES = anywhere(lambda distro: distro.boot_files)
+BOOT_FILES = from_all_distributions(lambda distro: distro.boot_files)
 FIREWALL_UNITS = ("ufw", "firewalld", *dict.fromkeys(boot_file.unit for boot_file in BOOT_FILES))
 """The services that set firewall rules at boot."""
-CHRONY_UNITS = anywhere(lambda distro: [distro.chrony.unit])
-CHRONY_FILES = anywhere(lambda distro: [distro.chrony.conf])
-LOG_FOLDERS = anywhere(lambda distro: [distro.logs])
+CHRONY_UNITS = from_all_distributions(lambda distro: [distro.chrony.unit])
+CHRONY_FILES = from_all_distributions(lambda distro: [distro.chrony.conf])
+LOG_FOLDERS = from_all_distributions(lambda distro: [distro.logs])
 GUEST_AGENT_FILE = "/etc/default/instance_configs.cfg"
 """The settings of Google's guest agent, which are in this folder on all distributions."""
 EDITOR = sh("${EDITOR:-vi}")
@@ -256,7 +258,7 @@ PLATFORMS = {
 }
 
 
-def detect(fence_agents: Collection[str]) -> Platform | None:
+def detect_platform(fence_agents: Collection[str]) -> Platform | None:
     """Returns the platform that these fence agents belong to, if there is exactly one."""
     matches = [
         platform

@@ -12,13 +12,13 @@ from hadoctor.model.address import Literal, parse
 # The file systems that the host mounts at boot, from fstab(5) as systemd reads it.
 
 FSTAB = "/etc/fstab"
-_OCTAL = re.compile(r"\\([0-7]{3})")
-_HEX = re.compile(r"\\x([0-9a-fA-F]{2})")
-_TAG = re.compile(
+_OCTAL_ESCAPE = re.compile(r"\\([0-7]{3})")
+_HEX_ESCAPE = re.compile(r"\\x([0-9a-fA-F]{2})")
+_DEVICE_TAG = re.compile(
     r"(?i)(?:-(?=[UL] ))?(UUID|LABEL|PARTUUID|PARTLABEL|U|L)[= ][\"']?([^\"']+)[\"']?"
 )
-_BY = re.compile(r"/dev/disk/by-(uuid|label|partuuid|partlabel)/(.+)")
-_MAPPED = re.compile(r"/dev/mapper/((?:[^-]|--)+)-((?:[^-]|--)+)")
+_DISK_SYMLINK = re.compile(r"/dev/disk/by-(uuid|label|partuuid|partlabel)/(.+)")
+_LVM_MAPPER_PATH = re.compile(r"/dev/mapper/((?:[^-]|--)+)-((?:[^-]|--)+)")
 
 
 class BootMount(NamedTuple):
@@ -43,7 +43,7 @@ class BootMount(NamedTuple):
         return " ".join((self.device, self.directory, self.kind, ",".join(self.options)))
 
 
-def read(text: str) -> Iterator[BootMount]:
+def read_fstab(text: str) -> Iterator[BootMount]:
     """Yields the lines of an fstab that are mounted at boot. If a line has both `auto` and `noauto`,
     systemd uses the last."""
     for number, line in enumerate(text.split("\n"), 1):
@@ -54,17 +54,19 @@ def read(text: str) -> Iterator[BootMount]:
         auto_options = [word for word in options if word in ("auto", "noauto")]
         if auto_options[-1:] != ["noauto"]:
             flags = tuple(word for word in options if "=" not in word)
-            yield BootMount(_unquoted(words[1]), _unquoted(words[0]), words[2], flags, number)
+            yield BootMount(
+                _unescape_octal(words[1]), _unescape_octal(words[0]), words[2], flags, number
+            )
 
 
-def of_unit(unit: str) -> BootMount:
+def mount_of_unit(unit: str) -> BootMount:
     """Returns the mount of a unit. The directory follows from its name: see systemd.mount(5) and
     systemd-escape(1)."""
     path = unit.rpartition(".")[0].replace("-", "/")
-    return BootMount("/" + _HEX.sub(lambda match: chr(int(match[1], 16)), path), unit=unit)
+    return BootMount("/" + _HEX_ESCAPE.sub(lambda match: chr(int(match[1], 16)), path), unit=unit)
 
 
-def fstab_without(text: str, line: int) -> str:
+def add_noauto(text: str, line: int) -> str:
     """Returns the fstab with `noauto` added to a line. It comes after all other options, so that it applies
     for both mount(8) and systemd."""
     lines = text.split("\n")
@@ -77,74 +79,76 @@ def fstab_without(text: str, line: int) -> str:
     return "\n".join(lines)
 
 
-def same_directory(path: str, other: str) -> bool:
+def is_same_directory(path: str, other: str) -> bool:
     return bool(path) and (path.rstrip("/") or "/") == (other.rstrip("/") or "/")
 
 
-def same_device(device: str, other: str) -> bool:
+def is_same_device(device: str, other: str) -> bool:
     """Returns whether two names refer to the same device. False if only the host can tell."""
-    return bool(device) and _device(device) == _device(other)
+    return bool(device) and _normalize_device(device) == _normalize_device(other)
 
 
-def _device(text: str) -> tuple[str, str]:
+def _normalize_device(text: str) -> tuple[str, str]:
     """Returns a device name in normal form: its kind (uuid, label, partuuid, partlabel or path), and the
     name."""
-    tag = _TAG.fullmatch(text)
+    tag = _DEVICE_TAG.fullmatch(text)
     if tag:
         kind = {"u": "uuid", "l": "label"}.get(tag[1].lower(), tag[1].lower())
         return kind, tag[2].lower() if "uuid" in kind else tag[2]
-    symlink = _BY.fullmatch(text)
+    symlink = _DISK_SYMLINK.fullmatch(text)
     if symlink:
-        name = _HEX.sub(lambda match: chr(int(match[1], 16)), symlink[2])
+        name = _HEX_ESCAPE.sub(lambda match: chr(int(match[1], 16)), symlink[2])
         return symlink[1], name.lower() if "uuid" in symlink[1] else name
-    mapped = _MAPPED.fullmatch(text)
+    mapped = _LVM_MAPPER_PATH.fullmatch(text)
     if mapped:
         group, volume = (part.replace("--", "-") for part in mapped.groups())
         return "path", f"/dev/{group}/{volume}"
     return "path", text
 
 
-def _unquoted(word: str) -> str:
-    return _OCTAL.sub(lambda match: chr(int(match[1], 8)), word)
+def _unescape_octal(word: str) -> str:
+    return _OCTAL_ESCAPE.sub(lambda match: chr(int(match[1], 8)), word)
 
 
 # Edits of a hosts file that change only one name.
 
-_WORDS = re.compile(r"[^ \t\v\f\r]+")
-Entry = tuple[str, str]
+_HOSTS_WORD = re.compile(r"[^ \t\v\f\r]+")
+HostsPair = tuple[str, str]
 """An address as written in a hosts file, and a name."""
 
 
-def same(text: str, entry: Entry) -> tuple[str, ...]:
+def host_name_forms(text: str, entry: HostsPair) -> tuple[str, ...]:
     """Returns all forms of a name on the hosts lines of its address: the name itself, with a domain, and
     without its domain."""
     forms: dict[str, None] = {}
     for line in text.split("\n"):
-        words = [word[0] for word in _words(line)]
+        words = [word[0] for word in _hosts_words(line)]
         if words and words[0] == entry[0] and entry[1].lower() in map(str.lower, words[1:]):
-            forms |= {word: None for word in words[1:] if _form(word.lower(), entry[1].lower())}
+            forms |= {
+                word: None for word in words[1:] if _is_form_of(word.lower(), entry[1].lower())
+            }
     return tuple(forms)
 
 
-def _form(word: str, name: str) -> bool:
+def _is_form_of(word: str, name: str) -> bool:
     """Returns whether two host names are equal, except that one may have a domain appended."""
     return word == name or word.startswith(f"{name}.") or name.startswith(f"{word}.")
 
 
-def hosts_edit_without(text: str, entries: Iterable[Entry], tag: str) -> str:
+def remove_host_names(text: str, entries: Iterable[HostsPair], tag: str) -> str:
     """Returns the hosts file without these names on the lines of their addresses. A line that loses all its
     names becomes a comment with the tag."""
     unwanted = {(address, name.lower()) for address, name in entries}
-    return "\n".join(_line(line, unwanted, tag) for line in text.split("\n"))
+    return "\n".join(_remove_names_from_line(line, unwanted, tag) for line in text.split("\n"))
 
 
-def _words(line: str) -> list[re.Match[str]]:
+def _hosts_words(line: str) -> list[re.Match[str]]:
     """Returns the words of a hosts line, up to a comment or a NUL byte."""
-    return list(_WORDS.finditer(re.split(r"[#\0]", line, maxsplit=1)[0]))
+    return list(_HOSTS_WORD.finditer(re.split(r"[#\0]", line, maxsplit=1)[0]))
 
 
-def _line(line: str, unwanted: set[Entry], tag: str) -> str:
-    words = _words(line)
+def _remove_names_from_line(line: str, unwanted: set[HostsPair], tag: str) -> str:
+    words = _hosts_words(line)
     if len(words) < 2:
         return line
     address, names = words[0][0], words[1:]
@@ -159,7 +163,7 @@ def _line(line: str, unwanted: set[Entry], tag: str) -> str:
     return line
 
 
-def with_lines(text: str, lines: Iterable[Entry], tag: str) -> str:
+def add_hosts_lines(text: str, lines: Iterable[HostsPair], tag: str) -> str:
     """Returns the hosts file with lines added at the end. Each has the tag, and the same line end as the
     rest of the file."""
     newline = "\r\n" if "\r\n" in text else "\n"
@@ -175,7 +179,7 @@ def with_lines(text: str, lines: Iterable[Entry], tag: str) -> str:
 # Tested with haproxy 2.6.12, nginx 1.22.1 and Apache 2.4 on a host without the address: they do not start,
 # unless net.ipv4.ip_nonlocal_bind is set. Names and variables are ignored.
 
-FILES = {
+SERVICE_CONFIG_FILES = {
     "haproxy": ("/etc/haproxy/haproxy.cfg",),
     "nginx": ("/etc/nginx/nginx.conf", "/etc/nginx/conf.d/*.conf", "/etc/nginx/sites-enabled/*"),
     "apache": (
@@ -188,19 +192,19 @@ FILES = {
 }
 """The configuration files of each program on the distributions. A pattern with a star is read only if the
 main file before it in the list includes it."""
-NEEDED = {
+BIND_LINE_PATTERNS = {
     "haproxy": rb"^[ \t]*bind\b.*",
     "nginx": rb"^[^#\n]*\b(?:listen\b[^;{}]*|include\b).*",
     "apache": rb"^[ \t]*(?:listen|include).*",
 }
 """Patterns for the lines that bind an address or include files. The other lines are not needed, and may
 have passwords."""
-UNITS = {"haproxy": "haproxy", "nginx": "nginx", "apache2": "apache", "httpd": "apache"}
+PROGRAM_BY_UNIT = {"haproxy": "haproxy", "nginx": "nginx", "apache2": "apache", "httpd": "apache"}
 """The programs by the name of their unit."""
 
-_LISTEN = re.compile(r"(?:^|[\s;{}])listen\s+([^;{}]+);")
-_APACHE = re.compile(r"\s*listen\s+(\S+)", re.I)
-_OWN = re.compile(
+_NGINX_LISTEN = re.compile(r"(?:^|[\s;{}])listen\s+([^;{}]+);")
+_APACHE_LISTEN = re.compile(r"\s*listen\s+(\S+)", re.I)
+_NGINX_BIND_OPTIONS = re.compile(
     r"\b(?:bind|backlog|rcvbuf|sndbuf|accept_filter|deferred|ipv6only|reuseport|so_keepalive|setfib"
     r"|fastopen)\b"
 )
@@ -220,10 +224,10 @@ class Bind(NamedTuple):
     """Whether the address is bound separately even if all addresses are bound too."""
 
 
-def binds(program: str, files: Iterable[tuple[str, str]]) -> tuple[Bind, ...]:
+def read_binds(program: str, files: Iterable[tuple[str, str]]) -> tuple[Bind, ...]:
     """Returns the specific addresses that a program binds. `files` has the path and text of all its
     configuration files."""
-    reader = _READERS[program]
+    reader = _BIND_READERS[program]
     all_binds = [bind for path, text in files for bind in reader(path, text)]
     wildcards = {(bind.literal.family, bind.port) for bind in all_binds if bind.literal.unspecified}
     return tuple(
@@ -234,7 +238,7 @@ def binds(program: str, files: Iterable[tuple[str, str]]) -> tuple[Bind, ...]:
     )
 
 
-def _haproxy(path: str, text: str) -> Iterator[Bind]:
+def _haproxy_binds(path: str, text: str) -> Iterator[Bind]:
     for line in text.splitlines():
         words = line.partition("#")[0].split()
         if len(words) < 2 or words[0] != "bind" or "transparent" in words[2:]:
@@ -242,29 +246,29 @@ def _haproxy(path: str, text: str) -> Iterator[Bind]:
         for target in words[1].strip("\"'").split(","):
             family, at_sign, address = target.rpartition("@")
             if not at_sign or family in ("ipv4", "ipv6"):
-                yield from _bind(path, f"bind {target}", address, "")
+                yield from _parse_bind(path, f"bind {target}", address, "")
 
 
-def _nginx(path: str, text: str) -> Iterator[Bind]:
+def _nginx_binds(path: str, text: str) -> Iterator[Bind]:
     code = "\n".join(line.partition("#")[0] for line in text.splitlines())
-    for match in _LISTEN.finditer(code):
+    for match in _NGINX_LISTEN.finditer(code):
         words = match[1].split()
-        is_separate = any(_OWN.match(word) for word in words[1:])
+        is_separate = any(_NGINX_BIND_OPTIONS.match(word) for word in words[1:])
         address = words[0] if words else ""
         if address.isdecimal():
             address = f"*:{address}"
-        for bind in _bind(path, f"listen {words[0]};" if words else "", address, "80"):
+        for bind in _parse_bind(path, f"listen {words[0]};" if words else "", address, "80"):
             yield bind._replace(single=is_separate)
 
 
-def _apache(path: str, text: str) -> Iterator[Bind]:
+def _apache_binds(path: str, text: str) -> Iterator[Bind]:
     for line in text.splitlines():
-        match = _APACHE.match(line)
+        match = _APACHE_LISTEN.match(line)
         if match and not match[1].isdecimal():
-            yield from _bind(path, f"Listen {match[1]}", match[1].strip("\"'"), "")
+            yield from _parse_bind(path, f"Listen {match[1]}", match[1].strip("\"'"), "")
 
 
-def _bind(path: str, line: str, text: str, default_port: str) -> Iterator[Bind]:
+def _parse_bind(path: str, line: str, text: str, default_port: str) -> Iterator[Bind]:
     """Yields the bind for a text such as `10.0.0.9:80`, `[fd00::9]:80` or `*:80`. A text without a port
     needs a default port."""
     host, colon, port_text = text.rpartition(":")
@@ -278,8 +282,8 @@ def _bind(path: str, line: str, text: str, default_port: str) -> Iterator[Bind]:
         yield Bind(path, line[:200], literal, port_text)
 
 
-_READERS: dict[str, Callable[[str, str], Iterator[Bind]]] = {
-    "haproxy": _haproxy,
-    "nginx": _nginx,
-    "apache": _apache,
+_BIND_READERS: dict[str, Callable[[str, str], Iterator[Bind]]] = {
+    "haproxy": _haproxy_binds,
+    "nginx": _nginx_binds,
+    "apache": _apache_binds,
 }

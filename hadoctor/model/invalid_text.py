@@ -9,10 +9,9 @@ from functools import cache
 from typing import NamedTuple
 
 from hadoctor.finding import Blocks
-from hadoctor.model.cmap import _NAME as NAME_CHARACTERS
-from hadoctor.model.cmap import CmapFault, Entry, FaultKind
+from hadoctor.model.cmap import _KEY_CHARACTERS, CmapFault, Entry, FaultKind
 from hadoctor.model.corosync import Corosync, CorosyncFile, logfiles
-from hadoctor.model.option import Kind, Option, dscp, strtol
+from hadoctor.model.option import Kind, Option, parse_dscp, strtol
 from hadoctor.model.outline import outline
 from hadoctor.model.schema import Schema
 from hadoctor.source import Span
@@ -25,10 +24,10 @@ from hadoctor.syntax.tree import Pair, Section
 
 _COMMENT = re.compile(r"(?:[ \t]+|^)#|[ \t]+//|^//(?=[ \t])")
 _TEMPLATE = re.compile(r"\{\{[^{}\n]*\}\}|\{%[^}\n]*%\}|\{#.*?#\}|\$\{[^}\n]*\}|<%.*?%>")
-_ODD = re.compile(r"[^\t\n\r -~]|\r(?!\n)")
+_UNUSUAL_CHARACTER = re.compile(r"[^\t\n\r -~]|\r(?!\n)")
 
 
-def comment(value: str) -> int | None:
+def comment_start(value: str) -> int | None:
     """Returns the position in a value where a comment begins, including the blanks before it; None without
     a comment."""
     match = _COMMENT.search(value)
@@ -40,34 +39,34 @@ def comment(value: str) -> int | None:
     return match.start()
 
 
-def quoted(value: str) -> str | None:
+def text_in_quotes(value: str) -> str | None:
     """Returns the text inside a pair of quotes around the whole value; None if it is not quoted."""
     if len(value) >= 2 and value[0] == value[-1] and value[0] in "\"'":
         return value[1:-1]
     return None
 
 
-def swallowed_brace(value: str) -> bool:
+def ends_with_brace(value: str) -> bool:
     """Returns whether the value ends with a closing brace that was meant to close the section."""
     return value == "}" or value.endswith((" }", "\t}"))
 
 
-def template(text: str) -> str | None:
+def find_template_tag(text: str) -> str | None:
     """Returns the first template variable or tag that was not filled in, or None."""
     match = _TEMPLATE.search(text)
     return match[0] if match else None
 
 
-def illegal(name: str) -> str:
+def illegal_characters(name: str) -> str:
     """Returns the characters of a name that corosync does not allow, without duplicates."""
     return "".join(
-        dict.fromkeys(character for character in name if character not in NAME_CHARACTERS)
+        dict.fromkeys(character for character in name if character not in _KEY_CHARACTERS)
     )
 
 
-def odd(text: str) -> bool:
+def has_unusual_characters(text: str) -> bool:
     """Returns whether a text has anything except printable ASCII, blanks, tabs and line ends."""
-    return not text.isascii() or _ODD.search(text) is not None
+    return not text.isascii() or _UNUSUAL_CHARACTER.search(text) is not None
 
 
 @cache
@@ -106,31 +105,33 @@ def look_alikes() -> dict[str, tuple[str, str]]:
     return table
 
 
-def characters(text: str) -> str:
+def decode_utf8(text: str) -> str:
     """Returns the text decoded as UTF-8, with invalid bytes as lone surrogates."""
     return text.encode("latin-1").decode("utf-8", "surrogateescape")
 
 
-def plain(text: str) -> str:
+def replace_look_alikes(text: str) -> str:
     """Returns the text with ASCII characters instead of their look-alikes."""
-    if not odd(text):
+    if not has_unusual_characters(text):
         return text
     table = look_alikes()
     return "".join(
-        table[character][0] if character in table else character for character in characters(text)
+        table[character][0] if character in table else character for character in decode_utf8(text)
     )
 
 
-def only_odd(name: str) -> bool:
+def is_valid_without_look_alikes(name: str) -> bool:
     """Returns whether a name has unusual characters, and would be valid or a comment with ASCII instead of
     the look-alikes."""
-    intended = plain(name).strip()
-    return odd(name) and (intended.startswith("#") or not illegal(intended))
+    intended = replace_look_alikes(name).strip()
+    return has_unusual_characters(name) and (
+        intended.startswith("#") or not illegal_characters(intended)
+    )
 
 
 def is_junk(text: str) -> bool:
     """Returns whether the line would be invalid even with ASCII characters instead of look-alikes."""
-    stripped = plain(text).strip()
+    stripped = replace_look_alikes(text).strip()
     return (
         bool(stripped)
         and not stripped.startswith("#")
@@ -138,16 +139,16 @@ def is_junk(text: str) -> bool:
     )
 
 
-def secret(key: str) -> bool:
+def is_secret_key(key: str) -> bool:
     """Returns whether the value of a key is secret, as that of totem.key is."""
     return key.rpartition(".")[2].lower() == "key"
 
 
-def bare(value: str) -> str:
+def clean_value(value: str) -> str:
     """Returns the value without a comment, quotes and look-alikes."""
-    start = comment(value)
-    text = plain(value if start is None else value[:start]).strip()
-    inner = quoted(text)
+    start = comment_start(value)
+    text = replace_look_alikes(value if start is None else value[:start]).strip()
+    inner = text_in_quotes(text)
     return text if inner is None else inner.strip()
 
 
@@ -183,14 +184,14 @@ def bad_names(corosync: CorosyncFile) -> Iterator[BadName]:
         if fault.pair is None or fault.section is None:
             continue
         path = parents[id(fault.section)][1] if id(fault.section) in parents else ""
-        part, at = _spoiler(fault.pair, fault.section, parents)
+        part, at = _invalid_part(fault.pair, fault.section, parents)
         if part in ("key", "short") or at.start not in seen:
             seen.add(at.start)
             text = at.source.text[at.start : at.end]
             yield BadName(fault, part, at, text, path)
 
 
-def dotted(schema: Schema, path: str) -> Option | None:
+def option_of_dotted_key(schema: Schema, path: str) -> Option | None:
     """Returns the option that is meant by a whole path written as a key.
 
     Such a key is stored as text. So it works if corosync expects a text, but not if it expects a number."""
@@ -200,20 +201,24 @@ def dotted(schema: Schema, path: str) -> Option | None:
     return schema.option(section, key) if section else None
 
 
-def _spoiler(
+def _invalid_part(
     pair: Pair, parent: Section, parents: dict[int, tuple[Section, str]]
 ) -> tuple[str, Span]:
     """Returns the invalid part of a key's path, as in `BadName.part`, and its place. `parents` has the
     parent and the path of each section, by its `id()`."""
-    if illegal(pair.key) or not pair.key.strip(":"):
+    if illegal_characters(pair.key) or not pair.key.strip(":"):
         return "key", pair.key_span if pair.key else pair.span
     section = parent
     while id(section) in parents:
-        if illegal(section.name):
+        if illegal_characters(section.name):
             return "section", section.name_span
         section = parents[id(section)][0]
     for child in parent.children if id(parent) in parents else ():
-        if isinstance(child, Pair) and child.key in ("subsys", "name") and illegal(child.value):
+        if (
+            isinstance(child, Pair)
+            and child.key in ("subsys", "name")
+            and illegal_characters(child.value)
+        ):
             return "value", child.value_span
     return "short", pair.key_span
 
@@ -223,7 +228,7 @@ def _spoiler(
 # The parser checks a few words wherever they occur, even if a later key replaces them. All others are
 # read from the finished map, however the key got there.
 
-PARSED = (
+CHECKED_BY_PARSER = (
     "totem.ip_version",
     "totem.crypto_type",
     "totem.crypto_model",
@@ -235,15 +240,15 @@ PARSED = (
     "system.move_to_root_cgroup",
     "system.allow_knet_handle_fallback",
 )
-ANY_CASE = ("logfile_priority", "syslog_priority", "syslog_level")
+CASE_INSENSITIVE_KEYS = ("logfile_priority", "syslog_priority", "syslog_level")
 LINK_MODE_MAX = 63
 """The maximum length of totem.link_mode."""
-_SWITCHES = frozenset(("yes", "no", "on", "off", "trace", "hires"))
+_SWITCH_WORDS = frozenset(("yes", "no", "on", "off", "trace", "hires"))
 _INTERFACE = re.compile(r"totem\.interface\.\d+\.(?=[^.]+$)")
 _SUBSYSTEM = re.compile(r"(logging\.logger_subsys\.)([^.]+)\.(?=[^.]+$)")
 
 
-class Word(NamedTuple):
+class InvalidWord(NamedTuple):
     """A word that its option does not allow. `blocks` is its effect; None if corosync uses another word
     instead."""
 
@@ -252,38 +257,38 @@ class Word(NamedTuple):
     blocks: Blocks | None
 
     @property
-    def blemished(self) -> bool:
+    def is_valid_when_cleaned(self) -> bool:
         """Returns whether the word is valid without its comment, quotes or unusual characters."""
-        intended = bare(self.entry.text)
-        return intended != self.entry.text and takes(self.option, intended)
+        intended = clean_value(self.entry.text)
+        return intended != self.entry.text and accepts_value(self.option, intended)
 
     @property
     def switch(self) -> bool:
         """Returns whether the option takes words such as yes, no, on and off."""
-        return _SWITCHES.issuperset(self.option.words) and not self.option.path.startswith(
+        return _SWITCH_WORDS.issuperset(self.option.words) and not self.option.path.startswith(
             "system."
         )
 
 
-def wrong_words(corosync: Corosync) -> Iterator[Word]:
+def invalid_words(corosync: Corosync) -> Iterator[InvalidWord]:
     """Yields the invalid words in the sections totem, logging, system and qb. The quorum section is left
     out, because other programs read it too."""
     for entry in corosync.cmap.stored:
         option = entry.option
-        if option is not None and _parsed(option) and entry.value not in option.words:
-            yield Word(entry, option, Blocks.LOAD)
+        if option is not None and _is_checked_by_parser(option) and entry.value not in option.words:
+            yield InvalidWord(entry, option, Blocks.LOAD)
     for path, entry in corosync.cmap.entries.items():
         if path.startswith(("totem.", "logging.", "system.")):
             option = corosync.schema.options.get(_option_path(corosync, path))
-            if option is not None and _wrong(option, entry, corosync):
+            if option is not None and _is_invalid_word(option, entry, corosync):
                 effects = {"load": Blocks.LOAD, "start": Blocks.START}
-                yield Word(entry, option, effects.get(option.refused_at))
+                yield InvalidWord(entry, option, effects.get(option.refused_at))
 
 
-def _parsed(option: Option) -> bool:
+def _is_checked_by_parser(option: Option) -> bool:
     # This includes the compression model since the release that rejects unknown ones.
     """Returns whether corosync's parser checks the word of this option."""
-    return option.path in PARSED or (
+    return option.path in CHECKED_BY_PARSER or (
         option.path == "totem.knet_compression_model" and option.refused_at == "load"
     )
 
@@ -301,33 +306,33 @@ def _option_path(corosync: Corosync, path: str) -> str:
     return match[1] + path[match.end() :] if has_section else ""
 
 
-def _wrong(option: Option, entry: Entry, corosync: Corosync) -> bool:
+def _is_invalid_word(option: Option, entry: Entry, corosync: Corosync) -> bool:
     """Returns whether an entry has an invalid word that corosync notices after parsing."""
     takes_words = option.kind is Kind.WORD or option.path == "system.priority"
-    if not takes_words or _parsed(option) or not isinstance(entry.value, str):
+    if not takes_words or _is_checked_by_parser(option) or not isinstance(entry.value, str):
         return False
-    if takes(option, entry.text):
+    if accepts_value(option, entry.text):
         return False
-    return option.key != "knet_transport" or read_knet_transport(corosync, entry)
+    return option.key != "knet_transport" or is_used_knet_transport(corosync, entry)
 
 
-def _no_priority(text: str) -> bool:
+def _is_invalid_priority(text: str) -> bool:
     """Returns whether system.priority is invalid: it must be max, min or a 32-bit number; an empty text
     means 0."""
     number = strtol(text) if text else 0
     return text not in ("max", "min") and (number is None or not -(2**31) <= number < 2**31)
 
 
-def read_knet_transport(corosync: Corosync, entry: Entry) -> bool:
+def is_used_knet_transport(corosync: Corosync, entry: Entry) -> bool:
     """Returns whether `entry` is the knet_transport of a link that corosync creates."""
     return any(link.keys.get("knet_transport") == entry for link in corosync.links)
 
 
-def refusals(corosync: Corosync) -> dict[int, Blocks]:
+def rejected_values(corosync: Corosync) -> dict[int, Blocks]:
     """Returns the effect of each value that corosync rejects, by the offset of its line. These are invalid
     numbers and words, node addresses that cannot resolve, and unusable log files."""
     effects: dict[int, Blocks] = {}
-    for word in wrong_words(corosync):
+    for word in invalid_words(corosync):
         if word.blocks:
             effects.setdefault(word.entry.pair.start, word.blocks)
     kinds = (FaultKind.NOT_A_NUMBER, FaultKind.OUT_OF_RANGE, FaultKind.BAD_DSCP)
@@ -344,7 +349,7 @@ def refusals(corosync: Corosync) -> dict[int, Blocks]:
                 effects[member.entry.pair.start] = Blocks.LOAD
     for entry in logfiles(corosync):
         # A quote or an unusual character before the slash: no system has such a directory.
-        if not entry.text.startswith("/") and bare(entry.text).startswith("/"):
+        if not entry.text.startswith("/") and clean_value(entry.text).startswith("/"):
             effects[entry.pair.start] = Blocks.LOAD
     provider = corosync.entry("quorum.provider")
     if provider and provider.option and provider.text not in provider.option.words:
@@ -352,15 +357,15 @@ def refusals(corosync: Corosync) -> dict[int, Blocks]:
     return effects
 
 
-def takes(option: Option, text: str) -> bool:
+def accepts_value(option: Option, text: str) -> bool:
     """Returns whether the option accepts the text. An option that takes neither words nor numbers accepts
     any text."""
     if option.path == "system.priority":
-        return not _no_priority(text)
+        return not _is_invalid_priority(text)
     if option.kind is Kind.WORD:
-        return (text.lower() if option.key in ANY_CASE else text) in option.words
+        return (text.lower() if option.key in CASE_INSENSITIVE_KEYS else text) in option.words
     if option.kind is Kind.DSCP:
-        return dscp(text) is not None
+        return parse_dscp(text) is not None
     bounds = option.kind.bounds
     number = strtol(text)
     return bounds is None or (number is not None and bounds[0] <= number <= bounds[1])

@@ -15,13 +15,13 @@ from hadoctor.target import Target
 
 # The nodes of the nodelist, as corosync counts and orders them.
 
-_NODES_PATH = re.compile(r"nodelist\.node\.(\d+)\.(.+)")
-_RING = re.compile(r"ring(-?\d+)_addr")
+_NODE_KEY_PATH = re.compile(r"nodelist\.node\.(\d+)\.(.+)")
+_RING_ADDR_KEY = re.compile(r"ring(-?\d+)_addr")
 LINKS_MAX = 8
 """Links are numbered 0..7 (2.x: 0..1)."""
 
 
-class Node:
+class NodelistNode:
     """A node section of the nodelist. For corosync it exists as soon as one of its keys is stored."""
 
     def __init__(self, position: int, keys: Mapping[str, Entry]) -> None:
@@ -63,7 +63,7 @@ class Node:
         """Returns the addresses by link number, in the order in which corosync reads them."""
         by_link = {}
         for key in sorted(self.keys):
-            ring = _RING.fullmatch(key)
+            ring = _RING_ADDR_KEY.fullmatch(key)
             if ring and isinstance(self.keys[key].value, str):
                 number = int(ring[1][:12])
                 by_link[number if number >= 0 else LINKS_MAX + 1] = self.keys[key]
@@ -87,21 +87,21 @@ class Node:
         return False
 
     @property
-    def nameable(self) -> bool:
+    def is_identifiable(self) -> bool:
         """Returns whether a host can recognize itself as this node at all, by an address or by its host
         name."""
         return "name" in self.keys or "ring0_addr" in self.keys
 
 
-def nodes(cmap: Cmap) -> tuple[Node, ...]:
+def read_nodes(cmap: Cmap) -> tuple[NodelistNode, ...]:
     """Returns the nodes in the order of corosync's map, which sorts them as text: 0, 1, 10, 11, 2."""
     keys: dict[int, dict[str, Entry]] = {}
     for path, entry in cmap.entries.items():
         if path.startswith("nodelist.node."):
-            match = _NODES_PATH.fullmatch(path)
+            match = _NODE_KEY_PATH.fullmatch(path)
             if match:
                 keys.setdefault(int(match[1][:10]), {})[match[2]] = entry
-    return tuple(Node(position, keys[position]) for position in sorted(keys, key=str))
+    return tuple(NodelistNode(position, keys[position]) for position in sorted(keys, key=str))
 
 
 # The links (2.x: rings) that corosync creates from interface sections and the nodelist.
@@ -112,14 +112,14 @@ def nodes(cmap: Cmap) -> tuple[Node, ...]:
 # (see `Corosync.local`), or for what all possible local nodes have in common.
 
 DEFAULT_PORT = 5405
-_LINKS_PATH = re.compile(r"totem\.interface\.([^.]+)\.(.+)")
-_ATOI = re.compile(r"[+-]?\d+")
+_INTERFACE_KEY_PATH = re.compile(r"totem\.interface\.([^.]+)\.(.+)")
+_LEADING_INTEGER = re.compile(r"[+-]?\d+")
 
 
-class Member(NamedTuple):
+class LinkMember(NamedTuple):
     """A node's address on a link."""
 
-    node: Node
+    node: NodelistNode
     entry: Entry
 
     @property
@@ -133,7 +133,7 @@ class Link(NamedTuple):
     number: int
     keys: dict[str, Entry]
     """The keys of the link's interface section; empty without one."""
-    members: tuple[Member, ...]
+    members: tuple[LinkMember, ...]
     local: Entry | None
     """The address of the local node on this link."""
     port: int
@@ -163,17 +163,17 @@ def interface_keys(cmap: Cmap) -> dict[int, dict[str, Entry]]:
     by_link: dict[int, dict[str, Entry]] = {}
     for path, entry in cmap.entries.items():
         if path.startswith("totem.interface."):
-            match = _LINKS_PATH.fullmatch(path)
+            match = _INTERFACE_KEY_PATH.fullmatch(path)
             if match:
-                digits = _ATOI.match(match[1])
+                digits = _LEADING_INTEGER.match(match[1])
                 by_link.setdefault(int(digits[0][:12]) if digits else 0, {})[match[2]] = entry
     return by_link
 
 
-def links(
+def read_links(
     cmap: Cmap,
-    nodes: tuple[Node, ...],
-    candidates: tuple[Node, ...],
+    nodes: tuple[NodelistNode, ...],
+    candidates: tuple[NodelistNode, ...],
     transport: str,
     target: Target,
 ) -> tuple[Link, ...]:
@@ -194,19 +194,19 @@ def links(
         bound_links |= {number for number, keys in sections.items() if "bindnetaddr" in keys}
         sections = {number: keys for number, keys in sections.items() if number in bound_links}
     numbers = set(sections) | bound_links
-    members: dict[int, list[Member]] = {}
+    members: dict[int, list[LinkMember]] = {}
     if not is_v2:
         for node in nodes:
             for number, entry in node.addresses.items():
                 # 3.0 does not store an address whose link number is too high under that link.
                 if number < LINKS_MAX or number in bound_links or target.since("3.1"):
-                    members.setdefault(number, []).append(Member(node, entry))
+                    members.setdefault(number, []).append(LinkMember(node, entry))
         numbers |= set(members)
     elif candidates:
         for node in nodes:
             for number, entry in node.addresses.items():
                 if number in bound_links:
-                    members.setdefault(number, []).append(Member(node, entry))
+                    members.setdefault(number, []).append(LinkMember(node, entry))
     configured = []
     broadcast = False
     for number in sorted(numbers):
@@ -219,21 +219,21 @@ def links(
                 keys,
                 tuple(members.get(number, ())),
                 local_addresses.get(number),
-                _port(number, keys, number in local_links, bool(keys), broadcast, target),
-                _number(keys, "ttl", 1),
-                _priority(keys, number in local_links, target),
+                _link_port(number, keys, number in local_links, bool(keys), broadcast, target),
+                _number_or_default(keys, "ttl", 1),
+                _link_priority(keys, number in local_links, target),
             )
         )
     return tuple(configured)
 
 
-def _number(keys: dict[str, Entry], key: str, default: int) -> int:
+def _number_or_default(keys: dict[str, Entry], key: str, default: int) -> int:
     entry = keys.get(key)
     number = entry.number if entry else None
     return default if number is None else number
 
 
-def _port(
+def _link_port(
     number: int,
     keys: dict[str, Entry],
     has_local: bool,
@@ -245,17 +245,19 @@ def _port(
     lower link uses broadcast."""
     is_v2 = target.before("3.0")
     if is_v2:
-        return _number(keys, "mcastport", DEFAULT_PORT + (2 * number if broadcast else 0))
+        return _number_or_default(
+            keys, "mcastport", DEFAULT_PORT + (2 * number if broadcast else 0)
+        )
     default = DEFAULT_PORT + number * (2 if broadcast and (has_section or has_local) else 1)
     if not has_section and not has_local:
         return 0
-    port = _number(keys, "mcastport", default)
+    port = _number_or_default(keys, "mcastport", default)
     if port == 0 and has_local and target.since("3.1"):
         return DEFAULT_PORT + number
     return port
 
 
-def _priority(keys: dict[str, Entry], has_local: bool, target: Target) -> int:
+def _link_priority(keys: dict[str, Entry], has_local: bool, target: Target) -> int:
     """Returns the effective knet_link_priority of a link."""
-    number = _number(keys, "knet_link_priority", 1)
+    number = _number_or_default(keys, "knet_link_priority", 1)
     return 1 if number == 0 and has_local and target.since("3.1") else number

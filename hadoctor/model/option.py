@@ -119,7 +119,7 @@ DSCP_NAMES = {
 }
 
 
-def dscp(text: str) -> int | None:
+def parse_dscp(text: str) -> int | None:
     """Returns the value of ip_dscp for a symbolic name or a number from 0 to 63 in C notation; otherwise
     None. An empty text is 0."""
     if text in DSCP_NAMES:

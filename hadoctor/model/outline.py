@@ -9,14 +9,14 @@ from typing import NamedTuple
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
 from hadoctor.model.schema import Schema
 from hadoctor.source import Span
-from hadoctor.syntax.tree import Document, Junk, Kind, Node, Pair, Section
+from hadoctor.syntax.tree import Document, Junk, Node, Pair, Section, SyntaxProblemKind
 from hadoctor.thing import Thing
 
-RESOURCE = "resources.process."
+PROCESS_SECTION_PREFIX = "resources.process."
 """The prefix of the sections that are named after a process, so that any name is valid."""
 
 
-class Place(NamedTuple):
+class TreePosition(NamedTuple):
     """A node of the syntax tree. `around` is the section that contains it, `path` the path of that section
     (empty at the top level), and `place` the index of the node in it."""
 
@@ -38,60 +38,60 @@ class Place(NamedTuple):
         return siblings[self.place + 1] if self.place + 1 < len(siblings) else None
 
 
-def outline(document: Document) -> Iterator[Place]:
+def outline(document: Document) -> Iterator[TreePosition]:
     """Returns all nodes of the tree in the order of the file, each with its position."""
-    return iter(_kept(document.root))
+    return iter(_cached_walk(document.root))
 
 
 @lru_cache(maxsize=1)
-def _kept(root: Section) -> tuple[Place, ...]:
+def _cached_walk(root: Section) -> tuple[TreePosition, ...]:
     """Returns the result of walking the tree. It is cached, because a dozen rules walk the same file one
     after the other."""
-    return tuple(_places(root))
+    return tuple(_walk(root))
 
 
-def _places(root: Section) -> Iterator[Place]:
+def _walk(root: Section) -> Iterator[TreePosition]:
     stack = [("", root, 0)]
     while stack:
         path, parent, index = stack.pop()
         if index == len(parent.children):
             continue
         stack.append((path, parent, index + 1))
-        place = Place(parent.children[index], path, parent, index)
+        place = TreePosition(parent.children[index], path, parent, index)
         yield place
         # No key fits below such a long path; corosync's parser stops there, too.
         if isinstance(place.node, Section) and len(path) < 255:
             stack.append((place.own_path, place.node, 0))
 
 
-def pairs(document: Document) -> Iterator[tuple[Place, Pair]]:
+def pairs(document: Document) -> Iterator[tuple[TreePosition, Pair]]:
     for place in outline(document):
         if isinstance(place.node, Pair):
             yield place, place.node
 
 
-def junk(document: Document) -> Iterator[tuple[Place, Junk]]:
+def junk_lines(document: Document) -> Iterator[tuple[TreePosition, Junk]]:
     for place in outline(document):
         if isinstance(place.node, Junk):
             yield place, place.node
 
 
-def is_section(schema: Schema, path: str) -> bool:
+def is_known_section(schema: Schema, path: str) -> bool:
     """Returns whether the release reads anything in a section with this path."""
-    return path in schema.sections or path.startswith(RESOURCE)
+    return path in schema.sections or path.startswith(PROCESS_SECTION_PREFIX)
 
 
-def broken_heads(document: Document) -> frozenset[int]:
+def broken_head_lines(document: Document) -> frozenset[int]:
     """Returns the numbers of the lines that only look like the head of a section: they have text after the
     brace, or no name before it."""
-    kinds = (Kind.TEXT_AFTER_OPEN, Kind.NO_SECTION_NAME)
+    kinds = (SyntaxProblemKind.TEXT_AFTER_OPEN, SyntaxProblemKind.NO_SECTION_NAME)
     return frozenset(problem.at.line for problem in document.problems if problem.kind in kinds)
 
 
 NOTES_MAX = 8
 
 
-def also(spans: Sequence[Span], text: str) -> tuple[Note, ...]:
+def repetition_notes(spans: Sequence[Span], text: str) -> tuple[Note, ...]:
     """Returns notes for the further places of a repeated fault. The first span is left out, as it is the
     place of the finding."""
     omitted = len(spans) - 1 - NOTES_MAX
@@ -123,7 +123,7 @@ class LineFault(NamedTuple):
         return self.edit or ()
 
 
-def findings(faults: Iterable[LineFault]) -> Iterator[Finding]:
+def merge_faults(faults: Iterable[LineFault]) -> Iterator[Finding]:
     """Yields one finding for each kind of fault, with a note for each further line."""
     by_kind: dict[str, list[LineFault]] = {}
     for fault in faults:
@@ -140,7 +140,7 @@ def findings(faults: Iterable[LineFault]) -> Iterator[Finding]:
         yield Finding(
             first.message,
             at=first.at,
-            notes=also([fault.at for fault in group], "here too"),
+            notes=repetition_notes([fault.at for fault in group], "here too"),
             why=first.why,
             blocks=next((fault.blocks for fault in group if fault.blocks), None),
             severity=first.severity,

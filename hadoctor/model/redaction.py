@@ -12,13 +12,13 @@ from hadoctor.finding import Finding, Fix
 from hadoctor.source import Span, shown
 from hadoctor.util.secrets import secrets
 
-NEAR = 1000
+QUOTE_DISTANCE = 1000
 """How far from its places a finding may quote the text, in bytes."""
 
 
-def discreet(finding: Finding) -> Finding:
+def redact_finding(finding: Finding) -> Finding:
     """Returns the finding with stars instead of the secrets that it quotes."""
-    redactor = Nearby((finding.at, *(note.at for note in finding.notes)))
+    redactor = NearbySecrets((finding.at, *(note.at for note in finding.notes)))
     if not redactor.secrets:
         return finding
     fix = finding.fix
@@ -30,7 +30,7 @@ def discreet(finding: Finding) -> Finding:
     )
 
 
-def reveals(fix: Fix) -> bool:
+def reveals_secret(fix: Fix) -> bool:
     """Returns whether the new text of a fix repeats a secret. It cannot be masked there, because a program
     that applies the edits would overwrite the secret with stars."""
     for edit in fix.edits:
@@ -39,18 +39,18 @@ def reveals(fix: Fix) -> bool:
         # A fix that replaces the whole text may contain secrets that were not recognizable before.
         if at == at.source.whole and secrets(text.encode()):
             return True
-        if Nearby((at,)).copied(text) != text:
+        if NearbySecrets((at,)).copied(text) != text:
             return True
     return False
 
 
-class Nearby:
+class NearbySecrets:
     """Hides the secrets near some places, unless the same word also occurs there outside a secret."""
 
     def __init__(self, places: Iterable[Span]) -> None:
         hidden, public = [], []
         for source, start, end in places:
-            start, end = max(0, start - NEAR), end + NEAR
+            start, end = max(0, start - QUOTE_DISTANCE), end + QUOTE_DISTANCE
             if ranges := source.secrets_within(start, end):
                 hidden += [source.data[first:last] for first, last in ranges]
                 public.append(source.masked(start, end))

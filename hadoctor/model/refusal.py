@@ -9,7 +9,7 @@ from hadoctor.finding import Note
 from hadoctor.phrase import did_you_mean
 from hadoctor.source import Span
 
-MOST_REFUSALS = 10_000
+MAX_REFUSALS = 10_000
 """The maximum number of errors to collect. Nobody reads more, and each takes time and memory."""
 
 
@@ -47,7 +47,7 @@ class Topic(Enum):
 
 
 _NO_DIGITS = str.maketrans("", "", "0123456789")
-_USUAL = {
+_DEFAULT_TOPICS = {
     Stage.SYNTAX: Topic.SYNTAX,
     Stage.CRASH: Topic.SYNTAX,
     Stage.STRUCTURE: Topic.FIT,
@@ -56,7 +56,7 @@ _USUAL = {
 }
 
 
-class Refusal(NamedTuple):
+class ConfigRefusal(NamedTuple):
     """An error in a Pacemaker configuration. `message` is in lower case."""
 
     stage: Stage
@@ -99,4 +99,4 @@ class Refusal(NamedTuple):
 
     @property
     def topic(self) -> Topic:
-        return self.about or _USUAL[self.stage]
+        return self.about or _DEFAULT_TOPICS[self.stage]

@@ -12,24 +12,24 @@ from functools import cached_property
 from typing import NamedTuple
 
 from hadoctor.model import address
-from hadoctor.model.clusters import default_of
+from hadoctor.model.clusters import default_value
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.model.option import Option
 from hadoctor.source import Span
 
-NODE = "nodelist.node"
+NODE_PATH = "nodelist.node"
 """The key of a change that adds or removes a node."""
-CIPHER = ("totem.secauth", "totem.crypto_cipher", "totem.crypto_hash")
-KEY = ("totem.keyfile", "totem.key")
-_SHARED = ("totem.transport", "totem.rrp_mode", "quorum.provider")
+CIPHER_OPTIONS = ("totem.secauth", "totem.crypto_cipher", "totem.crypto_hash")
+AUTHKEY_OPTIONS = ("totem.keyfile", "totem.key")
+_MUST_MATCH = ("totem.transport", "totem.rrp_mode", "quorum.provider")
 """Options that must be the same on all running nodes."""
-_OF_LINK = re.compile(r"totem\.interface\.(\d{1,3})\..+|nodelist\.node\.ring(\d{1,3})_addr")
-_IDENTITIES: tuple[Callable[[Node], object], ...] = (
+_LINK_KEY = re.compile(r"totem\.interface\.(\d{1,3})\..+|nodelist\.node\.ring(\d{1,3})_addr")
+_NODE_IDENTITIES: tuple[Callable[[NodelistNode], object], ...] = (
     lambda node: (node.nodeid, node.label),
     lambda node: node.label,
-    lambda node: _value(node.addresses.get(0)),
+    lambda node: _comparable_value(node.addresses.get(0)),
     lambda node: node.nodeid,
 )
 """The ways to recognize a node of the old file in the new file, the most reliable first."""
@@ -47,7 +47,7 @@ class Needs(IntEnum):
     """Nodes with the old and the new setting cannot work together."""
 
 
-class Edit(NamedTuple):
+class CorosyncChange(NamedTuple):
     """A key or node that is added, removed or changed, and the action that applies the change."""
 
     key: str
@@ -69,13 +69,13 @@ class Edit(NamedTuple):
         address, no action is needed."""
         if not (self.old and self.new and self.key.endswith("addr")):
             return False
-        return any(isinstance(_value(entry), str) for entry in (self.old, self.new))
+        return any(isinstance(_comparable_value(entry), str) for entry in (self.old, self.new))
 
 
-Answer = tuple[Needs, str]
+NeedsWithReason = tuple[Needs, str]
 
 
-def edits(old: Corosync, new: Corosync) -> tuple[Edit, ...]:
+def find_changes(old: Corosync, new: Corosync) -> tuple[CorosyncChange, ...]:
     return tuple(_Comparison(old, new).edits())
 
 
@@ -84,14 +84,14 @@ def intact_links(old: Corosync, new: Corosync) -> set[int]:
     return _Comparison(old, new).intact
 
 
-def in_general(option: Option) -> str:
+def describe_needs(option: Option) -> str:
     """Returns the action that a new value of an option needs in general, when there is no file to
     compare."""
     path, stop = option.path, "a stop of corosync on all nodes"
     stop_or_rolling = f"{stop}, or restarts in turn if another knet link stays as it is"
-    if path == f"{NODE}.nodeid":
+    if path == f"{NODE_PATH}.nodeid":
         return f"{stop}; a reload only adds or removes a node"
-    if path == f"{NODE}.ringX_addr":
+    if path == f"{NODE_PATH}.ringX_addr":
         return f"{stop_or_rolling}; a reload only adds or removes a node or a knet link"
     if option.reloadable:
         return "corosync-cfgtool -R, no restart"
@@ -99,13 +99,17 @@ def in_general(option: Option) -> str:
         return "corosync-cfgtool -R, then a restart of corosync-qdevice"
     if path.startswith("totem.interface.") and option.key != "ttl":
         return stop_or_rolling if option.key in ("mcastport", "knet_transport") else stop
-    return stop if path in (*_SHARED, *CIPHER, *KEY) else "a restart of corosync"
+    return (
+        stop
+        if path in (*_MUST_MATCH, *CIPHER_OPTIONS, *AUTHKEY_OPTIONS)
+        else "a restart of corosync"
+    )
 
 
-def paired(old: Corosync, new: Corosync) -> dict[Node, Node]:
+def match_nodes(old: Corosync, new: Corosync) -> dict[NodelistNode, NodelistNode]:
     """Returns the node of the new file for each node of the old file that stays."""
-    matches: dict[Node, Node] = {}
-    for identity in _IDENTITIES:
+    matches: dict[NodelistNode, NodelistNode] = {}
+    for identity in _NODE_IDENTITIES:
         taken = set(matches.values())
         unmatched = {identity(node): node for node in new.nodes if node not in taken}
         unmatched.pop(None, None)
@@ -115,7 +119,7 @@ def paired(old: Corosync, new: Corosync) -> dict[Node, Node]:
     return matches
 
 
-def _value(entry: Entry | None) -> object:
+def _comparable_value(entry: Entry | None) -> object:
     """Returns the value of an entry, with literal addresses parsed so that their notation does not
     matter."""
     if entry is None:
@@ -130,7 +134,7 @@ class _Comparison:
 
     def __init__(self, old: Corosync, new: Corosync) -> None:
         self.old, self.new = old, new
-        self.pairs = paired(old, new)
+        self.pairs = match_nodes(old, new)
         self.knet = old.transport == new.transport == "knet"
         self.links = {link.number for link in old.links} & {link.number for link in new.links}
 
@@ -138,10 +142,14 @@ class _Comparison:
     def intact(self) -> set[int]:
         """Returns the links on which nodes with the old and the new file reach each other."""
 
-        def endpoints(file: Corosync, number: int, nodes: list[Node]) -> object:
+        def endpoints(file: Corosync, number: int, nodes: list[NodelistNode]) -> object:
             link = next(link for link in file.links if link.number == number)
-            protocol = _value(link.keys.get("knet_transport")) or "udp"
-            return link.port, protocol, [_value(node.addresses.get(number)) for node in nodes]
+            protocol = _comparable_value(link.keys.get("knet_transport")) or "udp"
+            return (
+                link.port,
+                protocol,
+                [_comparable_value(node.addresses.get(number)) for node in nodes],
+            )
 
         old, new = list(self.pairs), list(self.pairs.values())
         return {
@@ -150,12 +158,12 @@ class _Comparison:
             if endpoints(self.old, link, old) == endpoints(self.new, link, new)
         }
 
-    def edits(self) -> Iterator[Edit]:
+    def edits(self) -> Iterator[CorosyncChange]:
         def outside_nodes(file: Corosync) -> dict[str, Entry]:
             return {
                 path: entry
                 for path, entry in file.cmap.entries.items()
-                if not path.startswith(f"{NODE}.")
+                if not path.startswith(f"{NODE_PATH}.")
             }
 
         yield from self._keys(outside_nodes(self.old), outside_nodes(self.new))
@@ -164,41 +172,52 @@ class _Comparison:
         for node in self.old.nodes:
             if node not in self.pairs:
                 first_entry = next(iter(node.keys.values()))
-                yield Edit(NODE, node.label, first_entry, None, node.span, Needs.RELOAD)
+                yield CorosyncChange(
+                    NODE_PATH, node.label, first_entry, None, node.span, Needs.RELOAD
+                )
         kept = set(self.pairs.values())
         for node in self.new.nodes:
             if node not in kept:
                 first_entry = next(iter(node.keys.values()))
-                yield Edit(NODE, node.label, None, first_entry, node.span, Needs.RELOAD)
+                yield CorosyncChange(
+                    NODE_PATH, node.label, None, first_entry, node.span, Needs.RELOAD
+                )
 
     def _keys(
-        self, before: Mapping[str, Entry], after: Mapping[str, Entry], node: Node | None = None
-    ) -> Iterator[Edit]:
+        self,
+        before: Mapping[str, Entry],
+        after: Mapping[str, Entry],
+        node: NodelistNode | None = None,
+    ) -> Iterator[CorosyncChange]:
         """Yields the changes between two sets of keys, which belong to `node` if it is given."""
         for name, entry in {**before, **after}.items():
             old, new = before.get(name), after.get(name)
-            if _value(old) == _value(new):
+            if _comparable_value(old) == _comparable_value(new):
                 continue
-            key = f"{NODE}.{name}" if node else name
+            key = f"{NODE_PATH}.{name}" if node else name
             needs, why = self._needs(key, entry, old, new)
             # Since 3.1, corosync compares the new links with the running ones before it applies anything.
             changes_link = entry.schema_path == "totem.interface.knet_transport" and self.knet
-            if node and node.nodeid and old and new and _link(key) in self.links:
+            if node and node.nodeid and old and new and _link_number(key) in self.links:
                 changes_link = node.nodeid in {node.nodeid for node in self.old.nodes}
             fails = changes_link and needs > Needs.RELOAD and self.old.target.since("3.1")
-            yield Edit(key, node.label if node else "", old, new, entry.span, needs, why, fails)
+            yield CorosyncChange(
+                key, node.label if node else "", old, new, entry.span, needs, why, fails
+            )
 
-    def _needs(self, key: str, entry: Entry, old: Entry | None, new: Entry | None) -> Answer:
+    def _needs(
+        self, key: str, entry: Entry, old: Entry | None, new: Entry | None
+    ) -> NeedsWithReason:
         """Returns the action that a changed key needs, and the reason if there is a special one."""
-        option, link = entry.option, _link(key)
+        option, link = entry.option, _link_number(key)
         if option is None or key == "totem.cluster_uuid":
             return Needs.NOTHING, "corosync does not use this key"
         if option.dead:
             return Needs.NOTHING, option.dead
         if not any(option.works_with(file.transport) for file in (self.old, self.new)):
             return Needs.NOTHING, f"it has no effect with {self.new.transport}"
-        if key in (*CIPHER, *KEY):
-            if reason := self._same_crypto(key):
+        if key in (*CIPHER_OPTIONS, *AUTHKEY_OPTIONS):
+            if reason := self._crypto_unchanged_reason(key):
                 return Needs.NOTHING, reason
         elif self._is_default(key, entry, old, new):
             return Needs.NOTHING, "this is the default"
@@ -206,24 +225,24 @@ class _Comparison:
             if self.knet and self.links:
                 return Needs.RELOAD, f"knet can add or remove link {link} while it runs"
             return Needs.FULL_STOP, "only knet changes links while it runs, and one must stay"
-        if link is not None and (key.startswith(NODE) or not option.reloadable):
-            return self._of_link(option.key, link)
+        if link is not None and (key.startswith(NODE_PATH) or not option.reloadable):
+            return self._needs_of_link(option.key, link)
         if key.startswith("quorum.device."):
             device_unchanged = bool(self.old.votes.device) == bool(self.new.votes.device)
             return (
                 Needs.RELOAD if device_unchanged and option.reloadable else Needs.DEVICE_RESTART,
                 "",
             )
-        if why := self._splits(key, option.reloadable):
+        if why := self._full_stop_reason(key, option.reloadable):
             return Needs.FULL_STOP, why
         if new is None and key.startswith("resources."):
             return Needs.ROLLING_RESTART, "a reload does not remove keys from this section"
         return Needs.RELOAD if option.reloadable else Needs.ROLLING_RESTART, ""
 
-    def _same_crypto(self, key: str) -> str:
+    def _crypto_unchanged_reason(self, key: str) -> str:
         """Returns why a changed crypto key has no effect; empty if it has one."""
         old, new = self.old.crypto, self.new.crypto
-        if key in CIPHER:
+        if key in CIPHER_OPTIONS:
             return "cipher and hash stay the same" if old == new else ""
         return "" if old.on or new.on else "no key is used without a cipher or a hash"
 
@@ -232,9 +251,11 @@ class _Comparison:
         # A section for one subsystem or daemon inherits its defaults.
         if (old and new) or key.startswith(("logging.logger_subsys.", "logging.logging_daemon.")):
             return False
-        return {default_of(file, key, entry) for file in (self.old, self.new)} == {str(entry.value)}
+        return {default_value(file, key, entry) for file in (self.old, self.new)} == {
+            str(entry.value)
+        }
 
-    def _of_link(self, name: str, link: int) -> Answer:
+    def _needs_of_link(self, name: str, link: int) -> NeedsWithReason:
         """Returns the action and the reason for a change of the key `name` on an existing link."""
         if name == "ttl":
             return Needs.ROLLING_RESTART, ""
@@ -243,13 +264,13 @@ class _Comparison:
             return Needs.ROLLING_RESTART, f"link {intact_link} keeps the nodes together meanwhile"
         return Needs.FULL_STOP, f"nodes with the old and the new file do not meet on link {link}"
 
-    def _splits(self, key: str, reloadable: bool) -> str:
+    def _full_stop_reason(self, key: str, reloadable: bool) -> str:
         """Returns why the nodes cannot get this change one after the other; empty if they can."""
-        if key == f"{NODE}.nodeid":
+        if key == f"{NODE_PATH}.nodeid":
             return "the other nodes know this node by its ID"
         if reloadable:
             return ""
-        if key in (*CIPHER, *KEY):
+        if key in (*CIPHER_OPTIONS, *AUTHKEY_OPTIONS):
             return "nodes with another cipher, hash or key drop each other's packets"
         if key == "totem.ip_version":
             all_literal = all(
@@ -262,10 +283,10 @@ class _Comparison:
             ):
                 return "the multicast address is derived from the name"
             return "the quorum server would see two clusters" if self.new.votes.device else ""
-        return "it must be the same on all running nodes" if key in _SHARED else ""
+        return "it must be the same on all running nodes" if key in _MUST_MATCH else ""
 
 
-def _link(key: str) -> int | None:
+def _link_number(key: str) -> int | None:
     """Returns the number of the link that a key belongs to, if any."""
-    match = _OF_LINK.fullmatch(key)
+    match = _LINK_KEY.fullmatch(key)
     return int(match[1] or match[2]) if match else None

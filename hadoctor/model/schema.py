@@ -21,10 +21,10 @@ class Schema:
         self.target = target
         self.options = {option.path: option for option in OPTIONS if option.known_to(target)}
         self._keys: dict[str, list[str]] = {}
-        self._elsewhere: dict[str, list[str]] = {}
+        self._sections_by_key: dict[str, list[str]] = {}
         for option in self.options.values():
             self._keys.setdefault(option.section, []).append(option.key)
-            self._elsewhere.setdefault(option.key, []).append(option.section)
+            self._sections_by_key.setdefault(option.key, []).append(option.section)
         self.sections = set(self._keys)
         for section in tuple(self.sections):
             while section := section.rpartition(".")[0]:
@@ -51,20 +51,20 @@ class Schema:
 
     def elsewhere(self, key: str) -> Sequence[str]:
         """Returns the sections that have an option of this name."""
-        return self._elsewhere.get(key, ())
+        return self._sections_by_key.get(key, ())
 
     def kind_of(self, section: str, key: str, state: str) -> Kind:
         """Returns the type with which corosync stores the key. Usually it depends on the whole path, but in
         `resources` only on the key. `state` is the innermost section that changes how keys are read."""
         if state == "resources" and key == "watchdog_timeout":
             return Kind.U32
-        if key == "poll_period" and state in self._polled:
+        if key == "poll_period" and state in self._polled_sections:
             return Kind.U64
         option = self.option(section, key)
         return option.kind if option else Kind.TEXT
 
     @property
-    def _polled(self) -> tuple[str, ...]:
+    def _polled_sections(self) -> tuple[str, ...]:
         """Returns the sections in which poll_period is a number."""
         memory = ("resources.system.memory_used", "resources.process.memory_used")
         if self.target.before("3.0"):
@@ -73,7 +73,7 @@ class Schema:
 
 
 @cache
-def schema(target: Target) -> Schema:
+def schema_for(target: Target) -> Schema:
     return Schema(target)
 
 
@@ -81,7 +81,7 @@ def schema(target: Target) -> Schema:
 
 
 @cache
-def _by_path() -> dict[str, list[Option]]:
+def _options_by_path() -> dict[str, list[Option]]:
     """Returns the options by path. Each is listed under its own path and under the paths of its
     sections."""
     index: dict[str, list[Option]] = {}
@@ -93,10 +93,10 @@ def _by_path() -> dict[str, list[Option]]:
     return index
 
 
-def elsewhen(path: str, target: Target) -> str:
+def describe_supporting_releases(path: str, target: Target) -> str:
     """Returns which other releases support this option or section, such as `requires corosync 3.1 or
     later`; empty if none does."""
-    rows = _by_path().get(path, [])
+    rows = _options_by_path().get(path, [])
     later = [row.since for row in rows if row.since and target.before(row.since)]
     if later:
         first = min(later, key=lambda text: tuple(map(int, text.split("."))))
@@ -112,7 +112,7 @@ def elsewhen(path: str, target: Target) -> str:
     return ""
 
 
-def near_key(schema: Schema, section: str, key: str) -> str | None:
+def suggest_key(schema: Schema, section: str, key: str) -> str | None:
     """Returns the key of the section that `key` is probably meant to be."""
     known: list[str] = []
     for name in schema.keys(section):
@@ -123,7 +123,7 @@ def near_key(schema: Schema, section: str, key: str) -> str | None:
     return suggest(key, known)
 
 
-def near_section(schema: Schema, path: str) -> str | None:
+def suggest_section(schema: Schema, path: str) -> str | None:
     """Returns the section that the last part of the path is probably meant to be."""
     parent, _, name = path.rpartition(".")
     prefix = f"{parent}." if parent else ""

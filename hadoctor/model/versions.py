@@ -9,8 +9,15 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from hadoctor.model.crm.objects import KINDS, NVSETS, RESOURCES, SECTIONS, bare, deep
-from hadoctor.model.pcs.cib import REFERENCES
+from hadoctor.model.crm.objects import (
+    KINDS,
+    NVSETS,
+    RESOURCES,
+    SECTIONS,
+    copy_without_children,
+    deep_copy,
+)
+from hadoctor.model.pcs.cib import REFERENCE_TAGS
 from hadoctor.phrase import listed
 from hadoctor.source import Span
 from hadoctor.syntax.derived import origin
@@ -21,10 +28,10 @@ from hadoctor.util.secrets import is_secret_name, secrets
 #
 # The shells generate different ids for everything inside an object, so only names and content count.
 
-SETS = frozenset((*NVSETS, "cluster_property_set"))
-SETTINGS = ("crm_config", "rsc_defaults", "op_defaults")
-_WHOLE = (*SETTINGS, "fencing-topology")
-_NAMING = ("rsc", "with-rsc", "first", "then", "template")
+NVSET_TAGS = frozenset((*NVSETS, "cluster_property_set"))
+SETTINGS_SECTIONS = ("crm_config", "rsc_defaults", "op_defaults")
+_SINGLE_OBJECT_SECTIONS = (*SETTINGS_SECTIONS, "fencing-topology")
+_REFERENCE_ATTRIBUTES = ("rsc", "with-rsc", "first", "then", "template")
 HEAD, MEMBERS, OPERATIONS = "head", "members", "operations"
 """Parts of an object. The head is its attributes, and the children that belong to no other part."""
 
@@ -37,7 +44,7 @@ class Key(NamedTuple):
     """The id or node name; empty for a section that counts as one object."""
 
 
-class Part(NamedTuple):
+class ObjectPart(NamedTuple):
     """A part of an object. Without a tag, it is the whole object."""
 
     key: Key
@@ -50,11 +57,11 @@ class Part(NamedTuple):
 Objects = Mapping[Key, Element]
 
 
-def objects(configuration: Element) -> dict[Key, Element]:
+def config_objects(configuration: Element) -> dict[Key, Element]:
     """Returns the objects of a configuration by key, including the resources inside groups and clones."""
-    by_key = {Key(tag): Element(tag, configuration.source, 0, 0) for tag in SETTINGS}
+    by_key = {Key(tag): Element(tag, configuration.source, 0, 0) for tag in SETTINGS_SECTIONS}
     for section in configuration.children:
-        if section.tag in _WHOLE:
+        if section.tag in _SINGLE_OBJECT_SECTIONS:
             by_key[Key(section.tag)] = section
         elif section.tag == "resources":
             resources = (element for element in section.walk() if element.tag in RESOURCES)
@@ -67,92 +74,100 @@ def objects(configuration: Element) -> dict[Key, Element]:
     return by_key
 
 
-def members(element: Element) -> list[str]:
+def member_ids(element: Element) -> list[str]:
     return [child.id for child in element.children if child.tag in RESOURCES]
 
 
-def named(element: Element) -> set[str]:
+def referenced_ids(element: Element) -> set[str]:
     """Returns the ids of the resources that a constraint, a tag or a primitive refers to."""
     referenced = (child.id for child in element.walk() if child.tag in ("resource_ref", "obj_ref"))
-    return {*referenced, *filter(None, map(element.get, _NAMING))}
+    return {*referenced, *filter(None, map(element.get, _REFERENCE_ATTRIBUTES))}
 
 
-def content(element: Element) -> Hashable:
+def comparable_content(element: Element) -> Hashable:
     """Returns a value for comparing elements, which leaves out generated ids."""
-    return tuple((node.tag, _attributes(node), len(node.children)) for node in element.walk())
-
-
-def _attributes(element: Element) -> frozenset[tuple[str, str]]:
-    """Returns the attributes of an element. The id is left out, unless it refers to another object."""
-    attributes = ((name, value.text) for name, value in element.attributes.items())
-    return frozenset(
-        attribute for attribute in attributes if attribute[0] != "id" or element.tag in REFERENCES
+    return tuple(
+        (node.tag, _comparable_attributes(node), len(node.children)) for node in element.walk()
     )
 
 
-def _tag_of(child: Element) -> str:
+def _comparable_attributes(element: Element) -> frozenset[tuple[str, str]]:
+    """Returns the attributes of an element. The id is left out, unless it refers to another object."""
+    attributes = ((name, value.text) for name, value in element.attributes.items())
+    return frozenset(
+        attribute
+        for attribute in attributes
+        if attribute[0] != "id" or element.tag in REFERENCE_TAGS
+    )
+
+
+def _part_tag(child: Element) -> str:
     """Returns the `Part.tag` of the part that a child element belongs to."""
     if child.tag in RESOURCES:
         return MEMBERS
-    return child.tag if child.tag in SETS or child.tag == OPERATIONS else HEAD
+    return child.tag if child.tag in NVSET_TAGS or child.tag == OPERATIONS else HEAD
 
 
-def children(element: Element, tag: str) -> list[Element]:
+def part_children(element: Element, tag: str) -> list[Element]:
     """Returns the children of an element that belong to the part with this tag."""
-    return [child for child in element.children if _tag_of(child) == tag]
+    return [child for child in element.children if _part_tag(child) == tag]
 
 
-def pairs(element: Element, tag: str) -> dict[str, Element] | None:
+def nvpairs_by_name(element: Element, tag: str) -> dict[str, Element] | None:
     """Returns the nvpairs of the sets with this tag by name; None if rules, references or repeated names
     decide which pair applies."""
-    sets = children(element, tag)
+    sets = part_children(element, tag)
     nvpairs = [pair for nvset in sets for pair in nvset.children]
     by_name = {pair.get("name") or "": pair for pair in nvpairs}
     is_plain = all(node.tag != "rule" and not node.get("id-ref") for node in (*sets, *nvpairs))
     return by_name if is_plain and len(by_name) == len(nvpairs) else None
 
 
-def differences(key: Key, old: Element, new: Element) -> Iterator[Part]:
+def differing_parts(key: Key, old: Element, new: Element) -> Iterator[ObjectPart]:
     """Yields the parts in which two versions of an object differ."""
 
     def head(element: Element) -> Hashable:
-        return _attributes(element), *map(content, children(element, HEAD))
-
-    def operations(element: Element) -> Hashable:
-        op_lists = children(element, OPERATIONS)
-        return frozenset(
-            content(op) for op_list in op_lists for op in op_list.children or [op_list]
+        return _comparable_attributes(element), *map(
+            comparable_content, part_children(element, HEAD)
         )
 
-    for tag, extract in ((HEAD, head), (MEMBERS, members), (OPERATIONS, operations)):
+    def operations(element: Element) -> Hashable:
+        op_lists = part_children(element, OPERATIONS)
+        return frozenset(
+            comparable_content(op) for op_list in op_lists for op in op_list.children or [op_list]
+        )
+
+    for tag, extract in ((HEAD, head), (MEMBERS, member_ids), (OPERATIONS, operations)):
         if extract(old) != extract(new):
-            yield Part(key, tag)
-    for tag in sorted(SETS):
-        before, after = pairs(old, tag), pairs(new, tag)
+            yield ObjectPart(key, tag)
+    for tag in sorted(NVSET_TAGS):
+        before, after = nvpairs_by_name(old, tag), nvpairs_by_name(new, tag)
         if before is None or after is None:
-            if list(map(content, children(old, tag))) != list(map(content, children(new, tag))):
-                yield Part(key, tag)
+            if list(map(comparable_content, part_children(old, tag))) != list(
+                map(comparable_content, part_children(new, tag))
+            ):
+                yield ObjectPart(key, tag)
             continue
         for name in before | after:
             values = {side[name].get("value") if name in side else None for side in (before, after)}
             if len(values) > 1:
-                yield Part(key, tag, name)
+                yield ObjectPart(key, tag, name)
 
 
-def mixed(old: Objects, new: Objects, parts: Iterable[Part], like: Element) -> Element:
+def apply_parts(old: Objects, new: Objects, parts: Iterable[ObjectPart], like: Element) -> Element:
     """Returns the old configuration with these parts taken from the new one. `like` is the model for the
     root element."""
-    chosen = {key: _shallow(element) for key, element in old.items()}
+    chosen = {key: _shallow_copy(element) for key, element in old.items()}
     for key, tag, name in parts:
         if tag:
-            _take(chosen[key], new[key], tag, name)
+            _copy_part(chosen[key], new[key], tag, name)
         elif key in new:
-            chosen[key] = _shallow(new[key])
+            chosen[key] = _shallow_copy(new[key])
         else:
             del chosen[key]
     defined = {key.name for key in chosen if key.section in ("resources", "tags")}
-    nested = {name for element in chosen.values() for name in members(element)}
-    configuration = bare(like)
+    nested = {name for element in chosen.values() for name in member_ids(element)}
+    configuration = copy_without_children(like)
     sections = {tag: Element(tag, like.source, 0, 0) for tag in SECTIONS}
     for key, element in chosen.items():
         element.children = [
@@ -161,7 +176,9 @@ def mixed(old: Objects, new: Objects, parts: Iterable[Part], like: Element) -> E
         ]
         if not key.name:
             sections[key.section] = element
-        elif named(element) <= defined and (key.section != "resources" or key.name not in nested):
+        elif referenced_ids(element) <= defined and (
+            key.section != "resources" or key.name not in nested
+        ):
             empty_section = Element(key.section, like.source, 0, 0)
             sections.setdefault(key.section, empty_section).children.append(element)
     configuration.children = [
@@ -170,39 +187,39 @@ def mixed(old: Objects, new: Objects, parts: Iterable[Part], like: Element) -> E
     return with_unique_ids(configuration)
 
 
-def _shallow(element: Element) -> Element:
-    copy = bare(element)
+def _shallow_copy(element: Element) -> Element:
+    copy = copy_without_children(element)
     copy.children = list(element.children)
     return copy
 
 
-def _take(into: Element, new: Element, tag: str, name: str) -> None:
+def _copy_part(into: Element, new: Element, tag: str, name: str) -> None:
     """Copies one part from `new` to `into`: the nvpair `name`, or without a name everything with that
     tag."""
     if not name:
-        into.children = [child for child in into.children if _tag_of(child) != tag] + children(
-            new, tag
-        )
+        into.children = [
+            child for child in into.children if _part_tag(child) != tag
+        ] + part_children(new, tag)
         if tag == HEAD:
             into.attributes = new.attributes
         return
-    into.children = [_shallow(child) if child.tag == tag else child for child in into.children]
-    for nvset in children(into, tag):
+    into.children = [_shallow_copy(child) if child.tag == tag else child for child in into.children]
+    for nvset in part_children(into, tag):
         nvset.children = [pair for pair in nvset.children if pair.get("name") != name]
-    if pair := (pairs(new, tag) or {}).get(name):
-        if not children(into, tag):
-            into.children.append(bare(children(new, tag)[0]))
-        children(into, tag)[0].children.append(pair)
+    if pair := (nvpairs_by_name(new, tag) or {}).get(name):
+        if not part_children(into, tag):
+            into.children.append(copy_without_children(part_children(new, tag)[0]))
+        part_children(into, tag)[0].children.append(pair)
 
 
 def with_unique_ids(configuration: Element) -> Element:
     """Returns a copy in which all ids are unique. Parts from different texts may have the same generated
     id."""
-    copy = deep(configuration)
-    named_objects = set(objects(copy).values())
+    copy = deep_copy(configuration)
+    named_objects = set(config_objects(copy).values())
     taken = {element.id for element in named_objects}
     for element in copy.walk():
-        if element.id and element not in named_objects and element.tag not in REFERENCES:
+        if element.id and element not in named_objects and element.tag not in REFERENCE_TAGS:
             while element.id in taken:
                 element.attributes["id"] = Value(f"{element.id}-{len(taken)}")
             taken.add(element.id)
@@ -211,20 +228,20 @@ def with_unique_ids(configuration: Element) -> Element:
 
 # Splits the difference between two configurations into edits that can be made one by one.
 
-Parts = tuple[Part, ...]
+Parts = tuple[ObjectPart, ...]
 """The parts that make up one edit."""
 
 
-def split(old: Objects, new: Objects) -> list[Parts]:
+def split_into_edits(old: Objects, new: Objects) -> list[Parts]:
     """Returns the edits that turn `old` into `new`.
 
     Most edits are one part. Moving a resource between groups or renaming it is one edit, together with the
     constraints that have to change with it."""
-    parts = list(changed(old, new))
+    parts = list(changed_parts(old, new))
     replaced = {part.key.name for part in parts if not part.tag and part.key.section == "resources"}
-    edits: list[tuple[set[str], list[Part]]] = []
+    edits: list[tuple[set[str], list[ObjectPart]]] = []
     for part in parts:
-        names, group = _ties(part, old, new, replaced), [part]
+        names, group = _linking_resources(part, old, new, replaced), [part]
         for other in [edit for edit in edits if edit[0] & names] if names else ():
             edits.remove(other)
             names, group = names | other[0], other[1] + group
@@ -232,116 +249,138 @@ def split(old: Objects, new: Objects) -> list[Parts]:
     return [tuple(group) for _, group in edits]
 
 
-def changed(old: Objects, new: Objects) -> Iterator[Part]:
+def changed_parts(old: Objects, new: Objects) -> Iterator[ObjectPart]:
     """Yields the parts that differ. A constraint that only has another id counts as unchanged; an object of
     another kind counts as replaced."""
-    removed: dict[Hashable, list[Part]] = defaultdict(list)
+    removed: dict[Hashable, list[ObjectPart]] = defaultdict(list)
     for key in old:
         if key not in new:
-            removed[content(old[key]) if key.section == "constraints" else key].append(Part(key))
+            removed[comparable_content(old[key]) if key.section == "constraints" else key].append(
+                ObjectPart(key)
+            )
     for key, element in new.items():
         if key in old and old[key].tag == element.tag:
-            yield from differences(key, old[key], element)
-        elif key not in old and key.section == "constraints" and removed[content(element)]:
-            removed[content(element)].pop()
+            yield from differing_parts(key, old[key], element)
+        elif (
+            key not in old and key.section == "constraints" and removed[comparable_content(element)]
+        ):
+            removed[comparable_content(element)].pop()
         else:
-            yield Part(key)
+            yield ObjectPart(key)
     yield from (part for parts in removed.values() for part in parts)
 
 
-def _ties(part: Part, old: Objects, new: Objects, replaced: set[str]) -> set[str]:
+def _linking_resources(
+    part: ObjectPart, old: Objects, new: Objects, replaced: set[str]
+) -> set[str]:
     """Returns the resources that tie a part to other parts of the same edit. `replaced` has the resources
     that are added, removed or replaced."""
     key = part.key
-    before, after = (set(members(side[key])) if key in side else set() for side in (old, new))
+    before, after = (set(member_ids(side[key])) if key in side else set() for side in (old, new))
     if key.section == "resources" and part.tag in ("", MEMBERS):
         return {key.name, *(before ^ after)}
     if key.section in ("constraints", "tags") and key in old:
-        return (named(old[key]) | (named(new[key]) if key in new else set())) & replaced
+        return (
+            referenced_ids(old[key]) | (referenced_ids(new[key]) if key in new else set())
+        ) & replaced
     return set()
 
 
 # The description of an edit, and its place in the text.
 
-_SECTIONS = {"crm_config": "cluster properties", "fencing-topology": "fencing levels"}
-_SETS = {"instance_attributes": "parameters", "meta_attributes": "meta attributes"}
-_LONGEST = 60
+_SECTION_TITLES = {"crm_config": "cluster properties", "fencing-topology": "fencing levels"}
+_NVSET_TITLES = {"instance_attributes": "parameters", "meta_attributes": "meta attributes"}
+_MAX_VALUE_LENGTH = 60
 
 
-def describe(parts: Parts, old: Objects, new: Objects) -> str:
+def describe_edit(parts: Parts, old: Objects, new: Objects) -> str:
     """Returns a description of an edit, with at most four of its parts."""
-    texts = [_text(part, old, new) for part in _main(parts, new)]
+    texts = [_describe_part(part, old, new) for part in _main_parts(parts, new)]
     return "; ".join(texts[:4]) + (f"; {len(texts) - 4} more" if texts[4:] else "")
 
 
-def place(parts: Parts, old: Objects, new: Objects, places: Mapping[Part, Span]) -> Span:
+def place_of_edit(
+    parts: Parts, old: Objects, new: Objects, places: Mapping[ObjectPart, Span]
+) -> Span:
     """Returns the place of an edit in the user's file. `places` has the command that changed each part, if
     there was one."""
-    main = _main(parts, new)
+    main = _main_parts(parts, new)
     at = next((places[part] for part in main if part in places), None)
-    return origin(at or _place(main[0], old, new))
+    return origin(at or _place_of_part(main[0], old, new))
 
 
-def _main(parts: Parts, new: Objects) -> list[Part]:
+def _main_parts(parts: Parts, new: Objects) -> list[ObjectPart]:
     """Returns the parts that describe an edit best: resources if it has any, with removals last."""
     main = [part for part in parts if part.key.section == "resources"] or parts
     return sorted(main, key=lambda part: (part.key not in new, bool(part.tag)))
 
 
-def _place(part: Part, old: Objects, new: Objects) -> Span:
+def _place_of_part(part: ObjectPart, old: Objects, new: Objects) -> Span:
     element = new.get(part.key) or old[part.key]
     if part.name:
-        pair = (pairs(element, part.tag) or {}).get(part.name)
+        pair = (nvpairs_by_name(element, part.tag) or {}).get(part.name)
         if pair is None and not part.key.name:
-            pair = (pairs(old[part.key], part.tag) or {})[part.name]
+            pair = (nvpairs_by_name(old[part.key], part.tag) or {})[part.name]
         return (pair or element).span
     if part.tag == OPERATIONS:
-        return next((op for op in _other(element, old[part.key])), element).span
-    elements = children(element, part.tag) if part.tag not in (HEAD, MEMBERS) else []
+        return next((op for op in _extra_operations(element, old[part.key])), element).span
+    elements = part_children(element, part.tag) if part.tag not in (HEAD, MEMBERS) else []
     return (elements[0] if elements else element).span
 
 
-def _name(key: Key, element: Element) -> str:
+def _describe_object(key: Key, element: Element) -> str:
     if not key.name:
-        return _SECTIONS.get(key.section, key.section)
+        return _SECTION_TITLES.get(key.section, key.section)
     return f"{KINDS[element.tag].keyword if element.tag in KINDS else element.tag} '{key.name}'"
 
 
-def _text(part: Part, old: Objects, new: Objects) -> str:
+def _describe_part(part: ObjectPart, old: Objects, new: Objects) -> str:
     key, tag, name = part
     if key not in old:
-        return f"new {_name(key, new[key])}"
+        return f"new {_describe_object(key, new[key])}"
     if key not in new:
-        return f"{_name(key, old[key])} removed"
+        return f"{_describe_object(key, old[key])} removed"
     before, after = old[key], new[key]
     if not tag:
-        return f"{_name(key, before)} replaced by {_name(key, after)}"
-    subject = f"'{key.name}'" if key.section == "resources" else _name(key, after)
+        return f"{_describe_object(key, before)} replaced by {_describe_object(key, after)}"
+    subject = f"'{key.name}'" if key.section == "resources" else _describe_object(key, after)
     if name:
-        nvpairs = ((pairs(element, tag) or {}).get(name) for element in (before, after))
+        nvpairs = ((nvpairs_by_name(element, tag) or {}).get(name) for element in (before, after))
         values = (pair.get("value") if pair else None for pair in nvpairs)
-        return f"{subject}: {_value(name, *values)}"
+        return f"{subject}: {_describe_value(name, *values)}"
     if tag == MEMBERS:
-        return f"{_name(key, after)}: {', '.join(_members(members(before), members(after)))}"
+        return (
+            f"{_describe_object(key, after)}:"
+            f" {', '.join(_describe_members(member_ids(before), member_ids(after)))}"
+        )
     if tag == OPERATIONS:
-        names = {op.get("name") or "": 0 for op in (*_other(after, before), *_other(before, after))}
+        names = {
+            op.get("name") or "": 0
+            for op in (*_extra_operations(after, before), *_extra_operations(before, after))
+        }
         return f"{subject}: operation {listed(names)} changes"
     if tag != HEAD:
-        return f"{subject}: {_SETS.get(tag, 'settings')} change"
+        return f"{subject}: {_NVSET_TITLES.get(tag, 'settings')} change"
     names = dict.fromkeys((*before.attributes, *after.attributes), 0)
     changed_names = [name for name in names if name != "id" and before.get(name) != after.get(name)]
-    changes = ", ".join(_value(name, before.get(name), after.get(name)) for name in changed_names)
-    return f"{subject}: {changes}" if changes else f"{_name(key, after)} changes"
+    changes = ", ".join(
+        _describe_value(name, before.get(name), after.get(name)) for name in changed_names
+    )
+    return f"{subject}: {changes}" if changes else f"{_describe_object(key, after)} changes"
 
 
-def _other(element: Element, other: Element) -> Iterator[Element]:
+def _extra_operations(element: Element, other: Element) -> Iterator[Element]:
     """Returns the operations that `element` has and `other` does not."""
-    known = {content(op) for op_list in children(other, OPERATIONS) for op in op_list.children}
-    operations = (op for op_list in children(element, OPERATIONS) for op in op_list.children)
-    return (op for op in operations if content(op) not in known)
+    known = {
+        comparable_content(op)
+        for op_list in part_children(other, OPERATIONS)
+        for op in op_list.children
+    }
+    operations = (op for op_list in part_children(element, OPERATIONS) for op in op_list.children)
+    return (op for op in operations if comparable_content(op) not in known)
 
 
-def _members(before: list[str], after: list[str]) -> Iterator[str]:
+def _describe_members(before: list[str], after: list[str]) -> Iterator[str]:
     if joined := [f"'{member}'" for member in after if member not in before]:
         yield f"{listed(joined)} added"
     if left := [f"'{member}'" for member in before if member not in after]:
@@ -352,7 +391,7 @@ def _members(before: list[str], after: list[str]) -> Iterator[str]:
         yield "new order of members"
 
 
-def _value(name: str, before: str | None, after: str | None) -> str:
+def _describe_value(name: str, before: str | None, after: str | None) -> str:
     """Returns a description of a changed value, without revealing a secret."""
     if after is None:
         return f"{name} is removed"
@@ -361,8 +400,8 @@ def _value(name: str, before: str | None, after: str | None) -> str:
     if is_secret_name(name.encode()) or secrets(f"{before} {after}".encode("utf-8", "replace")):
         return f"{name} is set" if before is None else f"{name} changes"
     if before is None:
-        return f"{name} is set to {_short(after)}"
-    return f"{name} changes from {_short(before)} to {_short(after)}"
+        return f"{name} is set to {_quote_shortened(after)}"
+    return f"{name} changes from {_quote_shortened(before)} to {_quote_shortened(after)}"
 
 
 def is_masked(value: str | None) -> bool:
@@ -370,5 +409,5 @@ def is_masked(value: str | None) -> bool:
     return bool(re.fullmatch(r"\*{3,}|\*[A-Z ]+\*", value or ""))
 
 
-def _short(value: str) -> str:
-    return f"'{value}'" if len(value) <= _LONGEST else f"'{value[:_LONGEST]}…'"
+def _quote_shortened(value: str) -> str:
+    return f"'{value}'" if len(value) <= _MAX_VALUE_LENGTH else f"'{value[:_MAX_VALUE_LENGTH]}…'"

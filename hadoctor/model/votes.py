@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.model.cmap import Cmap, Entry
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.target import DEFAULT, Target
 
 PROVIDERS = ("corosync_votequorum", "corosync_ykd")
-_UINT32 = 0xFFFFFFFF
+_UINT32_MAX = 0xFFFFFFFF
 """Corosync calculates votes with 32 bits. As the votes of the device, this number means that they are not
 set."""
 
@@ -55,13 +55,13 @@ class Votes(NamedTuple):
         return self.auto_tie_breaker and not self.tie_breaker_dropped
 
     @property
-    def nodes_starved(self) -> bool:
+    def too_few_node_votes(self) -> bool:
         """Returns whether the device leaves fewer than two of the expected votes to the nodes, in
         corosync's signed arithmetic. Corosync then does not start."""
         if not self.device or not self.device_votes or not self.expected_votes:
             return False
-        remaining = (self.expected_votes - self.device_votes) & _UINT32
-        return remaining < 2 or remaining > _UINT32 // 2
+        remaining = (self.expected_votes - self.device_votes) & _UINT32_MAX
+        return remaining < 2 or remaining > _UINT32_MAX // 2
 
     @property
     def two_node_in_force(self) -> bool:
@@ -76,16 +76,16 @@ class Votes(NamedTuple):
         if self.expected_votes and not self.tracking:
             return self.expected_votes
         if self.device and self.device_votes is None:
-            return (2 * self.node_votes - 1) & _UINT32
+            return (2 * self.node_votes - 1) & _UINT32_MAX
         return self.node_votes
 
     @property
     def quorum(self) -> int:
         """Returns the number of votes needed for quorum at startup."""
-        return 1 if self.two_node_in_force else max(1, ((self.expected + 2) & _UINT32) // 2)
+        return 1 if self.two_node_in_force else max(1, ((self.expected + 2) & _UINT32_MAX) // 2)
 
 
-def votes(cmap: Cmap, nodes: tuple[Node, ...], target: Target = DEFAULT) -> Votes:
+def read_votes(cmap: Cmap, nodes: tuple[NodelistNode, ...], target: Target = DEFAULT) -> Votes:
     def is_on(key: str) -> bool:
         return bool(cmap.number(f"quorum.{key}"))
 
@@ -98,21 +98,21 @@ def votes(cmap: Cmap, nodes: tuple[Node, ...], target: Target = DEFAULT) -> Vote
     return Votes(
         provider=cmap.text("quorum.provider"),
         nodes=len(nodes),
-        node_votes=sum(node.votes for node in nodes) & _UINT32,
+        node_votes=sum(node.votes for node in nodes) & _UINT32_MAX,
         expected_votes=cmap.number("quorum.expected_votes") or 0,
         device=model or None,
-        device_votes=None if device_votes == _UINT32 else device_votes,
+        device_votes=None if device_votes == _UINT32_MAX else device_votes,
         two_node=two_node,
         wait_for_all=two_node if wait_for_all is None else bool(wait_for_all),
         last_man_standing=is_on("last_man_standing"),
         auto_tie_breaker=is_on("auto_tie_breaker")
-        and tie_breaker_usable(cmap.entries.get("quorum.auto_tie_breaker_node")),
+        and is_tie_breaker_node_valid(cmap.entries.get("quorum.auto_tie_breaker_node")),
         allow_downscale=is_on("allow_downscale"),
         tracking=is_on("allow_downscale") or is_on("expected_votes_tracking"),
     )
 
 
-def tie_breaker_usable(entry: Entry | None) -> bool:
+def is_tie_breaker_node_valid(entry: Entry | None) -> bool:
     """Returns whether auto_tie_breaker_node is missing or valid: lowest, highest, or a list of ids."""
     if entry is None or not isinstance(entry.value, str):
         return True
@@ -130,8 +130,8 @@ def tie_breaker_ids(text: str) -> list[int]:
     unread = text
     while match := re.match(r"[ \t\n\v\f\r]*([+-]?[0-9]+)", unread):
         number = max(-(2**63), min(int(match[1][:40]), 2**63 - 1))
-        if number == 0 or (not ids and number & _UINT32 == 0):
+        if number == 0 or (not ids and number & _UINT32_MAX == 0):
             break
-        ids.append(number & _UINT32)
+        ids.append(number & _UINT32_MAX)
         unread = unread[match.end() :]
     return ids

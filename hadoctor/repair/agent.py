@@ -13,34 +13,39 @@ from functools import wraps
 from queue import Queue
 from typing import Any
 
-from hadoctor.collect.probe.system import ProcessList, details, find, run
+from hadoctor.collect.probe.system import (
+    ProcessList,
+    add_process_details,
+    find_program,
+    run_program,
+)
 from hadoctor.collect.remote.agent import questions as probes
 from hadoctor.facts import Unknown
 from hadoctor.facts.serialize import load
 from hadoctor.repair import disk
 from hadoctor.repair.apply import (
-    Order,
-    Origin,
+    FileOrigin,
+    InstallOrder,
     StoppedError,
     apply,
-    fetched,
-    installation,
-    unmasked,
+    download_key,
+    install_repair,
+    unmask_step,
 )
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import Listed, listed, recover, undo
-from hadoctor.repair.journal import Entry, Journal, State, Unreadable
+from hadoctor.repair.executor import EntryInfo, list_entries, recover, undo
+from hadoctor.repair.journal import EntryState, Journal, JournalEntry, Unreadable
 from hadoctor.repair.rollout import store
 from hadoctor.repair.rollout.store import Store, staged
 from hadoctor.repair.step import Argv, FileRecord, Repair, Result, RunRecord, Status
 from hadoctor.util.secrets import KEY_MIN, Masks
 
 KEY_SIZE = 256
-LIMIT = 20.0
+TIMEOUT = 20.0
 LOCK_WAIT = 2.0
 """Seconds for an interrupted run to finish its rollback."""
 _SERVICE = ("systemd-run", "--quiet", "--property=RuntimeMaxSec=1d")
-_STATUS = {State.KEPT: Status.KEPT, State.UNDONE: Status.UNDONE}
+_STATUS = {EntryState.KEPT: Status.KEPT, EntryState.UNDONE: Status.UNDONE}
 
 
 class Node:
@@ -54,7 +59,7 @@ class Node:
         self._waiting = False
         self._busy = threading.Lock()
 
-    def lock(self) -> list[Entry] | str:
+    def lock(self) -> list[JournalEntry] | str:
         """Locks the journal until the agent ends. Returns the recovered entries, or why it cannot lock."""
         with self._busy, ExitStack() as held:
             try:
@@ -65,30 +70,30 @@ class Node:
             self._held = held.pop_all()
         return list(map(_public, recovered))
 
-    def listing(self) -> list[Listed | Unreadable]:
+    def listing(self) -> list[EntryInfo | Unreadable]:
         return [
-            item._replace(entry=_public(item.entry)) if isinstance(item, Listed) else item
-            for item in listed(self.journal)
+            item._replace(entry=_public(item.entry)) if isinstance(item, EntryInfo) else item
+            for item in list_entries(self.journal)
         ]
 
     def begin(self, raw_repair: Any, *timer: Any) -> Result:
         """Starts a repair. `timer` is the program and the seconds of the rollback timer; see `apply`."""
         repair: Repair = load(Repair, raw_repair, "the repair")
         try:
-            steps = tuple(map(unmasked, repair.steps))
+            steps = tuple(map(unmask_step, repair.steps))
         except RefusedError as error:
             return Result(Status.UNCHANGED, str(error))
         return self.run(repair._replace(steps=steps), *timer)
 
     def install(self, raw_order: Any, data: bytes | None) -> Result:
         """Installs the file of another node. `data` is None for a key, which this node fetches itself."""
-        order: Order = load(Order, raw_order)
+        order: InstallOrder = load(InstallOrder, raw_order)
         try:
-            data = fetched(order.origin) if data is None else data
+            data = download_key(order.origin) if data is None else data
         except RefusedError as error:
             return Result(Status.NO_ROUTE, str(error))
         try:
-            return self.run(installation(order, data))
+            return self.run(install_repair(order, data))
         except RefusedError as error:
             return Result(Status.UNCHANGED, str(error))
 
@@ -121,7 +126,7 @@ class Node:
             entry = self.journal.get(identity)
             if entry is None:
                 return Result(Status.UNCHANGED, f"unknown repair {identity!r}")
-            if entry.state is State.UNDONE:
+            if entry.state is EntryState.UNDONE:
                 return Result(Status.UNDONE, entry=identity)
             try:
                 return self._result(undo(self.journal, entry))
@@ -157,7 +162,7 @@ class Node:
             raise StoppedError("hadoctor was interrupted, or its connection was lost")
         return objection
 
-    def _result(self, entry: Entry) -> Result:
+    def _result(self, entry: JournalEntry) -> Result:
         backups = (
             os.path.join(self.journal.folder, entry.identity, record.before.copy)
             for record in entry.records
@@ -167,7 +172,7 @@ class Node:
         return Result(status, _masked(entry.why), entry.identity, next(backups, ""))
 
 
-def _public(entry: Entry) -> Entry:
+def _public(entry: JournalEntry) -> JournalEntry:
     """Returns an entry without its records, as a command may have a secret in its arguments."""
     return entry._replace(records=(), why=_masked(entry.why))
 
@@ -183,8 +188,8 @@ _writing = threading.Lock()
 
 def execute(command: list[str], limit: float) -> None:
     """Runs a command or raises RefusedError. `actions.violations` limits what hadoctor sends."""
-    program = find(command[0])
-    proc = program if isinstance(program, Unknown) else run((program, *command[1:]), limit)
+    program = find_program(command[0])
+    proc = program if isinstance(program, Unknown) else run_program((program, *command[1:]), limit)
     if isinstance(proc, Unknown):
         raise RefusedError(proc.why)
     if not proc.ok:
@@ -198,31 +203,31 @@ def disarm(name: str) -> None:
     """Stops a fallback service, which would act if the connection to hadoctor were lost."""
     for verb in ("stop", "reset-failed"):
         # Both fail if there is no such service.
-        _answered(execute)(["systemctl", verb, name], LIMIT)
-    if name == store.START:
+        _answered(execute)(["systemctl", verb, name], TIMEOUT)
+    if name == store.START_UNIT:
         store.forget()
 
 
 def arm_start(units: list[str], members: int) -> None:
-    disarm(store.START)
-    execute([*_SERVICE, f"--unit={store.START}", *store.starting(units, members)], LIMIT)
+    disarm(store.START_UNIT)
+    execute([*_SERVICE, f"--unit={store.START_UNIT}", *store.starting(units, members)], TIMEOUT)
 
 
 def arm(name: str, command: list[str]) -> None:
     """Starts a fallback service that runs `command` as soon as hadoctor releases the journal's lock."""
     disarm(name)
-    execute([*_SERVICE, f"--unit={name}", "flock", store.LOCK, *command], LIMIT)
+    execute([*_SERVICE, f"--unit={name}", "flock", store.LOCK, *command], TIMEOUT)
 
 
 def holds(path: str, versions: list[bytes | None]) -> None:
     """Raises RefusedError unless the file has one of these contents."""
-    file = disk.look(path)
+    file = disk.read_file(path)
     if (file.data if file else None) not in versions:
         raise RefusedError(f"{path}: has changed since the plan, or contains a secret")
 
 
 def text(path: str) -> bytes:
-    file = disk.look(path)
+    file = disk.read_file(path)
     if file is None or Masks(()).text(file.data) != file.data:
         raise RefusedError(f"{path}: is missing, or contains a secret")
     return file.data
@@ -234,19 +239,19 @@ def make_key(identity: str, number: int) -> None:
 
 
 def fetch_key(identity: str, number: int, origin: list[Any], digest: str) -> None:
-    data = fetched(Origin(*origin))
+    data = download_key(FileOrigin(*origin))
     if len(data) < KEY_MIN or not disk.digest(data).startswith(digest):
         raise RefusedError(f"the key from {origin[0]} is not the one that was compared")
     _store.stage(identity, number, data)
 
 
 def check(identity: str, number: int, command: list[str], placeholder: str) -> None:
-    execute([word.replace(placeholder, staged(identity, number)) for word in command], LIMIT)
+    execute([word.replace(placeholder, staged(identity, number)) for word in command], TIMEOUT)
 
 
 def processes(names: list[str]) -> Any:
     """Returns a fresh list of daemons (their arguments have no secrets); the probes' list is from login."""
-    return ProcessList(details).named(names)
+    return ProcessList(add_process_details).named(names)
 
 
 def finish() -> None:
@@ -280,10 +285,10 @@ def _whole(function: Callable[..., None]) -> Callable[..., None]:
     return write
 
 
-_WRITING: list[Callable[..., None]] = [arm_start, arm, make_key]
-_WRITING += [_store.save, _store.stage, _store.put, _store.put_back]
+_WRITE_STEPS: list[Callable[..., None]] = [arm_start, arm, make_key]
+_WRITE_STEPS += [_store.save, _store.stage, _store.put, _store.put_back]
 _STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, fetch_key, check]
-_STEPS += [_store.records, _store.untouched, *map(_whole, _WRITING)]
+_STEPS += [_store.records, _store.untouched, *map(_whole, _WRITE_STEPS)]
 _REPAIRS: list[Callable[..., Any]] = [_node.lock, _node.listing, _node.begin, _node.install]
 _REPAIRS += [_node.decide, _node.undo_commands, _node.undo]
 QUESTIONS: dict[str, Any] = {

@@ -14,28 +14,28 @@ from collections.abc import Callable, Iterator
 from difflib import SequenceMatcher
 from typing import Any, NamedTuple
 
-from hadoctor.collect.probe.system import find, run
+from hadoctor.collect.probe.system import find_program, run_program
 from hadoctor.command import is_host
 from hadoctor.facts import Unknown
 from hadoctor.repair import disk
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import Executor, Timer, undo_or_stuck
-from hadoctor.repair.journal import Entry, Journal, State
+from hadoctor.repair.executor import Executor, RollbackTimer, undo_or_stuck
+from hadoctor.repair.journal import EntryState, Journal, JournalEntry
 from hadoctor.repair.step import Access, Argv, Repair, Run, SetAccess, Step, WriteFile
 
-CONFIRMED_WITHIN = 120
+CONFIRM_TIMEOUT = 120
 """Seconds to confirm that the connection still works, after a repair that could have cut it."""
 
 
-class Applied(NamedTuple):
+class ApplyResult(NamedTuple):
     """The result of `apply`. `entry` is None if nothing was started; `why` says why it was not kept."""
 
-    entry: Entry | None
+    entry: JournalEntry | None
     why: str = ""
 
     @property
     def kept(self) -> bool:
-        return self.entry is not None and self.entry.state is State.KEPT
+        return self.entry is not None and self.entry.state is EntryState.KEPT
 
 
 def apply(
@@ -43,8 +43,8 @@ def apply(
     repair: Repair,
     verify: Callable[[], str],
     timer: bytes = b"",
-    within: int = CONFIRMED_WITHIN,
-) -> Applied:
+    within: int = CONFIRM_TIMEOUT,
+) -> ApplyResult:
     """Runs a repair, and rolls it back if it fails or `verify` returns an objection.
 
     A repair that could cut the connection needs `timer`, the program that rolls it back after `within`
@@ -52,34 +52,36 @@ def apply(
     try:
         entry = journal.begin(repair)
     except RefusedError as error:
-        return Applied(None, str(error))
-    deadman = Timer(entry.identity, journal, timer)
+        return ApplyResult(None, str(error))
+    deadman = RollbackTimer(entry.identity, journal, timer)
     with DeferSignals() as signals:
         try:
             try:
                 if repair.cuts_off:
                     deadman.start(within)
-                entry = _steps(journal, repair, entry, signals)
+                entry = _run_steps(journal, repair, entry, signals)
                 why = verify()
                 failed = bool(why)
                 with signals.shield():
                     entry = journal.get(entry.identity) or entry
-                    if not why and entry.state is State.APPLIED:
-                        return Applied(journal.save(entry._replace(state=State.KEPT)))
+                    if not why and entry.state is EntryState.APPLIED:
+                        return ApplyResult(journal.save(entry._replace(state=EntryState.KEPT)))
             except (RefusedError, StoppedError) as error:
                 why, failed = str(error), isinstance(error, RefusedError)
             with signals.shield(check=False):
-                return Applied(_undone(journal, entry.identity, why, failed=failed), why)
+                return ApplyResult(_roll_back(journal, entry.identity, why, failed=failed), why)
         except BaseException as error:
             with signals.shield(check=False):
-                _undone(journal, entry.identity, f"{type(error).__name__}: {error}")
+                _roll_back(journal, entry.identity, f"{type(error).__name__}: {error}")
             raise
         finally:
             # Only now: if this process is killed during the rollback, the timer finishes it.
             deadman.stop()
 
 
-def _steps(journal: Journal, repair: Repair, entry: Entry, signals: DeferSignals) -> Entry:
+def _run_steps(
+    journal: Journal, repair: Repair, entry: JournalEntry, signals: DeferSignals
+) -> JournalEntry:
     executor = Executor(journal, entry.identity)
     for number, step in enumerate(repair.steps):
         with signals.shield():
@@ -88,10 +90,12 @@ def _steps(journal: Journal, repair: Repair, entry: Entry, signals: DeferSignals
             entry = journal.save(entry._replace(records=(*entry.records, record)))
             completed = executor.do(step, record)
             entry = entry._replace(records=(*entry.records[:-1], completed))
-    return journal.save(entry._replace(state=State.APPLIED))
+    return journal.save(entry._replace(state=EntryState.APPLIED))
 
 
-def _undone(journal: Journal, identity: str, why: str, *, failed: bool = False) -> Entry | None:
+def _roll_back(
+    journal: Journal, identity: str, why: str, *, failed: bool = False
+) -> JournalEntry | None:
     """Undoes an entry that is still open. Reads it from disk again, as the timer may have changed it."""
     entry = journal.get(identity)
     if entry is None or not entry.state.open:
@@ -148,7 +152,7 @@ class DeferSignals:
 
 # A repair planned on another computer saw stars for secrets. Its change is applied to the real lines.
 
-IN_A_COMMAND = "it affects a secret, which does not leave the node"
+AFFECTS_SECRET = "it affects a secret, which does not leave the node"
 _STAR = ord("*")
 _STARS = re.compile(r'\*{3}|value="\*+"')
 
@@ -158,14 +162,14 @@ def has_stars(step: Step) -> bool:
     return isinstance(step, Run) and any(map(_STARS.search, (*step.do, *step.undo)))
 
 
-def unmasked(step: Step) -> Step:
+def unmask_step(step: Step) -> Step:
     """Returns the step for the unmasked file. Raises RefusedError if it changes a line with a secret."""
     if has_stars(step):
-        raise RefusedError(IN_A_COMMAND)
+        raise RefusedError(AFFECTS_SECRET)
     if not isinstance(step, WriteFile) or step.before is None or _STAR not in step.before:
         return step
-    file = disk.look(step.path)
-    if file is None or file.data == step.before or not _hides(step.before, file.data):
+    file = disk.read_file(step.path)
+    if file is None or file.data == step.before or not _is_masked_copy(step.before, file.data):
         return step
     if step.after is None:
         return step._replace(before=file.data)
@@ -185,13 +189,13 @@ def unmasked(step: Step) -> Step:
     return step._replace(before=file.data, after=b"\n".join(lines))
 
 
-def _hides(masked: bytes, real: bytes) -> bool:
+def _is_masked_copy(masked: bytes, real: bytes) -> bool:
     """Returns whether `masked` is `real` with stars. Masking keeps the length of each line."""
     same_lines = list(map(len, masked.split(b"\n"))) == list(map(len, real.split(b"\n")))
     return same_lines and all(byte in (_STAR, real[at]) for at, byte in enumerate(masked))
 
 
-SSH = (
+SSH_OPTIONS = (
     "-T",
     "-oBatchMode=yes",
     "-oConnectTimeout=3",
@@ -200,11 +204,11 @@ SSH = (
     "-oUpdateHostKeys=no",
     "-lroot",
 )
-FETCH_LIMIT = 8.0
+FETCH_TIMEOUT = 8.0
 """Seconds for each address of the node that has the key."""
 
 
-class Content(NamedTuple):
+class Fingerprint(NamedTuple):
     """Identifies the content of a file without revealing it."""
 
     size: int
@@ -212,29 +216,29 @@ class Content(NamedTuple):
     """Its SHA-256, or the beginning of it; empty for a key that is too short to have one."""
 
 
-class Origin(NamedTuple):
+class FileOrigin(NamedTuple):
     node: str
     path: str
     addresses: tuple[str, ...] = ()
     """The addresses to try if ssh does not reach the node by its name."""
 
 
-class Order(NamedTuple):
+class InstallOrder(NamedTuple):
     """An order to install the file of another node. A key never travels through hadoctor."""
 
     title: str
     path: str
-    before: Content | None
+    before: Fingerprint | None
     """None: the file does not exist."""
-    after: Content
-    origin: Origin
+    after: Fingerprint
+    origin: FileOrigin
     mode: int
     """The mode of a new file. An existing key also gets it, if other users can read that key."""
     check: Argv = ()
 
 
-def installation(order: Order, data: bytes) -> Repair:
-    file = disk.look(order.path)
+def install_repair(order: InstallOrder, data: bytes) -> Repair:
+    file = disk.read_file(order.path)
     before = file.data if file else None
     if not _matches(before, order.before):
         raise RefusedError(f"{order.path}: has changed since the plan")
@@ -252,15 +256,15 @@ def installation(order: Order, data: bytes) -> Repair:
     return Repair(order.title, (), (write,))
 
 
-def _matches(data: bytes | None, content: Content | None) -> bool:
+def _matches(data: bytes | None, content: Fingerprint | None) -> bool:
     if data is None or content is None:
         return data is None and content is None
     return len(data) == content.size and disk.digest(data).startswith(content.digest)
 
 
-def fetched(origin: Origin) -> bytes:
+def download_key(origin: FileOrigin) -> bytes:
     """Fetches a key with this node's own ssh. No error message contains ssh's standard output."""
-    ssh = find("ssh", frozenset(("ssh",)))
+    ssh = find_program("ssh", frozenset(("ssh",)))
     if isinstance(ssh, Unknown):
         raise RefusedError(ssh.why)
     # On a line of its own, as the login shell may print a greeting.
@@ -269,7 +273,7 @@ def fetched(origin: Origin) -> bytes:
     by_address = ((alias, "--", address) for address in origin.addresses if is_host(address))
     failures = []
     for destination in (("--", origin.node), *by_address):
-        proc = run((ssh, *SSH, *destination, command), FETCH_LIMIT)
+        proc = run_program((ssh, *SSH_OPTIONS, *destination, command), FETCH_TIMEOUT)
         if isinstance(proc, Unknown):
             failures.append(proc.why)
         elif not proc.ok:

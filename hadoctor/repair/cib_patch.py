@@ -16,11 +16,11 @@ from hadoctor.repair.step import Argv, Disruption, Repair, Run
 from hadoctor.scheduler.preview import preview
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.status import STANDBY
-from hadoctor.scheduler.transition import Action
-from hadoctor.util.secrets import masked
+from hadoctor.scheduler.transition import ClusterAction
+from hadoctor.util.secrets import mask_secrets
 
-PATCH_LIMIT = 15.0
-SETTLED = 300
+PATCH_TIMEOUT = 15.0
+SETTLE_TIMEOUT = 300
 """Seconds for the cluster to finish its reaction to a change."""
 CONFIGURATION = "configuration"
 STATUS = "status"
@@ -29,7 +29,7 @@ STATUS = "status"
 _PATCH = ("cibadmin", "--patch", "--xml-text")
 
 
-class _OtherwiseError(Exception):
+class _NoPatchError(Exception):
     """Two CIBs differ in a way that no patch can express."""
 
 
@@ -39,35 +39,35 @@ def patch_steps(before: bytes, after: bytes, section: str = CONFIGURATION) -> tu
         old, new, path = _section(before, section), _section(after, section), f"/cib/{section}"
         do, undo = list(_changes(old, new, path)), _changes(new, old, path)
         patch = Run(
-            _patch_command(do), _patch_command(undo), _done(old, new, path), limit=PATCH_LIMIT
+            _patch_argv(do), _patch_argv(undo), _done_query(old, new, path), limit=PATCH_TIMEOUT
         )
-    except (_OtherwiseError, ET.ParseError):
+    except (_NoPatchError, ET.ParseError):
         return ()
-    return (patch, at_rest()) if do else ()
+    return (patch, wait_step()) if do else ()
 
 
-def at_rest() -> Run:
+def wait_step() -> Run:
     """Returns a step that waits until the cluster is idle, after a change and before its undo."""
-    wait = ("crm_resource", "--wait", f"--timeout={SETTLED}s")
-    return Run(wait, wait, limit=SETTLED + 10.0)
+    wait = ("crm_resource", "--wait", f"--timeout={SETTLE_TIMEOUT}s")
+    return Run(wait, wait, limit=SETTLE_TIMEOUT + 10.0)
 
 
 def changes_of(patch: Argv) -> list[ET.Element]:
     return list(ET.fromstring(patch[-1]))
 
 
-def difference(run: Run) -> list[str]:
+def patch_diff(run: Run) -> list[str]:
     """Returns the old (-) and new (+) elements of a patch as lines; nothing for other commands."""
     if run.do[: len(_PATCH)] != _PATCH:
         return []
     return [
         f"{sign}{ET.tostring(element, encoding='unicode')}"
         for sign, patch in (("-", run.undo), ("+", run.do))
-        for element in _written(patch)
+        for element in _written_elements(patch)
     ]
 
 
-def _written(patch: Argv) -> Iterator[ET.Element]:
+def _written_elements(patch: Argv) -> Iterator[ET.Element]:
     for change in changes_of(patch):
         result = change if change.get("operation") == "create" else change.find("change-result")
         yield from () if result is None else result
@@ -78,28 +78,28 @@ def _section(cib: bytes, name: str) -> ET.Element:
     parser = ET.XMLParser(target=ET.TreeBuilder(insert_comments=True))
     section = ET.fromstring(cib, parser).find(name)
     if section is None:
-        raise _OtherwiseError
+        raise _NoPatchError
     return section
 
 
 def _changes(old: ET.Element, new: ET.Element, path: str) -> Iterator[ET.Element]:
     if old.attrib != new.attrib:
-        yield _modified(old, new, path)
+        yield _modify_change(old, new, path)
     if (old.text or "").strip() != (new.text or "").strip():
-        raise _OtherwiseError
+        raise _NoPatchError
     before, after = _children(old), _children(new)
     common = [key for key in before if key in after]
     if common != [key for key in after if key in before]:
-        raise _OtherwiseError
+        raise _NoPatchError
     for key, (_, child) in before.items():
         if key not in after:
-            yield ET.Element("change", operation="delete", path=path + _step(child))
+            yield ET.Element("change", operation="delete", path=path + _xpath_step(child))
     for key in common:
-        yield from _changes(before[key][1], after[key][1], path + _step(after[key][1]))
+        yield from _changes(before[key][1], after[key][1], path + _xpath_step(after[key][1]))
     for key, (position, child) in after.items():
         if key not in before:
             change = ET.Element("change", operation="create", path=path, position=str(position))
-            change.append(_whole(child))
+            change.append(_copy_without_text(child))
             yield change
 
 
@@ -109,26 +109,26 @@ def _children(parent: ET.Element) -> dict[tuple[str, str], tuple[int, ET.Element
         if isinstance(child.tag, str):
             key = child.tag, child.get("id", "")
             if key in children:
-                raise _OtherwiseError
+                raise _NoPatchError
             children[key] = position, child
     return children
 
 
-def _step(element: ET.Element) -> str:
+def _xpath_step(element: ET.Element) -> str:
     identity = element.get("id")
-    return f"/{element.tag}" + (f"[@id={_quoted(identity)}]" if identity else "")
+    return f"/{element.tag}" + (f"[@id={_quote(identity)}]" if identity else "")
 
 
-def _quoted(text: str) -> str:
+def _quote(text: str) -> str:
     """Quotes a text as an XPath string, which has no escapes."""
     if "'" not in text:
         return f"'{text}'"
     if '"' in text:
-        raise _OtherwiseError
+        raise _NoPatchError
     return f'"{text}"'
 
 
-def _modified(old: ET.Element, new: ET.Element, path: str) -> ET.Element:
+def _modify_change(old: ET.Element, new: ET.Element, path: str) -> ET.Element:
     change = ET.Element("change", operation="modify", path=path)
     change_list = ET.SubElement(change, "change-list")
     for name in dict.fromkeys((*old.attrib, *new.attrib)):
@@ -141,20 +141,20 @@ def _modified(old: ET.Element, new: ET.Element, path: str) -> ET.Element:
     return change
 
 
-def _whole(element: ET.Element) -> ET.Element:
+def _copy_without_text(element: ET.Element) -> ET.Element:
     copy = ET.fromstring(ET.tostring(element))
     for descendant in copy.iter():
         descendant.text = descendant.tail = None
     return copy
 
 
-def _patch_command(changes: Iterator[ET.Element] | list[ET.Element]) -> Argv:
+def _patch_argv(changes: Iterator[ET.Element] | list[ET.Element]) -> Argv:
     patch = ET.Element("diff", format="2")
     patch.extend(changes)
     return (*_PATCH, ET.tostring(patch, encoding="unicode"))
 
 
-def _done(old: ET.Element, new: ET.Element, path: str) -> Argv:
+def _done_query(old: ET.Element, new: ET.Element, path: str) -> Argv:
     """Returns a command that succeeds only if the CIB has all new elements and none of the old ones."""
     conditions = list(_conditions(old, new))
     query = f"{path}[{' and '.join(conditions)}]"
@@ -166,10 +166,10 @@ def _conditions(old: ET.Element, new: ET.Element) -> Iterator[str]:
     before, after = _by_id(old), _by_id(new)
     for key, item in before.items():
         if key not in after:
-            yield f"not(.//{item.tag}[@id={_quoted(key[1])}])"
+            yield f"not(.//{item.tag}[@id={_quote(key[1])}])"
         elif item.attrib != after[key].attrib:
             pairs = " and ".join(
-                f"@{attr}={_quoted(text)}" for attr, text in after[key].attrib.items()
+                f"@{attr}={_quote(text)}" for attr, text in after[key].attrib.items()
             )
             missing = "".join(
                 f" and not(@{attr})" for attr in item.attrib if attr not in after[key].attrib
@@ -177,7 +177,7 @@ def _conditions(old: ET.Element, new: ET.Element) -> Iterator[str]:
             yield f".//{item.tag}[{pairs}{missing}]"
     for key, item in after.items():
         if key not in before:
-            yield f".//{item.tag}[@id={_quoted(key[1])}]"
+            yield f".//{item.tag}[@id={_quote(key[1])}]"
 
 
 def _by_id(root: ET.Element) -> dict[tuple[str, str], ET.Element]:
@@ -190,19 +190,19 @@ def _by_id(root: ET.Element) -> dict[tuple[str, str], ET.Element]:
 
 # A change of the CIB as commands that people can read and type. Repairs use a patch instead.
 
-LONGEST = 240
+MAX_COMMAND_LENGTH = 240
 """The maximum length of a printed command. A larger change is easier to make in an editor."""
 
 
-def instructions(patch: Run, before: bytes, after: bytes, shell: Shell) -> Iterator[str]:
+def patch_instructions(patch: Run, before: bytes, after: bytes, shell: Shell) -> Iterator[str]:
     """Yields the lines of a procedure for a patch. They follow a condition, and so have no `$`."""
-    forward = commands(patch.do, before, shell)
+    forward = shell_commands(patch.do, before, shell)
     # The shells reject an old value that is invalid, and choose their own ids.
-    backward = commands(patch.undo, after, Shell.NONE)
+    backward = shell_commands(patch.undo, after, Shell.NONE)
     if not forward:
         yield f"  {shell.edit}"
         yield "Remove what is marked with -, and add what is marked with +:"
-        yield from (f"  {line}" for line in difference(patch))
+        yield from (f"  {line}" for line in patch_diff(patch))
         return
     yield from (f"  {command}" for command in forward)
     if backward:
@@ -210,15 +210,15 @@ def instructions(patch: Run, before: bytes, after: bytes, shell: Shell) -> Itera
         yield from (f"  {command}" for command in backward)
 
 
-def commands(patch: Argv, cib: bytes, shell: Shell) -> list[str]:
+def shell_commands(patch: Argv, cib: bytes, shell: Shell) -> list[str]:
     """Returns one shell command for each change, or nothing if that is unsafe: the cluster would react to
     half of the change, or a password would be printed as stars."""
     root, changes = ET.fromstring(cib), changes_of(patch)
     text = patch[-1].encode()
-    if len({change.get("operation") for change in changes}) > 1 or masked(text) != text:
+    if len({change.get("operation") for change in changes}) > 1 or mask_secrets(text) != text:
         return []
     lines = [_shell_command(change, root, shell) for change in changes]
-    return lines if all(0 < len(command) <= LONGEST for command in lines) else []
+    return lines if all(0 < len(command) <= MAX_COMMAND_LENGTH for command in lines) else []
 
 
 def _shell_command(change: ET.Element, root: ET.Element, shell: Shell) -> str:
@@ -227,12 +227,12 @@ def _shell_command(change: ET.Element, root: ET.Element, shell: Shell) -> str:
     if element is None:
         return ""
     if change.get("operation") == "create":
-        return _created(change, element, root, path, shell)
+        return _create_command(change, element, root, path, shell)
     if change.get("operation") == "delete":
-        return _deleted(element, root, path, shell)
+        return _delete_command(element, root, path, shell)
     values = {attr.get("name", ""): attr.get("value") for attr in change.iter("change-attr")}
     if element.tag == "nvpair" and list(values) == ["value"]:
-        command = _pair(root, f"{path}/..", element.get("name", ""), values["value"], shell)
+        command = _set_nvpair(root, f"{path}/..", element.get("name", ""), values["value"], shell)
         if command:
             return command
     new = {name: value for name, value in values.items() if value is not None}
@@ -243,12 +243,12 @@ def _shell_command(change: ET.Element, root: ET.Element, shell: Shell) -> str:
     return "" if len(element) else _cibadmin("--replace", replacement)
 
 
-def _created(
+def _create_command(
     change: ET.Element, parent: ET.Element, root: ET.Element, path: str, shell: Shell
 ) -> str:
     (new,) = change
     if new.tag == "nvpair" and (
-        command := _pair(root, path, new.get("name", ""), new.get("value", ""), shell)
+        command := _set_nvpair(root, path, new.get("name", ""), new.get("value", ""), shell)
     ):
         return command
     # cibadmin appends, but the order of members and sets has a meaning.
@@ -267,17 +267,17 @@ def _created(
         new, path = wrapped, f"{path}/.."
 
 
-def _deleted(element: ET.Element, root: ET.Element, path: str, shell: Shell) -> str:
+def _delete_command(element: ET.Element, root: ET.Element, path: str, shell: Shell) -> str:
     if element in root.findall("configuration/constraints/*"):
         return shell.delete_constraint(element.get("id", ""))
     if element.tag == "nvpair" and (
-        command := _pair(root, f"{path}/..", element.get("name", ""), None, shell)
+        command := _set_nvpair(root, f"{path}/..", element.get("name", ""), None, shell)
     ):
         return command
-    return sh("cibadmin --delete --xpath {}", _xpath(path))
+    return sh("cibadmin --delete --xpath {}", _short_xpath(path))
 
 
-def _pair(root: ET.Element, path: str, name: str, value: str | None, shell: Shell) -> str:
+def _set_nvpair(root: ET.Element, path: str, name: str, value: str | None, shell: Shell) -> str:
     """Returns the command to set or delete (None) a value at `path`; empty if it might hit another set."""
     (pairs,), (owner,) = root.findall(path), root.findall(f"{path}/..")
     same = [pair for pair in pairs if pair.get("name") == name]
@@ -289,7 +289,7 @@ def _pair(root: ET.Element, path: str, name: str, value: str | None, shell: Shel
     if owner.tag == "node" and name == "standby":
         node = owner.get("uname", "")
         return {None: shell.online(node), "on": shell.standby(node)}.get(value, "")
-    if pairs.tag != "meta_attributes" or not _only_here(root, owner, name, same):
+    if pairs.tag != "meta_attributes" or not _is_unshared(root, owner, name, same):
         return ""
     # pcs has other commands for fence devices, which differ between its releases.
     shell = Shell.NONE if owner.get("class") == "stonith" else shell
@@ -299,7 +299,7 @@ def _pair(root: ET.Element, path: str, name: str, value: str | None, shell: Shel
     return shell.set_meta(resource, name, value)
 
 
-def _only_here(root: ET.Element, owner: ET.Element, name: str, pairs: list[ET.Element]) -> bool:
+def _is_unshared(root: ET.Element, owner: ET.Element, name: str, pairs: list[ET.Element]) -> bool:
     """Returns whether no parent or member has the attribute: crm_resource would change that one instead."""
     for top in root.iterfind("configuration/resources/*"):
         if owner.tag in ("primitive", "group") and owner in top.iter():
@@ -307,7 +307,7 @@ def _only_here(root: ET.Element, owner: ET.Element, name: str, pairs: list[ET.El
     return False
 
 
-def _xpath(path: str) -> str:
+def _short_xpath(path: str) -> str:
     """Shortens a path so that it starts at the last element that has an id."""
     last = path.rpartition("[@id=")[0].rfind("/")
     return "/" + path[max(last, 1) :].replace("'", '"')
@@ -317,61 +317,61 @@ def _cibadmin(action: str, element: ET.Element) -> str:
     return sh("cibadmin {} --xml-text {}", action.split(), ET.tostring(element, encoding="unicode"))
 
 
-SCHEDULER_LIMIT = 20.0
-_STARTS = ("start", "promote", "monitor", "probe", "notify", "cancel", "reload")
+SCHEDULER_TIMEOUT = 20.0
+_NO_STOP = ("start", "promote", "monitor", "probe", "notify", "cancel", "reload")
 
 
-class Outlook(NamedTuple):
+class CibPrediction(NamedTuple):
     lines: tuple[str, ...]
     """One line for each action; empty if nothing happens."""
     disruption: Disruption
     touched: frozenset[str] = frozenset()
 
 
-def outlook(before: bytes, after: bytes, world: World | None = None) -> Outlook | str:
+def predict_cib(before: bytes, after: bytes, world: World | None = None) -> CibPrediction | str:
     """Returns the actions after a change, or why they are unknown. Only `world` has the CIB's passwords."""
     try:
-        with Scheduler(SCHEDULER_LIMIT, world.route if world else None) as scheduler:
+        with Scheduler(SCHEDULER_TIMEOUT, world.route if world else None) as scheduler:
             _, transition = preview(scheduler, before, after, steps=1)
     except SchedulerError as error:
         return str(error)
-    return Outlook(
+    return CibPrediction(
         tuple(dict.fromkeys(map(str, transition.actions))),
         max(map(_disruption, transition.actions), default=Disruption.NONE),
         frozenset(action.resource for action in transition.actions),
     )
 
 
-def _disruption(action: Action) -> Disruption:
+def _disruption(action: ClusterAction) -> Disruption:
     if not action.resource:
         return Disruption.FENCE_RISK
-    return Disruption.RESTART if action.task.lower().split()[0] in _STARTS else Disruption.FAILOVER
+    return Disruption.RESTART if action.task.lower().split()[0] in _NO_STOP else Disruption.FAILOVER
 
 
 # A drill only sets the transient attribute `standby`, which disappears when the node restarts.
 
-LIMIT = 20.0
+STANDBY_TIMEOUT = 20.0
 
 
-def _command(node: str, *options: str) -> Argv:
+def _standby_attribute(node: str, *options: str) -> Argv:
     return ("crm_attribute", "--node", node, "--name", STANDBY, "--lifetime", "reboot", *options)
 
 
 def standby_command(node: str) -> Argv:
-    return _command(node, "--update", "on")
+    return _standby_attribute(node, "--update", "on")
 
 
 def online_command(node: str) -> Argv:
     """Returns the command that ends a standby; it does nothing if the node is not on standby."""
-    return _command(node, "--delete")
+    return _standby_attribute(node, "--delete")
 
 
 def standby_repair(node: str) -> Repair:
     step = Run(
         standby_command(node),
         online_command(node),
-        _command(node, "--query"),
-        limit=LIMIT,
+        _standby_attribute(node, "--query"),
+        limit=STANDBY_TIMEOUT,
         harmless=True,
     )
     return Repair(

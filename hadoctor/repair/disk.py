@@ -14,17 +14,17 @@ from collections.abc import Iterable, Iterator, Mapping
 from types import MappingProxyType
 from typing import NamedTuple
 
-from hadoctor.repair.step import LinkRecord, Saved
+from hadoctor.repair.step import LinkRecord, SavedFile
 
-FOLDER = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
-SIZE_MAX = 16 * 1024 * 1024
+FOLDER_FLAGS = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
+MAX_FILE_SIZE = 16 * 1024 * 1024
 
 
 class RefusedError(Exception):
     """Nothing was done because the state is not as expected. The message says why, in lower case."""
 
 
-class There(NamedTuple):
+class ExistingFile(NamedTuple):
     data: bytes
     state: os.stat_result
     attributes: dict[str, str]
@@ -33,9 +33,9 @@ class There(NamedTuple):
     def digest(self) -> str:
         return digest(self.data)
 
-    def saved(self, copy: str) -> Saved:
+    def saved(self, copy: str) -> SavedFile:
         state = self.state
-        return Saved(
+        return SavedFile(
             self.digest,
             stat.S_IMODE(state.st_mode),
             state.st_uid,
@@ -46,7 +46,7 @@ class There(NamedTuple):
         )
 
 
-class Making(NamedTuple):
+class FileAttributes(NamedTuple):
     mode: int
     owner: int
     group: int
@@ -55,7 +55,7 @@ class Making(NamedTuple):
     """Nanoseconds since the epoch; None: now."""
 
     @classmethod
-    def like(cls, saved: Saved) -> Making:
+    def like(cls, saved: SavedFile) -> FileAttributes:
         return cls(saved.mode, saved.owner, saved.group, saved.attributes, saved.modified)
 
 
@@ -64,23 +64,23 @@ def digest(data: bytes) -> str:
 
 
 @contextlib.contextmanager
-def told(path: str) -> Iterator[None]:
+def os_errors(path: str) -> Iterator[None]:
     """Turns an OSError into a RefusedError that names the path."""
     try:
         yield
     except OSError as error:
-        raise RefusedError(f"{path}: {_words(error)}") from error
+        raise RefusedError(f"{path}: {_error_text(error)}") from error
 
 
-def _words(error: OSError) -> str:
+def _error_text(error: OSError) -> str:
     if error.errno == errno.ELOOP:
         return "a symbolic link, which hadoctor does not follow"
     return (error.strerror or str(error)).lower()
 
 
-def look(path: str) -> There | None:
+def read_file(path: str) -> ExistingFile | None:
     """Returns the regular file at a path, or None if it is missing. Raises RefusedError otherwise."""
-    with told(path):
+    with os_errors(path):
         try:
             handle = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW | os.O_CLOEXEC)
         except FileNotFoundError:
@@ -89,18 +89,18 @@ def look(path: str) -> There | None:
             state = os.fstat(handle)
             if not stat.S_ISREG(state.st_mode):
                 raise RefusedError(f"{path}: not a regular file")
-            _check_links(path, state)
-            if state.st_size > SIZE_MAX:
+            _refuse_hard_links(path, state)
+            if state.st_size > MAX_FILE_SIZE:
                 raise RefusedError(f"{path}: too large ({state.st_size} bytes)")
-            return There(stream.read(SIZE_MAX + 1), state, _attributes(handle))
+            return ExistingFile(stream.read(MAX_FILE_SIZE + 1), state, _read_xattrs(handle))
 
 
-def _check_links(path: str, state: os.stat_result) -> None:
+def _refuse_hard_links(path: str, state: os.stat_result) -> None:
     if stat.S_ISREG(state.st_mode) and state.st_nlink > 1:
         raise RefusedError(f"{path}: has {state.st_nlink} hard links")
 
 
-def _attributes(handle: int) -> dict[str, str]:
+def _read_xattrs(handle: int) -> dict[str, str]:
     try:
         names = os.listxattr(handle)
     except OSError:  # a file system without attributes
@@ -113,12 +113,12 @@ def _attributes(handle: int) -> dict[str, str]:
 
 
 @contextlib.contextmanager
-def folder_of(path: str, owner: int = 0) -> Iterator[int]:
+def open_parent(path: str, owner: int = 0) -> Iterator[int]:
     """Opens the folder of a path. Other users must not be able to write to it, except `owner`, who
     will own the new file or folder."""
     folder = os.path.dirname(path)
-    with told(folder):
-        handle = os.open(folder, FOLDER)
+    with os_errors(folder):
+        handle = os.open(folder, FOLDER_FLAGS)
     try:
         state = os.fstat(handle)
         if state.st_uid not in (0, os.geteuid(), owner):
@@ -130,7 +130,7 @@ def folder_of(path: str, owner: int = 0) -> Iterator[int]:
         os.close(handle)
 
 
-class Draft:
+class TempFile:
     """A new file next to its final place. `put` moves it there, `drop` deletes it."""
 
     def __init__(self, folder: int, path: str, temporary: str) -> None:
@@ -138,7 +138,7 @@ class Draft:
         self.name = os.path.basename(path)
         self.temporary = temporary
 
-    def write(self, data: bytes, attributes: Making) -> None:
+    def write(self, data: bytes, attributes: FileAttributes) -> None:
         flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC
         handle = os.open(self.temporary, flags, 0o600, dir_fd=self.folder)
         with os.fdopen(handle, "wb") as stream:
@@ -162,10 +162,10 @@ class Draft:
 
 
 @contextlib.contextmanager
-def draft(path: str, temporary: str, data: bytes, attrs: Making) -> Iterator[Draft]:
+def temp_file(path: str, temporary: str, data: bytes, attrs: FileAttributes) -> Iterator[TempFile]:
     """Writes a temporary file next to `path`, replacing any stale one, and always deletes it at the end."""
-    with folder_of(path) as folder, told(path):
-        temp = Draft(folder, path, temporary)
+    with open_parent(path) as folder, os_errors(path):
+        temp = TempFile(folder, path, temporary)
         temp.drop()
         try:
             temp.write(data, attrs)
@@ -174,38 +174,38 @@ def draft(path: str, temporary: str, data: bytes, attrs: Making) -> Iterator[Dra
             temp.drop()
 
 
-def put_file(path: str, temporary: str, data: bytes, attributes: Making) -> None:
+def put_file(path: str, temporary: str, data: bytes, attributes: FileAttributes) -> None:
     """Replaces or creates a file atomically."""
-    with draft(path, temporary, data, attributes) as temp:
+    with temp_file(path, temporary, data, attributes) as temp:
         temp.put()
 
 
 def remove(path: str) -> None:
-    with folder_of(path) as folder, told(path):
+    with open_parent(path) as folder, os_errors(path):
         os.unlink(os.path.basename(path), dir_fd=folder)
         os.fsync(folder)
 
 
-def forget(path: str, temporary: str) -> None:
-    with contextlib.suppress(RefusedError, OSError), folder_of(path) as folder:
+def remove_temp_file(path: str, temporary: str) -> None:
+    with contextlib.suppress(RefusedError, OSError), open_parent(path) as folder:
         os.unlink(temporary, dir_fd=folder)
 
 
 def access(path: str) -> tuple[int, int, int]:
-    with opened(path) as handle:
+    with open_path(path) as handle:
         return _access(handle)
 
 
 def set_access(path: str, wanted: tuple[int, int, int], known: list[tuple[int, int, int]]) -> None:
     """Sets mode, owner and group, if they are still one of `known`."""
     mode, owner, group = wanted
-    with opened(path) as handle:
+    with open_path(path) as handle:
         if _access(handle) not in known:
             raise RefusedError(f"{path}: its owner or mode has changed")
         # On a read-only file system there is nothing to undo either.
         if _access(handle) == wanted:
             return
-        with told(path):
+        with os_errors(path):
             # Set the mode first, as it may remove rights, and again afterwards, as chown clears some bits.
             os.fchmod(handle, mode)
             os.fchown(handle, owner, group)
@@ -219,15 +219,15 @@ def _access(handle: int) -> tuple[int, int, int]:
 
 
 @contextlib.contextmanager
-def opened(path: str) -> Iterator[int]:
+def open_path(path: str) -> Iterator[int]:
     """Opens a file or folder, but not through a link."""
-    with told(path):
+    with os_errors(path):
         handle = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW | os.O_CLOEXEC)
     try:
         state = os.fstat(handle)
         if not (stat.S_ISREG(state.st_mode) or stat.S_ISDIR(state.st_mode)):
             raise RefusedError(f"{path}: neither a file nor a folder")
-        _check_links(path, state)
+        _refuse_hard_links(path, state)
         yield handle
     finally:
         os.close(handle)
@@ -237,7 +237,7 @@ def find_links(folders: Iterable[str]) -> dict[str, str]:
     """Returns the symbolic links in these folders and their direct subfolders, with their targets."""
     links: dict[str, str] = {}
     for folder in folders:
-        for directory in (folder, *_folders(folder)):
+        for directory in (folder, *_subfolders(folder)):
             with contextlib.suppress(OSError), os.scandir(directory) as entries:
                 for entry in entries:
                     if entry.is_symlink():
@@ -245,7 +245,7 @@ def find_links(folders: Iterable[str]) -> dict[str, str]:
     return links
 
 
-def _folders(folder: str) -> list[str]:
+def _subfolders(folder: str) -> list[str]:
     try:
         with os.scandir(folder) as entries:
             return [entry.path for entry in entries if entry.is_dir(follow_symlinks=False)]
@@ -287,9 +287,9 @@ def put_link(path: str, temporary: str, wanted: str | None) -> bool:
         return False
     folder = os.path.dirname(path)
     if wanted is not None and not os.path.isdir(folder):
-        with folder_of(folder) as parent, told(folder):
+        with open_parent(folder) as parent, os_errors(folder):
             os.mkdir(os.path.basename(folder), 0o755, dir_fd=parent)
-    with folder_of(path) as handle, told(path):
+    with open_parent(path) as handle, os_errors(path):
         if wanted is None:
             os.unlink(os.path.basename(path), dir_fd=handle)
             return True

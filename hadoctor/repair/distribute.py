@@ -9,27 +9,27 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.corosync import subject
 from hadoctor.command import Command, sh
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node import running as drift
 from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState, Proxmox
-from hadoctor.facts.node.files import CONF as PROXMOX
+from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.network import Sockets
 from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.facts.node.services import Stack
 from hadoctor.facts.peers import Peer
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.clusters import SHARED, Cluster, differences
+from hadoctor.model.clusters import SHARED_SECTIONS, Cluster, differences
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.links import Node
-from hadoctor.repair.apply import Content, Order, Origin
+from hadoctor.model.links import NodelistNode
+from hadoctor.repair.apply import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.disk import digest
-from hadoctor.repair.planners.conf_change import reads_it, tested
-from hadoctor.repair.planners.script import all_or_nothing, fetch
+from hadoctor.repair.planners.conf_change import conf_test, reads_conf
+from hadoctor.repair.planners.script import fail_fast, fetch
 from hadoctor.repair.rollout.actions import CONF
-from hadoctor.repair.step import FILE, Disruption, for_file
+from hadoctor.repair.step import FILE_ARG, Disruption, check_command
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS, Target
 from hadoctor.util.secrets import KEY_MIN, Masks
@@ -49,16 +49,16 @@ class Version(NamedTuple):
         return ", ".join(self.nodes)
 
 
-class Chosen(NamedTuple):
+class Winner(NamedTuple):
     version: Version
     why: str
 
 
-class Undecided(NamedTuple):
+class NoChoice(NamedTuple):
     why: str
 
 
-def choose(versions: Sequence[Version], unseen: int, *, proven: bool) -> Chosen | Undecided:
+def choose_version(versions: Sequence[Version], unseen: int, *, proven: bool) -> Winner | NoChoice:
     """Chooses the correct version, by the majority and by what is running.
 
     A wrong choice spreads a mistake to the whole cluster, so any uncertainty leaves it to a human. `unseen`
@@ -66,36 +66,36 @@ def choose(versions: Sequence[Version], unseen: int, *, proven: bool) -> Chosen 
     with; only then can that decide without a majority."""
     usable = [version for version in versions if not version.defect]
     if not usable:
-        return Undecided("no node has a usable version")
+        return NoChoice("no node has a usable version")
     best = max(usable, key=lambda version: (len(version.nodes), bool(version.running)))
     rivals = [version for version in usable if version is not best]
     running = [rival for rival in rivals if rival.running]
     if running and not best.running:
-        return Undecided(
+        return NoChoice(
             f"more nodes have the version of {best.names}, but the cluster runs with that of"
             f" {running[0].names}"
         )
     decisive = proven and best.running and not running
     if not decisive and len(best.nodes) <= sum(len(rival.nodes) for rival in rivals) + unseen:
         hidden = ", and not all nodes could be compared" if unseen else ""
-        return Undecided(f"no version has a majority{hidden}")
+        return NoChoice(f"no version has a majority{hidden}")
     newest = max(versions, key=lambda version: version.number)
     if newest.number > best.number:
-        return Undecided(
+        return NoChoice(
             f"config_version is {newest.number} on {newest.names}, but {best.number} on"
             f" {best.names}: a change may be under way"
         )
     if not decisive and any(len(version.nodes) > len(best.nodes) for version in versions):
-        return Undecided(f"only the version of {best.names} is usable, but it may be outdated")
+        return NoChoice(f"only the version of {best.names} is usable, but it may be outdated")
     reasons = ["more nodes have it than any other"] if rivals else ["it is the only usable version"]
     if any(len(rival.nodes) == len(best.nodes) for rival in rivals):
         reasons = []
     if proven and best.running:
         reasons.append(f"corosync runs with it and has quorum on {', '.join(best.running)}")
-    return Chosen(best, ", and ".join(reasons))
+    return Winner(best, ", and ".join(reasons))
 
 
-class Host(NamedTuple):
+class LiveHost(NamedTuple):
     """A node that has answered."""
 
     name: str
@@ -132,28 +132,28 @@ class Host(NamedTuple):
 
     def runs_with(self, conf: CorosyncFile) -> bool:
         diffs = self.drift(conf)
-        return diffs is not None and not any(diff.key.startswith(SHARED) for diff in diffs)
+        return diffs is not None and not any(diff.key.startswith(SHARED_SECTIONS) for diff in diffs)
 
 
-def conf_versions(hosts: Sequence[Host]) -> tuple[Version, ...]:
+def conf_versions(hosts: Sequence[LiveHost]) -> tuple[Version, ...]:
     """Returns the versions of corosync.conf. Comments, order and logging do not make a new version."""
     groups: dict[CorosyncFile, list[str]] = {}
     for host in hosts:
         if (conf := host.conf) is not None:
-            first = next((other for other in groups if _alike(conf, other)), conf)
+            first = next((other for other in groups if _is_equivalent(conf, other)), conf)
             groups.setdefault(first, []).append(host.name)
     return tuple(
         Version(
             tuple(names),
             tuple(host.name for host in hosts if host.quorate and host.runs_with(conf)),
-            _number(conf),
+            _config_version(conf),
             _defect(conf),
         )
         for conf, names in groups.items()
     )
 
 
-def with_addresses(version: Version, hosts: Sequence[Host]) -> Version:
+def check_addresses(version: Version, hosts: Sequence[LiveHost]) -> Version:
     """Marks a version as defective if no cluster runs with it and a host lacks its address in it."""
     conf = next(host.conf for host in hosts if host.name in version.nodes)
     if version.defect or version.running or not isinstance(conf, Corosync):
@@ -170,36 +170,36 @@ def with_addresses(version: Version, hosts: Sequence[Host]) -> Version:
     return version
 
 
-def key_versions(hosts: Sequence[Host]) -> tuple[Version, ...]:
+def key_versions(hosts: Sequence[LiveHost]) -> tuple[Version, ...]:
     """Returns the versions of the authkey. Skips keys that have no digest and cannot be compared."""
-    groups: dict[tuple[int, str | None], list[Host]] = {}
+    groups: dict[tuple[int, str | None], list[LiveHost]] = {}
     for host in hosts:
         if (key := host.key) is not None and (key.digest or key.size < KEY_MIN):
             groups.setdefault((key.size, key.digest), []).append(host)
     return tuple(
         Version(
             tuple(host.name for host in group),
-            tuple(host.name for host in group if host.quorate and encrypted(host.conf)),
+            tuple(host.name for host in group if host.quorate and encrypts(host.conf)),
             defect=f"corosync rejects a key of {size} bytes" if size < KEY_MIN else "",
         )
         for (size, _), group in groups.items()
     )
 
 
-def encrypted(conf: CorosyncFile | None) -> bool:
+def encrypts(conf: CorosyncFile | None) -> bool:
     return isinstance(conf, Corosync) and conf.crypto.on
 
 
 @lru_cache(maxsize=32)
-def rejection(text: bytes, release: Target) -> str:
+def why_rejected(text: bytes, release: Target) -> str:
     """Returns why corosync rejects a file on any host, if it does. Ignores settings and suppressions."""
     file = subject(Source(CONF, text), release)._replace(remarks=())
-    report = run([file], chosen(), DEFAULTS._replace(corosync=release))
+    report = run([file], select_rules(), DEFAULTS._replace(corosync=release))
     return next((str(reported) for reported in report.findings if reported.finding.blocks), "")
 
 
 def _defect(conf: CorosyncFile) -> str:
-    if why := rejection(conf.source.data, conf.target):
+    if why := why_rejected(conf.source.data, conf.target):
         return f"corosync rejects it: {why}"
     if not isinstance(conf, Corosync):
         return "its braces do not match"
@@ -207,25 +207,27 @@ def _defect(conf: CorosyncFile) -> str:
     return "it lists only one node" if len(conf.nodes) == 1 else ""
 
 
-def _number(conf: CorosyncFile) -> int:
+def _config_version(conf: CorosyncFile) -> int:
     return conf.number("totem.config_version") or 0
 
 
-def _alike(conf: CorosyncFile, other: CorosyncFile) -> bool:
+def _is_equivalent(conf: CorosyncFile, other: CorosyncFile) -> bool:
     if conf.source.data == other.source.data:
         return True
     return (
         isinstance(conf, Corosync)
         and isinstance(other, Corosync)
         and not (_defect(conf) or _defect(other))
-        and _number(conf) == _number(other)
+        and _config_version(conf) == _config_version(other)
         and not any(differences(Cluster((conf, other))))
     )
 
 
-ADDRESSES_MAX = 2
+MAX_ADDRESSES = 2
 _ON_PURPOSE = "somebody may have changed this file on purpose"
-_OWN = re.compile(r"totem\.(?:keyfile|interface\.\d+\.bindnetaddr)|(?:system|uidgid|resources)\..*")
+_LOCAL = re.compile(
+    r"totem\.(?:keyfile|interface\.\d+\.bindnetaddr)|(?:system|uidgid|resources)\..*"
+)
 """Settings that may be right for only one node."""
 
 
@@ -233,7 +235,7 @@ class Transfer(NamedTuple):
     """The copy of a file to one node. `old` and `new` are the texts of corosync.conf; None for a key."""
 
     node: str
-    order: Order
+    order: InstallOrder
     doubt: str
     """Why a human should confirm the transfer; empty if it is certainly right."""
     old: bytes | None = None
@@ -249,51 +251,51 @@ class Transfer(NamedTuple):
         return Disruption.RESTART if self.doubt else Disruption.NONE
 
 
-class Unfit(NamedTuple):
+class Excluded(NamedTuple):
     """A node to which the file must not be copied."""
 
     node: str
     why: str
 
 
-def conf_transfer(source: Host, target: Host) -> Transfer | Unfit:
+def conf_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
     correct, current = source.conf, target.conf
     assert correct is not None
-    if why := _stranger(source, target) or _conf_objection(correct, target):
-        return Unfit(target.name, why)
+    if why := _why_foreign(source, target) or _conf_objection(correct, target):
+        return Excluded(target.name, why)
     new, old = correct.source.data, current.source.data if current else None
-    order = Order(
+    order = InstallOrder(
         f"install the corosync.conf of {source.name} on {target.name}",
         CONF,
-        None if old is None else _text(old),
-        _text(new),
-        Origin(source.name, CONF),
+        None if old is None else _text_fingerprint(old),
+        _text_fingerprint(new),
+        FileOrigin(source.name, CONF),
         0o644,
-        tested(FILE, target.release),
+        conf_test(FILE_ARG, target.release),
     )
-    concern = "" if old is None or rejection(old, target.release) else _ON_PURPOSE
+    concern = "" if old is None or why_rejected(old, target.release) else _ON_PURPOSE
     if source.quorate and not source.runs_with(correct):
         concern = f"corosync on {source.name} does not run with this version"
     return Transfer(target.name, order, concern, old, new)
 
 
-def key_transfer(source: Host, target: Host) -> Transfer | Unfit:
+def key_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
     good, old, conf = source.key, target.key, target.conf or source.conf
     assert good is not None
-    if why := _stranger(source, target):
-        return Unfit(target.name, why)
+    if why := _why_foreign(source, target):
+        return Excluded(target.name, why)
     path = old.path if old else (conf and conf.text("totem.keyfile")) or AUTHKEY
     if path not in (AUTHKEY, good.path):
         # If totem.keyfile is the mistake, it may name any file of the node.
-        return Unfit(target.name, f"its key file is {path}, but {source.name} uses {good.path}")
-    entry = _entry(source, source)
+        return Excluded(target.name, f"its key file is {path}, but {source.name} uses {good.path}")
+    entry = _nodelist_entry(source, source)
     addresses = [address.text for address in entry.addresses.values()] if entry else []
-    order = Order(
+    order = InstallOrder(
         f"install the authkey of {source.name} on {target.name}",
         path,
-        _key(old) if old else None,
-        _key(good),
-        Origin(source.name, good.path, tuple(addresses[:ADDRESSES_MAX])),
+        _key_fingerprint(old) if old else None,
+        _key_fingerprint(good),
+        FileOrigin(source.name, good.path, tuple(addresses[:MAX_ADDRESSES])),
         0o400,
     )
     return Transfer(target.name, order, _ON_PURPOSE if old and old.size >= KEY_MIN else "")
@@ -304,64 +306,64 @@ def may_be_masked(text: bytes) -> bool:
     return b"*" in text or Masks(()).text(text) != text
 
 
-def _text(data: bytes) -> Content:
-    return Content(len(data), "" if may_be_masked(data) else digest(data))
+def _text_fingerprint(data: bytes) -> Fingerprint:
+    return Fingerprint(len(data), "" if may_be_masked(data) else digest(data))
 
 
-def _key(file: FileState) -> Content:
-    return Content(file.size, file.digest or "")
+def _key_fingerprint(file: FileState) -> Fingerprint:
+    return Fingerprint(file.size, file.digest or "")
 
 
-def _entry(source: Host, host: Host) -> Node | None:
+def _nodelist_entry(source: LiveHost, host: LiveHost) -> NodelistNode | None:
     conf = source.conf
     return Peer(host.name, "", host.facts, conf).node if isinstance(conf, Corosync) else None
 
 
-def _stranger(source: Host, target: Host) -> str:
+def _why_foreign(source: LiveHost, target: LiveHost) -> str:
     """Returns why a host may belong to another cluster."""
-    if _entry(source, target) is None:
+    if _nodelist_entry(source, target) is None:
         return f"it is not in the nodelist of {source.name}"
     conf = target.conf
     works = isinstance(conf, Corosync) and len(conf.nodes) > 1 and target.quorate
-    if works and target.drift(conf) == () and _entry(target, source) is None:
+    if works and target.drift(conf) == () and _nodelist_entry(target, source) is None:
         return f"it runs in a cluster without {source.name}"
     return ""
 
 
-def _conf_objection(correct: CorosyncFile, target: Host) -> str:
-    if not reads_it(target.facts.get(Stack)):
+def _conf_objection(correct: CorosyncFile, target: LiveHost) -> str:
+    if not reads_conf(target.facts.get(Stack)):
         return "its corosync was started with another file"
-    if why := rejection(correct.source.data, target.release):
+    if why := why_rejected(correct.source.data, target.release):
         return f"its corosync {target.release.name} would reject the file: {why}"
     if correct.entry("totem.nodeid"):
         return "totem.nodeid must be different on each node"
-    new, old = _own(correct), _own(target.conf) if target.conf else {}
+    new, old = _per_node_settings(correct), _per_node_settings(target.conf) if target.conf else {}
     lost = [key for key, value in old.items() if new.get(key) != value]
     return f"it would lose its own setting {lost[0]}" if lost else ""
 
 
-def _own(conf: CorosyncFile) -> dict[str, str]:
-    return {key: entry.text for key, entry in conf.cmap.entries.items() if _OWN.fullmatch(key)}
+def _per_node_settings(conf: CorosyncFile) -> dict[str, str]:
+    return {key: entry.text for key, entry in conf.cmap.entries.items() if _LOCAL.fullmatch(key)}
 
 
-PYTHON = (3, 10)
+MIN_PYTHON = (3, 10)
 """Without --fix-cluster, nodes with an older Python stay as they are."""
 
 
-class _File(NamedTuple):
+class _SharedFile(NamedTuple):
     name: str
     fact: type
     code: str
     """The rule that reports a difference; ignoring it leaves the file alone."""
-    versions: Callable[[Sequence[Host]], tuple[Version, ...]]
-    transfer: Callable[[Host, Host], Transfer | Unfit]
+    versions: Callable[[Sequence[LiveHost]], tuple[Version, ...]]
+    transfer: Callable[[LiveHost, LiveHost], Transfer | Excluded]
 
 
-_KEY = _File("authkey", Authkey, "CLU002", key_versions, key_transfer)
-_CONF = _File("corosync.conf", CorosyncFile, "CLU001", conf_versions, conf_transfer)
+_KEY = _SharedFile("authkey", Authkey, "CLU002", key_versions, key_transfer)
+_CONF = _SharedFile("corosync.conf", CorosyncFile, "CLU001", conf_versions, conf_transfer)
 
 
-class Manual(NamedTuple):
+class ManualTransfer(NamedTuple):
     transfer: Transfer
     why: str
 
@@ -373,23 +375,23 @@ class Proposal(NamedTuple):
     code: str
     versions: tuple[Version, ...]
     missing: tuple[str, ...]
-    choice: Chosen | Undecided
+    choice: Winner | NoChoice
     transfers: tuple[Transfer, ...] = ()
-    manual: tuple[Manual, ...] = ()
-    unfit: tuple[Unfit, ...] = ()
+    manual: tuple[ManualTransfer, ...] = ()
+    unfit: tuple[Excluded, ...] = ()
     alternatives: tuple[tuple[Transfer, ...], ...] = ()
     """Without a choice: the transfers for each version that may be correct."""
 
     @property
     def doubtful(self) -> frozenset[str]:
         """Returns the nodes that may not have the correct file."""
-        correct = self.choice.version if isinstance(self.choice, Chosen) else None
+        correct = self.choice.version if isinstance(self.choice, Winner) else None
         return frozenset(self.missing).union(
             *(version.nodes for version in self.versions if version != correct)
         )
 
 
-def proposals(hosts: Sequence[Host], *, everywhere: bool = False) -> tuple[Proposal, ...]:
+def proposals(hosts: Sequence[LiveHost], *, everywhere: bool = False) -> tuple[Proposal, ...]:
     """Returns a proposal for each file that differs; the key first, as corosync needs it for its test.
 
     With `everywhere` (--fix-cluster), nodes with an old Python or corosync 2 also get files, and the hosts'
@@ -399,7 +401,7 @@ def proposals(hosts: Sequence[Host], *, everywhere: bool = False) -> tuple[Propo
     return tuple(plan for plan in plans if plan is not None)
 
 
-def unverified(transfer: Transfer, hosts: Sequence[Host]) -> str:
+def why_unverified(transfer: Transfer, hosts: Sequence[LiveHost]) -> str:
     """Returns why a new poll of the cluster does not confirm a transfer; empty if it does."""
     ends = (transfer.node, transfer.order.origin.node)
     for name in ends:
@@ -410,59 +412,61 @@ def unverified(transfer: Transfer, hosts: Sequence[Host]) -> str:
     return "" if same else f"the file still differs between {' and '.join(ends)}"
 
 
-def _proposal(file: _File, hosts: Sequence[Host], everywhere: bool) -> Proposal | None:
+def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool) -> Proposal | None:
     versions = file.versions(hosts)
     missing = tuple(host.name for host in hosts if host.lacks(file.fact))
     if len(versions) + bool(missing) < 2:
         return None
     if any(host.facts.get(Proxmox) == Proxmox(present=True) for host in hosts):
-        why = f"Proxmox VE manages the files of corosync; its original is {PROXMOX}"
-        return Proposal(file.name, file.code, versions, missing, Undecided(why))
+        why = f"Proxmox VE manages the files of corosync; its original is {PROXMOX_CONF}"
+        return Proposal(file.name, file.code, versions, missing, NoChoice(why))
     compared = {*missing, *(name for version in versions for name in version.nodes)}
     listed = (len(host.conf.nodes) for host in hosts if isinstance(host.conf, Corosync))
     # corosync does not reveal its key, and the file may have changed since it was read.
     unseen = max((len(hosts), *listed)) - len(compared)
-    choice = choose(versions, unseen, proven=file is _CONF)
-    if isinstance(choice, Undecided) and file is _CONF and everywhere:
-        checked = tuple(with_addresses(version, hosts) for version in versions)
-        if isinstance(by_addresses := choose(checked, unseen, proven=True), Chosen):
+    choice = choose_version(versions, unseen, proven=file is _CONF)
+    if isinstance(choice, NoChoice) and file is _CONF and everywhere:
+        checked = tuple(check_addresses(version, hosts) for version in versions)
+        if isinstance(by_addresses := choose_version(checked, unseen, proven=True), Winner):
             versions, choice = checked, by_addresses
     proposal = Proposal(file.name, file.code, versions, missing, choice)
     known = {host.name: host for host in hosts if host.name in compared}
-    if isinstance(choice, Undecided):
+    if isinstance(choice, NoChoice):
         groups = (_transfers(file, version, known) for version in versions if not version.defect)
         fitting = (tuple(copy for copy in group if isinstance(copy, Transfer)) for group in groups)
         return proposal._replace(alternatives=tuple(filter(None, fitting)))
     copies = list(_transfers(file, choice.version, known))
     obstacles = {
-        copy: _obstacle(copy, known[copy.node], everywhere)
+        copy: _why_manual(copy, known[copy.node], everywhere)
         for copy in copies
         if isinstance(copy, Transfer)
     }
     return proposal._replace(
         transfers=tuple(copy for copy, why in obstacles.items() if not why),
-        manual=tuple(Manual(copy, why) for copy, why in obstacles.items() if why),
-        unfit=tuple(copy for copy in copies if isinstance(copy, Unfit)),
+        manual=tuple(ManualTransfer(copy, why) for copy, why in obstacles.items() if why),
+        unfit=tuple(copy for copy in copies if isinstance(copy, Excluded)),
     )
 
 
-def _transfers(file: _File, best: Version, hosts: dict[str, Host]) -> Iterator[Transfer | Unfit]:
-    source = max((hosts[name] for name in best.nodes), key=_trust)
+def _transfers(
+    file: _SharedFile, best: Version, hosts: dict[str, LiveHost]
+) -> Iterator[Transfer | Excluded]:
+    source = max((hosts[name] for name in best.nodes), key=_source_rank)
     return (file.transfer(source, host) for name, host in hosts.items() if name not in best.nodes)
 
 
-def _trust(host: Host) -> tuple[bool, bool, bool]:
+def _source_rank(host: LiveHost) -> tuple[bool, bool, bool]:
     """Ranks a host as a source. The best one has a nodelist, and runs with exactly its file."""
     listed = isinstance(host.conf, Corosync) and len(host.conf.nodes) > 1
     return listed, host.quorate, host.drift(host.conf) == ()
 
 
-def _obstacle(transfer: Transfer, target: Host, everywhere: bool) -> str:
+def _why_manual(transfer: Transfer, target: LiveHost, everywhere: bool) -> str:
     if any(may_be_masked(text) for text in (transfer.old, transfer.new) if text):
         return "the file may contain a secret, which hadoctor does not read"
     if everywhere:
         return ""
-    if target.python < PYTHON:
+    if target.python < MIN_PYTHON:
         version = ".".join(map(str, target.python))
         return f"{target.name} has Python {version}, so only --fix-cluster installs it"
     if not transfer.is_key and target.release.before("3.0"):
@@ -470,24 +474,24 @@ def _obstacle(transfer: Transfer, target: Host, everywhere: bool) -> str:
     return ""
 
 
-def commands(transfer: Transfer) -> tuple[str, str]:
+def transfer_commands(transfer: Transfer) -> tuple[str, str]:
     """Returns root's commands for the receiver: a replaceable copy next to the old file, and the
     install."""
     order = transfer.order
     node = order.origin.node
     mode = f"{order.mode:o}"
     copy = fetch([node], order.origin.path, f"{order.path}.new", node, mode)
-    return copy, all_or_nothing(*_install(transfer))
+    return copy, fail_fast(*_install_commands(transfer))
 
 
-def _install(transfer: Transfer) -> Iterator[Command]:
+def _install_commands(transfer: Transfer) -> Iterator[Command]:
     order = transfer.order
     old, new = sh('"$f"'), sh('"$f.new"')
     yield sh("f={}", order.path)
-    yield from _expect(new, order.after)
-    yield from _expect(old, order.before) if order.before else [sh('test ! -e "$f"')]
+    yield from _digest_check(new, order.after)
+    yield from _digest_check(old, order.before) if order.before else [sh('test ! -e "$f"')]
     if order.check:
-        yield for_file(order.check, new)
+        yield check_command(order.check, new)
     yield sh('chown root: "$f.new"')
     # A corosync.conf keeps the mode of the original, as it may contain the key.
     if transfer.is_key:
@@ -498,6 +502,6 @@ def _install(transfer: Transfer) -> Iterator[Command]:
     yield sh("echo installed")
 
 
-def _expect(file: Command, content: Content) -> Iterator[Command]:
+def _digest_check(file: Command, content: Fingerprint) -> Iterator[Command]:
     if content.digest:
         yield sh("sha256sum {} | grep -q ^{}", file, content.digest[:16])

@@ -9,18 +9,18 @@ from functools import partial
 from typing import NamedTuple
 
 from hadoctor.collect.probe.outage import Poller, Silence
-from hadoctor.collect.probe.pacemaker import live_cib, unready
-from hadoctor.collect.probe.query import ask
+from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
+from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
-from hadoctor.diagnosis.graph import layer
+from hadoctor.diagnosis.graph import layer_of_code
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure, ResourceState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.running import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import Literal
-from hadoctor.model.pacemaker.agent_info import Address, is_address
+from hadoctor.model.pacemaker.agent_info import FloatingAddress, is_address
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.repair.apply import DeferSignals, StoppedError
@@ -28,49 +28,56 @@ from hadoctor.repair.cib_patch import online_command, standby_repair
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
-from hadoctor.repair.sessions import NodeSession, this_machine
-from hadoctor.repair.status import PAUSE, PacemakerStatus, Tell, pacemaker_status, trouble, wait
+from hadoctor.repair.sessions import NodeSession, local_access
+from hadoctor.repair.status import PAUSE, Notify, PacemakerStatus, fault_of, pacemaker_status, wait
 from hadoctor.repair.step import Result, Status
 from hadoctor.scheduler import status
-from hadoctor.scheduler.moves import Down, Move, down, moves, stopped, without
-from hadoctor.scheduler.preview import BusyError, Situation, idle, preview
-from hadoctor.scheduler.reasons import reasons
-from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
+from hadoctor.scheduler.moves import (
+    DownResource,
+    Move,
+    explain_stopped,
+    find_moves,
+    find_stopped,
+    state_after_loss,
+)
+from hadoctor.scheduler.preview import BusyError, Situation, preview, require_idle
+from hadoctor.scheduler.reasons import find_reasons
+from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.status import with_standby
 from hadoctor.target import Targets
 
-LIMIT = 60.0
+PREVIEW_TIMEOUT = 60.0
 
 
-class Preview(NamedTuple):
+class DrillPreview(NamedTuple):
     """Pacemaker's prediction for a standby. Only the drill shows whether a resource really starts."""
 
     program: str
     """The scheduler and its version: `crm_simulate 2.1.5`."""
     before: ClusterState
     moves: tuple[Move, ...] = ()
-    down: tuple[Down, ...] = ()
+    down: tuple[DownResource, ...] = ()
     busy: bool = False
     """The cluster already has pending actions; nothing else is known then."""
-    rests: bool = True
+    settles: bool = True
 
-    def same(self, other: Preview) -> bool:
+    def same(self, other: DrillPreview) -> bool:
         return self[2:] == other[2:]
 
 
-def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> Preview:
+def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> DrillPreview:
     """Predicts a standby of the node. Raises SchedulerError if the scheduler gives no answer."""
-    with Scheduler(LIMIT) as scheduler:
-        program = f"{NAME} {scheduler.version()}".strip()
+    with Scheduler(PREVIEW_TIMEOUT) as scheduler:
+        program = f"{CRM_SIMULATE} {scheduler.version()}".strip()
         try:
             before, after = preview(scheduler, cib, with_standby(cib, node))
         except BusyError:
-            return Preview(program, ClusterState(""), busy=True)
-        state = without(after.state, node, pacemaker)
-        search = partial(reasons, scheduler, Situation(pacemaker, after.cib), gone=node)
-        missing = down(stopped(before, state, pacemaker), state, pacemaker, search)
-    return Preview(
-        program, before, moves(before, after.state, pacemaker), missing, rests=after.finished
+            return DrillPreview(program, ClusterState(""), busy=True)
+        state = state_after_loss(after.state, node, pacemaker)
+        search = partial(find_reasons, scheduler, Situation(pacemaker, after.cib), gone=node)
+        missing = explain_stopped(find_stopped(before, state, pacemaker), state, pacemaker, search)
+    return DrillPreview(
+        program, before, find_moves(before, after.state, pacemaker), missing, settles=after.finished
     )
 
 
@@ -81,14 +88,14 @@ RUNTIME = "RUN"
 
 def blocking_errors(findings: Iterable[Reported]) -> Iterator[str]:
     for error in findings:
-        counts = error.code.startswith(RUNTIME) or layer(error.code) in LAYERS
+        counts = error.code.startswith(RUNTIME) or layer_of_code(error.code) in LAYERS
         if counts and error.severity is Severity.ERROR:
             yield f"{error} (override with --ignore {error.code})"
 
 
 def state_objections(polled: PacemakerStatus, node: str) -> Iterator[str]:
     cluster = polled.cluster
-    yield from unready(cluster, polled.controller)
+    yield from reasons_not_ready(cluster, polled.controller)
     if not cluster.dc:
         return
     if cluster.maintenance:
@@ -97,19 +104,19 @@ def state_objections(polled: PacemakerStatus, node: str) -> Iterator[str]:
         yield "stop-all-resources is on"
     others = []
     for member in cluster.nodes:
-        why = trouble(member)
+        why = fault_of(member)
         if why and not (member.unclean or member.pending):
             yield f"node '{member.name}' is {why}"
         elif not why and member.type == "member" and member.name != node:
             others.append(member.name)
     if not others:
         yield f"no node could take over from '{node}'"
-    yield from _resources(cluster)
+    yield from _resource_objections(cluster)
     if not polled.controller:
         yield "cannot check whether the cluster is busy: its controller does not answer"
 
 
-def _resources(cluster: ClusterState) -> Iterator[str]:
+def _resource_objections(cluster: ClusterState) -> Iterator[str]:
     for resource in cluster.resources:
         if resource.orphaned:
             yield f"resource '{resource.id}' is an orphan"
@@ -138,21 +145,21 @@ def quorum_objections(quorum: QuorumState | Unknown) -> Iterator[str]:
         yield f"there is no quorum: {quorum.total} of {quorum.expected} votes"
 
 
-def preview_objections(preview: Preview) -> Iterator[str]:
+def preview_objections(preview: DrillPreview) -> Iterator[str]:
     """Yields the objections in the scheduler's prediction, except resources that would be down."""
     if preview.busy:
         yield "the cluster is still busy"
-    if not preview.rests:
+    if not preview.settles:
         yield "the cluster would not settle"
 
 
-class Leg(NamedTuple):
+class DrillPhase(NamedTuple):
     """One half of a drill: putting the node on standby, or bringing it back."""
 
     seconds: float
-    trips: Mapping[Move, float | None]
+    move_times: Mapping[Move, float | None]
     """The moves, each with the seconds from the change until its arrival, if that was observed."""
-    down: tuple[Down, ...]
+    down: tuple[DownResource, ...]
     """Resources that ran before the drill and are now down."""
     failures: tuple[Failure, ...] = ()
 
@@ -170,11 +177,11 @@ class Gap(NamedTuple):
     why: str = ""
 
 
-class Outcome(NamedTuple):
+class DrillOutcome(NamedTuple):
     node: str
-    away: Leg | None = None
+    away: DrillPhase | None = None
     """The standby phase (`back` is the return); None if the drill did not get that far."""
-    back: Leg | None = None
+    back: DrillPhase | None = None
     gaps: tuple[Gap, ...] = ()
     elsewhere: tuple[Move, ...] = ()
     """Resources that ended up on another node than before."""
@@ -191,7 +198,7 @@ class Outcome(NamedTuple):
         return not (self.aborted or self.refused or self.stuck or self.problems)
 
 
-_UNDER_WAY = ("Stopped", "Starting", "Stopping")
+_INACTIVE_ROLES = ("Stopped", "Starting", "Stopping")
 
 
 class Arrival(NamedTuple):
@@ -200,7 +207,7 @@ class Arrival(NamedTuple):
     promoted: bool
 
 
-class Settled(NamedTuple):
+class SettledState(NamedTuple):
     seconds: float
     cluster: ClusterState
     arrivals: dict[Arrival, float]
@@ -208,7 +215,7 @@ class Settled(NamedTuple):
     ended: float
     """time.monotonic() at the end."""
 
-    def seconds_of(self, move: Move, pacemaker: Pacemaker) -> float | None:
+    def move_duration(self, move: Move, pacemaker: Pacemaker) -> float | None:
         """Returns the seconds until the last resource of a move had arrived."""
         resource = pacemaker.resources.get(move.resource)
         ids = [member.id for member in resource.primitives()] if resource else [move.resource]
@@ -219,7 +226,7 @@ class Settled(NamedTuple):
         return max(known) if known and len(known) == len(times) else None
 
 
-def settle(
+def wait_settled(
     world: World,
     node: str,
     before: ClusterState | None,
@@ -227,12 +234,12 @@ def settle(
     start: float,
     *,
     standby: bool,
-) -> Settled:
+) -> SettledState:
     """Waits from the change at `start` (time.monotonic) until the node is on standby, or back
     online, and the cluster has settled. Raises RefusedError after `limit` seconds, or if a node
     is lost that was up `before`. If `before` is None, any node may come and go."""
     arrivals: dict[Arrival, float] = {}
-    settled = Settled(0.0, ClusterState(""), arrivals, 0.0)
+    settled = SettledState(0.0, ClusterState(""), arrivals, 0.0)
 
     def obstacle() -> str:
         nonlocal settled
@@ -241,16 +248,16 @@ def settle(
             return polled.why
         elapsed = time.monotonic() - start
         if before is not None:
-            lost(before, polled, node)
-        for arrival in _active(polled.cluster.resources):
+            check_members(before, polled, node)
+        for arrival in _arrivals(polled.cluster.resources):
             arrivals.setdefault(arrival, elapsed)
-        state = _waits(polled, node, standby=standby) or _at_rest(world)
+        state = _waiting_reason(polled, node, standby=standby) or _idle_state(world)
         if isinstance(state, str):
             settled = settled._replace(seconds=0.0)
             return state
         # The scheduler's state is newer than that of crm_mon, which has the failures and bans.
         cluster = polled.cluster._replace(resources=state.resources)
-        settled = Settled(settled.seconds or elapsed, cluster, arrivals, time.monotonic())
+        settled = SettledState(settled.seconds or elapsed, cluster, arrivals, time.monotonic())
         return ""
 
     if why := wait(obstacle, start + limit - time.monotonic(), times=2, longest_pause=PAUSE):
@@ -258,93 +265,93 @@ def settle(
     return settled
 
 
-def lost(before: ClusterState, polled: PacemakerStatus, node: str) -> None:
+def check_members(before: ClusterState, polled: PacemakerStatus, node: str) -> None:
     """Raises RefusedError if the cluster has lost quorum or a node since `before`."""
     if polled.cluster.dc and not polled.cluster.quorate:
         raise RefusedError("the cluster has lost quorum")
     known = {node.name: node for node in before.nodes}
     for new in polled.cluster.nodes:
         old = known.get(new.name)
-        why = trouble(new._replace(standby=new.standby and new.name != node))
-        if why and old is not None and not trouble(old._replace(standby=False)):
+        why = fault_of(new._replace(standby=new.standby and new.name != node))
+        if why and old is not None and not fault_of(old._replace(standby=False)):
             raise RefusedError(f"node '{new.name}' is {why}")
 
 
-def _waits(polled: PacemakerStatus, node: str, *, standby: bool) -> str:
+def _waiting_reason(polled: PacemakerStatus, node: str, *, standby: bool) -> str:
     state = next((state for state in polled.cluster.nodes if state.name == node), None)
     if state is None or state.standby is not standby:
         return f"'{node}' is {'not yet' if standby else 'still'} on standby"
     return "" if polled.idle else f"its controller says {polled.controller or 'nothing'}"
 
 
-def _active(resources: tuple[ResourceState, ...]) -> Iterator[Arrival]:
+def _arrivals(resources: tuple[ResourceState, ...]) -> Iterator[Arrival]:
     for resource in resources:
-        if resource.role not in _UNDER_WAY:
+        if resource.role not in _INACTIVE_ROLES:
             for node in resource.nodes:
                 yield Arrival(resource.id, node, False)
                 if is_promoted(resource.role):
                     yield Arrival(resource.id, node, True)
 
 
-def _at_rest(world: World) -> ClusterState | str:
+def _idle_state(world: World) -> ClusterState | str:
     """Returns the scheduler's state if it has no pending actions, or else why the cluster is busy."""
     cib = live_cib(world)
     if isinstance(cib, Unknown):
         return cib.why
     try:
         with Scheduler(30.0) as scheduler:
-            return idle(scheduler, cib)
+            return require_idle(scheduler, cib)
     except SchedulerError as error:
         return str(error)
 
 
 WARM_UP = 0.5
 """Seconds of requests to the addresses before the drill begins; only those that reply are measured."""
-SPARE = 60
+MARGIN = 60
 """Seconds after the limit until the timer ends the standby on its own."""
-OVER = "the drill is over"
-TRIES = 6
-BETWEEN = 5.0
-AFTER_ABORT = 30.0
+END_REASON = "the drill is over"
+MAX_RETRIES = 6
+RETRY_PAUSE = 5.0
+ABORT_TIMEOUT = 30.0
 """Seconds to wait for the node to come back online after the drill was aborted."""
 
 
-class Plan(NamedTuple):
+class DrillPlan(NamedTuple):
     node: str
     own: str
     """The node that the drill runs on."""
     pacemaker: Pacemaker
-    expected: Preview
-    addresses: tuple[Floating, ...]
+    expected: DrillPreview
+    addresses: tuple[ProbedAddress, ...]
     limit: float
     """Seconds for the cluster to settle, each way."""
     targets: Targets
 
 
-class _Before(NamedTuple):
+class _Initial(NamedTuple):
     cluster: ClusterState
     cib: bytes
 
 
-def own_name(world: World) -> str | Unknown:
-    result = ask(world, "crm_node", "-n")
+def local_node_name(world: World) -> str | Unknown:
+    result = run_checked(world, "crm_node", "-n")
     if isinstance(result, Unknown):
         return result
     return result.out.strip() or Unknown("crm_node -n printed nothing")
 
 
-def replica_risks(plan: Plan) -> tuple[list[str], list[str]]:
+def replica_risks(plan: DrillPlan) -> tuple[list[str], list[str]]:
     """Returns the gate's objections, and the primaries that would not come back as replicas."""
-    prediction = Gate(this_machine(plan.own, plan.targets), [plan.own]).drill(plan.node)
+    prediction = Gate(local_access(plan.own, plan.targets), [plan.own]).drill(plan.node)
     stay_down = (loss for loss in prediction.losses if loss.kind is LossKind.REPLICA)
     return list(prediction.objections), sorted(loss.text for loss in stay_down)
 
 
-def drill(world: World, session: NodeSession, plan: Plan, notify: Tell) -> Outcome:
+def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notify) -> DrillOutcome:
     """Runs the drill. Whatever happens, the node is back online at the end, or `stuck` says why not."""
-    before = _before(world, plan)
+    before = _start_state(world, plan)
     if isinstance(before, str):
-        return Outcome(plan.node, refused=before)
+        return DrillOutcome(plan.node, refused=before)
     with DeferSignals() as signals, contextlib.ExitStack() as stack:
         run = _Drill(world, session, plan, before, notify)
         try:
@@ -357,7 +364,7 @@ def drill(world: World, session: NodeSession, plan: Plan, notify: Tell) -> Outco
             return run.outcome._replace(aborted=str(error))
 
 
-def _before(world: World, plan: Plan) -> _Before | str:
+def _start_state(world: World, plan: DrillPlan) -> _Initial | str:
     """Returns the state right before the drill, or what has changed since the preview."""
     polled, cib = pacemaker_status(world), live_cib(world)
     if isinstance(polled, Unknown):
@@ -376,43 +383,43 @@ def _before(world: World, plan: Plan) -> _Before | str:
         return why
     if not current.same(plan.expected):
         return "the prediction has changed since the preview"
-    return _Before(polled.cluster._replace(resources=current.before.resources), cib)
+    return _Initial(polled.cluster._replace(resources=current.before.resources), cib)
 
 
 class _Drill:
     def __init__(
-        self, world: World, session: NodeSession, plan: Plan, before: _Before, notify: Tell
+        self, world: World, session: NodeSession, plan: DrillPlan, before: _Initial, notify: Notify
     ) -> None:
         self.world, self.session, self.plan = world, session, plan
         self.before, self.notify = before, notify
-        self.pollers: dict[Floating, Poller] = {}
-        self.outcome = Outcome(plan.node)
+        self.pollers: dict[ProbedAddress, Poller] = {}
+        self.outcome = DrillOutcome(plan.node)
         self._changed_at = 0.0
         """The start of the last change, by time.monotonic()."""
         self._spans: list[tuple[float, float]] = []
-        self._away: Settled | None = None
+        self._away: SettledState | None = None
 
-    def run(self, signals: DeferSignals) -> Outcome:
+    def run(self, signals: DeferSignals) -> DrillOutcome:
         node = self.plan.node
         self._changed_at = start = time.monotonic()
         result = Result(Status.UNCHANGED)
         try:
             with signals.shield():
-                result = self.session.begin(standby_repair(node), int(self.plan.limit) + SPARE)
+                result = self.session.begin(standby_repair(node), int(self.plan.limit) + MARGIN)
             abort = self._run_standby() if result.status is Status.WAITING else result.why
         except StoppedError as error:
             abort = str(error)
         if result.status is Status.UNCHANGED:
             return self.outcome._replace(refused=abort)
         with signals.shield(check=False):
-            if stuck := self._end_standby(result, abort or OVER):
+            if stuck := self._end_standby(result, abort or END_REASON):
                 return self.outcome._replace(stuck=stuck)
         if abort:
             self.outcome = self.outcome._replace(aborted=abort)
             self.notify(f"aborted: {abort}")
             # After an abort, the whole time counts as the return phase.
             self._spans = [(start, start)]
-        self._run_return(AFTER_ABORT if abort else self.plan.limit, broken=bool(abort))
+        self._run_return(ABORT_TIMEOUT if abort else self.plan.limit, broken=bool(abort))
         self.outcome = self.outcome._replace(gaps=tuple(self._gaps()))
         return self.outcome._replace(problems=tuple(self._problems()))
 
@@ -421,7 +428,7 @@ class _Drill:
         node, start, cluster = self.plan.node, self._changed_at, self.before.cluster
         self.notify(f"'{node}' is on standby")
         try:
-            away = settle(self.world, node, cluster, self.plan.limit, start, standby=True)
+            away = wait_settled(self.world, node, cluster, self.plan.limit, start, standby=True)
         except RefusedError as error:
             return str(error)
         finally:
@@ -435,11 +442,11 @@ class _Drill:
     def _end_standby(self, result: Result, why: str) -> str:
         """Ends the standby, with retries. Returns the reason for the failure, or nothing."""
         result = self.session.decide(why) if result.status is Status.WAITING else result
-        for _ in range(TRIES):
+        for _ in range(MAX_RETRIES):
             if result.status is not Status.STUCK:
                 break
             self.notify(f"'{self.plan.node}' cannot be brought online: {result.why}")
-            time.sleep(BETWEEN)
+            time.sleep(RETRY_PAUSE)
             result = self.session.undo(result.entry)
         by_hand = sh("{}", online_command(self.plan.node))
         return "" if result.status is Status.UNDONE else f"{result.why}; by hand: {by_hand}"
@@ -450,29 +457,29 @@ class _Drill:
         try:
             # After an abort, a node may be just coming back.
             known = None if broken else before
-            back = settle(self.world, node, known, limit, start, standby=False)
+            back = wait_settled(self.world, node, known, limit, start, standby=False)
         except RefusedError as error:
             self.outcome = self.outcome._replace(problems=(f"after the drill: {error}",))
             return
         self._spans.append((self._spans[0][0] if broken else start, back.ended))
         leg = self._phase(back, before)
-        elsewhere = moves(self.before.cluster, back.cluster, self.plan.pacemaker)
+        elsewhere = find_moves(self.before.cluster, back.cluster, self.plan.pacemaker)
         self.outcome = self.outcome._replace(back=leg, elsewhere=elsewhere)
 
-    def _phase(self, settled: Settled, cluster: ClusterState) -> Leg:
+    def _phase(self, settled: SettledState, cluster: ClusterState) -> DrillPhase:
         pacemaker = self.plan.pacemaker
-        moved = moves(cluster, settled.cluster, pacemaker)
-        trips = {move: settled.seconds_of(move, pacemaker) for move in moved}
-        gone = stopped(self.before.cluster, settled.cluster, pacemaker)
-        missing = down(gone, settled.cluster, pacemaker)
+        moved = find_moves(cluster, settled.cluster, pacemaker)
+        trips = {move: settled.move_duration(move, pacemaker) for move in moved}
+        gone = find_stopped(self.before.cluster, settled.cluster, pacemaker)
+        missing = explain_stopped(gone, settled.cluster, pacemaker)
         failures = tuple(
             failure for failure in settled.cluster.failures if failure not in cluster.failures
         )
-        return Leg(settled.seconds, trips, missing, failures)
+        return DrillPhase(settled.seconds, trips, missing, failures)
 
     def _gaps(self) -> Iterator[Gap]:
-        before = holders(self.plan.addresses, self.before.cluster)
-        during = holders(self.plan.addresses, self._away.cluster) if self._away else {}
+        before = address_holders(self.plan.addresses, self.before.cluster)
+        during = address_holders(self.plan.addresses, self._away.cluster) if self._away else {}
         for ip, poller in self.pollers.items():
             gap = Gap(ip.resource, str(ip.address))
             if ip.resource not in before:
@@ -520,23 +527,23 @@ class _Drill:
             yield f"'{self.plan.node}' still has the attribute: {sh('{}', online_command(self.plan.node))}"
 
 
-class Floating(NamedTuple):
+class ProbedAddress(NamedTuple):
     resource: str
     address: Literal
 
 
-def floating(pacemaker: Pacemaker) -> tuple[Floating, ...]:
+def floating_ips(pacemaker: Pacemaker) -> tuple[ProbedAddress, ...]:
     """Returns the floating IPs that have an address in the configuration and are not cloned."""
     addresses = []
     for resource in pacemaker.services:
-        ip = Address(resource) if is_address(resource) else None
-        if ip is None or ip.depends or ip.lvs or resource.clone is not None:
+        ip = FloatingAddress(resource) if is_address(resource) else None
+        if ip is None or ip.depends or ip.is_lvs_real_server or resource.clone is not None:
             continue
         if ip.literal is not None and not ip.literal.loopback:
-            addresses.append(Floating(resource.id, ip.literal))
+            addresses.append(ProbedAddress(resource.id, ip.literal))
     return tuple(addresses)
 
 
-def holders(addresses: Iterable[Floating], cluster: ClusterState) -> dict[str, str]:
+def address_holders(addresses: Iterable[ProbedAddress], cluster: ClusterState) -> dict[str, str]:
     where = {resource.id: resource.nodes for resource in cluster.resources}
     return {ip.resource: nodes[0] for ip in addresses if (nodes := where.get(ip.resource))}

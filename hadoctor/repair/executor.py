@@ -18,15 +18,15 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
-from hadoctor.collect.probe.system import find, run
-from hadoctor.collect.probe.world import ENVIRONMENT, VARIABLES, Ran
+from hadoctor.collect.probe.system import find_program, run_program
+from hadoctor.collect.probe.world import ENVIRONMENT, KEPT_VARIABLES, CommandResult
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.repair import disk
-from hadoctor.repair.disk import Making, RefusedError
-from hadoctor.repair.journal import Entry, Journal, State, Unreadable
+from hadoctor.repair.disk import FileAttributes, RefusedError
+from hadoctor.repair.journal import EntryState, Journal, JournalEntry, Unreadable
 from hadoctor.repair.step import (
-    FILE,
+    FILE_ARG,
     Access,
     AccessRecord,
     Argv,
@@ -36,23 +36,23 @@ from hadoctor.repair.step import (
     NftRecord,
     NftRule,
     Record,
+    Reversibility,
     Run,
     RunRecord,
-    Saved,
+    SavedFile,
     SetAccess,
     Step,
-    WayBack,
     WriteFile,
-    of_records,
+    current_reversibility,
 )
 
-COMMANDS = frozenset(
+ALLOWED_PROGRAMS = frozenset(
     "chronyc cibadmin corosync corosync-cfgtool crm_attribute crm_resource firewall-cmd ip6tables"
     " ip6tables-legacy ip6tables-legacy-restore ip6tables-nft ip6tables-restore iptables"
     " iptables-legacy iptables-legacy-restore iptables-nft iptables-restore journalctl nft stonith_admin"
     " sysctl systemctl timedatectl ufw".split()
 )
-LIMIT = 15.0
+TIMEOUT = 15.0
 
 
 class Executor:
@@ -78,7 +78,7 @@ class Executor:
         return FileRecord(step.path, saved, None if step.after is None else disk.digest(step.after))
 
     def _prepare_access(self, step: SetAccess, number: int) -> Record:
-        before, after = _numbers(step.before), _numbers(step.after)
+        before, after = _numeric_access(step.before), _numeric_access(step.after)
         if disk.access(step.path) != before:
             raise RefusedError(f"{step.path}: its owner or mode has changed since the plan")
         return AccessRecord(step.path, before, after)
@@ -86,7 +86,7 @@ class Executor:
     def _prepare_folder(self, step: MakeFolder, number: int) -> Record:
         if os.path.lexists(step.path):
             raise RefusedError(f"{step.path}: already exists")
-        return FolderRecord(step.path, *_numbers(step.access))
+        return FolderRecord(step.path, *_numeric_access(step.access))
 
     def _prepare_run(self, step: Run, number: int) -> Record:
         if step.done and self._succeeds(step.done):
@@ -110,8 +110,8 @@ class Executor:
             raise RefusedError(f"{step.table} {step.chain}: the rule already exists")
         return NftRecord(step.table, step.chain, step.words, step.comment)
 
-    def _back_up(self, path: str, name: str) -> Saved | None:
-        file = disk.look(path)
+    def _back_up(self, path: str, name: str) -> SavedFile | None:
+        file = disk.read_file(path)
         if file is None:
             return None
         self.journal.keep(self.identity, name, file.data)
@@ -133,17 +133,17 @@ class Executor:
             self._check_unchanged(step, record)
             disk.remove(step.path)
             return record
-        attributes = _making(record.before, step.access)
-        with disk.draft(step.path, self.temporary, step.after, attributes) as draft:
+        attributes = _file_attributes(record.before, step.access)
+        with disk.temp_file(step.path, self.temporary, step.after, attributes) as draft:
             if step.check:
                 copy = os.path.join(os.path.dirname(step.path), self.temporary)
-                self._execute(tuple(word.replace(FILE, copy) for word in step.check), LIMIT)
+                self._execute(tuple(word.replace(FILE_ARG, copy) for word in step.check), TIMEOUT)
             self._check_unchanged(step, record)
             draft.put()
         return record
 
     def _check_unchanged(self, step: WriteFile, record: FileRecord) -> None:
-        file = disk.look(step.path)
+        file = disk.read_file(step.path)
         if (file and file.digest) != (record.before and record.before.digest):
             raise RefusedError(f"{step.path}: has changed since the plan")
 
@@ -153,10 +153,10 @@ class Executor:
 
     def _do_folder(self, step: MakeFolder, record: FolderRecord) -> Record:
         name = os.path.basename(step.path)
-        with disk.folder_of(step.path, record.owner) as parent, disk.told(step.path):
+        with disk.open_parent(step.path, record.owner) as parent, disk.os_errors(step.path):
             os.mkdir(name, 0o700, dir_fd=parent)
             # Relative to the opened folder, as its owner could replace it.
-            handle = os.open(name, disk.FOLDER, dir_fd=parent)
+            handle = os.open(name, disk.FOLDER_FLAGS, dir_fd=parent)
             try:
                 os.fchown(handle, record.owner, record.group)
                 os.fchmod(handle, record.mode)
@@ -168,22 +168,22 @@ class Executor:
         before = disk.find_links(step.links)
         self._execute(step.do, step.limit)
         changed = disk.link_changes(before, disk.find_links(step.links))
-        files = ((file, disk.look(file.path)) for file in record.touched)
+        files = ((file, disk.read_file(file.path)) for file in record.touched)
         touched = [file._replace(after=current and current.digest) for file, current in files]
         return record._replace(touched=tuple(touched), links=changed, ended=True)
 
     def _do_nft(self, step: NftRule, record: NftRecord) -> Record:
-        self._execute(step.command, LIMIT)
+        self._execute(step.command, TIMEOUT)
         return record
 
-    def may_undo(self, record: Record) -> None:
+    def check_undo(self, record: Record) -> None:
         """Raises RefusedError if somebody has changed what the record covers since the repair."""
         if isinstance(record, FileRecord):
-            file = disk.look(record.path)
+            file = disk.read_file(record.path)
             known = [record.before and record.before.digest, record.after]
             if (file and file.digest) not in known:
                 raise RefusedError(f"{record.path}: changed since the repair")
-        elif isinstance(record, AccessRecord) and disk.access(record.path) not in _between(record):
+        elif isinstance(record, AccessRecord) and disk.access(record.path) not in _stages(record):
             raise RefusedError(f"{record.path}: its owner or mode has changed since the repair")
         elif isinstance(record, RunRecord):
             for link in record.links:
@@ -202,11 +202,11 @@ class Executor:
         handlers[type(record)](record)
 
     def _undo_file(self, record: FileRecord) -> None:
-        disk.forget(record.path, self.temporary)
-        file = disk.look(record.path)
+        disk.remove_temp_file(record.path, self.temporary)
+        file = disk.read_file(record.path)
         if (file and file.digest) == (record.before and record.before.digest):
             return
-        self.may_undo(record)
+        self.check_undo(record)
         self._restore_file(record)
 
     def _restore_file(self, record: FileRecord) -> None:
@@ -216,10 +216,10 @@ class Executor:
             data = self.journal.fetch(self.identity, record.before.copy)
             if disk.digest(data) != record.before.digest:
                 raise RefusedError(f"{record.path}: the saved copy is damaged")
-            disk.put_file(record.path, self.temporary, data, Making.like(record.before))
+            disk.put_file(record.path, self.temporary, data, FileAttributes.like(record.before))
 
     def _undo_access(self, record: AccessRecord) -> None:
-        disk.set_access(record.path, record.before, _between(record))
+        disk.set_access(record.path, record.before, _stages(record))
 
     def _undo_folder(self, record: FolderRecord) -> None:
         if os.path.isdir(record.folder) and not os.path.islink(record.folder):
@@ -242,16 +242,16 @@ class Executor:
         if record.ended and disk.restore_links(record.links, links, record.folders, self.temporary):
             self._run(("systemctl", "daemon-reload"), record.limit)
         for old in intact:
-            if _digest(old.path) != (old.before and old.before.digest) or not _dated(old):
+            if _digest(old.path) != (old.before and old.before.digest) or not _same_mtime(old):
                 self._restore_file(old)
 
     def _undo_nft(self, record: NftRecord) -> None:
         place = (*record.table.split(" ", 1), record.chain)
         for handle in self._handles(record.table, record.chain, record.comment):
-            self._execute(("nft", "delete", "rule", *place, "handle", str(handle)), LIMIT)
+            self._execute(("nft", "delete", "rule", *place, "handle", str(handle)), TIMEOUT)
 
     def _handles(self, table: str, chain: str, comment: str) -> list[int]:
-        proc = self._run(("nft", "-j", "list", "chain", *table.split(" ", 1), chain), LIMIT)
+        proc = self._run(("nft", "-j", "list", "chain", *table.split(" ", 1), chain), TIMEOUT)
         if isinstance(proc, Unknown) or not proc.ok:
             return []
         items: list[dict[str, Any]] = json.loads(proc.out).get("nftables", [])
@@ -259,7 +259,7 @@ class Executor:
         return [rule["handle"] for rule in rules if rule.get("comment") == comment]
 
     def _succeeds(self, query: Argv) -> bool:
-        result = self._run(query, LIMIT)
+        result = self._run(query, TIMEOUT)
         return not isinstance(result, Unknown) and result.ok
 
     def _execute(self, command: Argv, limit: float) -> None:
@@ -272,44 +272,44 @@ class Executor:
             why = lines[0 if command[0] == "systemctl" else -1] if lines else "no error message"
             raise RefusedError(f"{sh('{}', command)}: exit code {result.code}: {why}")
 
-    def _run(self, command: Argv, limit: float) -> Ran | Unknown:
+    def _run(self, command: Argv, limit: float) -> CommandResult | Unknown:
         # Corosync 2 takes the path of its file only from a variable.
-        start = 2 if command[0] == "env" and command[1].partition("=")[0] in VARIABLES else 0
-        program = find(command[start], COMMANDS)
+        start = 2 if command[0] == "env" and command[1].partition("=")[0] in KEPT_VARIABLES else 0
+        program = find_program(command[start], ALLOWED_PROGRAMS)
         if isinstance(program, Unknown):
             return program
-        return run((*command[:start], program, *command[start + 1 :]), limit)
+        return run_program((*command[:start], program, *command[start + 1 :]), limit)
 
 
 def _digest(path: str) -> str | None:
     try:
-        file = disk.look(path)
+        file = disk.read_file(path)
     except RefusedError:
         return ""
     return file and file.digest
 
 
-def _dated(file: FileRecord) -> bool:
+def _same_mtime(file: FileRecord) -> bool:
     return file.before is None or os.stat(file.path).st_mtime_ns == file.before.modified
 
 
-def _making(before: Saved | None, access: Access) -> Making:
+def _file_attributes(before: SavedFile | None, access: Access) -> FileAttributes:
     if before is not None:
-        return Making(before.mode, before.owner, before.group, before.attributes)
-    return Making(*_numbers(access))
+        return FileAttributes(before.mode, before.owner, before.group, before.attributes)
+    return FileAttributes(*_numeric_access(access))
 
 
-def _between(record: AccessRecord) -> list[tuple[int, int, int]]:
+def _stages(record: AccessRecord) -> list[tuple[int, int, int]]:
     """Returns every mode, owner and group that a file passes through while its access is changed."""
     (mode, owner, group), (new_mode, new_owner, new_group) = record.before, record.after
     return [record.before, (new_mode, owner, group), (mode, new_owner, new_group), record.after]
 
 
-def _numbers(access: Access) -> tuple[int, int, int]:
-    return access.mode, _user(access.owner), _group(access.group)
+def _numeric_access(access: Access) -> tuple[int, int, int]:
+    return access.mode, _uid(access.owner), _gid(access.group)
 
 
-def _user(name: str) -> int:
+def _uid(name: str) -> int:
     if name.isdecimal():
         return int(name)
     try:
@@ -318,7 +318,7 @@ def _user(name: str) -> int:
         raise RefusedError(f"user '{name}' does not exist") from None
 
 
-def _group(name: str) -> int:
+def _gid(name: str) -> int:
     if name.isdecimal():
         return int(name)
     try:
@@ -327,11 +327,11 @@ def _group(name: str) -> int:
         raise RefusedError(f"group '{name}' does not exist") from None
 
 
-class Listed(NamedTuple):
+class EntryInfo(NamedTuple):
     """A journal entry, and how much of it can be undone now (`way`)."""
 
-    entry: Entry
-    way: WayBack
+    entry: JournalEntry
+    way: Reversibility
     failed_at: float | None = None
     """When the repair failed, on the node's clock; None unless it was started and has failed."""
 
@@ -340,38 +340,39 @@ class Listed(NamedTuple):
         return self.entry.identity
 
 
-def listed(journal: Journal) -> list[Listed | Unreadable]:
+def list_entries(journal: Journal) -> list[EntryInfo | Unreadable]:
     return [
-        _listed(journal, item) if isinstance(item, Entry) else item for item in journal.listing()
+        _list_entry(journal, item) if isinstance(item, JournalEntry) else item
+        for item in journal.listing()
     ]
 
 
-def _listed(journal: Journal, entry: Entry) -> Listed:
+def _list_entry(journal: Journal, entry: JournalEntry) -> EntryInfo:
     # Without records, it was refused before its first step.
     failed_at = journal.written(entry) if entry.failed and entry.records else None
-    return Listed(entry, of_records(entry.records), failed_at)
+    return EntryInfo(entry, current_reversibility(entry.records), failed_at)
 
 
-def undo(journal: Journal, entry: Entry, why: str = "") -> Entry:
+def undo(journal: Journal, entry: JournalEntry, why: str = "") -> JournalEntry:
     """Undoes a repair as far as it got. `why` is empty if the user asked for it.
 
     Returns the entry as UNDONE, or as STUCK if a step failed or nothing can be undone. Raises RefusedError,
     without any change, if somebody has changed a part of the repair since."""
     executor = Executor(journal, entry.identity)
     for record in entry.records:
-        executor.may_undo(record)
-    entry = _noted(journal, entry._replace(state=State.UNDOING, why=why))
-    to_retry = _tried(executor, reversed(entry.records))
+        executor.check_undo(record)
+    entry = _try_save(journal, entry._replace(state=EntryState.UNDOING, why=why))
+    to_retry = _try_undo(executor, reversed(entry.records))
     # A stopped service may only start again under a name that the next record restores.
-    failed = _tried(executor, (record for record, _ in to_retry))
-    reversibility = of_records(entry.records)
+    failed = _try_undo(executor, (record for record, _ in to_retry))
+    reversibility = current_reversibility(entry.records)
     leftovers = "; ".join((*(text for _, text in failed), *reversibility.lasting))
-    state = State.STUCK if failed or not reversibility.open else State.UNDONE
+    state = EntryState.STUCK if failed or not reversibility.open else EntryState.UNDONE
     why = "; ".join(text for text in (why, leftovers) if text)
-    return _noted(journal, entry._replace(state=state, why=why))
+    return _try_save(journal, entry._replace(state=state, why=why))
 
 
-def _tried(executor: Executor, records: Iterable[Record]) -> list[tuple[Record, str]]:
+def _try_undo(executor: Executor, records: Iterable[Record]) -> list[tuple[Record, str]]:
     """Undoes records; returns those that failed, and why."""
     failed = []
     for record in records:
@@ -382,7 +383,7 @@ def _tried(executor: Executor, records: Iterable[Record]) -> list[tuple[Record, 
     return failed
 
 
-def _noted(journal: Journal, entry: Entry) -> Entry:
+def _try_save(journal: Journal, entry: JournalEntry) -> JournalEntry:
     """Saves an entry if the journal can be written: a full disk must not prevent an undo. The next
     run then undoes the entry again and finds nothing left to do."""
     with contextlib.suppress(RefusedError):
@@ -390,33 +391,33 @@ def _noted(journal: Journal, entry: Entry) -> Entry:
     return entry
 
 
-def undo_or_stuck(journal: Journal, entry: Entry, why: str) -> Entry:
+def undo_or_stuck(journal: Journal, entry: JournalEntry, why: str) -> JournalEntry:
     """Undoes a repair when nobody can read an error message: a refusal is saved in the entry."""
     try:
         return undo(journal, entry, why)
     except RefusedError as error:
-        return _noted(journal, entry._replace(state=State.STUCK, why=f"{why}; {error}"))
+        return _try_save(journal, entry._replace(state=EntryState.STUCK, why=f"{why}; {error}"))
 
 
-def recover(journal: Journal) -> list[Entry]:
+def recover(journal: Journal) -> list[JournalEntry]:
     """Undoes what killed runs have left half done, newest first."""
     stale = [entry for entry in journal.entries() if entry.state.open]
     return [undo_or_stuck(journal, entry, "hadoctor was interrupted") for entry in reversed(stale)]
 
 
-UNATTENDED = "hadoctor.repair.executor"
-SCRIPT = "timer.py"
+TIMER_MODULE = "hadoctor.repair.executor"
+TIMER_SCRIPT = "timer.py"
 """The timer's program, in the folder of the entry: a node may not have hadoctor."""
 _LOCALE = {"LC_ALL": "C.UTF-8"}
 """Python 3.6 takes the encoding of file names from the locale."""
 WATCHED = "watched"
 _UNIT = "hadoctor-undo-{}"
 _SYSTEMD = "/run/systemd/system"
-_COMMANDS = frozenset(("systemd-run", "systemctl"))
-_LIMIT = 10.0
+_SYSTEMD_PROGRAMS = frozenset(("systemd-run", "systemctl"))
+_SYSTEMD_TIMEOUT = 10.0
 
 
-class Timer:
+class RollbackTimer:
     """A dead man's timer: rolls a repair back unless it is stopped in time. It outlives the operator's
     session, as a process and as a systemd timer. `script` is TIMER_MODULE as a single file."""
 
@@ -428,7 +429,7 @@ class Timer:
     def start(self, seconds: int) -> None:
         """Starts a process that watches this one, and a timer of systemd in case both are killed.
         Raises RefusedError if that fails: then nothing may be changed."""
-        self.journal.keep(self.identity, SCRIPT, self._script)
+        self.journal.keep(self.identity, TIMER_SCRIPT, self._script)
         self._started = True
         if os.path.isdir(_SYSTEMD):
             self._start_systemd_timer(seconds)
@@ -450,7 +451,7 @@ class Timer:
         options = (f"--on-active={seconds}", f"--unit={_UNIT.format(self.identity)}", "--collect")
         variables = (f"--setenv={name}={value}" for name, value in _LOCALE.items())
         settings = (*variables, "--quiet", "--timer-property=AccuracySec=1s")
-        _try("systemd-run", *options, *settings, *self._command(0))
+        _try_run("systemd-run", *options, *settings, *self._command(0))
 
     def stop(self) -> None:
         if self._process is not None:
@@ -458,31 +459,31 @@ class Timer:
                 os.killpg(self._process.pid, signal.SIGKILL)
             self._process.communicate()
         if self._started:
-            dismiss(self.identity, self.journal)
+            remove_timer(self.identity, self.journal)
 
     def _command(self, seconds: int) -> list[str]:
-        path = os.path.join(self.journal.folder, self.identity, SCRIPT)
+        path = os.path.join(self.journal.folder, self.identity, TIMER_SCRIPT)
         return [sys.executable, "-ISB", path, self.identity, str(seconds), self.journal.base]
 
 
-def dismiss(identity: str, journal: Journal) -> None:
+def remove_timer(identity: str, journal: Journal) -> None:
     if os.path.isdir(_SYSTEMD):
-        _try("systemctl", "stop", f"{_UNIT.format(identity)}.timer")
-    journal.drop(identity, SCRIPT)
+        _try_run("systemctl", "stop", f"{_UNIT.format(identity)}.timer")
+    journal.drop(identity, TIMER_SCRIPT)
 
 
-def _try(*command: str) -> None:
-    program = find(command[0], _COMMANDS)
+def _try_run(*command: str) -> None:
+    program = find_program(command[0], _SYSTEMD_PROGRAMS)
     if not isinstance(program, Unknown):
-        run((program, *command[1:]), _LIMIT)
+        run_program((program, *command[1:]), _SYSTEMD_TIMEOUT)
 
 
-PATIENCE = 30.0
+LOCK_TIMEOUT = 30.0
 """Seconds to wait for the lock: if the repairing process hangs, the operator must not stay cut off."""
-ORPHAN = 2.0
+ORPHAN_WAIT = 2.0
 """Seconds for the last command of the dead process to end, so that the rollback comes after it."""
-TRIES = 12
-BETWEEN = 5.0
+MAX_ATTEMPTS = 12
+RETRY_PAUSE = 5.0
 
 
 def main(identity: str, seconds: str, base: str, *watched: str) -> None:
@@ -493,18 +494,18 @@ def main(identity: str, seconds: str, base: str, *watched: str) -> None:
         closed, _, _ = select.select([sys.stdin], [], [], float(seconds))
         if closed:
             why = "hadoctor ended unexpectedly"
-            time.sleep(ORPHAN)
+            time.sleep(ORPHAN_WAIT)
     else:
         time.sleep(float(seconds))
     journal = Journal(base)
     with contextlib.ExitStack() as stack:
-        stack.callback(dismiss, identity, journal)
+        stack.callback(remove_timer, identity, journal)
         with contextlib.suppress(RefusedError):
-            stack.enter_context(journal.lock(PATIENCE))
+            stack.enter_context(journal.lock(LOCK_TIMEOUT))
         entry = journal.get(identity)
         if entry is None or not entry.state.open:
             return
-        for _ in range(TRIES):
-            if undo_or_stuck(journal, entry, why).state is not State.STUCK:
+        for _ in range(MAX_ATTEMPTS):
+            if undo_or_stuck(journal, entry, why).state is not EntryState.STUCK:
                 return
-            time.sleep(BETWEEN)
+            time.sleep(RETRY_PAUSE)

@@ -9,25 +9,25 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property
 from itertools import takewhile
 
-from hadoctor.collect.probe.corosync import running
+from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.files import ha_status
-from hadoctor.collect.probe.pacemaker import live_cib, unready
-from hadoctor.collect.probe.query import ask
+from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
+from hadoctor.collect.probe.query import run_checked
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.files import AUTHKEY, PAUSE_HA
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.phrase import listed
-from hadoctor.repair.health import LossKind, described
-from hadoctor.repair.planners.site import TIED
+from hadoctor.repair.health import LossKind, describe_losses
+from hadoctor.repair.planners.site import COROSYNC_AGENTS
 from hadoctor.repair.prediction import (
-    Membership,
     Prediction,
+    QuorumModel,
     Simulation,
     file_version,
+    find_source,
     has_two_node,
-    source,
 )
 from hadoctor.repair.rollout.actions import (
     CONF,
@@ -35,43 +35,43 @@ from hadoctor.repair.rollout.actions import (
     DEVICE,
     PACEMAKER,
     Action,
-    Copied,
-    Edited,
     Execute,
     Expect,
     InMaintenance,
     Install,
     Need,
     OnStandby,
+    PeerCopy,
     Reload,
     Require,
     Rollout,
-    Run,
+    RolloutRun,
+    RunState,
     SetProperty,
     Start,
-    State,
     Task,
+    TextEdit,
     WhileStopped,
-    every,
-    forbidden,
+    all_tasks,
     tasks_of,
+    violations,
 )
-from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess, poll, trouble
-from hadoctor.repair.step import Argv, Repair, Symptom
+from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess, fault_of, poll
+from hadoctor.repair.step import Argv, CuredSymptom, Repair
 from hadoctor.repair.step import Run as Command
 from hadoctor.scheduler import status as cib_status
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
-from hadoctor.thing import Kind, port
+from hadoctor.thing import ThingKind, port
 
-LIMIT = 60.0
+SCHEDULER_TIMEOUT = 60.0
 NOTHING_MOVES = "no resource moves or stops"
-_BLOCKED_LINKS = ("FW001", "FW003", "FW004")
+_BLOCKED_LINK_CODES = ("FW001", "FW003", "FW004")
 _QNETD = port("tcp", 5403, out=True)
 _ALL_BUT_MOVES = frozenset(LossKind) - {LossKind.MOVE}
-_NEVER = frozenset({LossKind.MEMBER})
+_FATAL = frozenset({LossKind.MEMBER})
 
 
-def narrowed(rollout: Rollout, reached: Collection[str]) -> Rollout:
+def narrow_rollout(rollout: Rollout, reached: Collection[str]) -> Rollout:
     """Drops the unreachable nodes that a rollout does not name, if it only runs commands."""
     named: set[str] = set()
     for action in rollout.actions:
@@ -83,8 +83,8 @@ def narrowed(rollout: Rollout, reached: Collection[str]) -> Rollout:
     )
 
 
-def opens_links(cures: Iterable[Symptom]) -> bool:
-    return any(symptom.code in _BLOCKED_LINKS for symptom in cures)
+def opens_links(cures: Iterable[CuredSymptom]) -> bool:
+    return any(symptom.code in _BLOCKED_LINK_CODES for symptom in cures)
 
 
 class Gate:
@@ -100,8 +100,8 @@ class Gate:
         return self._status or poll(self._access, self._names)
 
     def rollout(self, rollout: Rollout) -> Prediction:
-        rollout, status = narrowed(rollout, self.status.nodes), self.status
-        unmet = [*forbidden(rollout)] or [
+        rollout, status = narrow_rollout(rollout, self.status.nodes), self.status
+        unmet = [*violations(rollout)] or [
             status.lost.get(name, f"{name} cannot be reached")
             for name in rollout.nodes
             if name not in status.nodes
@@ -117,13 +117,13 @@ class Gate:
         if not self.status.nodes.keys() >= {*rollout.nodes}:
             return Prediction()
         prediction = self.tasks(tasks_of(rollout))
-        return prediction._replace(objections=tuple(_lost(prediction, _ALL_BUT_MOVES)))
+        return prediction._replace(objections=tuple(_harm(prediction, _ALL_BUT_MOVES)))
 
     def whole_run(self, tasks: tuple[Task, ...], undoing: str = "") -> Prediction:
         """Judges a whole rollout, or the undo of the run with this ID: nothing may be lost at its end."""
         prediction = self.tasks(tasks, undoing)
         refused = _ALL_BUT_MOVES - ({LossKind.LINK} if undoing else set())
-        dangers = (*present_dangers(tasks, self._access, self.status), *_lost(prediction, refused))
+        dangers = (*state_objections(tasks, self._access, self.status), *_harm(prediction, refused))
         return prediction._replace(
             lines=prediction.lines or (NOTHING_MOVES,) * bool(self.status.running(PACEMAKER)),
             objections=tuple(dict.fromkeys((*prediction.objections, *dangers))),
@@ -131,23 +131,23 @@ class Gate:
 
     def tasks(self, tasks: Iterable[Task], undoing: str = "") -> Prediction:
         """Judges the next steps. Later ones may bring back a link or a replica, but not a member."""
-        prediction = self._simulate(lambda simulation: simulation.tasks(tasks), _NEVER, undoing)
+        prediction = self._simulate(lambda simulation: simulation.tasks(tasks), _FATAL, undoing)
         # A node that was alone before a repair is alone again after its undo.
         alone = () if undoing else sorted(prediction.alone)
         objections = (f"{name} would not join the other nodes" for name in alone)
         return prediction._replace(objections=(*prediction.objections, *objections))
 
     def stop_of_corosync(self, nodes: Collection[str]) -> Iterator[str]:
-        return Membership(self._access, self.status).stop(nodes, [COROSYNC])
+        return QuorumModel(self._access, self.status).stop(nodes, [COROSYNC])
 
-    def rest(self, run: Run) -> Prediction:
+    def rest(self, run: RolloutRun) -> Prediction:
         """Predicts the rest of an interrupted run. No loss is refused yet: it must not stay half done."""
 
         def follow(simulation: Simulation) -> None:
             simulation.end_maintenance()
             simulation.tasks(run.remaining)
 
-        return self._simulate(follow, (), run.identity * (run.state is State.UNDOING))
+        return self._simulate(follow, (), run.identity * (run.state is RunState.UNDOING))
 
     def drill(self, uname: str) -> Prediction:
         """Judges a standby of the node with this name in Pacemaker."""
@@ -168,14 +168,18 @@ class Gate:
                 for name in self.status.running(PACEMAKER):
                     simulation.join(name)
 
-        prediction = self._simulate(follow, {*_NEVER, LossKind.FENCING, LossKind.TICKET})
+        prediction = self._simulate(follow, {*_FATAL, LossKind.FENCING, LossKind.TICKET})
         # A cluster that is about to fence a node for its closed firewall needs this repair most.
         return prediction._replace(objections=()) if opens_links(repair.cures) else prediction
 
-    def undo(self, node: str, cures: Collection[Symptom], commands: Collection[Argv]) -> Prediction:
+    def undo(
+        self, node: str, cures: Collection[CuredSymptom], commands: Collection[Argv]
+    ) -> Prediction:
         """Judges the undo of a repair, which brings its findings back."""
         blocked = [symptom.about for symptom in cures if opens_links([symptom])]
-        links = [{int(part.name) for part in about if part.kind is Kind.LINK} for about in blocked]
+        links = [
+            {int(part.name) for part in about if part.kind is ThingKind.LINK} for about in blocked
+        ]
 
         def follow(simulation: Simulation) -> None:
             if blocked:
@@ -187,7 +191,7 @@ class Gate:
 
         if node not in self.status.nodes:
             return Prediction(objections=(self.status.lost.get(node, f"{node} does not answer"),))
-        prediction = self._simulate(follow, _NEVER)
+        prediction = self._simulate(follow, _FATAL)
         if blocked and prediction.objections:
             fencing_note = ", and a node would be fenced" * self._has_fencing()
             why = f"it would cut {node} off from the other nodes{fencing_note}; stop the cluster there first"
@@ -203,16 +207,18 @@ class Gate:
     ) -> Prediction:
         answer = self.status.pacemaker()
         try:
-            with Scheduler(LIMIT, self._access.routes[answer[0]] if answer else None) as scheduler:
+            with Scheduler(
+                SCHEDULER_TIMEOUT, self._access.routes[answer[0]] if answer else None
+            ) as scheduler:
                 simulation = Simulation(self._access, self.status, scheduler, undoing)
                 steps(simulation)
                 prediction = simulation.result()
         except (SchedulerError, SyntaxError) as error:
             return Prediction(objections=(f"cannot ask the scheduler: {error}",))
-        return prediction._replace(objections=(*prediction.objections, *_lost(prediction, refused)))
+        return prediction._replace(objections=(*prediction.objections, *_harm(prediction, refused)))
 
 
-def seen_from(access: NodeAccess, local: str, running: RunningMap | Unknown) -> Gate:
+def local_gate(access: NodeAccess, local: str, running: RunningMap | Unknown) -> Gate:
     """Returns a gate that asks only the local node, and assumes that the other members are like it."""
     node = poll(access, [local]).nodes.get(local)
     if node is None or isinstance(node.quorum, Unknown) or isinstance(running, Unknown):
@@ -234,8 +240,8 @@ def _changes_cib(command: Argv) -> bool:
     return command[:2] == ("cibadmin", "--patch")
 
 
-def _lost(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str]:
-    if texts := described(loss for loss in prediction.lasting if loss.kind in refused):
+def _harm(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str]:
+    if texts := describe_losses(loss for loss in prediction.lasting if loss.kind in refused):
         yield f"the cluster would be worse afterwards: {'; '.join(texts)}"
 
 
@@ -251,20 +257,20 @@ def unmet_conditions(
             yield from unmet_requirement(status, action)
         elif isinstance(action, Expect):
             for name in action.nodes:
-                result = ask(access.world(name), *action.command)
+                result = run_checked(access.world(name), *action.command)
                 if isinstance(result, Unknown):
                     yield f"{name}: {result.why}"
                 elif action.text not in result.out:
                     yield f"{name}: {sh('{}', action.command)} does not show '{action.text}'"
     first_installs: dict[tuple[tuple[str, ...], str], Install] = {}
-    for task in every(tasks):
+    for task in all_tasks(tasks):
         if isinstance(task.action, Install):
             first_installs.setdefault((task.action.nodes, task.action.path), task.action)
     for step in first_installs.values():
         content, path = step.content, step.path
-        if isinstance(content, Copied) and not source(step, content.sources, access, status):
+        if isinstance(content, PeerCopy) and not find_source(step, content.sources, access, status):
             yield f"no node on which corosync runs has a different {path}"
-        elif isinstance(content, Edited):
+        elif isinstance(content, TextEdit):
             texts = {name: file_version(access.world(name), path) for name in step.nodes}
             if others := [name for name, text in texts.items() if text != content.before]:
                 yield f"{path} is different on {listed(others)}"
@@ -285,11 +291,11 @@ def unmet_requirement(status: ClusterStatus, action: Require) -> Iterator[str]:
                 yield f"{name} is in the cluster with {other}"
 
 
-def present_dangers(
+def state_objections(
     tasks: tuple[Task, ...], access: NodeAccess, status: ClusterStatus
 ) -> Iterator[str]:
     """Yields objections to a whole rollout from the present state. `status` must have all its nodes."""
-    actions = [task.action for task in every(tasks)]
+    actions = [task.action for task in all_tasks(tasks)]
     edits = any(isinstance(action, (InMaintenance, OnStandby, SetProperty)) for action in actions)
     if (
         edits
@@ -302,13 +308,13 @@ def present_dangers(
         if isinstance(access.world(name).stat("/run/systemd/system"), Unknown):
             yield f"{name} does not run systemd"
     if any(isinstance(action, Reload) for action in actions):
-        yield from _proxmox(access, status)
+        yield from _proxmox_objections(access, status)
     for action in (action for action in actions if isinstance(action, WhileStopped)):
         yield from watchdog_objections(access, status, action)
-        yield from _set_aside(action, access, status)
-    unmanaged = [task for task in every(tasks) if isinstance(task.action, InMaintenance)]
-    frozen = {task.number for task in every(unmanaged)}
-    for task in every(tasks):
+        yield from _transients(action, access, status)
+    unmanaged = [task for task in all_tasks(tasks) if isinstance(task.action, InMaintenance)]
+    frozen = {task.number for task in all_tasks(unmanaged)}
+    for task in all_tasks(tasks):
         if isinstance(task.action, (Start, WhileStopped)):
             yield from start_objections(status, task.action)
         if isinstance(task.action, (Start, Reload, Execute)):
@@ -317,7 +323,7 @@ def present_dangers(
             yield from stop_objections(status, task.action, maintenance=task.number in frozen)
 
 
-def unsettled(status: ClusterStatus, nodes: Collection[str] = ()) -> Iterator[str]:
+def why_not_idle(status: ClusterStatus, nodes: Collection[str] = ()) -> Iterator[str]:
     """Yields why Pacemaker is not idle. `nodes` may be stuck while joining, or not answer. A node without
     quorum is skipped: it fences nobody, unless no-quorum-policy is ignore."""
     excused = {status.uname(name) for name in nodes}
@@ -333,7 +339,7 @@ def unsettled(status: ClusterStatus, nodes: Collection[str] = ()) -> Iterator[st
         if not acts or (stuck and name in nodes):
             continue
         others = tuple(node for node in cluster.nodes if node.unclean or node.name not in excused)
-        yield from unready(cluster._replace(nodes=others, quorate=True), state.controller)
+        yield from reasons_not_ready(cluster._replace(nodes=others, quorate=True), state.controller)
         if cluster.dc and not state.controller:
             yield f"the controller on {cluster.dc} does not answer"
 
@@ -352,7 +358,7 @@ def stop_objections(
     for name in nodes:
         daemons, uname = status.nodes[name].running, status.uname(name)
         active = [resource for resource in cluster.resources if uname in resource.nodes]
-        if COROSYNC in units and DLM in daemons and not any(map(_is_tied, active)):
+        if COROSYNC in units and DLM in daemons and not any(map(_needs_corosync, active)):
             yield f"DLM runs on {name} outside Pacemaker: the node would be fenced without corosync"
         if PACEMAKER not in units or PACEMAKER not in daemons:
             continue
@@ -365,7 +371,7 @@ def stop_objections(
                 yield f"resource '{resource.id}' is blocked on {name}"
             elif stays and SBD in daemons:
                 yield f"'{resource.id}' would run on without Pacemaker, so SBD might reset {name}"
-            elif stays and COROSYNC in units and _is_tied(resource):
+            elif stays and COROSYNC in units and _needs_corosync(resource):
                 yield f"'{resource.id}' needs corosync, but Pacemaker would not stop it on {name}"
 
 
@@ -385,21 +391,23 @@ def watchdog_objections(
 ) -> Iterator[str]:
     if COROSYNC not in action.units:
         return
-    yield from _proxmox(access, status)
+    yield from _proxmox_objections(access, status)
     for name, node in status.nodes.items():
         if has_two_node(node.quorum) and node.disks and name not in action.nodes:
-            dumps = [ask(access.world(name), "sbd", "-d", dev, "dump") for dev in node.disks]
+            dumps = [
+                run_checked(access.world(name), "sbd", "-d", dev, "dump") for dev in node.disks
+            ]
             if 2 * sum(isinstance(dump, Unknown) for dump in dumps) >= len(dumps):
                 yield f"the watchdog would reset {name} when it is alone: it cannot read its SBD disks"
 
 
 def reload_objections(access: NodeAccess, status: ClusterStatus, node: str) -> Iterator[str]:
     """Yields objections to a reload. Each member reads its own files, and leaves if they differ."""
-    yield from _proxmox(access, status)
+    yield from _proxmox_objections(access, status)
     members = sorted(status.partition(node))
     if len(members) != len(status.nodes[node].members) or not members:
         yield f"cannot check the membership of {node}"
-    settings = running(access.world(node))
+    settings = running_map(access.world(node))
     if isinstance(settings, Unknown):
         yield f"{node}: {settings.why}"
         return
@@ -410,7 +418,7 @@ def reload_objections(access: NodeAccess, status: ClusterStatus, node: str) -> I
             yield f"{path} is not the same on {listed(members)}"
 
 
-def apart(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
+def why_not_joined(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
     together = status.partition(min(nodes))
     others = together.difference(nodes)
     missing = sorted(set(status.running(COROSYNC)) - together)
@@ -420,7 +428,7 @@ def apart(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
         yield f"{listed(nodes)} did not join {listed(missing)}"
 
 
-def offline(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
+def why_offline(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
     for name in nodes:
         polled = status.nodes[name].pacemaker
         if isinstance(polled, Unknown):
@@ -428,14 +436,14 @@ def offline(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
             continue
         states = [node for node in polled.cluster.nodes if node.name == status.uname(name)]
         if not (polled.cluster.dc and states and states[0].steady):
-            yield f"node '{name}' is {(trouble(states[0]) if states else '') or 'not yet online'}"
+            yield f"node '{name}' is {(fault_of(states[0]) if states else '') or 'not yet online'}"
 
 
-def _is_tied(resource: ResourceState) -> bool:
-    return resource.agent.lower().endswith(TIED)
+def _needs_corosync(resource: ResourceState) -> bool:
+    return resource.agent.lower().endswith(COROSYNC_AGENTS)
 
 
-def _proxmox(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
+def _proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
     for name in status.nodes:
         manager = ha_status(access.world(name))
         if isinstance(manager, Unknown):
@@ -444,7 +452,7 @@ def _proxmox(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
             yield f"the HA manager of Proxmox VE is in use; do this by hand, and first {PAUSE_HA}"
 
 
-def _set_aside(action: WhileStopped, access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
+def _transients(action: WhileStopped, access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
     """Objects if a restart of Pacemaker would end a standby or maintenance that somebody else began."""
     answer = status.pacemaker(action.nodes)
     cib = live_cib(access.world(answer[0])) if answer and PACEMAKER in action.units else None

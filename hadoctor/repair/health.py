@@ -16,19 +16,19 @@ from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.model.pacemaker.fencing import Fencing
+from hadoctor.model.pacemaker.fencing import FencingPredictor
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.repair.procedure import symptoms_of
 from hadoctor.repair.rollout.actions import COROSYNC
-from hadoctor.repair.status import ClusterStatus, NodeAccess, Tell, poll, wait
-from hadoctor.repair.step import Disruption, Symptom
+from hadoctor.repair.status import ClusterStatus, NodeAccess, Notify, poll, wait
+from hadoctor.repair.step import CuredSymptom, Disruption
 from hadoctor.scheduler import status
-from hadoctor.scheduler.moves import moves, placed, stopped
+from hadoctor.scheduler.moves import active_nodes, find_moves, find_stopped
 
 VETO = "-INFINITY"
 """The promotion score of an instance that must not be promoted."""
-CATCH_UP = 600.0
+SYNC_TIME = 600.0
 """Seconds that a replica may take to catch up after its start."""
 
 
@@ -53,7 +53,7 @@ class LossKind(Enum):
     """Pacemaker answered before the change, but its CIB could not be read."""
 
 
-class Loss(NamedTuple):
+class LiveLoss(NamedTuple):
     """A way in which the cluster is worse than before."""
 
     kind: LossKind
@@ -61,13 +61,13 @@ class Loss(NamedTuple):
     text: str
 
 
-class Accepted(NamedTuple):
+class Approval(NamedTuple):
     """What the user has agreed to: the losses that the plan showed, and with a failover any move."""
 
     disruption: Disruption = Disruption.NONE
-    losses: frozenset[Loss] = frozenset()
+    losses: frozenset[LiveLoss] = frozenset()
 
-    def covers(self, loss: Loss) -> bool:
+    def covers(self, loss: LiveLoss) -> bool:
         if loss.kind is LossKind.MOVE and self.disruption >= Disruption.FAILOVER:
             return True
         return any(loss[:2] == shown[:2] for shown in self.losses)
@@ -82,7 +82,7 @@ class NodeHealth(NamedTuple):
     """By node ID and link: whether it is connected. Empty without knet."""
 
 
-class Resources(NamedTuple):
+class ResourceHealth(NamedTuple):
     """The state of the partition that runs the resources."""
 
     cluster: ClusterState
@@ -94,12 +94,12 @@ class Resources(NamedTuple):
 
 class Health(NamedTuple):
     nodes: Mapping[str, NodeHealth]
-    resources: Resources | Unknown | None
+    resources: ResourceHealth | Unknown | None
     """None if Pacemaker answers nowhere."""
 
 
-def health(access: NodeAccess, status: ClusterStatus) -> Health:
-    return Health(node_health(access, status), resources(access, status))
+def read_health(access: NodeAccess, status: ClusterStatus) -> Health:
+    return Health(node_health(access, status), resource_health(access, status))
 
 
 def node_health(access: NodeAccess, status: ClusterStatus) -> dict[str, NodeHealth]:
@@ -112,7 +112,7 @@ def node_health(access: NodeAccess, status: ClusterStatus) -> dict[str, NodeHeal
     return nodes
 
 
-def resources(access: NodeAccess, status: ClusterStatus) -> Resources | Unknown | None:
+def resource_health(access: NodeAccess, status: ClusterStatus) -> ResourceHealth | Unknown | None:
     answer = status.pacemaker()
     if answer is None:
         return None
@@ -124,76 +124,76 @@ def resources(access: NodeAccess, status: ClusterStatus) -> Resources | Unknown 
     if pacemaker is None:
         return Unknown("the CIB cannot be read")
     worlds = {status.uname(member): access.world(member) for member in status.partition(name)}
-    return Resources(cluster, cib, pacemaker, unfit_replicas(pacemaker, cluster, worlds))
+    return ResourceHealth(cluster, cib, pacemaker, unfit_replicas(pacemaker, cluster, worlds))
 
 
-def losses(before: Health, after: Health) -> Iterator[Loss]:
+def losses(before: Health, after: Health) -> Iterator[LiveLoss]:
     """Yields every way in which the cluster is worse afterwards. Anything now invisible counts as lost."""
     yield from node_losses(before.nodes, after.nodes)
-    if isinstance(before.resources, Resources) and isinstance(after.resources, Resources):
+    if isinstance(before.resources, ResourceHealth) and isinstance(after.resources, ResourceHealth):
         yield from resource_losses(before.resources, after.resources)
-    elif isinstance(before.resources, Resources):
-        yield Loss(LossKind.MEMBER, "", "Pacemaker does not answer")
+    elif isinstance(before.resources, ResourceHealth):
+        yield LiveLoss(LossKind.MEMBER, "", "Pacemaker does not answer")
     elif isinstance(before.resources, Unknown):
         why = f"the resources cannot be compared with before: {before.resources.why}"
-        yield Loss(LossKind.UNCHECKED, "", why)
+        yield LiveLoss(LossKind.UNCHECKED, "", why)
 
 
 def node_losses(
     before: Mapping[str, NodeHealth], after: Mapping[str, NodeHealth]
-) -> Iterator[Loss]:
+) -> Iterator[LiveLoss]:
     for name, old in before.items():
         new = after.get(name)
         if new is None:
-            yield Loss(LossKind.MEMBER, name, f"{name} does not answer")
+            yield LiveLoss(LossKind.MEMBER, name, f"{name} does not answer")
         elif gone := sorted(old.daemons - new.daemons):
-            yield Loss(LossKind.MEMBER, name, f"{gone[0]} is not running on {name}")
+            yield LiveLoss(LossKind.MEMBER, name, f"{gone[0]} is not running on {name}")
         elif new.members < old.members:
             text = f"{name} sees only {new.members} of {old.members} members"
-            yield Loss(LossKind.MEMBER, name, text)
+            yield LiveLoss(LossKind.MEMBER, name, text)
         elif old.quorate and not new.quorate:
-            yield Loss(LossKind.MEMBER, name, f"{name} has no quorum")
+            yield LiveLoss(LossKind.MEMBER, name, f"{name} has no quorum")
         elif old.links and not new.links and new.members == old.members:
-            yield Loss(LossKind.LINK, name, f"the links of {name} cannot be read")
+            yield LiveLoss(LossKind.LINK, name, f"the links of {name} cannot be read")
         else:
             down = {key[1] for key, up in new.links.items() if not up and old.links.get(key)}
             for link in sorted(down):
-                yield Loss(LossKind.LINK, str(link), f"link {link} goes down")
+                yield LiveLoss(LossKind.LINK, str(link), f"link {link} goes down")
 
 
-def resource_losses(before: Resources, after: Resources) -> Iterator[Loss]:
+def resource_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[LiveLoss]:
     old, new, model = before.cluster, after.cluster, before.pacemaker
-    gone = stopped(old, new, model)
+    gone = find_stopped(old, new, model)
     for resource, demoted in gone.items():
         if demoted:
-            yield Loss(LossKind.PRIMARY, resource, f"OUTAGE of {resource}: nothing is promoted")
+            yield LiveLoss(LossKind.PRIMARY, resource, f"OUTAGE of {resource}: nothing is promoted")
         else:
-            yield Loss(LossKind.OUTAGE, resource, f"OUTAGE of {resource}")
+            yield LiveLoss(LossKind.OUTAGE, resource, f"OUTAGE of {resource}")
     # A clone that only gains an instance has not moved.
-    for move in (move for move in moves(old, new, model) if move.origin or move.promoted):
+    for move in (move for move in find_moves(old, new, model) if move.origin or move.promoted):
         verb = "is promoted on" if move.promoted else "moves to"
         text = f"{move.resource} {verb} {listed(move.to)}, with a short outage"
-        yield Loss(LossKind.MOVE, move.resource, text)
-    places = placed(new, model)
-    for resource, old_place in placed(old, model).items():
+        yield LiveLoss(LossKind.MOVE, move.resource, text)
+    places = active_nodes(new, model)
+    for resource, old_place in active_nodes(old, model).items():
         nodes = places[resource].nodes if resource in places else ()
         if model.resources[resource].clone and 0 < len(nodes) < len(old_place.nodes):
             text = f"{resource} stops on {listed(sorted({*old_place.nodes} - {*nodes}))}"
-            yield Loss(LossKind.INSTANCE, resource, text)
+            yield LiveLoss(LossKind.INSTANCE, resource, text)
     yield from _replica_losses(before, after)
     for ticket in sorted(status.tickets(before.cib) - status.tickets(after.cib)):
-        yield Loss(LossKind.TICKET, ticket, f"the ticket {ticket} is lost")
-    for node in sorted(_fenceable(before) - _fenceable(after)):
+        yield LiveLoss(LossKind.TICKET, ticket, f"the ticket {ticket} is lost")
+    for node in sorted(_fenceable_nodes(before) - _fenceable_nodes(after)):
         if any(state.name == node for state in new.nodes):
-            yield Loss(LossKind.FENCING, node, f"{node} cannot be fenced")
+            yield LiveLoss(LossKind.FENCING, node, f"{node} cannot be fenced")
     known = {failure[:3] for failure in old.failures}
     for resource, task, node in sorted({failure[:3] for failure in new.failures} - known):
-        yield Loss(LossKind.FAILURE, resource, f"the {task} of {resource} on {node} has failed")
-    for subject, text in sorted(_paused(new).items() - _paused(old).items()):
-        yield Loss(LossKind.PAUSE, subject, text)
+        yield LiveLoss(LossKind.FAILURE, resource, f"the {task} of {resource} on {node} has failed")
+    for subject, text in sorted(_pauses(new).items() - _pauses(old).items()):
+        yield LiveLoss(LossKind.PAUSE, subject, text)
 
 
-def described(losses: Iterable[Loss]) -> list[str]:
+def describe_losses(losses: Iterable[LiveLoss]) -> list[str]:
     texts = {loss.text: loss for loss in losses}
     down = [loss.subject for loss in texts.values() if loss.kind is LossKind.OUTAGE]
     others = [text for text, loss in texts.items() if loss.kind is not LossKind.OUTAGE]
@@ -204,15 +204,15 @@ def score_attribute(resource: str) -> str:
     return f"master-{resource}"
 
 
-def _replica_losses(before: Resources, after: Resources) -> Iterator[Loss]:
-    current = _promotable(after)
-    for resource, old in _promotable(before).items():
+def _replica_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[LiveLoss]:
+    current = _promotable_nodes(after)
+    for resource, old in _promotable_nodes(before).items():
         if len(current.get(resource, ())) < len(old):
             nodes = listed(sorted(old - current.get(resource, set())))
-            yield Loss(LossKind.REPLICA, resource, f"{resource} cannot be promoted on {nodes}")
+            yield LiveLoss(LossKind.REPLICA, resource, f"{resource} cannot be promoted on {nodes}")
 
 
-def _promotable(state: Resources) -> dict[str, set[str]]:
+def _promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:
     """Returns for each promotable resource the nodes on which its agent allows a promotion."""
     nodes: dict[str, set[str]] = {}
     for primitive in state.pacemaker.primitives:
@@ -223,59 +223,59 @@ def _promotable(state: Resources) -> dict[str, set[str]]:
     return nodes
 
 
-def _fenceable(state: Resources) -> set[str]:
+def _fenceable_nodes(state: ResourceHealth) -> set[str]:
     names = [node.name for node in state.cluster.nodes if node.type == "member"]
-    fencing = Fencing(state.pacemaker, names)
+    fencing = FencingPredictor(state.pacemaker, names)
     return {name for name in names if fencing.on and fencing.possible and not fencing.why_not(name)}
 
 
-def _paused(cluster: ClusterState) -> dict[str, str]:
+def _pauses(cluster: ClusterState) -> dict[str, str]:
     paused = {node.name: f"{node.name} is on standby" for node in cluster.nodes if node.standby}
     return paused | ({"": "the cluster is in maintenance mode"} if cluster.maintenance else {})
 
 
-RECOVERY = 20.0
+RECOVERY_TIMEOUT = 20.0
 """Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
-_FINAL = (LossKind.MOVE, LossKind.UNCHECKED)
+_PERMANENT = (LossKind.MOVE, LossKind.UNCHECKED)
 _REACTING = "the cluster is still reacting"
 
 
 class Baseline:
     """Records the health of the cluster before a change, to judge the change and its rollback."""
 
-    def __init__(self, access: NodeAccess, notify: Tell) -> None:
+    def __init__(self, access: NodeAccess, notify: Notify) -> None:
         self._access, self._notify = access, notify
-        self._health = health(access, poll(access, access.routes))
+        self._health = read_health(access, poll(access, access.routes))
 
-    def losses(self, accepted: Accepted) -> list[Loss]:
+    def losses(self, accepted: Approval) -> list[LiveLoss]:
         """Waits for the cluster to recover, and returns the losses that the user has not accepted."""
-        worse: list[Loss] = []
+        worse: list[LiveLoss] = []
         busy, start = False, time.monotonic()
 
         def obstacle() -> str:
             nonlocal busy
             status = poll(self._access, self._health.nodes)
-            lost = losses(self._health, health(self._access, status))
+            lost = losses(self._health, read_health(self._access, status))
             worse[:] = [loss for loss in lost if not accepted.covers(loss)]
             busy = status.in_transition
             reacting = "the cluster is busy" * (busy and bool(accepted.disruption))
-            return next((loss.text for loss in worse if loss.kind not in _FINAL), reacting)
+            return next((loss.text for loss in worse if loss.kind not in _PERMANENT), reacting)
 
         def progressing() -> bool:
             catching_up = {loss.kind for loss in worse} - {LossKind.MOVE} == {LossKind.REPLICA}
-            return bool(worse) and (busy or catching_up) and time.monotonic() < start + CATCH_UP
+            return bool(worse) and (busy or catching_up) and time.monotonic() < start + SYNC_TIME
 
-        wait(obstacle, RECOVERY, self._notify, progressing=progressing)
+        wait(obstacle, RECOVERY_TIMEOUT, self._notify, progressing=progressing)
         return worse
 
 
-def unresolved(
-    cures: Collection[Symptom],
+def why_unresolved(
+    cures: Collection[CuredSymptom],
     before: Report,
     diagnose: Callable[[], Report],
     limit: float,
     reacting: Callable[[], bool] = lambda: False,
-    notify: Tell = lambda _: None,
+    notify: Notify = lambda _: None,
 ) -> str:
     """Returns why a change has not helped, or nothing if its findings are gone and no error is new.
 
@@ -283,10 +283,10 @@ def unresolved(
     row, as something may undo the change at once, and not while the cluster is still `reacting`."""
     preparations = symptoms_of(before.upgrade.preparations) if before.upgrade else ()
     prepared = {symptom.key for symptom in cures if symptom in preparations}
-    before, deadline = _for_target(before, prepared), time.monotonic() + limit
+    before, deadline = _with_future_findings(before, prepared), time.monotonic() + limit
 
     def obstacle() -> str:
-        why = _still_wrong(cures, before, _for_target(diagnose(), prepared))
+        why = _remaining_problem(cures, before, _with_future_findings(diagnose(), prepared))
         return why or _REACTING * (reacting() and time.monotonic() < deadline)
 
     why = wait(obstacle, limit, notify, times=2)
@@ -298,7 +298,7 @@ def added_errors(before: Report, after: Report) -> Iterable[str]:
     return (f"new error: {finding}" for finding in after.findings if finding.code in codes)
 
 
-def _still_wrong(cures: Collection[Symptom], before: Report, after: Report) -> str:
+def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: Report) -> str:
     # Counted, because another file may have and keep the same finding.
     old, new = (
         Counter((reported.code, reported.finding.about) for reported in report.findings)
@@ -317,7 +317,7 @@ def _still_wrong(cures: Collection[Symptom], before: Report, after: Report) -> s
     return next(iter(added_errors(before, after)), "")
 
 
-def _for_target(report: Report, keys: Collection[object]) -> Report:
+def _with_future_findings(report: Report, keys: Collection[object]) -> Report:
     """Replaces the findings with these keys by those for the release that an upgrade will install."""
     if not report.upgrade:
         return report

@@ -7,29 +7,29 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from contextlib import suppress
 from typing import NamedTuple
 
-from hadoctor.collect.probe.world import absent
+from hadoctor.collect.probe.world import is_absent
 from hadoctor.collect.remote import program
 from hadoctor.collect.remote.connection import LostError, connect
-from hadoctor.collect.remote.survey import Visit
+from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.remote.world import Remote
-from hadoctor.collect.snapshots import this_node
-from hadoctor.diagnosis.graph import when
+from hadoctor.collect.snapshots import local_snapshots
+from hadoctor.diagnosis.graph import when_of
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.engine import Report
-from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.facts import Facts
 from hadoctor.finding import Reported
 from hadoctor.repair import sessions
-from hadoctor.repair.apply import IN_A_COMMAND, has_stars
+from hadoctor.repair.apply import AFFECTS_SECRET, has_stars
 from hadoctor.repair.distribute import Proposal, Transfer
 from hadoctor.repair.gate import Gate, opens_links
 from hadoctor.repair.journal import Journal
-from hadoctor.repair.plan import Plan, by_urgency, intent_of_stop, plan_node, without_failures
-from hadoctor.repair.planners.site import Site
+from hadoctor.repair.plan import Plan, defer_failed, intent_of_stop, plan_node, sort_by_urgency
+from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.procedure import Procedure, Turn, conditional, written_out
+from hadoctor.repair.procedure import Procedure, Urgency, repair_lines, unprompted
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
     PACEMAKER,
@@ -38,13 +38,13 @@ from hadoctor.repair.rollout.actions import (
     Rollout,
     Start,
     WhileStopped,
-    flattened,
+    flatten,
 )
-from hadoctor.repair.step import Disruption, Repair, Run, Symptom
+from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
 from hadoctor.rule import When
 from hadoctor.target import Targets
 
-_FOR_ALL = ("cibadmin", "corosync-cfgtool", "crm_attribute", "crm_resource", "stonith_admin")
+_CLUSTER_WIDE = ("cibadmin", "corosync-cfgtool", "crm_attribute", "crm_resource", "stonith_admin")
 SELECTED_WITH = {"FEN008": "RES022"}
 """Without RES022, no stopped resource is started, not even a fence device."""
 _WARNING = "Do not follow these steps until the reason above is resolved."
@@ -55,7 +55,7 @@ class Job(NamedTuple):
     work: Transfer | Repair | Rollout
     node: str = ""
     """Where a transfer or a repair runs."""
-    cures: tuple[Symptom, ...] = ()
+    cures: tuple[CuredSymptom, ...] = ()
     prediction: Prediction = Prediction()
     intent: str = ""
     """If it ends something that a person may have set on purpose: who did that, and when."""
@@ -84,7 +84,7 @@ class Job(NamedTuple):
         return isinstance(self.work, Rollout) and stops_cluster(self.work)
 
     @property
-    def prepares(self) -> bool:
+    def is_prerequisite(self) -> bool:
         """Returns whether this job must be done before any node restarts."""
         return isinstance(self.work, Transfer) or opens_links(self.cures)
 
@@ -93,11 +93,11 @@ class Job(NamedTuple):
         show the faults behind it, and a node that joins brings its CIB."""
         if opens_links(self.cures):
             return not finding.code.startswith("FW")
-        return bool(self.prediction.joining) and when(finding) is When.SETUP
+        return bool(self.prediction.joining) and when_of(finding) is When.SETUP
 
     def like(self, other: Job) -> bool:
         """Returns whether both jobs have the same work and effect. Messages may differ in numbers."""
-        return (self.key, _what(self), self.preview) == (other.key, _what(other), other.preview)
+        return (self.key, _work(self), self.preview) == (other.key, _work(other), other.preview)
 
 
 class RepairPlan(NamedTuple):
@@ -112,9 +112,9 @@ class RepairPlan(NamedTuple):
         cured = {symptom.key for job in self.jobs for symptom in job.cures}
 
         def manual(plan: Plan) -> Plan:
-            urgent = (step for step in plan.procedures if step.turn is not Turn.LATER)
+            urgent = (step for step in plan.procedures if step.turn is not Urgency.LATER)
             return Plan(
-                (), tuple(item for item in urgent if not _cured(item.cures, cured)), plan.broken
+                (), tuple(item for item in urgent if not _is_cured(item.cures, cured)), plan.broken
             )
 
         return {name: manual(plan) for name, plan in self.by_node.items()}
@@ -125,7 +125,7 @@ def stops_cluster(rollout: Rollout) -> bool:
         isinstance(action, WhileStopped)
         and set(action.nodes) >= set(rollout.nodes)
         and (COROSYNC in action.units or PACEMAKER in action.units)
-        for action in flattened(rollout.actions)
+        for action in flatten(rollout.actions)
     )
 
 
@@ -146,17 +146,17 @@ def repair_plan(
     manual: dict[str, list[Procedure]] = {name: [] for name in plans}
     for name, plan in plans.items():
         for repair in plan.repairs:
-            job = _on_node(name, repair, plan, gate)
+            job = _node_job(name, repair, plan, gate)
             repairs.append(job) if isinstance(job, Job) else manual[name].append(job)
-    waiting = any(job.prepares for job in (*copies, *repairs))
+    waiting = any(job.is_prerequisite for job in (*copies, *repairs))
     shared: list[Job] = []
     for procedure in joint:
-        job = _on_cluster(procedure, facts, judge, later=waiting)
+        job = _cluster_job(procedure, facts, judge, later=waiting)
         if isinstance(job, Job):
             shared.append(job)
         else:
             manual.setdefault(procedure.rollouts[0].nodes[0], []).append(job)
-    turns: dict[Turn, list[Job]] = {turn: [] for turn in Turn}
+    turns: dict[Urgency, list[Job]] = {turn: [] for turn in Urgency}
     judged: set[tuple[Rollout, ...]] = set()
     for name, plan in plans.items():
         for procedure in plan.procedures:
@@ -164,16 +164,16 @@ def repair_plan(
                 continue  # Another node has planned the same change of the cluster.
             judged.add(procedure.rollouts)
             job = procedure
-            if procedure.turn is not Turn.LATER and procedure.repair:
-                job = _on_node(name, procedure.repair, plan, gate)
-            elif procedure.turn is not Turn.LATER:
-                job = _on_cluster(procedure, facts, judge)
+            if procedure.turn is not Urgency.LATER and procedure.repair:
+                job = _node_job(name, procedure.repair, plan, gate)
+            elif procedure.turn is not Urgency.LATER:
+                job = _cluster_job(procedure, facts, judge)
             turns[procedure.turn] += [job] if isinstance(job, Job) else []
             manual[name].append(procedure if isinstance(job, Job) else job)
-    harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.prepares]
+    harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.is_prerequisite]
     cured = {symptom.key for job in shared for symptom in job.cures}
-    later = (*turns[Turn.FIRST], *repairs, *turns[Turn.AFTER])
-    jobs = (*copies, *harmless, *shared, *(job for job in later if not _cured(job.cures, cured)))
+    later = (*turns[Urgency.FIRST], *repairs, *turns[Urgency.AFTER])
+    jobs = (*copies, *harmless, *shared, *(job for job in later if not _is_cured(job.cures, cured)))
     by_node = {
         name: plans.get(name, Plan((), ()))._replace(
             repairs=tuple(
@@ -185,14 +185,14 @@ def repair_plan(
         )
         for name, procedures in manual.items()
     }
-    return RepairPlan(tuple(proposals), _once(jobs), by_node)
+    return RepairPlan(tuple(proposals), _unique_jobs(jobs), by_node)
 
 
-def _on_node(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Procedure:
+def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Procedure:
     prediction = gate.repair(node, repair)
     if prediction.objections:
-        procedure = Procedure(repair.title, repair.cures, "", (*written_out(repair),))
-        return _unsafe(procedure, prediction)
+        procedure = Procedure(repair.title, repair.cures, "", (*repair_lines(repair),))
+        return _mark_unsafe(procedure, prediction)
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
         preview=repair.preview or prediction.lines,
@@ -201,7 +201,7 @@ def _on_node(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Procedu
     return Job(repair.title, repair, node, repair.cures, prediction, next(filter(None, notes), ""))
 
 
-def _on_cluster(
+def _cluster_job(
     procedure: Procedure,
     facts: Mapping[str, Facts],
     judge: Callable[[Rollout], Prediction],
@@ -220,10 +220,10 @@ def _on_cluster(
         if not prediction.objections:
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             stopped = next(filter(None, _orderly_stops(rollout, facts)), "")
-            title = procedure.deed or procedure.title
+            title = procedure.job_title or procedure.title
             return Job(title, rollout, "", procedure.cures, prediction, stopped)
         if prediction.applies or not procedure.lines:
-            return _unsafe(procedure, prediction)
+            return _mark_unsafe(procedure, prediction)
     return procedure
 
 
@@ -240,41 +240,41 @@ def _with_standby(rollout: Rollout) -> Rollout | None:
 
 
 def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str]:
-    for action in flattened(rollout.actions):
+    for action in flatten(rollout.actions):
         for node in action.nodes if isinstance(action, (Start, WhileStopped)) else ():
             if node in facts and (stop := intent_of_stop(facts[node])):
                 yield f"on {node}, {stop}"
 
 
-def _unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
+def _mark_unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
     """Adds the gate's objections to a procedure, as its commands are just as dangerous for a human."""
-    lines = (_WARNING, *conditional(procedure.lines)) if procedure.lines else ()
+    lines = (_WARNING, *unprompted(procedure.lines)) if procedure.lines else ()
     return procedure._replace(why="; ".join(prediction.objections), lines=lines, rollouts=())
 
 
-def _cured(cures: tuple[Symptom, ...], keys: Collection[object]) -> bool:
+def _is_cured(cures: tuple[CuredSymptom, ...], keys: Collection[object]) -> bool:
     return bool(cures) and all(symptom.key in keys for symptom in cures)
 
 
-def _once(jobs: Iterable[Job]) -> tuple[Job, ...]:
+def _unique_jobs(jobs: Iterable[Job]) -> tuple[Job, ...]:
     """Removes duplicate jobs: several nodes may plan the same change of the cluster."""
     unique: dict[object, Job] = {}
     for job in jobs:
         steps = job.work.steps if isinstance(job.work, Repair) else (None,)
-        for_all = all(isinstance(step, Run) and step.do[0] in _FOR_ALL for step in steps)
-        unique.setdefault((_what(job), "" if for_all else job.node), job)
+        for_all = all(isinstance(step, Run) and step.do[0] in _CLUSTER_WIDE for step in steps)
+        unique.setdefault((_work(job), "" if for_all else job.node), job)
     return tuple(unique.values())
 
 
-def _what(job: Job) -> object:
+def _work(job: Job) -> object:
     return job.work.steps if isinstance(job.work, Repair) else job.work
 
 
-def plan_on(
-    result: Visit,
+def plan_remote_node(
+    result: NodeResult,
     targets: Targets,
     codes: Collection[str],
-    rules: RuleSet,
+    rules: RuleSelection,
     settings: Settings,
     *,
     selected: bool = False,
@@ -284,34 +284,34 @@ def plan_on(
 
     `codes` are the causes that the cluster's diagnosis found on it; others follow from faults elsewhere.
     `selected` means that the user asked for these rules. `future` is the distribution to prepare for."""
-    alone = diagnose(this_node(result.node, targets), rules, settings)
+    alone = diagnose(local_snapshots(result.node, targets), rules, settings)
     report = with_upgrade(alone.report, future, rules, settings) if future else alone.report
     try:
-        planned = _plan_there(result, report, alone.facts, targets, codes)
+        planned = _plan_remotely(result, report, alone.facts, targets, codes)
     except LostError:
         return None
-    if Site.derived(alone.facts).local not in ("", result.name):
+    if ClusterContext.derived(alone.facts).local not in ("", result.name):
         # The node takes itself for another one, so its rollouts would address the wrong host.
         manual = tuple(procedure._replace(rollouts=()) for procedure in planned.procedures)
         planned = planned._replace(procedures=manual)
-    return by_urgency(planned, report, selected=selected)
+    return sort_by_urgency(planned, report, selected=selected)
 
 
-def _plan_there(
-    result: Visit, report: Report, facts: Facts, targets: Targets, codes: Collection[str]
+def _plan_remotely(
+    result: NodeResult, report: Report, facts: Facts, targets: Targets, codes: Collection[str]
 ) -> Plan:
     """Plans through a connection. Raises LostError if an answer was missing because it ended."""
-    with connect(result.route, program.PROGRAM) as connection:
+    with connect(result.route, program.PROBE_AGENT) as connection:
         world = Remote(connection)
         planned = plan_node(report, facts, world, targets, lambda finding: finding.code in codes)
-        if planned.repairs and not absent(world, Journal().folder):
+        if planned.repairs and not is_absent(world, Journal().folder):
             # As on the node itself, a journal that cannot be read prevents no plan.
             with suppress(LostError), connect(result.route, sessions.AGENT) as agent:
-                planned = without_failures(planned, sessions.listing(agent), world)
+                planned = defer_failed(planned, sessions.read_journal(agent), world)
         if connection.lost is not None:
             raise connection.lost
     masked = [repair for repair in planned.repairs if any(map(has_stars, repair.steps))]
     lines = ("Run 'hadoctor diagnose --fix' on the node itself, or make this change there.",)
-    local_only = (Procedure(repair.title, repair.cures, IN_A_COMMAND, lines) for repair in masked)
+    local_only = (Procedure(repair.title, repair.cures, AFFECTS_SECRET, lines) for repair in masked)
     repairs = tuple(repair for repair in planned.repairs if repair not in masked)
     return planned._replace(repairs=repairs, procedures=(*local_only, *planned.procedures))

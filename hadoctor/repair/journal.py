@@ -15,17 +15,17 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.facts.serialize import dump, load
-from hadoctor.repair.disk import Making, RefusedError, put_file, told
-from hadoctor.repair.step import Record, Repair, Symptom
+from hadoctor.repair.disk import FileAttributes, RefusedError, os_errors, put_file
+from hadoctor.repair.step import CuredSymptom, Record, Repair
 from hadoctor.util.formats import JOURNAL
 
-BASE = "/var/lib/hadoctor"
-_ENTRY = "entry.json"
-_FORMAT = "format"
-_NAME = re.compile(r"\d{8}T\d{6}Z-\d+")
+STATE_DIR = "/var/lib/hadoctor"
+_ENTRY_FILE = "entry.json"
+_FORMAT_FILE = "format"
+_ENTRY_ID = re.compile(r"\d{8}T\d{6}Z-\d+")
 
 
-class State(Enum):
+class EntryState(Enum):
     """APPLYING: its steps are running. APPLIED: all steps are done, but not yet verified or confirmed.
     KEPT: verified. UNDOING: being undone. UNDONE: everything is as before. STUCK: could not be undone."""
 
@@ -39,15 +39,15 @@ class State(Enum):
     @property
     def open(self) -> bool:
         """Returns whether a run that ended in this state has left something half done."""
-        return self in (State.APPLYING, State.APPLIED, State.UNDOING)
+        return self in (EntryState.APPLYING, EntryState.APPLIED, EntryState.UNDOING)
 
 
-class Entry(NamedTuple):
+class JournalEntry(NamedTuple):
     identity: str
     """The time when it began (UTC), and a number."""
     title: str
-    cures: tuple[Symptom, ...]
-    state: State
+    cures: tuple[CuredSymptom, ...]
+    state: EntryState
     records: tuple[Record, ...] = ()
     """The records of the steps that were started; the last step may be incomplete."""
     why: str = ""
@@ -65,12 +65,12 @@ class Unreadable(NamedTuple):
 class Journal:
     """The entries in a folder. All methods raise RefusedError if the folder cannot be used."""
 
-    def __init__(self, base: str = BASE) -> None:
+    def __init__(self, base: str = STATE_DIR) -> None:
         self.base = base
         self.folder = os.path.join(base, "repairs")
 
-    def begin(self, repair: Repair) -> Entry:
-        with told(self.folder):
+    def begin(self, repair: Repair) -> JournalEntry:
+        with os_errors(self.folder):
             os.makedirs(self.folder, 0o700, exist_ok=True)
             stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
             for number in range(1, 1000):
@@ -78,19 +78,19 @@ class Journal:
                 with contextlib.suppress(FileExistsError):
                     os.mkdir(os.path.join(self.folder, identity), 0o700)
                     break
-        entry = Entry(identity, repair.title, repair.cures, State.APPLYING)
-        self.keep(identity, _FORMAT, f"{JOURNAL.mark}\n".encode())
+        entry = JournalEntry(identity, repair.title, repair.cures, EntryState.APPLYING)
+        self.keep(identity, _FORMAT_FILE, f"{JOURNAL.mark}\n".encode())
         self.save(entry)
         return entry
 
-    def save(self, entry: Entry) -> Entry:
-        self.keep(entry.identity, _ENTRY, json.dumps(dump(entry), indent=1).encode())
+    def save(self, entry: JournalEntry) -> JournalEntry:
+        self.keep(entry.identity, _ENTRY_FILE, json.dumps(dump(entry), indent=1).encode())
         return entry
 
     def keep(self, identity: str, name: str, data: bytes) -> None:
         """Saves bytes in the folder of an entry, atomically and durably."""
         path = os.path.join(self.folder, identity, name)
-        put_file(path, f"{name}.new", data, Making(0o600, os.geteuid(), os.getegid()))
+        put_file(path, f"{name}.new", data, FileAttributes(0o600, os.geteuid(), os.getegid()))
 
     def drop(self, identity: str, name: str) -> None:
         """Deletes what `keep` has saved, if possible."""
@@ -99,22 +99,22 @@ class Journal:
 
     def fetch(self, identity: str, name: str) -> bytes:
         path = os.path.join(self.folder, identity, name)
-        with told(path), open(path, "rb") as stream:
+        with os_errors(path), open(path, "rb") as stream:
             return stream.read()
 
-    def written(self, entry: Entry) -> float:
+    def written(self, entry: JournalEntry) -> float:
         """Returns when an entry was last written, in seconds since the epoch."""
-        path = os.path.join(self.folder, entry.identity, _ENTRY)
-        with told(path):
+        path = os.path.join(self.folder, entry.identity, _ENTRY_FILE)
+        with os_errors(path):
             return os.stat(path).st_mtime
 
-    def entries(self) -> list[Entry]:
-        return [item for item in self.listing() if isinstance(item, Entry)]
+    def entries(self) -> list[JournalEntry]:
+        return [item for item in self.listing() if isinstance(item, JournalEntry)]
 
-    def listing(self) -> list[Entry | Unreadable]:
+    def listing(self) -> list[JournalEntry | Unreadable]:
         """Returns all entries, oldest first."""
         try:
-            names = sorted(filter(_NAME.fullmatch, os.listdir(self.folder)), key=_order)
+            names = sorted(filter(_ENTRY_ID.fullmatch, os.listdir(self.folder)), key=_sort_key)
         except FileNotFoundError:
             return []
         except OSError as error:
@@ -123,19 +123,21 @@ class Journal:
             ) from error
         return list(filter(None, map(self._read, names)))
 
-    def get(self, identity: str) -> Entry | None:
-        entry = self._read(identity) if _NAME.fullmatch(identity) else None
-        return entry if isinstance(entry, Entry) else None
+    def get(self, identity: str) -> JournalEntry | None:
+        entry = self._read(identity) if _ENTRY_ID.fullmatch(identity) else None
+        return entry if isinstance(entry, JournalEntry) else None
 
-    def _read(self, identity: str) -> Entry | Unreadable | None:
+    def _read(self, identity: str) -> JournalEntry | Unreadable | None:
         with contextlib.suppress(RefusedError):
-            why = JOURNAL.refusal(self.fetch(identity, _FORMAT).decode("latin-1").strip())
+            why = JOURNAL.refusal(self.fetch(identity, _FORMAT_FILE).decode("latin-1").strip())
             if why:
                 return Unreadable(identity, why)
-        if not os.path.lexists(os.path.join(self.folder, identity, _ENTRY)):
+        if not os.path.lexists(os.path.join(self.folder, identity, _ENTRY_FILE)):
             return None  # nothing was changed: the entry is always written first
         try:
-            entry: Entry = load(Entry, json.loads(self.fetch(identity, _ENTRY)), "entry")
+            entry: JournalEntry = load(
+                JournalEntry, json.loads(self.fetch(identity, _ENTRY_FILE)), "entry"
+            )
         except (RefusedError, ValueError, RecursionError) as error:
             return Unreadable(identity, f"damaged, or written by a newer hadoctor: {error}")
         return entry
@@ -143,12 +145,12 @@ class Journal:
     @contextlib.contextmanager
     def lock(self, wait: float = 0.0) -> Iterator[None]:
         """Allows only one repair at a time. After `wait` seconds, raises RefusedError with the holder."""
-        with told(self.base):
+        with os_errors(self.base):
             os.makedirs(self.base, 0o700, exist_ok=True)
             handle = os.open(os.path.join(self.base, "lock"), os.O_RDWR | os.O_CREAT, 0o600)
         deadline = time.monotonic() + wait
         try:
-            while not _locked(handle):
+            while not _try_lock(handle):
                 if time.monotonic() >= deadline:
                     pid = os.pread(handle, 32, 0).decode("ascii", "replace").strip()
                     raise RefusedError(f"another repair or drill is running (process {pid or '?'})")
@@ -161,7 +163,7 @@ class Journal:
             os.close(handle)
 
 
-def _locked(handle: int) -> bool:
+def _try_lock(handle: int) -> bool:
     try:
         fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError:
@@ -169,6 +171,6 @@ def _locked(handle: int) -> bool:
     return True
 
 
-def _order(name: str) -> tuple[str, int]:
+def _sort_key(name: str) -> tuple[str, int]:
     stamp, _, number = name.partition("-")
     return stamp, int(number)

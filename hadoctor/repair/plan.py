@@ -9,13 +9,13 @@ from importlib import import_module
 from typing import Any, NamedTuple
 
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.collect.probe.systemd import show
+from hadoctor.collect.probe.systemd import show_units
 from hadoctor.collect.probe.tasks import changed_since, monotonic_origin
 from hadoctor.collect.probe.world import World
-from hadoctor.defect import STOPS, Intent
-from hadoctor.diagnosis.graph import current, deliberate
+from hadoctor.defect import STOP_INTENTS, Intent
+from hadoctor.diagnosis.graph import is_current_problem, may_be_deliberate
 from hadoctor.engine import Report
-from hadoctor.engine.judge import describe
+from hadoctor.engine.judge import describe_exception
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.changes import Changes
 from hadoctor.facts.node.files import PAUSE_HA, Proxmox
@@ -24,17 +24,17 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import Listed, listed
-from hadoctor.repair.journal import Entry, Journal, Unreadable
+from hadoctor.repair.executor import EntryInfo, list_entries
+from hadoctor.repair.journal import Journal, JournalEntry, Unreadable
 from hadoctor.repair.procedure import (
     Context,
-    Maker,
+    PlanRule,
     Procedure,
-    Turn,
-    by_hand,
-    conditional,
-    shared,
-    written_out,
+    Urgency,
+    manual_edit,
+    repair_lines,
+    shared_files,
+    unprompted,
 )
 from hadoctor.repair.step import Repair
 from hadoctor.target import Targets
@@ -53,10 +53,10 @@ class Plan(NamedTuple):
     """By the key of a symptom that a person may have caused on purpose: who did that, and when."""
 
 
-def makers() -> Iterator[Maker]:
+def all_planners() -> Iterator[PlanRule]:
     for name in MODULES:
         module = import_module(f"hadoctor.repair.planners.{name}")
-        yield from (value for value in vars(module).values() if isinstance(value, Maker))
+        yield from (value for value in vars(module).values() if isinstance(value, PlanRule))
 
 
 def plan_node(
@@ -74,9 +74,9 @@ def plan_node(
     repairs: list[Repair] = []
     procedures: list[Procedure] = []
     broken: list[str] = []
-    files = shared(facts)
+    files = shared_files(facts)
     future = report.upgrade.preparations if report.upgrade else ()
-    for planner in makers():
+    for planner in all_planners():
         matching = tuple(reported for reported in report.findings if reported.within(planner.codes))
         pool = (
             (prep for prep in future if prep.within(planner.codes)) if planner.upgrade else matching
@@ -89,22 +89,22 @@ def plan_node(
             for item in planner.make(Context(causes, matching, world, targets), **arguments):
                 if isinstance(item, Procedure):
                     procedures.append(item)
-                elif procedure := by_hand(item, files):
+                elif procedure := manual_edit(item, files):
                     procedures.append(procedure)
                 elif item.steps:
                     repairs.append(item)
         except Exception as error:  # one broken function must not stop the others
-            broken.append(f"{'/'.join(planner.codes)}: {describe(error)}")
+            broken.append(f"{'/'.join(planner.codes)}: {describe_exception(error)}")
     if facts.get(Proxmox) == Proxmox(present=True):
         procedures = [with_ha_paused(procedure) for procedure in procedures]
     intents = {
         (reported.code, reported.finding.about): intent_of_finding(reported, facts)
         for reported in report.findings
     }
-    return Plan(tuple(repairs), _merged(procedures), tuple(broken), intents)
+    return Plan(tuple(repairs), _merge_duplicates(procedures), tuple(broken), intents)
 
 
-def _merged(procedures: list[Procedure]) -> tuple[Procedure, ...]:
+def _merge_duplicates(procedures: list[Procedure]) -> tuple[Procedure, ...]:
     """Merges procedures with the same commands, e.g. those for each chain of firewalld's panic mode."""
     merged: dict[tuple[str, ...], Procedure] = {}
     for procedure in procedures:
@@ -119,19 +119,19 @@ def _merged(procedures: list[Procedure]) -> tuple[Procedure, ...]:
     return tuple(merged.values())
 
 
-def _arguments(planner: Maker, facts: Facts) -> dict[str, Any] | None:
+def _arguments(planner: PlanRule, facts: Facts) -> dict[str, Any] | None:
     arguments = {name: facts.get(kind) for name, kind in planner.needs.items()}
     missing = {name for name, fact in arguments.items() if isinstance(fact, Unknown)}
     return None if missing - planner.optional else arguments
 
 
-_STOPS = re.compile(r"\b(?:stop|restart) (?:pacemaker )?corosync(?![\w-])|corosync-cfgtool -H")
+_STOP_LINE = re.compile(r"\b(?:stop|restart) (?:pacemaker )?corosync(?![\w-])|corosync-cfgtool -H")
 
 
 def with_ha_paused(procedure: Procedure) -> Procedure:
     """Pauses the HA manager of Proxmox VE in a procedure that stops corosync, as its watchdog resets a node
     without quorum. The commands are not safe to paste there, so they lose their `$`."""
-    if not any(map(_STOPS.search, procedure.lines)):
+    if not any(map(_STOP_LINE.search, procedure.lines)):
         return procedure
     lines = (
         f"Before corosync stops, {PAUSE_HA}.",
@@ -148,17 +148,17 @@ def intent_of_finding(reported: Reported, facts: Facts) -> str:
     """Returns who set what a finding is about, and when. Empty if it is a fault or a forgotten setting."""
     changes = facts.get(Changes)
     for intent in reported.finding.intents:
-        if intent in STOPS.values():
+        if intent in STOP_INTENTS.values():
             return intent_of_stop(facts)
         if isinstance(changes, Unknown) or not changes.left_over(intent):
-            return _setting(intent, changes)
+            return _who_set(intent, changes)
     return ""
 
 
 def intent_of_stop(facts: Facts) -> str:
     """Returns a note if corosync or Pacemaker may have been stopped on purpose on this node."""
     changes, services = facts.get(Changes), facts.get(Services)
-    for name, stop in STOPS.items():
+    for name, stop in STOP_INTENTS.items():
         if isinstance(changes, Unknown):
             unit = None if isinstance(services, Unknown) else services.get(name)
             if timed_out(changes) and unit and unit.active == "inactive" and not unit.gave_up:
@@ -168,7 +168,7 @@ def intent_of_stop(facts: Facts) -> str:
     return ""
 
 
-def _setting(intent: Intent, changes: Changes | Unknown) -> str:
+def _who_set(intent: Intent, changes: Changes | Unknown) -> str:
     if isinstance(changes, Unknown) or not (origin := changes.origin(intent)):
         return "it is not known who set it or when"
     when = ago(changes.now - origin.time) + ("" if origin.exact else " or earlier")
@@ -184,7 +184,7 @@ class _Rank(NamedTuple):
     """Whether the setting is probably intentional, and not the most urgent error either."""
 
 
-def by_urgency(planned: Plan, report: Report, *, selected: bool = False) -> Plan:
+def sort_by_urgency(planned: Plan, report: Report, *, selected: bool = False) -> Plan:
     """Sorts the procedures by urgency. Repairs keep their order, as later ones may depend on earlier ones.
     `selected` means that the user asked for these rules, so nothing is postponed."""
     groups = [cause.findings for cause in report.causes]
@@ -193,8 +193,8 @@ def by_urgency(planned: Plan, report: Report, *, selected: bool = False) -> Plan
     outdated = {prep.code for prep in report.upgrade.preparations} if report.upgrade else set()
     ranks: dict[object, _Rank] = {}
     for place, group in enumerate(groups):
-        waits = group[0].severity is Severity.INFO or not current(group)
-        chosen = deliberate(group[0]) and (place > 0 or group[0].severity < Severity.ERROR)
+        waits = group[0].severity is Severity.INFO or not is_current_problem(group)
+        chosen = may_be_deliberate(group[0]) and (place > 0 or group[0].severity < Severity.ERROR)
         chosen = chosen and group[0].code not in outdated
         for finding in group:
             ranks.setdefault((finding.code, finding.finding.about), _Rank(waits, place, chosen))
@@ -206,17 +206,17 @@ def by_urgency(planned: Plan, report: Report, *, selected: bool = False) -> Plan
 
     repaired = min(map(rank, planned.repairs), default=_Rank(False, -1))
 
-    def turn(procedure: Procedure) -> Turn:
+    def turn(procedure: Procedure) -> Urgency:
         urgency = rank(procedure)
         if urgency.waits and (broken or urgency.chosen) and not selected:
-            return Turn.LATER
-        return Turn.FIRST if urgency < repaired else Turn.AFTER
+            return Urgency.LATER
+        return Urgency.FIRST if urgency < repaired else Urgency.AFTER
 
     ordered = sorted(planned.procedures, key=rank)
     return planned._replace(procedures=tuple(item._replace(turn=turn(item)) for item in ordered))
 
 
-PLACES = (
+CONFIG_FOLDERS = (
     "/etc",
     "/lib/systemd/system",
     "/run/systemd/system",
@@ -226,54 +226,54 @@ PLACES = (
     "/var/lib/rpm",
 )
 """Folders in which a change may help a repair to succeed: settings, units, agents, packages, resources."""
-_START = ("InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic")
+_START_TIMES = ("InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic")
 """When systemd last tried to start a unit, and when it last succeeded: microseconds since boot."""
 _AFTERMATH = 5.0
 """Seconds during which daemons may still write because of the repair itself."""
 
 
-def without_failed(planned: Plan, journal: Journal) -> Plan:
+def defer_failed_here(planned: Plan, journal: Journal) -> Plan:
     """Applies `defer_failed` to the plan for this node, with the local journal."""
     with contextlib.suppress(RefusedError):  # an ordinary user may see the plan, too
-        return without_failures(planned, listed(journal), Machine())
+        return defer_failed(planned, list_entries(journal), Machine())
     return planned
 
 
-def without_failures(planned: Plan, journal: Iterable[Listed | Unreadable], world: World) -> Plan:
+def defer_failed(planned: Plan, journal: Iterable[EntryInfo | Unreadable], world: World) -> Plan:
     """Replaces each repair with a procedure if it has failed before and nothing has changed since."""
-    latest = {item.entry.title: item for item in journal if isinstance(item, Listed)}
+    latest = {item.entry.title: item for item in journal if isinstance(item, EntryInfo)}
     kept, manual = [], []
     for repair in planned.repairs:
         last = latest.get(repair.title)
-        if last and last.failed_at is not None and _unchanged(world, last.failed_at, _AFTERMATH):
-            manual.append(_procedure(repair, last.entry))
+        if last and last.failed_at is not None and _is_unchanged(world, last.failed_at, _AFTERMATH):
+            manual.append(_retry_procedure(repair, last.entry))
         else:
             kept.append(repair)
     return planned._replace(repairs=tuple(kept), procedures=(*manual, *planned.procedures))
 
 
-def _procedure(repair: Repair, entry: Entry) -> Procedure:
+def _retry_procedure(repair: Repair, entry: JournalEntry) -> Procedure:
     return Procedure(
         repair.title,
         repair.cures,
         f"it failed before and nothing has changed since: {entry.why}",
-        ("Find and fix the cause. Then:", *conditional(written_out(repair))),
+        ("Find and fix the cause. Then:", *unprompted(repair_lines(repair))),
     )
 
 
 def unchanged_since_failed_start(world: World, name: str) -> bool:
     """Returns whether a service's last start failed, whoever started it, and nothing has changed since."""
     unit = f"{name}.service"
-    shown = show(world, [unit], _START)
+    shown = show_units(world, [unit], _START_TIMES)
     if isinstance(shown, Unknown) or unit not in shown:
         return False
-    tried, active = (int(shown[unit].get(key) or 0) / 1e6 for key in _START)
+    tried, active = (int(shown[unit].get(key) or 0) / 1e6 for key in _START_TIMES)
     if tried <= active:
         return False
     origin = world.on_node(monotonic_origin)
-    return not isinstance(origin, Unknown) and _unchanged(world, origin + tried, 0.0)
+    return not isinstance(origin, Unknown) and _is_unchanged(world, origin + tried, 0.0)
 
 
-def _unchanged(world: World, moment: float, aftermath: float) -> bool:
+def _is_unchanged(world: World, moment: float, aftermath: float) -> bool:
     """Returns True unless a change since `moment` is certain: a failed repair needs a reason to rerun."""
-    return world.on_node(changed_since, PLACES, moment, aftermath) is not True
+    return world.on_node(changed_since, CONFIG_FOLDERS, moment, aftermath) is not True

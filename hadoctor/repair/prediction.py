@@ -8,9 +8,9 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
-from hadoctor.collect.probe.applications import stays_down
-from hadoctor.collect.probe.configuration import corosync
-from hadoctor.collect.probe.corosync import running
+from hadoctor.collect.probe.applications import why_not_rejoining
+from hadoctor.collect.probe.configuration import read_corosync_conf
+from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.network import sockets
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.routes import own_interfaces
@@ -18,56 +18,57 @@ from hadoctor.collect.probe.tasks import KeySummary, key_summary
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.running import QuorumState, in_use
+from hadoctor.facts.node.running import QuorumState, running_configuration
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.agent_info import is_agent, plain
-from hadoctor.model.reload import NODE, Needs, edits, intact_links
+from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
+from hadoctor.model.reload import NODE_PATH, Needs, find_changes, intact_links
 from hadoctor.phrase import listed
-from hadoctor.repair.distribute import rejection
+from hadoctor.repair.distribute import why_rejected
 from hadoctor.repair.health import (
     VETO,
     Health,
-    Loss,
+    LiveLoss,
     LossKind,
-    Resources,
-    described,
+    ResourceHealth,
+    describe_losses,
     losses,
     node_health,
+    resource_health,
     resource_losses,
-    resources,
     score_attribute,
 )
-from hadoctor.repair.planners.conf_change import model_of
+from hadoctor.repair.planners.conf_change import parse_conf
 from hadoctor.repair.rollout.actions import (
     CONF,
     COROSYNC,
     DEVICE,
     PACEMAKER,
-    TEXTS,
-    Copied,
-    Edited,
+    TEXT_FILES,
     Execute,
     InMaintenance,
     Install,
     OnStandby,
+    PeerCopy,
     Reload,
     Start,
     Task,
+    TextEdit,
     WhileStopped,
 )
 from hadoctor.repair.rollout.store import saved
 from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 from hadoctor.repair.step import Argv, Disruption
 from hadoctor.scheduler import status
-from hadoctor.scheduler.moves import placed
+from hadoctor.scheduler.moves import active_nodes
 from hadoctor.scheduler.preview import settle
+from hadoctor.scheduler.quorum import count_votes
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 
 TWO_NODE = "2Node"
 
 
-class Votes(NamedTuple):
+class NodeVotes(NamedTuple):
     """The votes as one running corosync counts them: its own, the device's, and those for quorum."""
 
     local: int
@@ -79,14 +80,14 @@ class Votes(NamedTuple):
 
 def file_version(world: World, path: str, copy: str = "") -> object:
     """Returns a value that is equal for equal files, or None. A path in `copy` is read instead."""
-    if path in TEXTS:
+    if path in TEXT_FILES:
         text = world.read(copy or path)
         return None if isinstance(text, Unknown) else text
     key = world.on_node(key_summary, copy or path)
     return None if isinstance(key, Unknown) or key == KeySummary() else key
 
 
-def source(
+def find_source(
     action: Install, sources: Iterable[str], access: NodeAccess, status: ClusterStatus
 ) -> str | None:
     """Returns the first source on which corosync runs, and whose file is different."""
@@ -98,7 +99,7 @@ def source(
     return None
 
 
-class Membership:
+class QuorumModel:
     """Predicts members and quorum as daemons stop, start or reload, or links fail; yields objections.
 
     last_man_standing and auto_tie_breaker only ever help, and are not relied on."""
@@ -112,7 +113,7 @@ class Membership:
         """By node and path: the files that will have changed."""
         self._loaded: dict[str, Corosync] = {}
         self._votes = {
-            name: _counted(node.quorum)
+            name: _vote_count(node.quorum)
             for name, node in status.nodes.items()
             if isinstance(node.quorum, QuorumState)
         }
@@ -222,7 +223,7 @@ class Membership:
                 self._assign(name, partition)
 
     def _assign(self, name: str, partition: frozenset[str]) -> None:
-        votes = self._votes.get(name, Votes(0, 0, 1))
+        votes = self._votes.get(name, NodeVotes(0, 0, 1))
         if len(partition) >= votes.waits_for:
             votes = self._votes[name] = votes._replace(waits_for=0)
         enough = bool(partition) and self._total(partition) + votes.device >= votes.needed
@@ -241,18 +242,16 @@ class Membership:
         text, targets = self._file(name, CONF), self._access.targets[name]
         if not isinstance(text, bytes):
             return f"{CONF} cannot be read on {name}"
-        why = rejection(text, targets.corosync)
-        conf = None if why else model_of(text, targets)
+        why = why_rejected(text, targets.corosync)
+        conf = None if why else parse_conf(text, targets)
         return conf or f"corosync on {name} would reject {CONF}: {why or 'its braces do not match'}"
 
     def _load(self, name: str, conf: Corosync, *, started: bool) -> None:
         votes = conf.votes
-        added = (votes.device_votes or 0) if votes.device and not votes.expected_votes else 0
-        needed = 1 if votes.two_node_in_force else (votes.expected + added) // 2 + 1
-        self._votes[name] = Votes(
+        self._votes[name] = NodeVotes(
             next((node.votes for node in conf.nodes if node.label == name), 1),
             self._votes[name].device if name in self._votes and votes.device else 0,
-            needed if votes.counted else 0,
+            count_votes(conf).needed if votes.counted else 0,
             len(conf.nodes) if votes.wait_for_all and started else 0,
         )
         if started:
@@ -269,8 +268,8 @@ class Membership:
             old = self._running_conf(other, new)
         if old is None:
             return False
-        for edit in edits(old, new):
-            unlisted = edit.key == NODE and edit.node in (name, other)
+        for edit in find_changes(old, new):
+            unlisted = edit.key == NODE_PATH and edit.node in (name, other)
             if unlisted or (edit.needs is Needs.FULL_STOP and not edit.by_name):
                 return False
         key = new.text("totem.keyfile") or AUTHKEY
@@ -294,29 +293,33 @@ class Membership:
 
     def _runs_with(self, name: str, conf: Corosync) -> bool:
         old = self._running_conf(name, conf)
-        return old is None or all(edit.needs < Needs.ROLLING_RESTART for edit in edits(old, conf))
+        return old is None or all(
+            edit.needs < Needs.ROLLING_RESTART for edit in find_changes(old, conf)
+        )
 
     def _running_conf(self, name: str, template: Corosync) -> Corosync | None:
         """Returns the settings that a daemon runs with. `template` supplies those that it does not show."""
         world = self._access.world(name)
-        keys = running(world)
+        keys = running_map(world)
         if isinstance(keys, Unknown):
             return None
-        return in_use(template, keys, sockets(world), self._status.nodes[name].quorum)
+        return running_configuration(
+            template, keys, sockets(world), self._status.nodes[name].quorum
+        )
 
 
 def has_two_node(state: QuorumState | Unknown) -> bool:
     return isinstance(state, QuorumState) and TWO_NODE in state.flags
 
 
-def _counted(state: QuorumState) -> Votes:
+def _vote_count(state: QuorumState) -> NodeVotes:
     local = [voter for voter in state.voters if voter.nodeid == state.nodeid]
     has_device = any({"A", "V"} <= set(voter.device.split(",")) for voter in local)
     device = sum(voter.votes for voter in state.voters if not voter.nodeid and has_device)
-    return Votes(sum(voter.votes for voter in local), device, state.quorum)
+    return NodeVotes(sum(voter.votes for voter in local), device, state.quorum)
 
 
-_SETTERS = {
+_ATTRIBUTE_AGENTS = {
     "ocf:pacemaker:ping": ("name", "pingd"),
     "ocf:heartbeat:ethmonitor": ("name", "ethmonitor-{interface}"),
     "ocf:pacemaker:attribute": ("name", "opa-{id}"),
@@ -326,15 +329,15 @@ _FAILS_PROBE = "ocf:pacemaker:attribute"
 """An agent whose probe fails instead of setting its attribute again."""
 _SCORES_IN_PROBE = ("drbd", "galera", "mysql", "pgsql", "redis", "SAPHana", "Stateful")
 """Name prefixes of the agents that are known to set their promotion score in a probe."""
-_TEMPORARY = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
+_TRANSIENT = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
 """The losses that every standby causes, so the plan does not list them."""
 
 
 class Prediction(NamedTuple):
     lines: tuple[str, ...] = ()
-    losses: frozenset[Loss] = frozenset()
+    losses: frozenset[LiveLoss] = frozenset()
     """The losses at any time during the change."""
-    lasting: tuple[Loss, ...] = ()
+    lasting: tuple[LiveLoss, ...] = ()
     """The losses that remain at its end."""
     objections: tuple[str, ...] = ()
     applies: bool = True
@@ -362,21 +365,21 @@ class Simulation:
     ) -> None:
         self._access, self._status, self._scheduler = access, status, scheduler
         self._undoing = undoing
-        self.membership = Membership(access, status)
+        self.membership = QuorumModel(access, status)
         answer = status.pacemaker()
         self._main = status.partition(answer[0]) | {answer[0]} if answer else frozenset()
         self.frozen = bool(answer and answer[1].cluster.maintenance)
         """Whether resources stay where they are when Pacemaker stops."""
-        self._now: Resources | None = None
+        self._now: ResourceHealth | None = None
         self._lines: list[str] = []
-        self._losses: set[Loss] = set()
+        self._losses: set[LiveLoss] = set()
         self._objections: list[str] = []
         self._alone: set[str] = set()
 
     def result(self) -> Prediction:
         old, nodes = self.membership.before, self.membership.nodes
         lasting = list(losses(Health(old, self._now and self._baseline), Health(nodes, self._now)))
-        unshown = described(loss for loss in lasting if loss not in self._losses)
+        unshown = describe_losses(loss for loss in lasting if loss not in self._losses)
         return Prediction(
             tuple(dict.fromkeys((*self._lines, *(f"afterwards: {text}" for text in unshown)))),
             frozenset({*self._losses, *lasting}),
@@ -441,8 +444,8 @@ class Simulation:
             self._record_losses("when maintenance mode ends", self._live_state, state)
 
     @cached_property
-    def _live_state(self) -> Resources | None:
-        state = resources(self._access, self._status)
+    def _live_state(self) -> ResourceHealth | None:
+        state = resource_health(self._access, self._status)
         if isinstance(state, Unknown):
             raise SchedulerError(state.why)
         for resource, node in state.unfit if state else ():
@@ -451,7 +454,7 @@ class Simulation:
             state = state._replace(cib=cib)
         return state
 
-    def _state(self, *, managed: bool = True) -> Resources | None:
+    def _state(self, *, managed: bool = True) -> ResourceHealth | None:
         """Returns the latest simulated state, at first that in which the cluster settles by itself. With
         `managed`, maintenance mode counts as ended, since it only postpones the damage."""
         if self._now is None and self._live_state:
@@ -460,26 +463,26 @@ class Simulation:
             self._now = self._baseline = self._settle(self._live_state._replace(cib=cib))
         return self._now
 
-    def _settle(self, state: Resources, *event: str) -> Resources:
+    def _settle(self, state: ResourceHealth, *event: str) -> ResourceHealth:
         transition = settle(self._scheduler, state.cib, *event)
         self._objections += (f"the scheduler would fence '{n}'" for n in sorted(transition.fenced))
         # The scheduler's output does not have the cluster's options.
         cluster = transition.state._replace(maintenance=status.in_maintenance(state.cib))
         return state._replace(cluster=cluster, cib=transition.cib)
 
-    def _advance(self, when: str, changed: Resources, *event: str) -> None:
+    def _advance(self, when: str, changed: ResourceHealth, *event: str) -> None:
         before, self._now = self._state(), self._settle(changed, *event)
         assert before is not None
         self._record_losses(when, before, self._now)
 
-    def _record_losses(self, when: str, before: Resources, after: Resources) -> None:
+    def _record_losses(self, when: str, before: ResourceHealth, after: ResourceHealth) -> None:
         new_losses = [
             loss
             for loss in resource_losses(before, after)
-            if not when or loss.kind not in _TEMPORARY
+            if not when or loss.kind not in _TRANSIENT
         ]
         self._losses.update(new_losses)
-        self._lines += (f"{when}: {text}" if when else text for text in described(new_losses))
+        self._lines += (f"{when}: {text}" if when else text for text in describe_losses(new_losses))
 
     def _unames(self, nodes: Iterable[str]) -> list[str]:
         """Returns Pacemaker's names for those of the nodes that take part in running the resources."""
@@ -502,10 +505,10 @@ class Simulation:
             if not everywhere:
                 self._switch_over(state, names)
 
-    def _switch_over(self, before: Resources, names: list[str]) -> None:
+    def _switch_over(self, before: ResourceHealth, names: list[str]) -> None:
         assert self._now is not None
-        places = placed(self._now.cluster, before.pacemaker)
-        for resource, old_place in placed(before.cluster, before.pacemaker).items():
+        places = active_nodes(self._now.cluster, before.pacemaker)
+        for resource, old_place in active_nodes(before.cluster, before.pacemaker).items():
             for name in set(old_place.promoted).intersection(names):
                 if resource not in places or not places[resource].promoted:
                     reasons = (why for key, why in before.unfit.items() if key[0] == resource)
@@ -513,10 +516,10 @@ class Simulation:
                         f"{resource} is promoted on {name}, and no replica can take over"
                         + next((f": {why}" for why in reasons), "")
                     )
-                elif why := stays_down(before.pacemaker.resources[resource]):
+                elif why := why_not_rejoining(before.pacemaker.resources[resource]):
                     text = f"{resource} does not come back on {name} automatically: {why}"
                     self._lines.append(text)
-                    self._losses.add(Loss(LossKind.REPLICA, resource, text))
+                    self._losses.add(LiveLoss(LossKind.REPLICA, resource, text))
                     score = score_attribute(resource)
                     cib = status.with_attribute(self._now.cib, name, score, VETO)
                     self._now = self._now._replace(cib=cib)
@@ -550,7 +553,7 @@ class Simulation:
                 f"once {listed(outside)} has joined, resources may start or move there"
             )
 
-    def _after_restart(self, state: Resources, nodes: tuple[str, ...]) -> bytes:
+    def _after_restart(self, state: ResourceHealth, nodes: tuple[str, ...]) -> bytes:
         """Returns the CIB without the parts of its status that Pacemaker only has in memory."""
         names, kept = self._unames(nodes), {*self._restored_attributes(state, self._unames(nodes))}
         cib = status.without_attributes(state.cib, names, lambda name: name not in kept)
@@ -563,19 +566,19 @@ class Simulation:
                 )
         return status.without_tickets(cib) if names == self._unames(self._main) else cib
 
-    def _restored_attributes(self, state: Resources, names: Collection[str]) -> Iterator[str]:
+    def _restored_attributes(self, state: ResourceHealth, names: Collection[str]) -> Iterator[str]:
         """Yields the transient attributes that agents set again at a start, or in a maintenance probe."""
-        places = placed(state.cluster, state.pacemaker)
+        places = active_nodes(state.cluster, state.pacemaker)
         for resource in state.pacemaker.primitives:
             agent = resource.agent
             if agent is None:
                 continue
             if not self.frozen or agent.type.startswith(_SCORES_IN_PROBE):
                 yield score_attribute(resource.id)
-            if agent.original in _SETTERS:
-                parameter, default = _SETTERS[agent.original]
-                interface = plain(resource.param("interface"))
-                yield plain(resource.param(parameter)) or default.format(
+            if agent.original in _ATTRIBUTE_AGENTS:
+                parameter, default = _ATTRIBUTE_AGENTS[agent.original]
+                interface = setting_text(resource.param("interface"))
+                yield setting_text(resource.param(parameter)) or default.format(
                     id=resource.id, interface=interface
                 )
             active = resource.id in places and {*places[resource.id].nodes} & {*names}
@@ -588,19 +591,19 @@ class Simulation:
         content, path = action.content, action.path
         for node in action.nodes:
             new: object = content
-            if isinstance(content, Edited):
+            if isinstance(content, TextEdit):
                 new = content.before if self._undoing else content.after
             elif self._undoing:
                 new = file_version(self._access.world(node), path, saved(self._undoing, number))
-            elif isinstance(content, Copied):
-                origin = source(action, content.sources, self._access, self._status) or node
+            elif isinstance(content, PeerCopy):
+                origin = find_source(action, content.sources, self._access, self._status) or node
                 new = file_version(self._access.world(origin), path)
             self.membership.files[node, path] = new
 
     def _links_of(self, node: str, words: Argv) -> set[int]:
         """Returns the links that an `ip` command names by an address, or else by their interface."""
         world = self._access.world(node)
-        conf, interfaces = corosync(world), own_interfaces(world)
+        conf, interfaces = read_corosync_conf(world), own_interfaces(world)
         if isinstance(conf, Unknown) or isinstance(interfaces, Unknown):
             return set()
         named = {parse(word.partition("/")[0]) for word in words}

@@ -9,7 +9,7 @@ from typing import NamedTuple, TypeVar, get_type_hints
 
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
-from hadoctor.engine.fix import difference
+from hadoctor.engine.fix import masked_diff
 from hadoctor.facts import Facts, Unknown
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
@@ -17,7 +17,8 @@ from hadoctor.phrase import SAME_FILE
 from hadoctor.repair import cib_patch
 from hadoctor.repair.rollout.actions import CONF, Rollout
 from hadoctor.repair.step import (
-    NOTHING,
+    NO_OP,
+    CuredSymptom,
     Disruption,
     MakeFolder,
     NftRule,
@@ -25,16 +26,15 @@ from hadoctor.repair.step import (
     Run,
     SetAccess,
     Step,
-    Symptom,
     WriteFile,
-    for_file,
+    check_command,
 )
 from hadoctor.rule import fact_kinds
 from hadoctor.target import Targets
 from hadoctor.thing import Thing
 
 
-class Turn(Enum):
+class Urgency(Enum):
     """When a human should follow a procedure."""
 
     FIRST = "before the repairs"
@@ -46,38 +46,38 @@ class Procedure(NamedTuple):
     """Instructions for a human. Only `--fix-cluster` carries some of them out."""
 
     title: str
-    cures: tuple[Symptom, ...]
+    cures: tuple[CuredSymptom, ...]
     why: str
     """Why it is not done automatically."""
     lines: tuple[str, ...]
     """The steps; a line that begins with `$ ` is a command."""
-    turn: Turn = Turn.AFTER
+    turn: Urgency = Urgency.AFTER
     rollouts: tuple[Rollout, ...] = ()
     """The rollouts behind the lines. hadoctor carries out the first one whose requirements hold."""
-    deed: str = ""
+    job_title: str = ""
     """The title when hadoctor carries it out, if `title` asks a human to decide."""
     repair: Repair | None = None
     """The same change as an ordinary repair, for changes that `--fix` leaves to a human."""
 
 
-def conditional(lines: Iterable[str]) -> list[str]:
+def unprompted(lines: Iterable[str]) -> list[str]:
     """Removes the `$` from commands, to show that a human must first check the condition above them."""
     return [f"  {line[2:]}" if line.startswith("$ ") else line for line in lines]
 
 
-def written_out(repair: Repair) -> Iterator[str]:
+def repair_lines(repair: Repair) -> Iterator[str]:
     for step in repair.steps:
-        yield from _lines(step)
+        yield from _step(step)
 
 
-def _lines(step: Step) -> Iterator[str]:
+def _step(step: Step) -> Iterator[str]:
     if isinstance(step, WriteFile):
         yield f"Change {step.path}:"
         before, after = step.before or b"", step.after or b""
         if _is_text(before + after):
-            yield from difference(before, after, step.path, step.path, 1)
+            yield from masked_diff(before, after, step.path, step.path, 1)
         if step.check:
-            yield "$ " + for_file(step.check, step.path)
+            yield "$ " + check_command(step.check, step.path)
     elif isinstance(step, SetAccess):
         path, access = step.path, step.after
         yield sh(
@@ -89,10 +89,10 @@ def _lines(step: Step) -> Iterator[str]:
         )
     elif isinstance(step, MakeFolder):
         yield sh("$ mkdir -- {}    # {}", step.path, str(step.access))
-    elif isinstance(step, Run) and (changes := cib_patch.difference(step)):
+    elif isinstance(step, Run) and (changes := cib_patch.patch_diff(step)):
         yield "Change the CIB:"
         yield from (f"  {line}" for line in changes)
-    elif isinstance(step, NftRule) or step.do != NOTHING:
+    elif isinstance(step, NftRule) or step.do != NO_OP:
         yield sh("$ {}", step.command if isinstance(step, NftRule) else step.do)
 
 
@@ -112,26 +112,26 @@ PROXMOX = "/etc/pve/"
 """The file system that Proxmox VE shares between its nodes."""
 
 
-def shared(facts: Facts) -> frozenset[str]:
+def shared_files(facts: Facts) -> frozenset[str]:
     corosync = facts.get(Corosync)
     key = corosync.text("totem.keyfile") if isinstance(corosync, Corosync) else None
     return frozenset((CONF, *KEYS, *([os.path.normpath(key)] if key else ())))
 
 
-def by_hand(repair: Repair, files: frozenset[str]) -> Procedure | None:
+def manual_edit(repair: Repair, files: frozenset[str]) -> Procedure | None:
     """Returns a procedure in place of a repair that writes one of `files`; None if it writes none."""
-    written = [path for step in repair.steps for path in _written(step)]
+    written = [path for step in repair.steps for path in _written_paths(step)]
     if not any(path in files or path.startswith(PROXMOX) for path in written):
         return None
     lines = (
         "On one node:",
-        *written_out(repair),
+        *repair_lines(repair),
         "Compare the file with those on the other nodes. Then copy it to all of them.",
     )
     return Procedure(repair.title, repair.cures, SAME_FILE, lines)
 
 
-def _written(step: Step) -> tuple[str, ...]:
+def _written_paths(step: Step) -> tuple[str, ...]:
     if isinstance(step, Run):
         return step.touches
     return (os.path.normpath(step.path),) if isinstance(step, WriteFile) else ()
@@ -147,13 +147,13 @@ class Script(NamedTuple):
     rollout: Rollout | None
     """None if hadoctor must not carry it out."""
 
-    def after_a_check(self) -> Script:
+    def if_checked(self) -> Script:
         """Returns the script for a condition that a human must check, but hadoctor can check itself."""
-        return self._replace(lines=tuple(conditional(self.lines)))
+        return self._replace(lines=tuple(unprompted(self.lines)))
 
-    def after_a_decision(self) -> Script:
+    def if_decided(self) -> Script:
         """Returns the script without its rollout, for a change that only a human can decide on."""
-        return self.after_a_check()._replace(rollout=None)
+        return self.if_checked()._replace(rollout=None)
 
 
 Part = str | Script
@@ -206,7 +206,7 @@ class Context(NamedTuple):
     def about(self, *targets: Thing) -> tuple[Reported, ...]:
         return tuple(cure for cure in self.findings if {*targets} & {*cure.finding.about})
 
-    def coded(self, *codes: str) -> tuple[Reported, ...]:
+    def with_code(self, *codes: str) -> tuple[Reported, ...]:
         return tuple(cure for cure in self.findings if cure.code in codes)
 
     def with_data(self, kind: type[T]) -> list[tuple[T, tuple[Reported, ...]]]:
@@ -222,13 +222,13 @@ class Context(NamedTuple):
         return list(groups.items())
 
 
-def symptoms_of(findings: tuple[Reported, ...]) -> tuple[Symptom, ...]:
+def symptoms_of(findings: tuple[Reported, ...]) -> tuple[CuredSymptom, ...]:
     """Returns one symptom for each finding, as two files may have the same message."""
     once = {id(reported): reported for reported in findings}.values()
-    return tuple(Symptom(item.code, item.finding.message, item.finding.about) for item in once)
+    return tuple(CuredSymptom(item.code, item.finding.message, item.finding.about) for item in once)
 
 
-class Maker(NamedTuple):
+class PlanRule(NamedTuple):
     """A function that plans repairs, and the facts that it needs."""
 
     codes: tuple[str, ...]
@@ -240,12 +240,12 @@ class Maker(NamedTuple):
     yield procedures, which `--fix` does not carry out."""
 
 
-def repairs(*codes: str, upgrade: bool = False) -> Callable[[Callable[..., Repairs]], Maker]:
+def repairs(*codes: str, upgrade: bool = False) -> Callable[[Callable[..., Repairs]], PlanRule]:
     """Registers a planner for some codes. Like a rule, it asks for facts by its parameters' types."""
 
-    def maker(make: Callable[..., Repairs]) -> Maker:
+    def maker(make: Callable[..., Repairs]) -> PlanRule:
         hints = {name: kind for name, kind in get_type_hints(make).items() if name != "context"}
         needs, optional = fact_kinds(hints)
-        return Maker(codes, make, needs, optional, upgrade)
+        return PlanRule(codes, make, needs, optional, upgrade)
 
     return maker

@@ -6,54 +6,54 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from hadoctor.collect.inputs.snapshot import installed
+from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.remote import program
 from hadoctor.collect.remote.connection import (
-    AgentError,
     Connection,
     LostError,
+    RemoteCallError,
     connect,
-    invalid,
+    invalid_data_error,
     last_line,
 )
-from hadoctor.collect.remote.route import Route
-from hadoctor.collect.remote.world import SLACK, Remote
-from hadoctor.facts.kinds import Failure
+from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.world import EXTRA_TIMEOUT, Remote
+from hadoctor.facts.kinds import ConnectionFailure
 from hadoctor.facts.serialize import LoadError, load
-from hadoctor.repair.apply import CONFIRMED_WITHIN
+from hadoctor.repair.apply import CONFIRM_TIMEOUT
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute import Transfer
-from hadoctor.repair.executor import UNATTENDED, Listed
-from hadoctor.repair.journal import Entry, Unreadable
+from hadoctor.repair.executor import TIMER_MODULE, EntryInfo
+from hadoctor.repair.journal import JournalEntry, Unreadable
 from hadoctor.repair.rollout import actions
 from hadoctor.repair.status import NodeAccess, in_parallel
 from hadoctor.repair.step import Argv, Repair, Result, Run, Status
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
-    from hadoctor.collect.remote.survey import Visit
+    from hadoctor.collect.remote.survey import NodeResult
 
 AGENT = "hadoctor.repair.agent"
-STEP = 45.0
+STEP_LIMIT = 45.0
 """Seconds for a step or its undo, beyond the limit of its command."""
-UNDO = 600.0
+UNDO_LIMIT = 600.0
 """Seconds for an undo whose steps are not known here."""
-LIMIT = 60.0
+CALL_LIMIT = 60.0
 """Seconds for a command or a remote call of a rollout."""
 
 
 class NodeSession:
     """Holds a node's journal lock. Raises RefusedError if another run has it, and LostError."""
 
-    def __init__(self, route: Route) -> None:
+    def __init__(self, route: SshRoute) -> None:
         self.connection = connect(route, AGENT)
-        self._limit = UNDO
-        answer = _asked(self.connection, tuple[Entry, ...] | str, "lock", limit=UNDO)
+        self._limit = UNDO_LIMIT
+        answer = _call(self.connection, tuple[JournalEntry, ...] | str, "lock", limit=UNDO_LIMIT)
         if isinstance(answer, str):
             self.connection.close()
             raise RefusedError(answer)
-        self.recovered: tuple[Entry, ...] = answer
+        self.recovered: tuple[JournalEntry, ...] = answer
         """The entries that an interrupted run had left, in their state after the rollback."""
 
     def __enter__(self) -> NodeSession:
@@ -62,15 +62,15 @@ class NodeSession:
     def __exit__(self, *_: object) -> None:
         self.connection.close()
 
-    def begin(self, work: Repair | Transfer, within: int = CONFIRMED_WITHIN) -> Result:
+    def begin(self, work: Repair | Transfer, within: int = CONFIRM_TIMEOUT) -> Result:
         """Runs the steps. After WAITING, the node rolls them back unless `decide` confirms them. Steps that
         can cut the connection are also rolled back after `within` seconds."""
         if isinstance(work, Transfer):
-            return self._result("install", work.order, work.new, limit=STEP)
+            return self._result("install", work.order, work.new, limit=STEP_LIMIT)
         # Each command may run once, and its undo twice.
         limits = (step.limit if isinstance(step, Run) else 0 for step in work.steps)
-        self._limit = STEP + sum(3 * (STEP + limit) for limit in limits)
-        timer = program.script(UNATTENDED) if work.cuts_off else b""
+        self._limit = STEP_LIMIT + sum(3 * (STEP_LIMIT + limit) for limit in limits)
+        timer = program.standalone_script(TIMER_MODULE) if work.cuts_off else b""
         return self._result("begin", work, timer, within, limit=self._limit)
 
     def decide(self, objection: str | None) -> Result:
@@ -79,16 +79,16 @@ class NodeSession:
 
     def undo_commands(self, identity: str) -> tuple[Argv, ...]:
         return tuple(
-            _asked(self.connection, tuple[Argv, ...], "undo_commands", identity, limit=STEP)
+            _call(self.connection, tuple[Argv, ...], "undo_commands", identity, limit=STEP_LIMIT)
         )
 
     def undo(self, identity: str) -> Result:
         """Undoes a repair. Returns UNDONE with a `why` if only in part, and UNCHANGED if refused."""
-        return self._result("undo", identity, limit=UNDO)
+        return self._result("undo", identity, limit=UNDO_LIMIT)
 
     def _result(self, call: str, *arguments: Any, limit: float) -> Result:
         try:
-            result: Result = _asked(self.connection, Result, call, *arguments, limit=limit)
+            result: Result = _call(self.connection, Result, call, *arguments, limit=limit)
         except LostError as error:
             return Result(Status.LOST, error.why)
         return result
@@ -98,7 +98,7 @@ class Sessions(Mapping[str, NodeSession]):
     """Locks all nodes that it reaches, or raises RefusedError. Every run takes the locks in the same order,
     so that one of two runs gets them all. `here` is given if this machine is the only node."""
 
-    def __init__(self, results: Sequence[Visit] = (), here: NodeAccess | None = None) -> None:
+    def __init__(self, results: Sequence[NodeResult] = (), here: NodeAccess | None = None) -> None:
         self.access = here or _access(results, self._world)
         self._failed: dict[str, str] = {}
         self._nodes: dict[str, NodeSession] = {}
@@ -106,7 +106,7 @@ class Sessions(Mapping[str, NodeSession]):
         with ExitStack() as stack:
             for name, route in sorted(self.access.routes.items()):
                 try:
-                    self._nodes[name] = stack.enter_context(NodeSession(route or Route()))
+                    self._nodes[name] = stack.enter_context(NodeSession(route or SshRoute()))
                 except LostError as error:
                     self._failed[name] = str(error)
                 except RefusedError as error:
@@ -136,15 +136,15 @@ class Sessions(Mapping[str, NodeSession]):
     def reached(self, names: Iterable[str]) -> tuple[str, ...]:
         return tuple(name for name in names if name in self and name not in self.unreachable)
 
-    def ask(self, name: str, call: str, *arguments: Any, limit: float = LIMIT) -> Any:
+    def ask(self, name: str, call: str, *arguments: Any, limit: float = CALL_LIMIT) -> Any:
         """Returns the unvalidated result of a step of a rollout in `agent`. Raises RefusedError."""
         connection = self._connection(name)
         try:
-            answer = connection.ask(f"rollout {call}", *arguments, limit=limit + SLACK)
+            answer = connection.ask(f"rollout {call}", *arguments, limit=limit + EXTRA_TIMEOUT)
             why, result = load(tuple[str, Any], answer, "the answer")
         except LostError as error:
             raise RefusedError(f"{name} cannot be reached: {error}") from error
-        except (AgentError, LoadError) as error:
+        except (RemoteCallError, LoadError) as error:
             raise RefusedError(f"{name}: {error}") from error
         if why:
             raise RefusedError(f"{name}: {last_line(why)}")
@@ -153,7 +153,7 @@ class Sessions(Mapping[str, NodeSession]):
     def ask_all(self, names: Iterable[str], call: str, *arguments: Any) -> None:
         in_parallel(lambda name: self.ask(name, call, *arguments), names)
 
-    def execute(self, names: Iterable[str], command: Argv, limit: float = LIMIT) -> None:
+    def execute(self, names: Iterable[str], command: Argv, limit: float = CALL_LIMIT) -> None:
         in_parallel(lambda name: self.ask(name, "execute", command, limit, limit=limit), names)
 
     def _connection(self, name: str) -> Connection:
@@ -177,13 +177,13 @@ class _Uncached(Remote):
         pass
 
 
-def this_machine(name: str, targets: Targets) -> NodeAccess:
+def local_access(name: str, targets: Targets) -> NodeAccess:
     world = Machine()
     return NodeAccess(lambda _: world, {name: None}, {name: targets})
 
 
 @contextmanager
-def reading(results: Sequence[Visit]) -> Iterator[NodeAccess]:
+def read_only_access(results: Sequence[NodeResult]) -> Iterator[NodeAccess]:
     """Gives access for one poll, through agents that cannot write. Each connects when it is needed."""
     routes = {result.name: result.route for result in results}
     worlds: dict[str, Remote] = {}
@@ -193,7 +193,7 @@ def reading(results: Sequence[Visit]) -> Iterator[NodeAccess]:
             try:
                 if name not in worlds:
                     worlds[name] = Remote(
-                        stack.enter_context(connect(routes[name], program.PROGRAM))
+                        stack.enter_context(connect(routes[name], program.PROBE_AGENT))
                     )
             except (LostError, KeyError) as error:
                 raise RefusedError(f"{name} cannot be reached") from error
@@ -202,54 +202,56 @@ def reading(results: Sequence[Visit]) -> Iterator[NodeAccess]:
         yield _access(results, world)
 
 
-def _access(results: Sequence[Visit], world: Callable[[str], Remote]) -> NodeAccess:
+def _access(results: Sequence[NodeResult], world: Callable[[str], Remote]) -> NodeAccess:
     routes = {result.name: result.route for result in results}
-    return NodeAccess(world, routes, {result.name: installed(result.node) for result in results})
+    return NodeAccess(
+        world, routes, {result.name: installed_targets(result.node) for result in results}
+    )
 
 
-class Stored(NamedTuple):
-    journals: dict[str, Sequence[Listed | Unreadable]]
-    runs: tuple[actions.Run, ...]
+class RepairHistory(NamedTuple):
+    journals: dict[str, Sequence[EntryInfo | Unreadable]]
+    runs: tuple[actions.RolloutRun, ...]
     """Oldest first."""
     failures: dict[str, str]
     """Why something could not be read, by node."""
 
 
-def stored(results: Sequence[Visit]) -> Stored:
+def read_history(results: Sequence[NodeResult]) -> RepairHistory:
     """Reads the journals and runs of all nodes. It takes no lock, so it also works during a repair."""
     routes = {result.name: result.route for result in results}
-    journals: dict[str, Sequence[Listed | Unreadable]] = {}
+    journals: dict[str, Sequence[EntryInfo | Unreadable]] = {}
     records: dict[str, dict[str, bytes]] = {}
 
     def read(name: str) -> str:
         try:
             with connect(routes[name], AGENT) as connection:
-                journals[name] = listing(connection)
+                journals[name] = read_journal(connection)
                 answer = connection.ask("rollout records")
             why, copies = load(tuple[str, dict[str, bytes] | None], answer, "the answer")
-        except (LostError, AgentError, LoadError) as error:
+        except (LostError, RemoteCallError, LoadError) as error:
             return str(error)
         if copies is not None:
             records[name] = copies
         return str(why)
 
     failures = {name: why for name, why in in_parallel(read, routes).items() if why}
-    return Stored(journals, tuple(actions.agreed(records)), failures)
+    return RepairHistory(journals, tuple(actions.merge_records(records)), failures)
 
 
-def listing(connection: Connection) -> tuple[Listed | Unreadable, ...]:
+def read_journal(connection: Connection) -> tuple[EntryInfo | Unreadable, ...]:
     """Returns the journal behind a connection to AGENT, oldest first. Raises LostError."""
-    return tuple(_asked(connection, tuple[Listed | Unreadable, ...], "listing", limit=STEP))
+    return tuple(_call(connection, tuple[EntryInfo | Unreadable, ...], "listing", limit=STEP_LIMIT))
 
 
-def _asked(connection: Connection, kind: Any, call: str, *arguments: Any, limit: float) -> Any:
+def _call(connection: Connection, kind: Any, call: str, *arguments: Any, limit: float) -> Any:
     """Makes a remote call and validates the answer. Without a valid one the node's state is unknown, so
     this ends the connection, and the node rolls back any waiting repair."""
     try:
         return load(kind, connection.ask(call, *arguments, limit=limit), "the answer")
     except LoadError:
-        error = invalid("an invalid answer")
-    except AgentError as failure:
-        error = LostError(Failure.LOST, str(failure))
+        error = invalid_data_error("an invalid answer")
+    except RemoteCallError as failure:
+        error = LostError(ConnectionFailure.LOST, str(failure))
     connection.end(error)
     raise error

@@ -8,9 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.collect.probe import pacemaker
-from hadoctor.collect.probe.corosync import quorum
-from hadoctor.collect.probe.identity import daemons
-from hadoctor.collect.probe.pacemaker import IDLE, dc_state, unready
+from hadoctor.collect.probe.corosync import quorum_state
+from hadoctor.collect.probe.identity import running_daemons
+from hadoctor.collect.probe.pacemaker import IDLE, dc_state, reasons_not_ready
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
@@ -23,11 +23,11 @@ from hadoctor.repair.step import Disruption, Repair
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
-    from hadoctor.collect.remote.route import Route
+    from hadoctor.collect.remote.route import SshRoute
 
 SBD, DLM = "sbd", "dlm_controld"
 _UNITS = {"corosync-qdevic": DEVICE, **dict.fromkeys(("pacemakerd", *DAEMONS), PACEMAKER)}
-_DOWN = Unknown("it is not running")
+_NOT_RUNNING = Unknown("it is not running")
 T = TypeVar("T")
 
 
@@ -35,7 +35,7 @@ class NodeAccess(NamedTuple):
     """How to read from the nodes, each by its name."""
 
     world: Callable[[str], World]
-    routes: Mapping[str, Route | None]
+    routes: Mapping[str, SshRoute | None]
     """None for the machine that hadoctor runs on."""
     targets: Mapping[str, Targets]
 
@@ -53,8 +53,8 @@ class PacemakerStatus(NamedTuple):
 class NodeStatus(NamedTuple):
     running: frozenset[str] = frozenset()
     """The units that have a process, and `SBD` and `DLM`."""
-    quorum: QuorumState | Unknown = _DOWN
-    pacemaker: PacemakerStatus | Unknown = _DOWN
+    quorum: QuorumState | Unknown = _NOT_RUNNING
+    pacemaker: PacemakerStatus | Unknown = _NOT_RUNNING
     disks: tuple[str, ...] = ()
 
     @property
@@ -127,7 +127,7 @@ class ClusterStatus(NamedTuple):
         return name
 
 
-def trouble(node: NodeState) -> str:
+def fault_of(node: NodeState) -> str:
     """Returns what prevents a node from running resources; empty if nothing does."""
     if node.unclean:
         return "unclean"
@@ -156,7 +156,7 @@ def poll(access: NodeAccess, names: Iterable[str]) -> ClusterStatus:
 
 
 def pacemaker_status(world: World) -> PacemakerStatus | Unknown:
-    cluster = pacemaker.cluster(world)
+    cluster = pacemaker.query_cluster(world)
     if isinstance(cluster, Unknown):
         return cluster
     return PacemakerStatus(cluster, pacemaker.dc_state(world, cluster))
@@ -167,15 +167,15 @@ def _node_status(access: NodeAccess, name: str) -> NodeStatus | str:
         world = access.world(name)
     except RefusedError as error:
         return str(error)
-    processes = daemons(world)
+    processes = running_daemons(world)
     if isinstance(processes, Unknown):
         return f"{name} cannot be reached: {processes.why}"
     running = frozenset(_UNITS.get(process.name, process.name) for process in processes)
     titles = (" ".join(process.arguments).split() for process in processes if process.name == SBD)
     node = NodeStatus(
         running,
-        quorum(world) if COROSYNC in running else _DOWN,
-        pacemaker_status(world) if PACEMAKER in running else _DOWN,
+        quorum_state(world) if COROSYNC in running else _NOT_RUNNING,
+        pacemaker_status(world) if PACEMAKER in running else _NOT_RUNNING,
         tuple(word for words in titles if "watcher:" in words for word in words if word[0] == "/"),
     )
     # Last, so that a node that was lost meanwhile does not look like one whose daemons hang.
@@ -185,23 +185,23 @@ def _node_status(access: NodeAccess, name: str) -> NodeStatus | str:
     return node._replace(running=running | {process.name for process in locks})
 
 
-PAUSE, PAUSE_MAX = 0.2, 3.0
+PAUSE, MAX_PAUSE = 0.2, 3.0
 """Seconds between two polls. They get rarer in a long wait, as each starts programs on all nodes."""
-SILENT = 5.0
+NOTIFY_AFTER = 5.0
 """Seconds before a wait says what it waits for."""
-LONGEST = 2 * 3600.0
+MAX_WAIT = 2 * 3600.0
 """Seconds while resources start or stop. They have timeouts of their own, and a database may need an hour."""
-Tell = Callable[[str], None]
+Notify = Callable[[str], None]
 
 
 def wait(
     obstacle: Callable[[], str],
     limit: float,
-    notify: Tell = lambda _: None,
+    notify: Notify = lambda _: None,
     *,
     times: int = 1,
     progressing: Callable[[], bool] = lambda: False,
-    longest_pause: float = PAUSE_MAX,
+    longest_pause: float = MAX_PAUSE,
 ) -> str:
     """Polls until `obstacle` has returned nothing `times` times in a row, as clusters announce nothing.
     Gives up with the last obstacle after `limit` seconds, not counting while `progressing`."""
@@ -214,9 +214,9 @@ def wait(
             return ""
         clock = time.monotonic()
         since = clock if why and progressing() else since
-        if why and (clock >= since + limit or clock >= start + LONGEST):
+        if why and (clock >= since + limit or clock >= start + MAX_WAIT):
             return why
-        if why and why not in announced and clock > start + SILENT:
+        if why and why not in announced and clock > start + NOTIFY_AFTER:
             announced.add(why)
             notify(f"waiting up to {since + limit - clock:.0f} s: {why}")
         time.sleep(min(PAUSE + (clock - start) / 8, longest_pause))
@@ -227,19 +227,19 @@ def refuse(objections: Iterable[str]) -> None:
         raise RefusedError(why)
 
 
-def busy(world: World, cluster: ClusterState) -> str:
+def why_busy(world: World, cluster: ClusterState) -> str:
     """Returns why the cluster must not be changed now; empty if it may be."""
-    return next(unready(cluster, dc_state(world, cluster)), "")
+    return next(reasons_not_ready(cluster, dc_state(world, cluster)), "")
 
 
-def unsettled(repair: Repair, facts: Facts, world: World) -> bool:
+def is_reacting(repair: Repair, facts: Facts, world: World) -> bool:
     """Returns whether the cluster is still reacting to a repair."""
-    if repair.cuts_off and _apart(facts):
+    if repair.cuts_off and _is_disconnected(facts):
         return True
-    return repair.disruption >= Disruption.RESTART and _at_work(facts, world)
+    return repair.disruption >= Disruption.RESTART and _is_pacemaker_busy(facts, world)
 
 
-def _apart(facts: Facts) -> bool:
+def _is_disconnected(facts: Facts) -> bool:
     """Returns whether corosync does not yet reach all nodes on all links, which takes some seconds."""
     running, knet = facts.get(RunningMap), facts.get(KnetLinks)
     if isinstance(running, Unknown):
@@ -249,8 +249,8 @@ def _apart(facts: Facts) -> bool:
     return bool(listed - running.joined) or not all(link.connected for link in links)
 
 
-def _at_work(facts: Facts, world: World) -> bool:
+def _is_pacemaker_busy(facts: Facts, world: World) -> bool:
     stack, cluster = facts.get(Stack), facts.get(ClusterState)
     if isinstance(stack, Unknown) or stack.pacemaker is None:
         return False
-    return isinstance(cluster, Unknown) or bool(busy(world, cluster))
+    return isinstance(cluster, Unknown) or bool(why_busy(world, cluster))

@@ -11,9 +11,9 @@ from hadoctor.command import Command, sh
 from hadoctor.thing import Thing
 
 Argv = tuple[str, ...]
-NOTHING: Argv = ("systemctl", "show", "--property=Version")
+NO_OP: Argv = ("systemctl", "show", "--property=Version")
 """A command that changes nothing, for steps that only matter for their undo. Printed plans omit it."""
-FILE = "{file}"
+FILE_ARG = "{file}"
 """Placeholder for the path of the new version, in a command that checks a file."""
 
 
@@ -110,7 +110,7 @@ class NftRule(NamedTuple):
 Step = WriteFile | SetAccess | MakeFolder | Run | NftRule
 
 
-class Symptom(NamedTuple):
+class CuredSymptom(NamedTuple):
     """A finding that a repair fixes. `about` holds the nodes, files or other things that it concerns."""
 
     code: str
@@ -126,7 +126,7 @@ class Symptom(NamedTuple):
 class Repair(NamedTuple):
     title: str
     """What it does, in the imperative: `set the mode of /etc/corosync/authkey to 0400`."""
-    cures: tuple[Symptom, ...]
+    cures: tuple[CuredSymptom, ...]
     steps: tuple[Step, ...]
     disruption: Disruption = Disruption.NONE
     risk: str = ""
@@ -139,11 +139,11 @@ class Repair(NamedTuple):
     """Seconds within which the findings must be gone."""
 
 
-def for_file(check: Argv, path: str) -> Command:
+def check_command(check: Argv, path: str) -> Command:
     """Returns the check of a file as a printable command, with `path` in place of FILE_ARG."""
     words = []
     for word in check:
-        before, placeholder, after = word.partition(FILE)
+        before, placeholder, after = word.partition(FILE_ARG)
         words.append(sh("{}{}{}", before or [], path, after or []) if placeholder else word)
     return sh("{}", words)
 
@@ -151,7 +151,7 @@ def for_file(check: Argv, path: str) -> Command:
 # A record holds the state before a step, to undo it and to detect later changes. `journal.py` stores it.
 
 
-class Saved(NamedTuple):
+class SavedFile(NamedTuple):
     """The state of a file before a repair."""
 
     digest: str
@@ -171,7 +171,7 @@ class FileRecord(NamedTuple):
     """A changed file. `before` or `after` is None if the file does not exist at that time."""
 
     path: str
-    before: Saved | None
+    before: SavedFile | None
     after: str | None
     """The digest after the repair."""
 
@@ -223,13 +223,13 @@ class NftRecord(NamedTuple):
 Record = FileRecord | AccessRecord | FolderRecord | RunRecord | NftRecord
 
 
-_TRACELESS = (("crm_resource", "--wait"), ("systemctl", "reset-failed"))
+_NOTHING_TO_UNDO = (("crm_resource", "--wait"), ("systemctl", "reset-failed"))
 """Commands that leave nothing to undo: one only waits, the other clears an old error in systemd."""
-_FORGETS = "--cleanup"
+_CLEANUP = "--cleanup"
 """The option that clears failures. In repairs of older releases, its undo only removes a CIB mark."""
 
 
-class WayBack(NamedTuple):
+class Reversibility(NamedTuple):
     """How much of a repair can be undone. For example, a started daemon keeps running."""
 
     lasting: tuple[str, ...]
@@ -238,31 +238,29 @@ class WayBack(NamedTuple):
     """Whether an undo is possible: it reverses something, or there is nothing to reverse."""
 
 
-def of_repair(repair: Repair) -> WayBack:
+def planned_reversibility(repair: Repair) -> Reversibility:
     """Returns how much of a planned repair can be undone, as far as that is known in advance."""
-    steps = [step for step in repair.steps if not (isinstance(step, Run) and _traceless(step.do))]
+    steps = [step for step in repair.steps if not (isinstance(step, Run) and _is_inert(step.do))]
     lasting = [
         sh("{}", step.do)
         for step in steps
-        if isinstance(step, Run) and _lasts(step.do, step.undo) and not step.touches
+        if isinstance(step, Run) and _is_final(step.do, step.undo) and not step.touches
     ]
-    return WayBack(tuple(lasting), not lasting or len(lasting) < len(steps))
+    return Reversibility(tuple(lasting), not lasting or len(lasting) < len(steps))
 
 
-def of_records(records: Iterable[Record]) -> WayBack:
+def current_reversibility(records: Iterable[Record]) -> Reversibility:
     records = [
-        record
-        for record in records
-        if not (isinstance(record, RunRecord) and _traceless(record.do))
+        record for record in records if not (isinstance(record, RunRecord) and _is_inert(record.do))
     ]
     repair_paths = {record.path for record in records if isinstance(record, FileRecord)}
     repair_paths |= {record.folder for record in records if isinstance(record, FolderRecord)}
-    lasting = list(filter(None, (_stays(record, repair_paths) for record in records)))
-    return WayBack(tuple(lasting), not lasting or len(lasting) < len(records))
+    lasting = list(filter(None, (_lasting_effect(record, repair_paths) for record in records)))
+    return Reversibility(tuple(lasting), not lasting or len(lasting) < len(records))
 
 
-def _stays(record: Record, repair_paths: set[str]) -> str:
-    if isinstance(record, RunRecord) and _lasts(record.do, record.undo) and not record.touched:
+def _lasting_effect(record: Record, repair_paths: set[str]) -> str:
+    if isinstance(record, RunRecord) and _is_final(record.do, record.undo) and not record.touched:
         # A command that has failed may have had an effect all the same.
         verb = "stays" if record.ended else "may stay"
         return f"{sh('{}', record.do)} {verb} in effect"
@@ -272,12 +270,12 @@ def _stays(record: Record, repair_paths: set[str]) -> str:
     return ""
 
 
-def _lasts(do: Argv, undo: Argv) -> bool:
-    return not undo or _FORGETS in do
+def _is_final(do: Argv, undo: Argv) -> bool:
+    return not undo or _CLEANUP in do
 
 
-def _traceless(do: Argv) -> bool:
-    return do[:2] in _TRACELESS
+def _is_inert(do: Argv) -> bool:
+    return do[:2] in _NOTHING_TO_UNDO
 
 
 class Status(Enum):

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from hadoctor.command import joined
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import role
+from hadoctor.diagnosis.graph import causal_role
 from hadoctor.facts.interfaces import Interfaces, Local
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
@@ -20,31 +20,37 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.reload import Needs
 from hadoctor.phrase import listed
-from hadoctor.repair.distribute import Host, Transfer, conf_versions, encrypted, key_versions
-from hadoctor.repair.planners.corosync_conf import SECRET
-from hadoctor.repair.planners.fencing import levelled
-from hadoctor.repair.planners.script import Writer, all_stopped, emptied, in_turn, rollout
-from hadoctor.repair.planners.site import Site, runs_sample
+from hadoctor.repair.distribute import LiveHost, Transfer, conf_versions, encrypts, key_versions
+from hadoctor.repair.planners.corosync_conf import KEY_MODE
+from hadoctor.repair.planners.fencing import align_timeouts
+from hadoctor.repair.planners.script import (
+    ShellWriter,
+    drain_restart,
+    make_rollout,
+    restart_all,
+    restart_each,
+)
+from hadoctor.repair.planners.site import ClusterContext, runs_sample
 from hadoctor.repair.procedure import Procedure, symptoms_of
 from hadoctor.repair.rollout.actions import (
     Action,
-    Copied,
     Execute,
     Install,
     Need,
+    PeerCopy,
     Reload,
     Require,
     Start,
     WhileStopped,
 )
 
-_DOWN = ("RUN017", "RUN018", "RUN020", "RUN021")
-_REJECTED = ("CLU025", "CLU029")
-_OUTDATED = ("RUN016", "RUN061", "RUN062", "RUN294", *_REJECTED)
+_DOWN_CODES = ("RUN017", "RUN018", "RUN020", "RUN021")
+_REJECTED_CODES = ("CLU025", "CLU029")
+_OUTDATED_CODES = ("RUN016", "RUN061", "RUN062", "RUN294", *_REJECTED_CODES)
 _SEPARATES = Condition.CUT_OFF | Condition.COROSYNC_DOWN
 
 
-class Remaining(NamedTuple):
+class ManualStep(NamedTuple):
     """What must still happen before a node uses its new files, with the command to run there."""
 
     node: str
@@ -52,10 +58,10 @@ class Remaining(NamedTuple):
     command: str = ""
 
 
-class _Wanted(NamedTuple):
+class _NodeGroups(NamedTuple):
     """The nodes, by how far they are from running with the right files."""
 
-    cluster: Site
+    cluster: ClusterContext
     members: dict[str, Needs | None]
     """The main partition, with what each node needs to use the files; None if corosync does not say."""
     outside: dict[str, Needs | None]
@@ -70,9 +76,9 @@ class _Wanted(NamedTuple):
         return set(self.members.values()) == {Needs.FULL_STOP}
 
 
-def procedures(
+def cluster_procedures(
     transfers: Sequence[Transfer],
-    hosts: Sequence[Host],
+    hosts: Sequence[LiveHost],
     findings: Sequence[Reported],
     selected: Collection[str],
 ) -> list[Procedure]:
@@ -82,24 +88,24 @@ def procedures(
     harmless repair removes first. `selected` are the codes that the user wants repaired."""
     problems = [finding for finding in findings if finding.severity > Severity.INFO]
     causes = [cause for cause in problems if not cause.follows_from and cause.code in selected]
-    planned = [*_netmasks(causes, hosts), *_two_keys(causes, hosts)]
-    if wanted := _wanted(transfers, hosts):
-        planned += _activation(wanted, {copy.node for copy in transfers}, problems, selected)
-        planned += _for_members(wanted, {copy.node for copy in transfers if not copy.is_key})
-    planned += (*_upgraded(causes, hosts), *_watchdogs(causes, hosts))
+    planned = [*_plan_netmasks(causes, hosts), *_plan_key_copy(causes, hosts)]
+    if wanted := _group_nodes(transfers, hosts):
+        planned += _plan_activation(wanted, {copy.node for copy in transfers}, problems, selected)
+        planned += _plan_members(wanted, {copy.node for copy in transfers if not copy.is_key})
+    planned += (*_plan_upgrade(causes, hosts), *_plan_watchdogs(causes, hosts))
     return [procedure for procedure in planned if procedure.rollouts]
 
 
-def remaining(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> Iterator[Remaining]:
-    wanted = _wanted(transfers, hosts) if transfers else None
+def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> Iterator[ManualStep]:
+    wanted = _group_nodes(transfers, hosts) if transfers else None
     for name in dict.fromkeys(transfer.node for transfer in transfers) if wanted else ():
         assert wanted is not None
         text, action = _step_by_hand(wanted, name)
-        writer = Writer(wanted.cluster._replace(local=name, complete=False))
-        yield Remaining(name, text, joined(" && ", writer.all_of([action] if action else [])))
+        writer = ShellWriter(wanted.cluster._replace(local=name, complete=False))
+        yield ManualStep(name, text, joined(" && ", writer.commands([action] if action else [])))
 
 
-def _step_by_hand(wanted: _Wanted, name: str) -> tuple[str, Action | None]:
+def _step_by_hand(wanted: _NodeGroups, name: str) -> tuple[str, Action | None]:
     needs, units = (wanted.members | wanted.outside).get(name), wanted.cluster.units
     if name in wanted.down:
         return "corosync is not running. Start it there:", Start((name,), units)
@@ -117,7 +123,7 @@ def _step_by_hand(wanted: _Wanted, name: str) -> tuple[str, Action | None]:
     return text, WhileStopped((name,), units)
 
 
-def _wanted(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> _Wanted | None:
+def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _NodeGroups | None:
     """Returns how far each node is from using the right files; None if it is not clear which are right."""
     targets = {transfer.node for transfer in transfers if not transfer.is_key}
     origins = {transfer.order.origin.node for transfer in transfers}
@@ -132,33 +138,34 @@ def _wanted(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> _Wanted | N
     if not transfers and (len(versions[0].nodes) < len(hosts) or _keys_differ(hosts)):
         return None
     running = [host for host in hosts if not _is_down(host)]
-    clustered = (host for host in running if len(_running(host).nodes) > 1)
-    main = max(clustered, key=lambda host: (host.quorate, len(_running(host).joined)), default=None)
-    joined_ids = _running(main).joined if main else frozenset()
+    clustered = (host for host in running if len(_cmap(host).nodes) > 1)
+    main = max(clustered, key=lambda host: (host.quorate, len(_cmap(host).joined)), default=None)
+    joined_ids = _cmap(main).joined if main else frozenset()
     members = [
         host
         for host in running
-        if host is main or (len(joined_ids) > 1 and _running(host).joined == joined_ids)
+        if host is main or (len(joined_ids) > 1 and _cmap(host).joined == joined_ids)
     ]
     # A node on its own, without quorum, has nothing to lose.
     members = members if main and (main.quorate or members[1:]) else []
-    cluster = Site.derived((main if main in members and main else source).facts)
+    cluster = ClusterContext.derived((main if main in members and main else source).facts)
     cluster = cluster._replace(
         local=source.name,
         peers=tuple(node.label for node in conf.nodes if node.label != source.name),
-        pacemaker=cluster.pacemaker or any(Site.derived(host.facts).pacemaker for host in running),
+        pacemaker=cluster.pacemaker
+        or any(ClusterContext.derived(host.facts).pacemaker for host in running),
     )
-    return _Wanted(
+    return _NodeGroups(
         cluster,
         {host.name: _needs(host, conf) for host in members},
         {host.name: _needs(host, conf) for host in running if host not in members},
         tuple(sorted(host.name for host in hosts if _is_down(host))),
-        frozenset(host.name for host in running if runs_sample(_running(host))),
+        frozenset(host.name for host in running if runs_sample(_cmap(host))),
     )
 
 
-def _activation(
-    wanted: _Wanted, copied: set[str], problems: list[Reported], selected: Collection[str]
+def _plan_activation(
+    wanted: _NodeGroups, copied: set[str], problems: list[Reported], selected: Collection[str]
 ) -> Iterator[Procedure]:
     """Yields the procedures that make the daemons use the files. A member that only has outdated settings
     is left to the plan of its node, which can tell a mistake in the file from a change."""
@@ -175,23 +182,21 @@ def _activation(
     restart = tuple(
         name
         for name, needs in sorted(wanted.outside.items())
-        if name not in blocked and asked(_OUTDATED, name)
-        if name in copied or (needs or 0) >= Needs.ROLLING_RESTART or about(_REJECTED, [name])
+        if name not in blocked and asked(_OUTDATED_CODES, name)
+        if name in copied or (needs or 0) >= Needs.ROLLING_RESTART or about(_REJECTED_CODES, [name])
     )
     incomplete = bool(wanted.outside or wanted.down)
     if wanted.full_stop and (
-        copied or (incomplete and any(asked(_OUTDATED, member) for member in wanted.members))
+        copied or (incomplete and any(asked(_OUTDATED_CODES, member) for member in wanted.members))
     ):
-        cures = about((*_OUTDATED, *_DOWN), cluster.nodes)
+        cures = about((*_OUTDATED_CODES, *_DOWN_CODES), cluster.nodes)
         if not blocked:
-            yield _procedure(
-                "restart the cluster on all nodes", cures, cluster, *all_stopped(cluster)
-            )
+            yield _plan("restart the cluster on all nodes", cures, cluster, *restart_all(cluster))
         return
     # Without a main partition the nodes start together: one alone has no quorum, or fences the others.
     together = not wanted.members and not blocked and (restart or not wanted.outside)
     start = tuple(
-        name for name in wanted.down if name in copied or (together and asked(_DOWN, name))
+        name for name in wanted.down if name in copied or (together and asked(_DOWN_CODES, name))
     )
     if restart:
         nodes = tuple(sorted((*restart, *start * bool(together))))
@@ -199,15 +204,15 @@ def _activation(
         title = f"restart the cluster on {listed(nodes)}"
         if wanted.samples.issuperset(nodes):
             title += ", where corosync still runs with the package's sample file"
-        cures = about((*_OUTDATED, *_DOWN), nodes)
-        yield _procedure(title, cures, cluster, *outside, WhileStopped(nodes, cluster.units))
+        cures = about((*_OUTDATED_CODES, *_DOWN_CODES), nodes)
+        yield _plan(title, cures, cluster, *outside, WhileStopped(nodes, cluster.units))
     if start and not (restart and together) and cluster.peers:
         place = "all nodes" if start == cluster.nodes else listed(start)
         begin = Require(Need.DOWN, start), Start(start, cluster.units)
-        yield _procedure(f"start the cluster on {place}", about(_DOWN, start), cluster, *begin)
+        yield _plan(f"start the cluster on {place}", about(_DOWN_CODES, start), cluster, *begin)
 
 
-def _for_members(wanted: _Wanted, copied: set[str]) -> Iterator[Procedure]:
+def _plan_members(wanted: _NodeGroups, copied: set[str]) -> Iterator[Procedure]:
     """Yields the procedures that make the members use a corosync.conf that one of them has received. All
     members with the old settings take part, or the links between them would stay down."""
     cluster = wanted.cluster
@@ -217,15 +222,13 @@ def _for_members(wanted: _Wanted, copied: set[str]) -> Iterator[Procedure]:
     restart = tuple(sorted(name for name, need in needs.items() if need > Needs.RELOAD))
     check = Require(Need.MEMBERS, cluster.nodes)
     if restart and not cluster.can_spare_a_node:
-        yield _procedure(
-            "restart the cluster on all nodes", [], cluster, check, *all_stopped(cluster)
-        )
+        yield _plan("restart the cluster on all nodes", [], cluster, check, *restart_all(cluster))
         return
     if restart:
         title = f"restart the cluster on {listed(restart)}"
-        yield _procedure(title, [], cluster, check, *in_turn(cluster, restart))
+        yield _plan(title, [], cluster, check, *restart_each(cluster, restart))
     if Needs.RELOAD in needs.values():
-        yield _procedure(
+        yield _plan(
             "reload corosync.conf on all nodes", [], cluster, check, Reload(cluster.nodes[0])
         )
 
@@ -233,100 +236,98 @@ def _for_members(wanted: _Wanted, copied: set[str]) -> Iterator[Procedure]:
 def _separates(finding: Reported) -> bool:
     """Returns whether a fault of a host or its files keeps corosync from starting or joining."""
     lasting = finding.severity is Severity.ERROR and not finding.code.startswith(("RUN", "CLU"))
-    return lasting and bool(finding.finding.blocks or role(finding).causes & _SEPARATES)
+    return lasting and bool(finding.finding.blocks or causal_role(finding).causes & _SEPARATES)
 
 
-def _needs(host: Host, conf: Corosync) -> Needs | None:
+def _needs(host: LiveHost, conf: Corosync) -> Needs | None:
     drift = host.drift(conf)
     needs = (setting.needs for setting in drift or ())
     return None if drift is None else max(needs, default=Needs.NOTHING)
 
 
-def _is_down(host: Host) -> bool:
+def _is_down(host: LiveHost) -> bool:
     stack = host.facts.get(Stack)
     return isinstance(stack, Stack) and stack.corosync is None
 
 
-def _running(host: Host) -> RunningMap:
+def _cmap(host: LiveHost) -> RunningMap:
     running = host.facts.get(RunningMap)
     return running if isinstance(running, RunningMap) else RunningMap({})
 
 
-def _keys_differ(hosts: Sequence[Host]) -> bool:
-    used = any(encrypted(host.conf) for host in hosts)
+def _keys_differ(hosts: Sequence[LiveHost]) -> bool:
+    used = any(encrypts(host.conf) for host in hosts)
     return used and (len(key_versions(hosts)) > 1 or any(host.key is None for host in hosts))
 
 
-def _upgraded(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
+def _plan_upgrade(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
     """Plans a rolling restart if all nodes have the same Pacemaker, but some still run the old one."""
     cures = [cause for cause in causes if cause.code == "RUN034"]
     known = [host.facts.get(Identity) for host in hosts]
     installed = {node.pacemaker if isinstance(node, Identity) else "" for node in known}
     if cures and len(installed) == 1 and all(installed):
-        cluster = Site.derived(hosts[0].facts)
+        cluster = ClusterContext.derived(hosts[0].facts)
         if len(hosts) == len(cluster.nodes) and cluster.can_spare_a_node:
-            restarts = (emptied(cluster, node) for node in cluster.nodes)
+            restarts = (drain_restart(cluster, node) for node in cluster.nodes)
             title = "restart the cluster on one node after the other"
-            yield _procedure(title, cures, cluster, Require(Need.MEMBERS, cluster.nodes), *restarts)
+            yield _plan(title, cures, cluster, Require(Need.MEMBERS, cluster.nodes), *restarts)
 
 
-def _watchdogs(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
+def _plan_watchdogs(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
     cures = [cause for cause in causes if cause.code == "CLU019"]
     if not cures:
         return
-    cluster, pacemaker = Site.derived(hosts[0].facts), hosts[0].facts.get(Pacemaker)
+    cluster, pacemaker = ClusterContext.derived(hosts[0].facts), hosts[0].facts.get(Pacemaker)
     settings = {host.name: host.facts.get(SbdFile) for host in hosts}
     files = {node: file.sbd for node, file in settings.items() if isinstance(file, SbdFile)}
     if isinstance(pacemaker, Pacemaker) and files.keys() == {*cluster.nodes}:
         title = "give all nodes the longest SBD_WATCHDOG_TIMEOUT"
-        yield _procedure(title, cures, cluster, *levelled(cluster, pacemaker, files))
+        yield _plan(title, cures, cluster, *align_timeouts(cluster, pacemaker, files))
 
 
-def _two_keys(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
+def _plan_key_copy(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
     """Plans to copy the key from the quorate node of two, as the other one has nothing to lose."""
     cures = [cause for cause in causes if cause.code == "CLU002"]
     quorate = [host for host in hosts if host.quorate]
     if not cures or len(hosts) != 2 or len(quorate) != 1 or len(conf_versions(hosts)) != 1:
         return
     usable = all(not version.defect for version in key_versions(hosts))
-    cluster, key = Site.derived(quorate[0].facts), quorate[0].key
+    cluster, key = ClusterContext.derived(quorate[0].facts), quorate[0].key
     if usable and key is not None and len(cluster.peers) == 1 and cluster.missing:
-        copy = Install(cluster.peers, key.path, Copied((cluster.local,)), access=SECRET)
+        copy = Install(cluster.peers, key.path, PeerCopy((cluster.local,)), access=KEY_MODE)
         actions = (
             Require(Need.OUTSIDE, cluster.peers),
             WhileStopped(cluster.peers, cluster.units, (copy,)),
         )
-        yield _procedure(
-            f"give {cluster.peers[0]} the key of {cluster.local}", cures, cluster, *actions
-        )
+        yield _plan(f"give {cluster.peers[0]} the key of {cluster.local}", cures, cluster, *actions)
 
 
-def _netmasks(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
+def _plan_netmasks(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
     """Plans the netmask for a /32 address that lies in the network of the other end of its link."""
     for host in hosts:
         for cause in causes:
             route = cause.finding.data
             if cause.code != "NET027" or not isinstance(route, Route) or route.forbidden:
                 continue
-            local = _local(host, route.own)
-            peer = next(filter(None, (_local(other, route.peer) for other in hosts)), None)
+            local = _local_address(host, route.own)
+            peer = next(filter(None, (_local_address(other, route.peer) for other in hosts)), None)
             if local and peer and _lacks_the_netmask(local, peer):
-                yield _with_netmask(cause, local, peer.length, Site.derived(host.facts))
+                yield _netmask(cause, local, peer.length, ClusterContext.derived(host.facts))
 
 
 def _lacks_the_netmask(local: Local, peer: Local) -> bool:
     if local.literal.family != 4 or not peer.length < local.length == 32:
         return False
-    return not (local.literal.value ^ peer.literal.value) >> (32 - peer.length)
+    return peer.network.holds(local.literal)
 
 
-def _with_netmask(finding: Reported, local: Local, length: int, cluster: Site) -> Procedure:
+def _netmask(finding: Reported, local: Local, length: int, cluster: ClusterContext) -> Procedure:
     """Plans a new netmask. The address is never missing, as IPv4 allows it twice with different lengths."""
 
     def command(verb: str, bits: int) -> tuple[str, ...]:
         return "ip", "address", verb, f"{local.literal}/{bits}", "dev", local.interface
 
-    return _procedure(
+    return _plan(
         f"give {local.literal} on {cluster.local} the netmask /{length} until the next reboot",
         [finding],
         cluster,
@@ -335,11 +336,13 @@ def _with_netmask(finding: Reported, local: Local, length: int, cluster: Site) -
     )
 
 
-def _local(host: Host, address: str) -> Local | None:
+def _local_address(host: LiveHost, address: str) -> Local | None:
     interfaces = host.facts.get(Interfaces)
     return interfaces.own(parse(address)) if isinstance(interfaces, Interfaces) else None
 
 
-def _procedure(title: str, cures: list[Reported], cluster: Site, *actions: Action) -> Procedure:
-    run = rollout(cluster, *actions)
+def _plan(
+    title: str, cures: list[Reported], cluster: ClusterContext, *actions: Action
+) -> Procedure:
+    run = make_rollout(cluster, *actions)
     return Procedure(title, symptoms_of(tuple(cures)), "", (), rollouts=(run,) if run else ())

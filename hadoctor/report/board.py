@@ -10,19 +10,25 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.defect import KeptFromRunning
-from hadoctor.diagnosis.graph import layer, layer_of, pressing, role, section
+from hadoctor.diagnosis.graph import (
+    causal_role,
+    count_urgent,
+    layer_of,
+    layer_of_code,
+    report_section,
+)
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing
-from hadoctor.facts.node.gaps import Part
-from hadoctor.finding import Kind, Lead, Reported, Severity, guided
-from hadoctor.report.entry import finding, on_a_line
-from hadoctor.report.fold import Shown, covers, fold
-from hadoctor.report.gaps import reason, sentences
-from hadoctor.report.summary import skipped
+from hadoctor.facts.node.gaps import ClusterPart
+from hadoctor.finding import Hint, HintKind, Reported, Severity, guided
+from hadoctor.report.entry import finding_lines, full_entry_lines
+from hadoctor.report.fold import ShownFinding, covers, fold
+from hadoctor.report.gaps import format_reason, unchecked_sentences
+from hadoctor.report.summary import skipped_lines
 from hadoctor.report.text import HANG, Piece, plural, printable, shortened
 from hadoctor.rule import LAYERS, When
 from hadoctor.source import shown
-from hadoctor.util.secrets import masked
+from hadoctor.util.secrets import mask_secrets
 
 if TYPE_CHECKING:
     from hadoctor.engine import Cause, Report
@@ -37,18 +43,18 @@ BOARD_SIGNS = {
     Severity.WARNING: ("warning", "!"),
     Severity.ERROR: ("error", "✗"),
 }
-UNKNOWN = ("dim", "–")
-RUNNING = "RUN"
+UNKNOWN_SIGN = ("dim", "–")
+RUNTIME_PREFIX = "RUN"
 """The code prefix of the rules that check the running cluster."""
-DECISIVE = ("FW001", "TIM001", "TIM003")
+DECISIVE_RULES = ("FW001", "TIM001", "TIM003")
 """The rules without which a layer cannot be called healthy: they check that cluster traffic passes and that
 the clock is right. The other rules of those layers check how the firewall and the clock are managed."""
-PARTS = {
-    "corosync": (Part.CONFIGURATION, Part.MEMBERSHIP),
-    "quorum": (Part.QUORUM,),
-    "pacemaker": (Part.CIB, Part.RESOURCES),
-    "resources": (Part.RESOURCES,),
-    "fencing": (Part.FENCING,),
+REQUIRED_PARTS = {
+    "corosync": (ClusterPart.CONFIGURATION, ClusterPart.MEMBERSHIP),
+    "quorum": (ClusterPart.QUORUM,),
+    "pacemaker": (ClusterPart.CIB, ClusterPart.RESOURCES),
+    "resources": (ClusterPart.RESOURCES,),
+    "fencing": (ClusterPart.FENCING,),
 }
 """The parts of a node's state that must be known before each layer is called healthy."""
 SECTIONS = {
@@ -57,13 +63,13 @@ SECTIONS = {
     When.PAST: "in the logs:",
 }
 """The section titles for findings that do not disrupt the cluster now."""
-NAME = 10
+LAYER_WIDTH = 10
 """The width of the column with the layer names."""
 COLUMNS = 110
 """The width of the board if the output is not a terminal."""
 
 
-class Node(NamedTuple):
+class BoardInfo(NamedTuple):
     """The information that the board shows about a node besides the findings."""
 
     head: str
@@ -86,40 +92,40 @@ class Node(NamedTuple):
     """The info findings that the board names."""
 
 
-def document(report: Report, node: Node, verbose: bool, columns: int = COLUMNS) -> Lines:
+def document(report: Report, node: BoardInfo, verbose: bool, columns: int = COLUMNS) -> Lines:
     """Yields the lines of the whole board."""
-    node = node._replace(noted=tuple(_noted(report, node)))
+    node = node._replace(noted=tuple(_notable_infos(report, node)))
     yield [HANG, ("path", printable(node.head))]
     yield from _layers(report, node, columns)
     yield []
     yield from body(report, node, verbose, columns)
 
 
-def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
+def body(report: Report, node: BoardInfo, verbose: bool, columns: int) -> Lines:
     """Yields the lines below the status lines of the layers."""
-    causes = folded(report.causes)
+    causes = fold_causes(report.causes)
     offered = ""
     if node.plan is not None and causes:
-        offered = offer(node.plan, causes[0].findings)
+        offered = describe_repairs(node.plan, causes[0].findings)
     causes = [_with_next_step(node.plan, cause) for cause in causes]
     yield from _problems(causes, verbose, columns)
     if node.noted and not verbose:
         yield [("plain", "for information:")]
-        yield from (line for info in node.noted for line in short(Shown(info)))
+        yield from (line for info in node.noted for line in short_lines(ShownFinding(info)))
         yield []
     if node.recent:
         yield [HANG, ("warning", printable(node.recent))]
-    yield from remainder(report, verbose, columns)
+    yield from remaining_lines(report, verbose, columns)
     shown = Counter(reported.severity for cause in causes for reported in cause.findings)
-    yield from _end(report, node, shown, offered, verbose)
+    yield from _closing_lines(report, node, shown, offered, verbose)
 
 
-def remainder(report: Report, verbose: bool, columns: int) -> Lines:
+def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
     """Yields lines for failed rules and unreadable inputs, and with `verbose` for info findings and skipped
     checks."""
     for reported in report.findings if verbose else ():
         if reported.severity is Severity.INFO:
-            yield from finding(reported, columns)
+            yield from finding_lines(reported, columns)
             yield []
     for broken in report.broken:
         yield [HANG, ("error", f"{broken.code} {broken.name} failed: {printable(broken.error)}")]
@@ -127,37 +133,37 @@ def remainder(report: Report, verbose: bool, columns: int) -> Lines:
     for item in report.unreadable:
         yield [HANG, ("error", f"{printable(item.path)}: {printable(item.error)}")]
     if verbose:
-        yield from skipped(report)
+        yield from skipped_lines(report)
 
 
-def _layers(report: Report, node: Node, columns: int) -> Lines:
-    causes = folded(report.causes)
+def _layers(report: Report, node: BoardInfo, columns: int) -> Lines:
+    causes = fold_causes(report.causes)
     for name in LAYERS:
-        findings = _listed_in(causes, name)
+        findings = _findings_of_layer(causes, name)
         worst = max((reported.severity for reported in findings), default=None)
         if worst is None:
-            why = "not used on this node" if name in node.unused else unknown(report, name)
+            why = "not used on this node" if name in node.unused else why_unverified(report, name)
             if why:
-                room = columns - NAME - 5
+                room = columns - LAYER_WIDTH - 5
                 text = ("dim", shortened(printable(why), room))
-                yield [_sign(UNKNOWN), ("plain", f" {name:<{NAME}} "), text]
+                yield [_sign(UNKNOWN_SIGN), ("plain", f" {name:<{LAYER_WIDTH}} "), text]
             else:
-                yield [_sign(BOARD_SIGNS[None]), *_healthy(node, name, columns)]
+                yield [_sign(BOARD_SIGNS[None]), *_healthy_layer(node, name, columns)]
             continue
         first, *others = [reported for reported in findings if reported.severity is worst]
         more = f" (+{len(others)} more)" if others else ""
-        room = columns - NAME - 6 - len(first.code) - len(more)
+        room = columns - LAYER_WIDTH - 6 - len(first.code) - len(more)
         message = shortened(printable(first.finding.message), room)
         yield [
             _sign(BOARD_SIGNS[worst]),
-            ("plain", f" {name:<{NAME}} "),
+            ("plain", f" {name:<{LAYER_WIDTH}} "),
             ("code", first.code),
             ("plain", f" {message}"),
             ("dim", more),
         ]
 
 
-def _listed_in(causes: Sequence[Folded], name: str) -> list[Reported]:
+def _findings_of_layer(causes: Sequence[FoldedCause], name: str) -> list[Reported]:
     """Returns the listed findings of a layer or, if it has none, the listed findings that cover its
     findings."""
     findings = [
@@ -170,45 +176,59 @@ def _listed_in(causes: Sequence[Folded], name: str) -> list[Reported]:
     ]
 
 
-def _noted(report: Report, node: Node) -> Iterator[Reported]:
+def _notable_infos(report: Report, node: BoardInfo) -> Iterator[Reported]:
     """Yields the first info finding of each healthy layer that probably points to a mistake."""
     taken = {
         layer_of(reported) for reported in report.findings if reported.severity > Severity.INFO
     }
     for reported in report.findings:
         name, rule = layer_of(reported), rule_of(reported.code)
-        if rule and rule.noted and name not in (*taken, *node.unused) and not unknown(report, name):
+        if (
+            rule
+            and rule.noted
+            and name not in (*taken, *node.unused)
+            and not why_unverified(report, name)
+        ):
             taken.add(name)
             yield reported
 
 
-def _healthy(node: Node, name: str, columns: int) -> list[Piece]:
+def _healthy_layer(node: BoardInfo, name: str, columns: int) -> list[Piece]:
     for info in node.noted:
         if layer_of(info) == name:
             text = printable(f"info {info.code} {info.finding.message}")
-            return [("plain", f" {name:<{NAME}} "), ("dim", shortened(text, columns - NAME - 5))]
+            return [
+                ("plain", f" {name:<{LAYER_WIDTH}} "),
+                ("dim", shortened(text, columns - LAYER_WIDTH - 5)),
+            ]
     return [("plain", f" {name}")]
 
 
-def unknown(report: Report, name: str) -> str:
+def why_unverified(report: Report, name: str) -> str:
     """Returns why a layer cannot be called healthy, or an empty string. A correct configuration is not
     enough: the live state must be known too."""
-    gaps = [skip for skip in report.skipped if layer(skip.code) == name]
-    checked = any(layer(code) == name for code in report.checked)
-    unseen = next((entry.why for entry in report.unseen if entry.part in PARTS.get(name, ())), None)
+    gaps = [skip for skip in report.skipped if layer_of_code(skip.code) == name]
+    checked = any(layer_of_code(code) == name for code in report.checked)
+    unseen = next(
+        (entry.why for entry in report.unseen if entry.part in REQUIRED_PARTS.get(name, ())), None
+    )
     if not checked:
-        why = reason(unseen) if unseen else next((gap.why for gap in gaps), "no rule was selected")
+        why = (
+            format_reason(unseen)
+            if unseen
+            else next((gap.why for gap in gaps), "no rule was selected")
+        )
         return f"not checked: {why}"
     if unseen is not None:
-        return f"configuration checked, live state unavailable: {reason(unseen)}"
-    live = next((gap for gap in gaps if gap.code.startswith(RUNNING)), None)
+        return f"configuration checked, live state unavailable: {format_reason(unseen)}"
+    live = next((gap for gap in gaps if gap.code.startswith(RUNTIME_PREFIX)), None)
     if live and not any(
-        code.startswith(RUNNING) and layer(code) == name for code in report.checked
+        code.startswith(RUNTIME_PREFIX) and layer_of_code(code) == name for code in report.checked
     ):
         return f"configuration checked, live state unavailable: {live.why}"
     for gap in gaps:
         rule = rule_of(gap.code)
-        decisive = rule is not None and rule.within(DECISIVE) and gap.gap is None
+        decisive = rule is not None and rule.within(DECISIVE_RULES) and gap.gap is None
         if decisive or gap.gap is Missing.NO_ANSWER:
             return f"not certain: {gap.why}"
     return ""
@@ -218,25 +238,27 @@ def _sign(sign: tuple[str, str]) -> Piece:
     return sign[0], f"  {sign[1]}"
 
 
-def _problems(causes: Sequence[Folded], verbose: bool, columns: int) -> Lines:
+def _problems(causes: Sequence[FoldedCause], verbose: bool, columns: int) -> Lines:
     """Yields the current problems in full, then the other findings by section.
 
     Without `verbose`, those others are shortened if they are only warnings or if there is a current
     problem."""
-    count = pressing([cause.findings for cause in causes])
+    count = count_urgent([cause.findings for cause in causes])
     problems, causes = causes[:count], causes[count:]
-    yield from in_full(problems, columns, verbose=verbose)
+    yield from full_cause_lines(problems, columns, verbose=verbose)
     for when, title in SECTIONS.items():
         brief = False
         for number, cause in enumerate(
-            cause for cause in causes if section(cause.findings) is when
+            cause for cause in causes if report_section(cause.findings) is when
         ):
             if not number:
                 yield [("plain", title)]
             urgent = not problems and cause.shown.reported.severity is Severity.ERROR
             brief = not verbose and not urgent
-            yield from short(cause.shown) if brief else on_a_line([cause.shown], columns)
-            yield from leads(cause, verbose=verbose)
+            yield from (
+                short_lines(cause.shown) if brief else full_entry_lines([cause.shown], columns)
+            )
+            yield from cause_hint_lines(cause, verbose=verbose)
             yield from _consequences(cause.follows)
             if not brief:
                 yield []
@@ -244,36 +266,36 @@ def _problems(causes: Sequence[Folded], verbose: bool, columns: int) -> Lines:
             yield []
 
 
-def in_full(causes: Sequence[Folded], columns: int, *, verbose: bool) -> Lines:
+def full_cause_lines(causes: Sequence[FoldedCause], columns: int, *, verbose: bool) -> Lines:
     """Yields each cause with its code frame, hints and consequences."""
     for number, cause in enumerate(causes):
         if number < 2:
             first = "probable cause" if cause.follows else "found"
             yield [("plain", "also found:" if number else f"{first}:")]
-        yield from on_a_line([cause.shown], columns)
-        yield from leads(cause, verbose=verbose)
+        yield from full_entry_lines([cause.shown], columns)
+        yield from cause_hint_lines(cause, verbose=verbose)
         yield from _consequences(cause.follows)
         yield []
 
 
-def leads(cause: Folded, *, verbose: bool) -> Lines:
+def cause_hint_lines(cause: FoldedCause, *, verbose: bool) -> Lines:
     if cause.leads:
-        yield from lines(cause.shown.reported, cause.leads, verbose=verbose)
+        yield from hint_lines(cause.shown.reported, cause.leads, verbose=verbose)
 
 
-class Folded(NamedTuple):
+class FoldedCause(NamedTuple):
     """A cause with the findings that it covers, its consequences and its hints."""
 
-    shown: Shown
+    shown: ShownFinding
     follows: tuple[Reported, ...]
-    leads: tuple[Lead, ...] = ()
+    leads: tuple[Hint, ...] = ()
 
     @property
     def findings(self) -> tuple[Reported, ...]:
         return self.shown.reported, *self.follows
 
 
-def folded(causes: Sequence[Cause]) -> list[Folded]:
+def fold_causes(causes: Sequence[Cause]) -> list[FoldedCause]:
     """Returns the causes, with each cause that another one covers merged into that one."""
     by_finding = {id(cause.finding): cause for cause in causes}
     return [
@@ -281,7 +303,7 @@ def folded(causes: Sequence[Cause]) -> list[Folded]:
     ]
 
 
-def _with_consequences(shown: Shown, by_finding: dict[int, Cause]) -> Folded:
+def _with_consequences(shown: ShownFinding, by_finding: dict[int, Cause]) -> FoldedCause:
     heads = [
         by_finding[id(reported)]
         for reported in (shown.reported, *shown.covered)
@@ -291,15 +313,15 @@ def _with_consequences(shown: Shown, by_finding: dict[int, Cause]) -> Folded:
     covered = tuple(reported for reported in consequences if covers(shown.reported, reported))
     uncovered = tuple(reported for reported in consequences if reported not in covered)
     hints = tuple(dict.fromkeys(lead for head in heads for lead in head.leads))
-    return Folded(shown._replace(covered=(*shown.covered, *covered)), uncovered, hints)
+    return FoldedCause(shown._replace(covered=(*shown.covered, *covered)), uncovered, hints)
 
 
-def _with_next_step(plan: Plan | None, cause: Folded) -> Folded:
+def _with_next_step(plan: Plan | None, cause: FoldedCause) -> FoldedCause:
     shown = cause.shown
     return cause._replace(shown=shown._replace(reported=with_next_step(plan, shown.reported)))
 
 
-def short(shown: Shown) -> Lines:
+def short_lines(shown: ShownFinding) -> Lines:
     """Yields the short form of a finding, without a code frame."""
     details, word = shown.reported.finding, shown.reported.severity.word
     yield [
@@ -308,7 +330,7 @@ def short(shown: Shown) -> Lines:
         ("plain", " "),
         ("code", shown.reported.code),
         ("plain", f" {printable(details.message)}"),
-        ("dim", _place(shown.reported)),
+        ("dim", _location(shown.reported)),
     ]
     yield from _reason(shown.reported, "  ")
     if details.fix:
@@ -332,7 +354,7 @@ def _reason(reported: Reported, indent: str) -> Lines:
         ]
 
 
-def _place(reported: Reported) -> str:
+def _location(reported: Reported) -> str:
     """Returns the file and line of a finding. A command's output or a single line needs no location."""
     at = reported.finding.at
     in_file = at.source.name.startswith("/") and len(at.source.line_starts) > 2
@@ -355,8 +377,8 @@ def _consequences(findings: Iterable[Reported]) -> Lines:
         yield from _reason(reported, "        ")
 
 
-def _end(
-    report: Report, node: Node, shown: Counter[Severity], offered: str, verbose: bool
+def _closing_lines(
+    report: Report, node: BoardInfo, shown: Counter[Severity], offered: str, verbose: bool
 ) -> Lines:
     """Yields the closing lines. The verdict comes last, so that it stays on the screen."""
     errors, warnings = shown[Severity.ERROR], shown[Severity.WARNING]
@@ -373,8 +395,10 @@ def _end(
     # A node that has lost its corosync.conf is still a cluster node.
     lost = any(reported.code == "RUN027" for reported in report.findings)
     unseen = list(
-        sentences(
-            entry for entry in report.unseen if not lost or entry.part is not Part.CONFIGURATION
+        unchecked_sentences(
+            entry
+            for entry in report.unseen
+            if not lost or entry.part is not ClusterPart.CONFIGURATION
         )
     )
     counts = (plural(n, word) for n, word in ((errors, "error"), (warnings, "warning")) if n)
@@ -390,7 +414,7 @@ def _end(
         yield [("good", "the selected rules found no problems")]
     elif not unseen:
         yield [HANG, ("good", f"healthy{f': {node.state}' if node.state else ''}")]
-    elif any(entry.part is not Part.CONFIGURATION for entry in report.unseen):
+    elif any(entry.part is not ClusterPart.CONFIGURATION for entry in report.unseen):
         yield [("warning", "no problems found, but the cluster was not seen completely")]
     for sentence in unseen:
         yield [HANG, ("warning", sentence)]
@@ -398,61 +422,71 @@ def _end(
 
 # Hints below a cause: what changed before the problem, and what differs between the nodes.
 
-TITLES = {Kind.CHANGE: "what changed:", Kind.DIFFERENCE: "what differs:", Kind.ORIGIN: "origin:"}
-WORDS = {Kind.CHANGE: "changed", Kind.DIFFERENCE: "differs", Kind.ORIGIN: "origin"}
-LEADS_SIGNS = {"+": "fixed", "-": "mark"}
+HINT_TITLES = {
+    HintKind.CHANGE: "what changed:",
+    HintKind.DIFFERENCE: "what differs:",
+    HintKind.ORIGIN: "origin:",
+}
+HINT_LABELS = {
+    HintKind.CHANGE: "changed",
+    HintKind.DIFFERENCE: "differs",
+    HintKind.ORIGIN: "origin",
+}
+DIFF_STYLES = {"+": "fixed", "-": "mark"}
 """The styles of the lines of a diff."""
-PROMINENT, COMPACT = (3, 6), (1, 2)
+PROMINENT_LIMITS, COMPACT_LIMITS = (3, 6), (1, 2)
 """The maximum number of hints of each kind without -v, and of lines for each hint."""
 
 
-def unexplained(cause: Reported) -> bool:
+def is_unexplained(cause: Reported) -> bool:
     """Returns whether the finding is only a symptom, so that the hints are the best explanation
     available."""
-    meaning = role(cause)
+    meaning = causal_role(cause)
     return bool(meaning.shows) and not meaning.causes
 
 
-def discreet(hint: Lead) -> Lead:
+def redact_hint(hint: Hint) -> Hint:
     """Returns the hint with its secrets replaced by asterisks.
 
     Secrets are recognised in the lines of a file, so the leading + and - of a diff are removed first and
     restored afterwards."""
-    signs = [line[:1] if line[:1] in LEADS_SIGNS else "" for line in hint.details]
+    signs = [line[:1] if line[:1] in DIFF_STYLES else "" for line in hint.details]
     lines = (line[len(sign) :] for sign, line in zip(signs, hint.details, strict=True))
-    hidden = _masked("\n".join(line.replace("\n", "\\n") for line in lines)).split("\n")
+    hidden = _mask_secrets("\n".join(line.replace("\n", "\\n") for line in lines)).split("\n")
     details = tuple(sign + line for sign, line in zip(signs, hidden, strict=False))
-    return hint._replace(text=_masked(hint.text), details=details)
+    return hint._replace(text=_mask_secrets(hint.text), details=details)
 
 
-def _masked(text: str) -> str:
-    return shown(masked(text.encode(errors="backslashreplace")))
+def _mask_secrets(text: str) -> str:
+    return shown(mask_secrets(text.encode(errors="backslashreplace")))
 
 
-def sentence(hint: Lead) -> str:
+def format_hint(hint: Hint) -> str:
     return printable(f"on {hint.node}: {hint.text}" if hint.node else hint.text)
 
 
-def detail(line: str) -> Piece:
-    return LEADS_SIGNS.get(line[:1], "dim"), printable(line.expandtabs(4))
+def style_detail(line: str) -> Piece:
+    return DIFF_STYLES.get(line[:1], "dim"), printable(line.expandtabs(4))
 
 
-def lines(cause: Reported, hints: Sequence[Lead], *, verbose: bool) -> Iterator[list[Piece]]:
+def hint_lines(cause: Reported, hints: Sequence[Hint], *, verbose: bool) -> Iterator[list[Piece]]:
     """Yields the lines for the hints of a cause. For a symptom each kind of hint gets a title; otherwise
     hints are as short as a `why` line."""
     for kind in dict.fromkeys(hint.kind for hint in hints):
-        prominent = unexplained(cause) and kind is not Kind.ORIGIN
-        many = prominent or kind is Kind.ORIGIN
-        max_hints, max_lines = (None, None) if verbose else PROMINENT if many else COMPACT
-        redacted = [discreet(hint) for hint in hints if hint.kind is kind]
-        label: list[Piece] = [("gutter", "  = "), ("plain", f"{WORDS[kind]}: ")]
+        prominent = is_unexplained(cause) and kind is not HintKind.ORIGIN
+        many = prominent or kind is HintKind.ORIGIN
+        max_hints, max_lines = (
+            (None, None) if verbose else PROMINENT_LIMITS if many else COMPACT_LIMITS
+        )
+        redacted = [redact_hint(hint) for hint in hints if hint.kind is kind]
+        label: list[Piece] = [("gutter", "  = "), ("plain", f"{HINT_LABELS[kind]}: ")]
         if prominent:
-            yield [("plain", "  "), ("path", TITLES[kind])]
+            yield [("plain", "  "), ("path", HINT_TITLES[kind])]
             label = [("plain", " " * 6)]
         for number, entry in enumerate(listed := redacted[:max_hints], 1):
             left = len(redacted) - number if number == len(listed) else 0
             more = f" (+{left} more with -v)" if left else ""
-            yield [*label, HANG, ("plain", sentence(entry)), ("dim", more)]
+            yield [*label, HANG, ("plain", format_hint(entry)), ("dim", more)]
             yield from _details(entry.details, max_lines)
 
 
@@ -460,7 +494,7 @@ def _details(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]
     margin = ("plain", " " * 8)
     # A line that counts one hidden line would save nothing.
     listed = details if limit is None or len(details) <= limit + 1 else details[:limit]
-    yield from ([margin, HANG, detail(line)] for line in listed)
+    yield from ([margin, HANG, style_detail(line)] for line in listed)
     if left := len(details) - len(listed):
         yield [margin, ("dim", f"(+{left} lines with -v)")]
 
@@ -468,28 +502,28 @@ def _details(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]
 # What `diagnose --fix` could do about the findings: the last line of the board, and the next step
 # of a finding that has none of its own.
 
-COMMAND = "hadoctor diagnose --fix"
+FIX_COMMAND = "hadoctor diagnose --fix"
 
 
-def offer(plan: Plan, first: Iterable[Reported]) -> str:
+def describe_repairs(plan: Plan, first: Iterable[Reported]) -> str:
     """Returns a phrase that says what `diagnose --fix` offers, or an empty string. `first` is the likeliest
     cause with its consequences."""
-    from hadoctor.repair.procedure import Turn
+    from hadoctor.repair.procedure import Urgency
 
     cause = tuple(first)
     repairs = plural(len(plan.repairs), "repair") if plan.repairs else ""
     if any(_cures(repair, cause) for repair in plan.repairs):
-        return f"{COMMAND} has {repairs} for this"
+        return f"{FIX_COMMAND} has {repairs} for this"
     codes = ", ".join(
         dict.fromkeys(repair.cures[0].code for repair in plan.repairs if repair.cures)
     )
-    has_steps = any(procedure.turn is not Turn.LATER for procedure in plan.procedures)
+    has_steps = any(procedure.turn is not Urgency.LATER for procedure in plan.procedures)
     parts = (
         "shows what to do" if has_steps else "",
         f"has {repairs} for {codes}" if repairs else "",
     )
     phrase = " and ".join(part for part in parts if part)
-    return f"{COMMAND} {phrase}" if phrase else ""
+    return f"{FIX_COMMAND} {phrase}" if phrase else ""
 
 
 def with_next_step(plan: Plan | None, reported: Reported) -> Reported:
@@ -499,7 +533,9 @@ def with_next_step(plan: Plan | None, reported: Reported) -> Reported:
     if fix is not None and (rule is None or fix.title != rule.advice):
         return reported
     offered: list[Repair | Procedure] = [*plan.repairs, *plan.procedures] if plan else []
-    planned = (f"{remedy.title}: {COMMAND}" for remedy in offered if _cures(remedy, (reported,)))
+    planned = (
+        f"{remedy.title}: {FIX_COMMAND}" for remedy in offered if _cures(remedy, (reported,))
+    )
     general = fix.title if fix else f"see the corrected example: hadoctor rule {reported.code}"
     step = guided(next(planned, general))
     return reported._replace(finding=reported.finding._replace(fix=step))

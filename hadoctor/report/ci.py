@@ -12,9 +12,16 @@ from xml.sax.saxutils import escape, quoteattr
 
 from hadoctor.engine import Report
 from hadoctor.engine.baseline import digest, fingerprint
-from hadoctor.engine.registry import parse
+from hadoctor.engine.registry import parse_page
 from hadoctor.finding import Severity
-from hadoctor.report.gaps import NOT_CHECKED, as_infos, by_node, gaps, marked, sentences
+from hadoctor.report.gaps import (
+    NOT_CHECKED,
+    gaps,
+    unchecked_by_node,
+    unchecked_sentences,
+    uncounted_as_infos,
+    uncounted_message,
+)
 from hadoctor.report.text import page_url, printable
 from hadoctor.source import Span
 
@@ -27,7 +34,7 @@ if TYPE_CHECKING:
 def render_brief(report: Report, stream: TextIO) -> None:
     for gap in gaps(report):
         stream.write(f"{printable(gap.path)}:1:1: error {printable(gap.text)}\n")
-    for reported in (*report.findings, *as_infos(report)):
+    for reported in (*report.findings, *uncounted_as_infos(report)):
         at = reported.finding.at
         line, column = at.first
         stream.write(
@@ -43,29 +50,31 @@ GITHUB_LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.
 
 def render_github(report: Report, stream: TextIO) -> None:
     for gap in gaps(report):
-        stream.write(f"::error file={_property(gap.path)},title=not checked::{_text(gap.text)}\n")
-    for reported in (*report.findings, *as_infos(report)):
+        stream.write(
+            f"::error file={_escape_property(gap.path)},title=not checked::{_escape_message(gap.text)}\n"
+        )
+    for reported in (*report.findings, *uncounted_as_infos(report)):
         at = reported.finding.at
         first, last = at.first, at.last
         place = (
-            f"file={_property(at.source.name)},line={first.line},col={first.column}"
+            f"file={_escape_property(at.source.name)},line={first.line},col={first.column}"
             f",endLine={last.line},endColumn={last.column}"
         )
         message = reported.finding.message
         if reported.finding.why:
             message += f": {reported.finding.why}"
-        title = _property(f"{reported.code} {reported.name}")
+        title = _escape_property(f"{reported.code} {reported.name}")
         stream.write(
-            f"::{GITHUB_LEVELS[reported.severity]} {place},title={title}::{_text(message)}\n"
+            f"::{GITHUB_LEVELS[reported.severity]} {place},title={title}::{_escape_message(message)}\n"
         )
 
 
-def _text(text: str) -> str:
+def _escape_message(text: str) -> str:
     return printable(text).replace("%", "%25")
 
 
-def _property(text: str) -> str:
-    return _text(text).replace(":", "%3A").replace(",", "%2C")
+def _escape_property(text: str) -> str:
+    return _escape_message(text).replace(":", "%3A").replace(",", "%2C")
 
 
 # A code quality report for GitLab, which shows new findings in merge requests.
@@ -107,7 +116,7 @@ def render_gitlab(report: Report, stream: TextIO) -> None:
 def _issues(report: Report) -> Iterator[_Issue]:
     for gap in gaps(report):
         yield _Issue(gap.check, gap.text, "critical", gap.path)
-    for reported in (*report.findings, *as_infos(report)):
+    for reported in (*report.findings, *uncounted_as_infos(report)):
         at = reported.finding.at
         level = "blocker" if reported.finding.blocks else GITLAB_LEVELS[reported.severity]
         yield _Issue(
@@ -118,7 +127,7 @@ def _issues(report: Report) -> Iterator[_Issue]:
 # JUnit XML for CI systems: each file is a test suite, each finding a failed test.
 
 
-class _Case(NamedTuple):
+class _TestCase(NamedTuple):
     path: str
     name: str
     result: str = ""
@@ -129,12 +138,12 @@ class _Case(NamedTuple):
 
 def render_junit(report: Report, stream: TextIO) -> None:
     # Findings are also in the files next to an input, and in the output of commands.
-    suites: dict[str, list[_Case]] = {item.path: [] for item in report.inputs}
+    suites: dict[str, list[_TestCase]] = {item.path: [] for item in report.inputs}
     for case in _cases(report):
         suites.setdefault(case.path, []).append(case)
     stream.write('<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="hadoctor">\n')
     for path, recorded in suites.items():
-        cases = recorded or [_Case(path, "no findings")]
+        cases = recorded or [_TestCase(path, "no findings")]
         results = [case.result for case in cases]
         stream.write(
             f'  <testsuite name={_attribute(path)} tests="{len(cases)}"'
@@ -146,10 +155,10 @@ def render_junit(report: Report, stream: TextIO) -> None:
     stream.write("</testsuites>\n")
 
 
-def _cases(report: Report) -> Iterator[_Case]:
+def _cases(report: Report) -> Iterator[_TestCase]:
     for gap in gaps(report):
         name = "readable" if gap.check == NOT_CHECKED else gap.check
-        yield _Case(gap.path, name, "error", gap.text)
+        yield _TestCase(gap.path, name, "error", gap.text)
     # GitLab shows only one of the tests with the same name.
     seen: Counter[tuple[str, str]] = Counter()
     for number, reported in enumerate((*report.findings, *report.uncounted_findings)):
@@ -158,14 +167,16 @@ def _cases(report: Report) -> Iterator[_Case]:
         seen[path, name] += 1
         name += f" ({seen[path, name]})" if seen[path, name] > 1 else ""
         if number < len(report.findings):
-            yield _Case(path, name, "failure", reported.finding.message, reported)
+            yield _TestCase(path, name, "failure", reported.finding.message, reported)
         else:
-            yield _Case(path, name, "skipped", marked(reported))
+            yield _TestCase(path, name, "skipped", uncounted_message(reported))
     for part in report.unseen:
-        yield _Case(part.node, part.part.value, "skipped", "; ".join(sentences([part])))
+        yield _TestCase(
+            part.node, part.part.value, "skipped", "; ".join(unchecked_sentences([part]))
+        )
 
 
-def _element(case: _Case) -> str:
+def _element(case: _TestCase) -> str:
     """Returns the `testcase` element. GitLab shows `classname` and the text of the result, while other
     systems show its `message`."""
     head = f"<testcase name={_attribute(case.name)} classname={_attribute(case.path)}"
@@ -186,21 +197,21 @@ def _attribute(value: object) -> str:
 
 # SARIF 2.1.0, for code scanning services and editors.
 
-SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/os/schemas/sarif-schema-2.1.0.json"
+SARIF_SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/os/schemas/sarif-schema-2.1.0.json"
 SARIF_LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "note"}
 
 
 def render_sarif(report: Report, stream: TextIO) -> None:
-    json.dump(document(report), stream, indent=2)
+    json.dump(sarif_document(report), stream, indent=2)
     stream.write("\n")
 
 
-def document(report: Report) -> dict[str, Any]:
+def sarif_document(report: Report) -> dict[str, Any]:
     codes = sorted({reported.code for reported in (*report.findings, *report.uncounted_findings)})
     failures = [_notice("error", f"{gap.path}: {gap.text}") for gap in gaps(report)]
-    unseen = [_notice("warning", text) for text in by_node(report.unseen)]
+    unseen = [_notice("warning", text) for text in unchecked_by_node(report.unseen)]
     return {
-        "$schema": SCHEMA,
+        "$schema": SARIF_SCHEMA,
         "version": "2.1.0",
         "runs": [
             {
@@ -221,7 +232,7 @@ def document(report: Report) -> dict[str, Any]:
                 "results": [
                     *(_result(reported, codes) for reported in report.findings),
                     *(
-                        _uncounted(uncounted_finding, codes)
+                        _uncounted_result(uncounted_finding, codes)
                         for uncounted_finding in report.uncounted_findings
                     ),
                 ],
@@ -236,7 +247,7 @@ def _rule(code: str) -> dict[str, Any]:
     rule = rule_of(code)
     if rule is None:
         return {"id": code}
-    page = parse(rule.page)
+    page = parse_page(rule.page)
     return {
         "id": code,
         "name": rule.name,
@@ -266,10 +277,10 @@ def _result(reported: Reported, codes: list[str]) -> dict[str, Any]:
     return result
 
 
-def _uncounted(reported: Reported, codes: list[str]) -> dict[str, Any]:
+def _uncounted_result(reported: Reported, codes: list[str]) -> dict[str, Any]:
     result = _result(reported, codes)
     result["properties"]["counts"] = False
-    return result | {"level": "note", "message": _message(marked(reported))}
+    return result | {"level": "note", "message": _message(uncounted_message(reported))}
 
 
 def _notice(level: str, text: str) -> dict[str, Any]:

@@ -8,29 +8,37 @@ from os.path import commonprefix
 from string import digits
 from typing import TYPE_CHECKING
 
-from hadoctor.collect.bundle.layouts import TOGETHER
+from hadoctor.collect.bundle.layouts import SAME_STATE_SECONDS
 from hadoctor.collect.bundle.tree import NOT_COLLECTED
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import current, layer_of, role
+from hadoctor.diagnosis.graph import causal_role, is_current_problem, layer_of
 from hadoctor.engine import Cause
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState, by_resource
 from hadoctor.facts.node.firewall import Firewall
-from hadoctor.facts.node.gaps import clustered, uses_pacemaker
+from hadoctor.facts.node.gaps import is_clustered, uses_pacemaker
 from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
-from hadoctor.report.board import BOARD_SIGNS, NAME, UNKNOWN, Lines, Node, body, unknown
+from hadoctor.report.board import (
+    BOARD_SIGNS,
+    LAYER_WIDTH,
+    UNKNOWN_SIGN,
+    BoardInfo,
+    Lines,
+    body,
+    why_unverified,
+)
 from hadoctor.report.fold import fold
-from hadoctor.report.gaps import sentences
-from hadoctor.report.history.words import dated
-from hadoctor.report.summary import judged_for
+from hadoctor.report.gaps import unchecked_sentences
+from hadoctor.report.history.words import to_datetime
+from hadoctor.report.summary import describe_targets
 from hadoctor.report.text import HANG, Piece, plural, printable, width
 from hadoctor.rule import LAYERS
 from hadoctor.thing import node
 
 if TYPE_CHECKING:
-    from hadoctor.collect.snapshots import Member, Origin
+    from hadoctor.collect.snapshots import BundleOrigin, Member
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.engine import Report
 
@@ -41,7 +49,7 @@ LEGEND = {
     BOARD_SIGNS[Severity.ERROR]: "error",
     BOARD_SIGNS[Severity.WARNING]: "warning",
     AFFECTED: "consequence",
-    UNKNOWN: "not checked",
+    UNKNOWN_SIGN: "not checked",
     UNREACHABLE: "unreachable",
 }
 
@@ -54,13 +62,13 @@ def document(
     members, unreachable = snapshots.members, snapshots.unreachable
     names = [*(member.name for member in members), *(peer.name for peer in unreachable)]
     count = (f"{len(members)} of " if unreachable else "") + plural(len(names), "node")
-    gaps = [*_unseen(diagnosis, names), *_unreachable(diagnosis)]
+    gaps = [*_unchecked_lines(diagnosis, names), *_unreachable_lines(diagnosis)]
     when, background = f"checked in {snapshots.seconds:.1f} s", []
     if snapshots.origins:
-        when = collected(diagnosis)
-        background = list(bundles_background(diagnosis, verbose=verbose))
+        when = describe_collection_time(diagnosis)
+        background = list(bundle_lines(diagnosis, verbose=verbose))
         gaps += [[HANG, ("warning", printable(caveat))] for caveat in caveats(diagnosis)]
-    yield [HANG, ("path", f"{count}: {judged_for(report)} ({when})")]
+    yield [HANG, ("path", f"{count}: {describe_targets(report)} ({when})")]
     yield from _layers(diagnosis, names, columns)
     yield []
     yield from background
@@ -70,7 +78,9 @@ def document(
         inputs=tuple(item for item in report.inputs if item.path not in names),
         unseen=(),
     )
-    summary = Node("", state(diagnosis.facts), selected=selected, incomplete=bool(gaps))
+    summary = BoardInfo(
+        "", describe_state(diagnosis.facts), selected=selected, incomplete=bool(gaps)
+    )
     yield from body(shown, summary._replace(recent=diagnosis.recent), verbose, columns)
     yield from gaps
     yield from _first_cause(report.causes, names)
@@ -84,11 +94,11 @@ def summary(diagnosis: Diagnosis) -> Lines:
     causes = fold(
         with_nodes(cause, names, repeats=False).finding for cause in diagnosis.report.causes
     )
-    yield [HANG, ("path", f"{plural(len(names), 'node')}: {judged_for(diagnosis.report)}")]
+    yield [HANG, ("path", f"{plural(len(names), 'node')}: {describe_targets(diagnosis.report)}")]
     for cause in causes[:SUMMARY_MAX]:
         word, text = cause.reported.severity.word, printable(cause.reported.finding.message)
         yield [HANG, (word, word), ("code", f" {cause.reported.code} "), ("plain", text)]
-    yield from _unreachable(diagnosis)
+    yield from _unreachable_lines(diagnosis)
     more = f"{len(causes) - SUMMARY_MAX} more problems, and " * (len(causes) > SUMMARY_MAX)
     yield [("dim", f"-v shows {more}the whole diagnosis")]
     yield []
@@ -103,20 +113,20 @@ def with_nodes(cause: Cause, names: Sequence[str], *, repeats: bool) -> Cause:
 
 def _layers(diagnosis: Diagnosis, names: list[str], columns: int) -> Lines:
     report, members = diagnosis.report, diagnosis.snapshots.members
-    node_reports = {member.name: _of_node(report, member) for member in members}
+    node_reports = {member.name: _report_for_node(report, member) for member in members}
     rows = {}
     for name in LAYERS:
         signs = [_sign(node_reports[member.name], member.name, name) for member in members]
         gone = [
-            _worst(report, peer.name, name) or UNREACHABLE
+            _worst_sign(report, peer.name, name) or UNREACHABLE
             for peer in diagnosis.snapshots.unreachable
         ]
-        used = [name not in unused(member.facts) for member in members]
+        used = [name not in unused_layers(member.facts) for member in members]
         signs = [
-            sign if in_use or sign != BOARD_SIGNS[None] else UNKNOWN
+            sign if in_use or sign != BOARD_SIGNS[None] else UNKNOWN_SIGN
             for sign, in_use in zip(signs, used, strict=True)
         ]
-        if any(used) or set(signs) != {UNKNOWN}:
+        if any(used) or set(signs) != {UNKNOWN_SIGN}:
             rows[name] = signs + gone
     yield from grid(names, rows, columns)
     legend = [
@@ -128,7 +138,7 @@ def _layers(diagnosis: Diagnosis, names: list[str], columns: int) -> Lines:
         yield [("plain", "  "), HANG, ("dim", "  ".join(legend))]
 
 
-def _of_node(report: Report, member: Member) -> Report:
+def _report_for_node(report: Report, member: Member) -> Report:
     """Returns the report with its skipped checks and unknown state limited to this node."""
     prefix = member.subject.prefix
     skipped = tuple(skip for skip in report.skipped if skip.input.startswith(prefix))
@@ -145,17 +155,17 @@ def _sign(report: Report, name: str, layer_name: str) -> Piece:
         for reported in report.findings
         if layer_of(reported) == layer_name and reported.severity > Severity.INFO
     ]
-    if worst := _worst(report, name, layer_name):
+    if worst := _worst_sign(report, name, layer_name):
         return worst
     if any(
         name in reported.on or (name in reported.affects and reported.code.startswith("RUN"))
         for reported in findings
     ):
         return AFFECTED
-    return UNKNOWN if unknown(report, layer_name) else BOARD_SIGNS[None]
+    return UNKNOWN_SIGN if why_unverified(report, layer_name) else BOARD_SIGNS[None]
 
 
-def _worst(report: Report, name: str, layer_name: str) -> Piece | None:
+def _worst_sign(report: Report, name: str, layer_name: str) -> Piece | None:
     """Returns the sign for the worst cause on a node in a layer, or None if there is no cause."""
     severities = (
         reported.severity
@@ -174,7 +184,7 @@ def _without_repeats(findings: Sequence[Reported]) -> Iterator[Reported]:
     for first, *others in alike.values():
         more = [name for other in others for name in other.on]
         if more and len({*first.on, *more}) == len(first.on) + len(more):
-            yield _reworded(first, f"{first.finding.message} (likewise on {listed(more)})")
+            yield _with_message(first, f"{first.finding.message} (likewise on {listed(more)})")
         else:
             yield from (first, *others)
 
@@ -183,14 +193,16 @@ def _with_nodes(reported: Reported, names: Sequence[str]) -> Reported:
     """Returns the finding with its nodes named in the message, unless it is about exactly these nodes."""
     if set(reported.finding.about).issuperset(map(node, reported.on)):
         return reported
-    return _reworded(reported, f"on {_nodes(reported.on, names)}: {reported.finding.message}")
+    return _with_message(
+        reported, f"on {_format_nodes(reported.on, names)}: {reported.finding.message}"
+    )
 
 
-def _reworded(reported: Reported, message: str) -> Reported:
+def _with_message(reported: Reported, message: str) -> Reported:
     return reported._replace(finding=reported.finding._replace(message=message))
 
 
-def _nodes(subset: Sequence[str], names: Sequence[str]) -> str:
+def _format_nodes(subset: Sequence[str], names: Sequence[str]) -> str:
     others = [name for name in names if name not in subset]
     if not others and len(names) > 1:
         return "all nodes" if len(names) > 2 else "both nodes"
@@ -199,16 +211,16 @@ def _nodes(subset: Sequence[str], names: Sequence[str]) -> str:
     return listed(subset, len(subset))
 
 
-def _unseen(diagnosis: Diagnosis, names: Sequence[str]) -> Lines:
+def _unchecked_lines(diagnosis: Diagnosis, names: Sequence[str]) -> Lines:
     nodes: dict[str, list[str]] = {}
     for member in diagnosis.snapshots.members:
-        for sentence in sentences(_of_node(diagnosis.report, member).unseen):
+        for sentence in unchecked_sentences(_report_for_node(diagnosis.report, member).unseen):
             nodes.setdefault(sentence, []).append(member.name)
     for sentence, subset in nodes.items():
-        yield [HANG, ("warning", f"{printable(_nodes(subset, names))}: {sentence}")]
+        yield [HANG, ("warning", f"{printable(_format_nodes(subset, names))}: {sentence}")]
 
 
-def _unreachable(diagnosis: Diagnosis) -> Lines:
+def _unreachable_lines(diagnosis: Diagnosis) -> Lines:
     nodes: dict[tuple[str, str], list[str]] = {}
     for peer in diagnosis.snapshots.unreachable:
         nodes.setdefault((peer.why, peer.hint), []).append(peer.name)
@@ -222,20 +234,22 @@ def _first_cause(causes: Sequence[Cause], names: Sequence[str]) -> Lines:
     """Yields a line that repeats the first cause, which may have scrolled off the screen."""
     for shown in fold(cause.finding for cause in causes)[:1]:
         first = shown.reported
-        if first.affects or current((first,)):
-            affects = f"; it affects {_nodes(first.affects, names)}" if first.affects else ""
-            text = f"start with {first.code} {first.name} on {_nodes(first.on, names)}{affects}"
+        if first.affects or is_current_problem((first,)):
+            affects = f"; it affects {_format_nodes(first.affects, names)}" if first.affects else ""
+            text = (
+                f"start with {first.code} {first.name} on {_format_nodes(first.on, names)}{affects}"
+            )
             yield [HANG, (first.severity.word, printable(text))]
 
 
 # A table of status signs with a column for each node. It fits the terminal even with long names.
 
-MARGIN = NAME + 2
+MARGIN = LAYER_WIDTH + 2
 
 
 def grid(names: Sequence[str], rows: Mapping[str, Sequence[Piece]], columns: int) -> Lines:
     room = columns - MARGIN
-    heads, key = _heads([printable(name) for name in names], room)
+    heads, key = _column_headings([printable(name) for name in names], room)
     widest = max(map(width, heads))
     cell = widest + (2 if (widest + 2) * len(heads) <= room else 1)
     step = max(1, room // cell)
@@ -245,22 +259,22 @@ def grid(names: Sequence[str], rows: Mapping[str, Sequence[Piece]], columns: int
         for title, signs in rows.items():
             *first, last = signs[start : start + step]
             padded = [(style, sign.ljust(cell)) for style, sign in first]
-            yield [("plain", f"  {title:<{NAME}} "), *padded, last]
+            yield [("plain", f"  {title:<{LAYER_WIDTH}} "), *padded, last]
     if key:
         yield [("plain", "  "), HANG, ("dim", key)]
 
 
-def _common(names: list[str]) -> str:
+def _common_prefix(names: list[str]) -> str:
     """Returns the common prefix of the names, without splitting a number."""
     return commonprefix(names).rstrip(digits)  # noqa: RUF071 not paths
 
 
-def _heads(names: list[str], room: int) -> tuple[list[str], str]:
+def _column_headings(names: list[str], room: int) -> tuple[list[str], str]:
     """Returns the column headings and a legend for them. The headings are the first that fit of: the names,
     the parts in which they differ, or numbers."""
-    prefix = _common(names)
+    prefix = _common_prefix(names)
     tails = [name.removeprefix(prefix) for name in names]
-    suffix = _common([rest[::-1] for rest in tails])[::-1]
+    suffix = _common_prefix([rest[::-1] for rest in tails])[::-1]
     short = [rest.removesuffix(suffix) for rest in tails]
     for heads, key in ((names, ""), (short, f"nodes: {prefix}*{suffix}")):
         if all(heads) and (max(map(width, heads)) + 1) * len(heads) <= room:
@@ -272,7 +286,7 @@ def _heads(names: list[str], room: int) -> tuple[list[str], str]:
 # The state of a cluster in a few words, for a node where nothing is wrong.
 
 
-def state(facts: Facts) -> str:
+def describe_state(facts: Facts) -> str:
     """Returns a summary such as `2 of 2 nodes online, quorate, 5 resources running`."""
     cluster, running = facts.get(ClusterState), facts.get(RunningMap)
     quorum = facts.get(QuorumState)
@@ -294,29 +308,32 @@ def state(facts: Facts) -> str:
     return ", ".join(words)
 
 
-def unused(facts: Facts) -> tuple[str, ...]:
+def unused_layers(facts: Facts) -> tuple[str, ...]:
     """Returns the layers that this node does not have."""
-    if not clustered(facts):
+    if not is_clustered(facts):
         return "quorum", "pacemaker", "resources", "fencing"
     return () if uses_pacemaker(facts) else ("pacemaker", "resources", "fencing")
 
 
 # Additions for support bundles: where the facts come from, and the incident in their logs.
 
-UNEXPLAINED = Condition.NODE_ABSENT | Condition.LINK_DOWN
+FIREWALL_SYMPTOMS = Condition.NODE_ABSENT | Condition.LINK_DOWN
 
 
-def used(diagnosis: Diagnosis) -> list[Origin]:
+def used_origins(diagnosis: Diagnosis) -> list[BundleOrigin]:
     return [origin for origin in diagnosis.snapshots.origins if origin.used]
 
 
-def collected(diagnosis: Diagnosis) -> str:
-    return f"collected {date(max(origin.taken for origin in used(diagnosis)), used(diagnosis)[0].zone)}"
+def describe_collection_time(diagnosis: Diagnosis) -> str:
+    return (
+        f"collected"
+        f" {format_date(max(origin.taken for origin in used_origins(diagnosis)), used_origins(diagnosis)[0].zone)}"
+    )
 
 
-def bundles_background(diagnosis: Diagnosis, *, verbose: bool) -> Lines:
-    zone = used(diagnosis)[0].zone
-    bundles: dict[str, list[Origin]] = {}
+def bundle_lines(diagnosis: Diagnosis, *, verbose: bool) -> Lines:
+    zone = used_origins(diagnosis)[0].zone
+    bundles: dict[str, list[BundleOrigin]] = {}
     for origin in diagnosis.snapshots.origins:
         label, tool = (
             "from" if origin.used else "not used:",
@@ -324,9 +341,9 @@ def bundles_background(diagnosis: Diagnosis, *, verbose: bool) -> Lines:
         )
         bundles.setdefault(f"{label} {origin.path}: {tool}", []).append(origin)
     for bundle, origins in bundles.items():
-        names, when = listed(item.node for item in origins), date(origins[0].taken, zone)
+        names, when = listed(item.node for item in origins), format_date(origins[0].taken, zone)
         yield [HANG, ("dim", printable(f"{bundle} of {names}, {when}"))]
-    if any(item.tool == "supportconfig" for item in used(diagnosis)):
+    if any(item.tool == "supportconfig" for item in used_origins(diagnosis)):
         yield [HANG, ("dim", "supportconfig drops comments, so line numbers differ on the node")]
     yield []
     if diagnosis.history:
@@ -344,22 +361,22 @@ def caveats(diagnosis: Diagnosis) -> Iterator[str]:
         member.name for member in snapshots.members if member.facts.get(Firewall) is NOT_COLLECTED
     ]
     if no_firewall and any(
-        role(cause.finding).shows & UNEXPLAINED for cause in diagnosis.report.causes
+        causal_role(cause.finding).shows & FIREWALL_SYMPTOMS for cause in diagnosis.report.causes
     ):
         yield (
             f"{listed(no_firewall)}: not checked: the firewall, which may be the cause;"
             " 'hadoctor show facts' on the node saves its rules"
         )
-    times = [origin.taken for origin in used(diagnosis)]
-    if times and max(times) - min(times) > TOGETHER:
+    times = [origin.taken for origin in used_origins(diagnosis)]
+    if times and max(times) - min(times) > SAME_STATE_SECONDS:
         yield "the nodes were collected at different times, so they may show different states"
     if any(origin.cleaned and not origin.used for origin in snapshots.origins):
         yield "reports that were cleaned separately have unrelated names: diagnose each alone"
 
 
-def stamp(seconds: float, zone: int) -> str:
-    return dated(seconds, zone).isoformat()
+def iso_timestamp(seconds: float, zone: int) -> str:
+    return to_datetime(seconds, zone).isoformat()
 
 
-def date(seconds: float, zone: int) -> str:
-    return f"{dated(seconds, zone):%Y-%m-%d %H:%M:%S %Z}" if seconds else "at an unknown time"
+def format_date(seconds: float, zone: int) -> str:
+    return f"{to_datetime(seconds, zone):%Y-%m-%d %H:%M:%S %Z}" if seconds else "at an unknown time"

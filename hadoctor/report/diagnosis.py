@@ -11,11 +11,11 @@ from hadoctor.defect import KeptFromRunning
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.report import board
-from hadoctor.report.board import Lines, folded, in_full, remainder, short
-from hadoctor.report.cluster_board import state, unused, with_nodes
-from hadoctor.report.entry import on_a_line
+from hadoctor.report.board import Lines, fold_causes, full_cause_lines, remaining_lines, short_lines
+from hadoctor.report.cluster_board import describe_state, unused_layers, with_nodes
+from hadoctor.report.entry import full_entry_lines
 from hadoctor.report.fold import fold
-from hadoctor.report.summary import judged_for
+from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
 from hadoctor.report.text import HANG, Piece, plural, printable
 
@@ -48,9 +48,14 @@ def render_diagnosis(
         )
     elif snapshots.alone:
         name, seconds = snapshots.members[0].name, snapshots.seconds
-        head = f"{name}: {judged_for(report)} (checked in {seconds:.1f} s)"
-        node = board.Node(
-            head, state(diagnosis.facts), unused(diagnosis.facts), selected, plan, alone=True
+        head = f"{name}: {describe_targets(report)} (checked in {seconds:.1f} s)"
+        node = board.BoardInfo(
+            head,
+            describe_state(diagnosis.facts),
+            unused_layers(diagnosis.facts),
+            selected,
+            plan,
+            alone=True,
         )
         lines = board.document(report, node._replace(recent=diagnosis.recent), verbose, columns)
     else:
@@ -62,11 +67,11 @@ def render_diagnosis(
 
 # The diagnosis of pasted text: the recognised input, the cause, and the output that is still needed.
 
-NORMAL = "this looks normal: it shows none of the problems that hadoctor knows"
-ONLY_PAST = "the logs show an incident; the rules found no other problem"
+LOOKS_NORMAL = "this looks normal: it shows none of the problems that hadoctor knows"
+ONLY_PAST_INCIDENT = "the logs show an incident; the rules found no other problem"
 
 
-def recognised(pasted: Pasted) -> str:
+def describe_recognised(pasted: Pasted) -> str:
     nodes: dict[str, list[str]] = {}
     for what, node in pasted.recognised:
         nodes.setdefault(what, []).extend(filter(None, [node]))
@@ -78,7 +83,7 @@ def recognised(pasted: Pasted) -> str:
     )
 
 
-def wanted(pasted: Pasted) -> Iterator[str]:
+def requests_for_output(pasted: Pasted) -> Iterator[str]:
     for command, node in pasted.wanted:
         yield f"To find the cause, add the output of this, from {node or 'the same node'}: {command}"
 
@@ -87,30 +92,30 @@ def pasted_document(
     diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, selected: bool
 ) -> Lines:
     report, names = diagnosis.report, [member.name for member in diagnosis.snapshots.members]
-    yield [HANG, ("path", printable(recognised(pasted)))]
+    yield [HANG, ("path", printable(describe_recognised(pasted)))]
     yield []
-    causes = folded([with_nodes(cause, names, repeats=verbose) for cause in report.causes])
+    causes = fold_causes([with_nodes(cause, names, repeats=verbose) for cause in report.causes])
     full = [
         cause
         for number, cause in enumerate(causes)
         if verbose or not number or cause.shown.reported.severity is Severity.ERROR or cause.follows
     ]
-    yield from in_full(full, columns, verbose=verbose)
+    yield from full_cause_lines(full, columns, verbose=verbose)
     if others := [cause for cause in causes if cause not in full]:
         if len(full) == 1:
             yield [("plain", "also found:")]
-        yield from (line for cause in others for line in short(cause.shown))
+        yield from (line for cause in others for line in short_lines(cause.shown))
         yield []
     infos = (reported for reported in report.findings if reported.severity is Severity.INFO)
     stopped = [info for info in infos if isinstance(info.finding.data, KeptFromRunning)]
     if stopped and not verbose:
-        yield from on_a_line(list(fold(stopped)), columns)
+        yield from full_entry_lines(list(fold(stopped)), columns)
         yield []
     if diagnosis.history:
         from hadoctor.report.history.terminal import lines
 
         yield from lines(diagnosis.history, diagnosis.snapshots, verbose=verbose)
-    yield from remainder(report, verbose, columns)
+    yield from remaining_lines(report, verbose, columns)
     shown = [reported.severity for cause in causes for reported in cause.findings]
     if shown:
         yield [("dim", f"more: hadoctor rule {report.findings[0].code}")]
@@ -121,11 +126,11 @@ def pasted_document(
     elif report.broken or report.unreadable:
         yield [("warning", "no problems found, but not everything could be checked")]
     elif diagnosis.history:
-        yield [("warning", ONLY_PAST)]
+        yield [("warning", ONLY_PAST_INCIDENT)]
     elif stopped:
         yield [("good", "no problems found, if that is on purpose")]
     else:
-        yield [("good", "the selected rules found no problems" if selected else NORMAL)]
+        yield [("good", "the selected rules found no problems" if selected else LOOKS_NORMAL)]
     if pasted.wanted:
         where = printable(pasted.wanted[0].node) or "the same node"
         yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
@@ -134,27 +139,27 @@ def pasted_document(
 
 # The result of `diagnose --compare`, for the terminal and as JSON.
 
-MOST = 15
+MAX_DIFFERENCES = 15
 """The maximum number of differences shown for each node and kind without -v."""
 
 
 def render_comparison(
     comparisons: Sequence[Comparison], stream: TextIO, *, color: bool, verbose: bool
 ) -> None:
-    write_terminal(_lines(comparisons, verbose), stream, color=color)
+    write_terminal(_comparison_lines(comparisons, verbose), stream, color=color)
 
 
-def _lines(comparisons: Sequence[Comparison], verbose: bool) -> Iterator[list[Piece]]:
+def _comparison_lines(comparisons: Sequence[Comparison], verbose: bool) -> Iterator[list[Piece]]:
     for comparison in comparisons:
         yield []
-        yield [("path", printable(_head(comparison)))]
+        yield [("path", printable(_comparison_heading(comparison)))]
         settings = [
             difference.text for difference in comparison.differences if not difference.state
         ]
-        yield from _list(settings, verbose)
+        yield from _difference_lines(settings, verbose)
         if states := [difference.text for difference in comparison.differences if difference.state]:
             yield [("dim", "  in the state of the cluster:")]
-            yield from _list(states, verbose)
+            yield from _difference_lines(states, verbose)
         if comparison.not_compared:
             parts = listed(comparison.not_compared, len(comparison.not_compared) if verbose else 4)
             yield [
@@ -164,7 +169,7 @@ def _lines(comparisons: Sequence[Comparison], verbose: bool) -> Iterator[list[Pi
             ]
 
 
-def _head(comparison: Comparison) -> str:
+def _comparison_heading(comparison: Comparison) -> str:
     if not comparison.path:
         return f"{comparison.node} was not compared: it has no saved facts"
     count = (
@@ -172,11 +177,11 @@ def _head(comparison: Comparison) -> str:
         if comparison.differences
         else "no differences"
     )
-    when = f" (saved {taken:%Y-%m-%d %H:%M} UTC)" if (taken := _taken(comparison)) else ""
+    when = f" (saved {taken:%Y-%m-%d %H:%M} UTC)" if (taken := _saved_at(comparison)) else ""
     return f"{comparison.node} compared with {comparison.path}{when}: {count}"
 
 
-def _taken(comparison: Comparison) -> datetime | None:
+def _saved_at(comparison: Comparison) -> datetime | None:
     return (
         datetime.fromtimestamp(comparison.taken, timezone.utc)
         if 0 < comparison.taken < 2**34
@@ -184,19 +189,21 @@ def _taken(comparison: Comparison) -> datetime | None:
     )
 
 
-def _list(texts: Sequence[str], verbose: bool) -> Iterator[list[Piece]]:
-    shown = texts if verbose else texts[:MOST]
+def _difference_lines(texts: Sequence[str], verbose: bool) -> Iterator[list[Piece]]:
+    shown = texts if verbose else texts[:MAX_DIFFERENCES]
     yield from ([("plain", "    "), HANG, ("plain", printable(text))] for text in shown)
     if left := len(texts) - len(shown):
         yield [("dim", f"    (+{left} more with -v)")]
 
 
-def objects(comparisons: Sequence[Comparison]) -> list[dict[str, Any]]:
+def comparison_objects(comparisons: Sequence[Comparison]) -> list[dict[str, Any]]:
     return [
         {
             "node": comparison.node,
             "path": comparison.path or None,
-            "saved": taken.isoformat(timespec="seconds") if (taken := _taken(comparison)) else None,
+            "saved": taken.isoformat(timespec="seconds")
+            if (taken := _saved_at(comparison))
+            else None,
             "differences": [difference._asdict() for difference in comparison.differences],
             "not_compared": list(comparison.not_compared),
         }

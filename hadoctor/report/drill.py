@@ -9,21 +9,21 @@ from hadoctor.report.text import HANG, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.probe.outage import Silence
-    from hadoctor.repair.drill import Floating, Gap, Leg, Outcome, Preview
-    from hadoctor.scheduler.moves import Down, Move
+    from hadoctor.repair.drill import DrillOutcome, DrillPhase, DrillPreview, Gap, ProbedAddress
+    from hadoctor.scheduler.moves import DownResource, Move
 
 Lines = Iterator[list[Piece]]
 
 
 def preview_lines(
-    node: str, expected: Preview, addresses: Iterable[Floating], notes: Iterable[str]
+    node: str, expected: DrillPreview, addresses: Iterable[ProbedAddress], notes: Iterable[str]
 ) -> Lines:
     yield [("code", f"drill of {printable(node)}")]
     yield [("plain", f"  prediction by {expected.program} (not guaranteed):")]
     for move in expected.moves:
-        yield [("plain", f"    {_move(move)}")]
+        yield [("plain", f"    {_format_move(move)}")]
     for down in expected.down:
-        yield [("warning", "    down"), ("plain", ": "), HANG, ("plain", _down(down))]
+        yield [("warning", "    down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
     if not expected.moves and not expected.down:
         yield [("plain", "    nothing moves, nothing stays down")]
     elif not expected.down:
@@ -34,16 +34,16 @@ def preview_lines(
         yield [("dim", "  note: "), HANG, ("dim", printable(note))]
 
 
-def outcome_lines(outcome: Outcome) -> Lines:
+def outcome_lines(outcome: DrillOutcome) -> Lines:
     node = printable(outcome.node)
     if outcome.away is not None:
-        yield from _leg(f"{node} on standby", outcome.away)
-        yield from (_gap(gap, gap.away, gap.seen_from) for gap in outcome.gaps)
+        yield from _leg_lines(f"{node} on standby", outcome.away)
+        yield from (_outage_line(gap, gap.away, gap.seen_from) for gap in outcome.gaps)
     if outcome.back is not None:
-        yield from _leg(f"{node} online again", outcome.back)
+        yield from _leg_lines(f"{node} online again", outcome.back)
         for gap in outcome.gaps:
             if gap.back is not None:
-                yield _gap(gap, gap.back, gap.seen_from.partition(",")[0])
+                yield _outage_line(gap, gap.back, gap.seen_from.partition(",")[0])
         for move in outcome.elsewhere:
             previous = f" (was on {', '.join(move.origin)})" if move.origin else ""
             role = "promoted on" if move.promoted else "on"
@@ -51,20 +51,20 @@ def outcome_lines(outcome: Outcome) -> Lines:
             yield [("plain", printable(stays)), ("dim", ": the cluster does not move it back")]
     for problem in outcome.problems:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
-    yield [HANG, _end(outcome)]
+    yield [HANG, _verdict(outcome)]
 
 
-def _leg(title: str, leg: Leg) -> Lines:
+def _leg_lines(title: str, leg: DrillPhase) -> Lines:
     """Yields the lines for one half of the drill: going into standby, or coming back online."""
     yield [("code", title), ("plain", f": settled after {leg.seconds:.1f} s")]
-    for move, seconds in leg.trips.items():
+    for move, seconds in leg.move_times.items():
         after = "" if seconds is None else f" after {seconds:.1f} s"
-        yield [("plain", f"  {_move(move)}{after}")]
+        yield [("plain", f"  {_format_move(move)}{after}")]
     for down in leg.down:
-        yield [("warning", "  down"), ("plain", ": "), HANG, ("plain", _down(down))]
+        yield [("warning", "  down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
 
 
-def _gap(gap: Gap, silence: Silence | None, seen_from: str) -> list[Piece]:
+def _outage_line(gap: Gap, silence: Silence | None, seen_from: str) -> list[Piece]:
     """Returns the line that says how long a floating address did not answer."""
     head = f"  {gap.address} ({printable(gap.resource)}): "
     if silence is None:
@@ -79,7 +79,7 @@ def _gap(gap: Gap, silence: Silence | None, seen_from: str) -> list[Piece]:
     ]
 
 
-def _end(outcome: Outcome) -> Piece:
+def _verdict(outcome: DrillOutcome) -> Piece:
     node = printable(outcome.node)
     if outcome.refused:
         return "warning", f"refused: {printable(outcome.refused)}"
@@ -95,7 +95,7 @@ def _end(outcome: Outcome) -> Piece:
     return "good", "drill passed: the node is online again and the configuration is unchanged"
 
 
-def _move(move: Move) -> str:
+def _format_move(move: Move) -> str:
     to = ", ".join(move.to)
     if move.promoted:
         return printable(f"{move.resource} promoted on {to}")
@@ -103,11 +103,11 @@ def _move(move: Move) -> str:
     return printable(f"{move.resource}{origin} to {to}")
 
 
-def _down(down: Down) -> str:
+def _format_down(down: DownResource) -> str:
     return printable(f"{down.resource}: {down.why}")
 
 
-def preview_object(expected: Preview) -> dict[str, Any]:
+def preview_object(expected: DrillPreview) -> dict[str, Any]:
     return {
         "scheduler": expected.program,
         "moves": [move._asdict() for move in expected.moves],
@@ -115,7 +115,7 @@ def preview_object(expected: Preview) -> dict[str, Any]:
     }
 
 
-def outcome_object(outcome: Outcome) -> dict[str, Any]:
+def outcome_object(outcome: DrillOutcome) -> dict[str, Any]:
     return {
         "passed": None if outcome.refused else outcome.passed,
         "away": _leg_object(outcome.away),
@@ -129,12 +129,12 @@ def outcome_object(outcome: Outcome) -> dict[str, Any]:
     }
 
 
-def _leg_object(leg: Leg | None) -> dict[str, Any] | None:
+def _leg_object(leg: DrillPhase | None) -> dict[str, Any] | None:
     if leg is None:
         return None
     trips = [
         {**move._asdict(), "seconds": None if seconds is None else round(seconds, 2)}
-        for move, seconds in leg.trips.items()
+        for move, seconds in leg.move_times.items()
     ]
     return {
         "seconds": round(leg.seconds, 2),

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.edit import apply
 from hadoctor.finding import Applicability, Severity
-from hadoctor.model.redaction import Nearby
+from hadoctor.model.redaction import NearbySecrets
 from hadoctor.phrase import listed
 from hadoctor.report.text import (
     HANG,
-    Mark,
+    FrameMark,
     Piece,
     frame,
     gutter,
@@ -26,23 +26,23 @@ from hadoctor.source import Evidence
 
 if TYPE_CHECKING:
     from hadoctor.finding import Finding, Fix, Reported
-    from hadoctor.report.fold import Shown
+    from hadoctor.report.fold import ShownFinding
     from hadoctor.source import Span
 
-MANY = 2
+MANY_NOTES = 2
 """The number of repetitions of a note from which only its first location is drawn."""
-SIMPLE = 4
+MAX_TITLE_WORDS = 4
 """The maximum number of words in a fix title that a corrected line can replace."""
-MOST_FILES = 3
-MOST_LINES = 30
-NEAR = 65536
+MAX_FILES = 3
+MAX_LINES = 30
+MAX_EDIT_BYTES = 65536
 """The maximum number of bytes that edits may span if their result is to be shown as one line."""
-OPTIONS = {Applicability.SAFE: "--fix", Applicability.UNSAFE: "--unsafe-fixes"}
+FIX_OPTIONS = {Applicability.SAFE: "--fix", Applicability.UNSAFE: "--unsafe-fixes"}
 """The option that applies each kind of fix. Guided fixes have none."""
 
 
-def on_a_line(
-    findings: Sequence[Shown], columns: int = 0, fixable: Container[str] = ()
+def full_entry_lines(
+    findings: Sequence[ShownFinding], columns: int = 0, fixable: Container[str] = ()
 ) -> Iterator[list[Piece]]:
     """Yields the findings of one source line in full. The line is drawn once, below the first finding.
 
@@ -51,32 +51,34 @@ def on_a_line(
     margin = " " * gutter(marks)
     for number, entry in enumerate(findings):
         details = entry.reported.finding
-        fixed = corrected(details.fix) if details.fix and len(findings) == 1 else ""
+        fixed = corrected_line(details.fix) if details.fix and len(findings) == 1 else ""
         yield _head(entry.reported, fixable)
         if number == 0 and marks:
             yield from frame(marks, columns, fixed)
         title = (
-            "" if details.fix is None or _says_all(fixed, details.fix.title) else details.fix.title
+            ""
+            if details.fix is None or _shows_title(fixed, details.fix.title)
+            else details.fix.title
         )
         for word, text in (
-            *(("seen", text) for text in all_seen(entry.reported)),
+            *(("seen", text) for text in cited_outputs(entry.reported)),
             ("why", details.why),
             ("fix", title),
-            ("also", also(entry.covered)),
-            ("also in", places(entry.repeats)),
+            ("also", format_covered(entry.covered)),
+            ("also in", format_locations(entry.repeats)),
         ):
             if text:
                 piece = ("plain", printable(text))
                 yield [("gutter", f"{margin} = "), ("plain", f"{word}: "), HANG, piece]
 
 
-def finding(reported: Reported, columns: int = 0) -> Iterator[list[Piece]]:
-    from hadoctor.report.fold import Shown
+def finding_lines(reported: Reported, columns: int = 0) -> Iterator[list[Piece]]:
+    from hadoctor.report.fold import ShownFinding
 
-    return on_a_line([Shown(reported)], columns)
+    return full_entry_lines([ShownFinding(reported)], columns)
 
 
-def also(covered: Iterable[Reported]) -> str:
+def format_covered(covered: Iterable[Reported]) -> str:
     """Returns the codes and line numbers of findings that another finding covers."""
     lines: dict[str, list[int]] = {}
     for reported in covered:
@@ -84,15 +86,15 @@ def also(covered: Iterable[Reported]) -> str:
     return ", ".join(f"{code} {line_numbers(numbers)}" for code, numbers in lines.items())
 
 
-def places(spans: Iterable[Span]) -> str:
+def format_locations(spans: Iterable[Span]) -> str:
     names = [f"{printable(at.source.name)}:{at.line}" for at in spans]
-    return listed(names, MOST_FILES) if names else ""
+    return listed(names, MAX_FILES) if names else ""
 
 
 def line_numbers(numbers: Iterable[int]) -> str:
     """Returns text such as `line 6` or `lines 6, 12 and 20`."""
     words = [str(number) for number in sorted(set(numbers))]
-    return f"line {words[0]}" if len(words) == 1 else f"lines {listed(words, MOST_LINES)}"
+    return f"line {words[0]}" if len(words) == 1 else f"lines {listed(words, MAX_LINES)}"
 
 
 def has_lines(at: Span) -> bool:
@@ -101,18 +103,20 @@ def has_lines(at: Span) -> bool:
     return bool(at.source.data) and not isinstance(at.source, Evidence)
 
 
-def all_seen(reported: Reported) -> Iterator[str]:
+def cited_outputs(reported: Reported) -> Iterator[str]:
     """Yields the command output that a finding cites, each output once and with its notes."""
     marks = [mark for mark in marks_of(reported) if not has_lines(mark.at)]
     explained = {_output(mark) for mark in marks if mark.text}
-    yield from (_seen(mark) for mark in marks if mark.text or _output(mark) not in explained)
+    yield from (
+        _format_output(mark) for mark in marks if mark.text or _output(mark) not in explained
+    )
 
 
-def _output(mark: Mark) -> tuple[str, bytes]:
+def _output(mark: FrameMark) -> tuple[str, bytes]:
     return mark.at.source.name, mark.at.source.data
 
 
-def _seen(mark: Mark) -> str:
+def _format_output(mark: FrameMark) -> str:
     """Returns the output of a command with its note. A file without text is only named if it has a note."""
     source = mark.at.source
     if not source.data:
@@ -120,26 +124,26 @@ def _seen(mark: Mark) -> str:
     return f"{source.name}: {line_text(source.data)}" + (f" ({mark.text})" if mark.text else "")
 
 
-def severity(reported: Reported) -> Piece:
+def styled_severity(reported: Reported) -> Piece:
     """Returns the styled severity, with `blocking` if the program rejects the file or does not start with
     it."""
     blocking = "blocking " if reported.finding.blocks else ""
     return reported.severity.word, f"{blocking}{reported.severity.word}"
 
 
-def marks_of(reported: Reported) -> Iterator[Mark]:
+def marks_of(reported: Reported) -> Iterator[FrameMark]:
     """Yields marks for a finding and its notes. A note that is repeated often gets only one mark."""
     details = reported.finding
-    yield Mark(details.at, "", True)
+    yield FrameMark(details.at, "", True)
     alike: dict[tuple[str, str], list[Span]] = {}
     for note in details.notes:
         alike.setdefault((note.at.source.name, note.text), []).append(note.at)
     for (_, text), (first, *others) in alike.items():
-        if len(others) < MANY:
-            yield from (Mark(at, text, False) for at in (first, *others))
+        if len(others) < MANY_NOTES:
+            yield from (FrameMark(at, text, False) for at in (first, *others))
         else:
             lines = line_numbers(at.line for at in others)
-            yield Mark(first, f"{text} (also {lines})".strip(), False)
+            yield FrameMark(first, f"{text} (also {lines})".strip(), False)
 
 
 def _head(reported: Reported, fixable: Container[str]) -> list[Piece]:
@@ -147,12 +151,12 @@ def _head(reported: Reported, fixable: Container[str]) -> list[Piece]:
     place = printable(details.at.source.name)
     if has_lines(details.at):
         place += ":{}:{}".format(*details.at.first)
-    kind = applicable(reported, fixable)
-    option = OPTIONS.get(kind) if kind else None
+    kind = fix_applicability(reported, fixable)
+    option = FIX_OPTIONS.get(kind) if kind else None
     return [
         HANG,
         *([] if isinstance(details.at.source, Evidence) else [("path", place), ("plain", ": ")]),
-        severity(reported),
+        styled_severity(reported),
         ("plain", " "),
         ("code", reported.code),
         ("plain", f" {printable(details.message)}"),
@@ -160,7 +164,7 @@ def _head(reported: Reported, fixable: Container[str]) -> list[Piece]:
     ]
 
 
-def applicable(reported: Reported, fixable: Container[str]) -> Applicability | None:
+def fix_applicability(reported: Reported, fixable: Container[str]) -> Applicability | None:
     """Returns the kind of fix that `check --fix` has for a finding, or None if it has none."""
     details = reported.finding
     if details.fix is None or not details.fix.edits or details.at.source.name not in fixable:
@@ -168,7 +172,7 @@ def applicable(reported: Reported, fixable: Container[str]) -> Applicability | N
     return details.fix.applicability
 
 
-def corrected(fix: Fix) -> str:
+def corrected_line(fix: Fix) -> str:
     """Returns the line that the fix writes, or an empty string unless it writes exactly one."""
     if not fix.edits:
         return ""
@@ -176,7 +180,7 @@ def corrected(fix: Fix) -> str:
     # Only the lines around the edits: the file can be very large.
     start = data.rfind(b"\n", 0, min(edit.span.start for edit in fix.edits)) + 1
     end = data.find(b"\n", max(edit.span.end for edit in fix.edits)) + 1 or len(data)
-    if end - start > NEAR:
+    if end - start > MAX_EDIT_BYTES:
         return ""
     moved = [
         edit._replace(
@@ -185,17 +189,17 @@ def corrected(fix: Fix) -> str:
         for edit in fix.edits
     ]
     before, after = data[start:end].split(b"\n"), apply(data[start:end], moved).split(b"\n")
-    first = _alike(before, after)
-    last = _alike(before[first:][::-1], after[first:][::-1])
+    first = _count_equal_lines(before, after)
+    last = _count_equal_lines(before[first:][::-1], after[first:][::-1])
     new = after[first : len(after) - last]
     if len(new) != 1 or not new[0].strip():
         return ""
     # The name of a secret may be in another line, or the fix may have moved it away.
-    near = Nearby((fix.edits[0].span.source.span(start, end),))
+    near = NearbySecrets((fix.edits[0].span.source.span(start, end),))
     return near.copied(line_text(new[0].rstrip(b"\r")))
 
 
-def _alike(before: Sequence[bytes], after: Sequence[bytes]) -> int:
+def _count_equal_lines(before: Sequence[bytes], after: Sequence[bytes]) -> int:
     """Returns the number of equal lines at the beginning."""
     pairs = zip(before, after, strict=False)
     return next(
@@ -203,25 +207,25 @@ def _alike(before: Sequence[bytes], after: Sequence[bytes]) -> int:
     )
 
 
-def _says_all(line: str, title: str) -> bool:
+def _shows_title(line: str, title: str) -> bool:
     """Returns whether a corrected line shows all that a title says, such as `change to 5000`."""
     words = title.split()
-    return bool(line) and len(words) <= SIMPLE and words[-1] in line.replace('"', "")
+    return bool(line) and len(words) <= MAX_TITLE_WORDS and words[-1] in line.replace('"', "")
 
 
 # The compact list: one aligned line for each finding, grouped by file.
 
-REPEATED = 3
+MIN_SHARED_ROW = 3
 """The number of findings of one rule in one file from which they share a row."""
-LONG = 20
+LONG_LIST = 20
 """The number of rows above which messages are cut to one line, except for errors."""
 
 
-class Row(NamedTuple):
+class ListRow(NamedTuple):
     """A line of the list: a finding, and others of the same rule in the same file."""
 
-    first: Shown
-    others: Sequence[Shown]
+    first: ShownFinding
+    others: Sequence[ShownFinding]
 
     @property
     def finding(self) -> Finding:
@@ -252,22 +256,22 @@ class Row(NamedTuple):
         if not short and self.others:
             more += f": {line_numbers(entry.reported.finding.at.line for entry in self.others)}"
         covered = [reported for entry in (self.first, *self.others) for reported in entry.covered]
-        parts = [more, f"also {also(covered)}" if covered and not short else ""]
+        parts = [more, f"also {format_covered(covered)}" if covered and not short else ""]
         if repeats := [at for entry in (self.first, *self.others) for at in entry.repeats]:
             files = plural(len({at.source.name for at in repeats}), "other file")
-            parts.append(f"also in {files if short else places(repeats)}")
+            parts.append(f"also in {files if short else format_locations(repeats)}")
         return "".join(f" ({part})" for part in parts if part)
 
 
-def listing(findings: Sequence[Shown], columns: int) -> Iterator[list[Piece]]:
+def listing(findings: Sequence[ShownFinding], columns: int) -> Iterator[list[Piece]]:
     """Yields the compact list, with a heading for each file. `findings` must already be sorted."""
-    files: dict[str, dict[str, list[Shown]]] = {}
+    files: dict[str, dict[str, list[ShownFinding]]] = {}
     for entry in findings:
         by_code = files.setdefault(entry.reported.finding.at.source.name, {})
         by_code.setdefault(entry.reported.code, []).append(entry)
     tables = {name: list(_rows(by_code)) for name, by_code in files.items()}
     gutter = max(len(str(row.finding.at.line)) for rows in tables.values() for row in rows)
-    long = columns and sum(map(len, tables.values())) > LONG
+    long = columns and sum(map(len, tables.values())) > LONG_LIST
     room = columns - gutter - len("    warning  COR001  ") if long else 0
     for name, rows in tables.items():
         yield [("path", printable(name))]
@@ -278,16 +282,16 @@ def listing(findings: Sequence[Shown], columns: int) -> Iterator[list[Piece]]:
         yield []
 
 
-def alone(findings: Sequence[Shown]) -> int:
+def count_unshared(findings: Sequence[ShownFinding]) -> int:
     """Returns the number of findings before the first one that would share a row with others."""
     rows = [(entry.reported.finding.at.source.name, entry.reported.code) for entry in findings]
     numbers = Counter(rows)
-    return next((at for at, row in enumerate(rows) if numbers[row] >= REPEATED), len(rows))
+    return next((at for at, row in enumerate(rows) if numbers[row] >= MIN_SHARED_ROW), len(rows))
 
 
-def _rows(by_code: dict[str, list[Shown]]) -> Iterator[Row]:
+def _rows(by_code: dict[str, list[ShownFinding]]) -> Iterator[ListRow]:
     for same in by_code.values():
-        if len(same) >= REPEATED:
-            yield Row(same[0], same[1:])
+        if len(same) >= MIN_SHARED_ROW:
+            yield ListRow(same[0], same[1:])
         else:
-            yield from (Row(entry, ()) for entry in same)
+            yield from (ListRow(entry, ()) for entry in same)

@@ -11,24 +11,24 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.defect import Dated, Obsolete
+from hadoctor.defect import ForOlderRelease, Obsolete
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Finding, Fix, Note, Reported, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.report.text import plural, printable
 from hadoctor.source import Span
 from hadoctor.target import Targets, release
-from hadoctor.thing import Kind, Thing
+from hadoctor.thing import Thing, ThingKind
 
-_ANYTHING = Thing(Kind.OPTION, "")
+_ANYTHING = Thing(ThingKind.OPTION, "")
 """The placeholder for a finding that names no `Thing` in its `about`."""
-_FOLD_NAMED = 5
+_MAX_NOTES = 5
 
-NEW_WORDS = ("knet", "linknumber")
+COROSYNC_3_WORDS = ("knet", "linknumber")
 """Words that never occur in a file for corosync 2."""
 
 
-class Shown(NamedTuple):
+class ShownFinding(NamedTuple):
     """A finding to display, with the findings that it covers."""
 
     reported: Reported
@@ -43,7 +43,7 @@ class Shown(NamedTuple):
         return self.reported.finding.at.source.name
 
 
-def fold(findings: Iterable[Reported]) -> tuple[Shown, ...]:
+def fold(findings: Iterable[Reported]) -> tuple[ShownFinding, ...]:
     """Returns the findings to show, in the same order. Each finding occurs once, possibly as a covered
     one."""
     all_findings = tuple(findings)
@@ -52,31 +52,34 @@ def fold(findings: Iterable[Reported]) -> tuple[Shown, ...]:
     covered: dict[int, list[Reported]] = {}
     for number, reported in enumerate(current):
         if number in parents:
-            covered.setdefault(_top(number, parents), []).append(reported)
+            covered.setdefault(_root(number, parents), []).append(reported)
     shown = (
-        Shown(reported, tuple(covered.get(number, ())))
+        ShownFinding(reported, tuple(covered.get(number, ())))
         for number, reported in enumerate(current)
         if number not in parents
     )
     upgrades = [reported for reported in all_findings if reported.upgrade]
-    return *(_upgrades(upgrades) if upgrades else ()), *_with_obsolete_together(shown)
+    return *(_merge_upgrades(upgrades) if upgrades else ()), *_merge_obsolete(shown)
 
 
-def once_for_all_files(shown: Iterable[Shown]) -> tuple[Shown, ...]:
+def merge_across_files(shown: Iterable[ShownFinding]) -> tuple[ShownFinding, ...]:
     """Returns the findings with repeats in other files merged into the first occurrence.
 
     Such repeats come from the files of several nodes, or from the translations of a guide."""
 
-    result: list[Shown] = []
+    result: list[ShownFinding] = []
     firsts: dict[object, int] = {}
     repeats: dict[int, list[Span]] = {}
     for entry in shown:
         code, _, severity, finding, *_ = entry.reported
         same = code, severity, finding.message, frozenset(other.code for other in entry.covered)
-        key = older(entry.reported) if entry.reported.upgrade else same
+        key = release_names(entry.reported) if entry.reported.upgrade else same
         first = firsts.setdefault(key, len(result))
-        at = _home(entry.reported)
-        if first < len(result) and _home(result[first].reported).source.name != at.source.name:
+        at = _main_location(entry.reported)
+        if (
+            first < len(result)
+            and _main_location(result[first].reported).source.name != at.source.name
+        ):
             repeats.setdefault(first, []).append(at)
         else:
             result.append(entry)
@@ -85,29 +88,31 @@ def once_for_all_files(shown: Iterable[Shown]) -> tuple[Shown, ...]:
     )
 
 
-def _home(reported: Reported) -> Span:
+def _main_location(reported: Reported) -> Span:
     """Returns the location by which a finding is grouped. A finding about a file without text, such as
     authkey, belongs to the configuration in its first note."""
     at, notes = reported.finding.at, reported.finding.notes
     return notes[0].at if notes and not at.source.data else at
 
 
-def _upgrades(findings: Iterable[Reported]) -> Iterator[Shown]:
+def _merge_upgrades(findings: Iterable[Reported]) -> Iterator[ShownFinding]:
     """Yields one finding per file written for an older release, covering all objections of the current
     release."""
 
     by_file: dict[tuple[str, str], list[Reported]] = {}
     for reported in findings:
-        by_file.setdefault((_home(reported).source.name, older(reported).old), []).append(reported)
+        by_file.setdefault(
+            (_main_location(reported).source.name, release_names(reported).old), []
+        ).append(reported)
     for group in by_file.values():
-        words = older(group[0])
+        words = release_names(group[0])
         blocking = [reported for reported in group if reported.finding.blocks]
         first, *others = blocking or sorted(group, key=lambda reported: -reported.severity)
         verb = "would reject this file" if blocking else "would not work the same"
         finding = Finding(
             f"{words.new} {verb}: {first.finding.message}",
             first.finding.at,
-            tuple(Note(other.finding.at, other.finding.message) for other in others[:_FOLD_NAMED]),
+            tuple(Note(other.finding.at, other.finding.message) for other in others[:_MAX_NOTES]),
             why=f"this matters only if the nodes run {words.new}, or are going to",
             blocks=first.finding.blocks,
             fix=guided(f"to see what has to change for {words.new}: {words.details}"),
@@ -115,14 +120,14 @@ def _upgrades(findings: Iterable[Reported]) -> Iterator[Shown]:
         )
         severity = max(reported.severity for reported in group)
         covered = tuple(reported for reported in group if reported is not first)
-        yield Shown(first._replace(severity=severity, finding=finding), covered)
+        yield ShownFinding(first._replace(severity=severity, finding=finding), covered)
 
 
 def covers(cover: Reported, other: Reported) -> bool:
     """Returns whether the first finding says all that the second one does."""
     rule = rule_of(cover.code)
-    may_cover = rule is not None and other.within(rule.covers) and _no_worse(other, cover)
-    return may_cover and _says_no_more(other.finding, cover.finding)
+    may_cover = rule is not None and other.within(rule.covers) and _is_no_worse(other, cover)
+    return may_cover and _has_no_other_topics(other.finding, cover.finding)
 
 
 def _parents(findings: Sequence[Reported]) -> dict[int, int]:
@@ -138,9 +143,9 @@ def _parents(findings: Sequence[Reported]) -> dict[int, int]:
         for other in dict.fromkeys(candidates[rule.covers].of(cover)):
             if (
                 other not in parents
-                and _says_no_more(findings[other].finding, cover.finding)
-                and _no_worse(findings[other], cover)
-                and _top(number, parents) != other
+                and _has_no_other_topics(findings[other].finding, cover.finding)
+                and _is_no_worse(findings[other], cover)
+                and _root(number, parents) != other
             ):
                 parents[other] = number
     return parents
@@ -168,7 +173,7 @@ class _Candidates:
                 yield from self.by_thing.get((name, topic), ())
 
 
-def _says_no_more(finding: Finding, cover: Finding) -> bool:
+def _has_no_other_topics(finding: Finding, cover: Finding) -> bool:
     """Returns whether `finding` is about nothing beyond `cover`.
 
     A finding that is also about other resources must stay visible, unless both are about the same option:
@@ -177,11 +182,11 @@ def _says_no_more(finding: Finding, cover: Finding) -> bool:
     return (
         not cover_topics
         or topics <= cover_topics
-        or any(topic.kind is Kind.OPTION for topic in topics & cover_topics)
+        or any(topic.kind is ThingKind.OPTION for topic in topics & cover_topics)
     )
 
 
-def _no_worse(reported: Reported, cover: Reported) -> bool:
+def _is_no_worse(reported: Reported, cover: Reported) -> bool:
     """Returns whether `reported` is no worse than `cover`.
 
     A worse finding must stay visible, and so must a finding of the same rule that has more topics."""
@@ -190,15 +195,15 @@ def _no_worse(reported: Reported, cover: Reported) -> bool:
     return reported.severity <= cover.severity and not blocks and not more
 
 
-def _top(number: int, parents: dict[int, int]) -> int:
+def _root(number: int, parents: dict[int, int]) -> int:
     while number in parents:
         number = parents[number]
     return number
 
 
-def _with_obsolete_together(findings: Iterable[Shown]) -> Iterator[Shown]:
+def _merge_obsolete(findings: Iterable[ShownFinding]) -> Iterator[ShownFinding]:
     shown = tuple(findings)
-    groups: dict[tuple[str, str], list[Shown]] = {}
+    groups: dict[tuple[str, str], list[ShownFinding]] = {}
     for entry in shown:
         data = entry.reported.finding.data
         if isinstance(data, Obsolete):
@@ -214,10 +219,10 @@ def _with_obsolete_together(findings: Iterable[Shown]) -> Iterator[Shown]:
         if len(group) == 1:
             yield entry
         elif group[0] is entry:
-            yield _together(group)
+            yield _merge_group(group)
 
 
-def _together(group: Sequence[Shown]) -> Shown:
+def _merge_group(group: Sequence[ShownFinding]) -> ShownFinding:
     findings = [entry.reported for entry in group]
     settings = [
         reported.finding.data
@@ -234,7 +239,7 @@ def _together(group: Sequence[Shown]) -> Shown:
     old = (
         program == "corosync"
         and sum(release(setting.since) >= (3,) for setting in settings) > 1
-        and not any(word in text for word in NEW_WORDS)
+        and not any(word in text for word in COROSYNC_3_WORDS)
     )
     finding = Finding(
         f"{len(findings)} settings have no effect since {program} {since}: {names}",
@@ -242,14 +247,14 @@ def _together(group: Sequence[Shown]) -> Shown:
         blocks=next(
             (reported.finding.blocks for reported in findings if reported.finding.blocks), None
         ),
-        fix=_all_fixes(findings),
+        fix=_merge_fixes(findings),
     )
     severity = max(reported.severity for reported in findings)
     covered = (*findings[1:], *(other for entry in group for other in entry.covered))
-    return Shown(first._replace(severity=severity, finding=finding), covered, old)
+    return ShownFinding(first._replace(severity=severity, finding=finding), covered, old)
 
 
-def _all_fixes(findings: Iterable[Reported]) -> Fix | None:
+def _merge_fixes(findings: Iterable[Reported]) -> Fix | None:
     """Returns one fix that combines the edits of all findings, or None if they have none."""
     fixes = [
         reported.finding.fix
@@ -269,10 +274,10 @@ def _all_fixes(findings: Iterable[Reported]) -> Fix | None:
 # Files written for corosync 2 or Pacemaker 1. The objections of newer releases are valid, but would hide
 # the other findings of a folder. Machine-readable formats keep them all.
 
-_OLDER_NAMED = 3
+_MAX_PATHS = 3
 
 
-class Older(NamedTuple):
+class ReleaseNames(NamedTuple):
     """The words for an older release and its successor."""
 
     old: str
@@ -282,27 +287,33 @@ class Older(NamedTuple):
     intended: str = ""
 
 
-_WORDS = {
-    "corosync": Older(
+_RELEASE_NAMES = {
+    "corosync": ReleaseNames(
         "corosync 2",
         "corosync 3",
         "--target corosync=3.1",
         "; if that is intended: --target corosync=2.4",
     ),
-    "pacemaker": Older("Pacemaker 1", "Pacemaker 2", "-v"),
+    "pacemaker": ReleaseNames("Pacemaker 1", "Pacemaker 2", "-v"),
 }
 
 
-def older(reported: Reported) -> Older:
+def release_names(reported: Reported) -> ReleaseNames:
     """Returns the release names for a finding that has `upgrade` set."""
-    return _WORDS[_program(reported)]
+    return _RELEASE_NAMES[_program(reported)]
 
 
 def _program(reported: Reported) -> str:
-    return reported.finding.data.program if isinstance(reported.finding.data, Dated) else "corosync"
+    return (
+        reported.finding.data.program
+        if isinstance(reported.finding.data, ForOlderRelease)
+        else "corosync"
+    )
 
 
-def marked(findings: Sequence[Reported], targets: Targets, *, least: int) -> tuple[Reported, ...]:
+def mark_upgrades(
+    findings: Sequence[Reported], targets: Targets, *, least: int
+) -> tuple[Reported, ...]:
     """Returns the findings, with `upgrade` set on those that only apply to newer releases.
 
     That requires proof that a file in the same folder was written for the older release, and that the user
@@ -315,11 +326,13 @@ def marked(findings: Sequence[Reported], targets: Targets, *, least: int) -> tup
         key(reported)
         for reported in findings
         if reported.upgrade
-        or (isinstance(reported.finding.data, Dated) and reported.finding.data.proof)
+        or (isinstance(reported.finding.data, ForOlderRelease) and reported.finding.data.proof)
     }
 
     def is_dated(reported: Reported) -> bool:
-        dated = isinstance(reported.finding.data, Dated) and reported.severity > Severity.INFO
+        dated = (
+            isinstance(reported.finding.data, ForOlderRelease) and reported.severity > Severity.INFO
+        )
         chosen = getattr(targets, _program(reported)).origin == "chosen"
         return reported.upgrade or (dated and key(reported) in proven and not chosen)
 
@@ -337,15 +350,15 @@ def without_dated(
 ) -> tuple[tuple[Reported, ...], str]:
     """Returns the findings without those for newer releases, and a line that summarises the omitted ones,
     if any. This is used for files whose findings do not count."""
-    flagged = marked(findings, targets, least=1)
+    flagged = mark_upgrades(findings, targets, least=1)
     dated = [
         reported for reported in flagged if reported.upgrade and reported.severity > Severity.INFO
     ]
     if not dated:
         return flagged, ""
     paths = list(dict.fromkeys(printable(reported.finding.at.source.name) for reported in dated))
-    releases = " or ".join(dict.fromkeys(older(reported).old for reported in dated))
+    releases = " or ".join(dict.fromkeys(release_names(reported).old for reported in dated))
     return tuple(reported for reported in flagged if not reported.upgrade), (
-        f"written for {releases}: {listed(paths, _OLDER_NAMED)};"
+        f"written for {releases}: {listed(paths, _MAX_PATHS)};"
         f" -v shows {plural(len(dated), 'finding')} for newer releases"
     )

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.command import sh
 from hadoctor.engine import Baselined
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.gaps import Part
+from hadoctor.facts.node.gaps import ClusterPart
 from hadoctor.facts.node.services import CONF
 from hadoctor.finding import Severity
 from hadoctor.report.text import plural, printable
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 NOT_CHECKED = "not-checked"
 
 
-class Gap(NamedTuple):
+class CheckGap(NamedTuple):
     """An input or a rule that could not be checked."""
 
     path: str
@@ -34,38 +34,38 @@ class Gap(NamedTuple):
     text: str
 
 
-def gaps(report: Report) -> Iterator[Gap]:
+def gaps(report: Report) -> Iterator[CheckGap]:
     for item in report.unreadable:
-        yield Gap(item.path, NOT_CHECKED, f"not checked: {item.error}")
+        yield CheckGap(item.path, NOT_CHECKED, f"not checked: {item.error}")
     for broken in report.broken:
-        yield Gap(broken.input, broken.code, f"{broken.code} failed: {broken.error}")
-    yield from cut_off(report)
+        yield CheckGap(broken.input, broken.code, f"{broken.code} failed: {broken.error}")
+    yield from cut_off_gaps(report)
 
 
-def cut_off(report: Report) -> Iterator[Gap]:
+def cut_off_gaps(report: Report) -> Iterator[CheckGap]:
     for skip in report.cut_off:
-        yield Gap(skip.input, skip.code, f"{skip.code} was {skip.why}")
+        yield CheckGap(skip.input, skip.code, f"{skip.code} was {skip.why}")
 
 
 # Messages about unknown parts of a node's state. As long as there are any, it is not called healthy.
 
 
-def sentences(unseen: Iterable[Unseen]) -> Iterator[str]:
+def unchecked_sentences(unseen: Iterable[Unseen]) -> Iterator[str]:
     """Yields sentences with the parts grouped by reason: `not checked: quorum, fencing (permission denied;
     run as root)`."""
     parts: dict[str, list[str]] = {}
     for entry in unseen:
-        if entry.part is Part.CONFIGURATION and entry.why.kind is Missing.NO_FILE:
+        if entry.part is ClusterPart.CONFIGURATION and entry.why.kind is Missing.NO_FILE:
             yield f"not a cluster node: no {CONF}"
         else:
-            parts.setdefault(reason(entry.why), []).append(entry.part.value)
+            parts.setdefault(format_reason(entry.why), []).append(entry.part.value)
     if parts:
         yield "not checked: " + "; ".join(
             f"{', '.join(names)} ({why})" for why, names in parts.items()
         )
 
 
-def by_node(unseen: Iterable[Unseen]) -> Iterator[str]:
+def unchecked_by_node(unseen: Iterable[Unseen]) -> Iterator[str]:
     """Yields the sentences about unchecked parts, each prefixed with the name of its node."""
     nodes: dict[str, list[Unseen]] = {}
     for entry in unseen:
@@ -73,10 +73,10 @@ def by_node(unseen: Iterable[Unseen]) -> Iterator[str]:
         origin, _, name = entry.node.rpartition(":")
         nodes.setdefault(name if origin == name else entry.node, []).append(entry)
     for name, parts in nodes.items():
-        yield from (f"{printable(name)}: {sentence}" for sentence in sentences(parts))
+        yield from (f"{printable(name)}: {sentence}" for sentence in unchecked_sentences(parts))
 
 
-def reason(why: Unknown) -> str:
+def format_reason(why: Unknown) -> str:
     if why.kind is Missing.NO_PERMISSION:
         return "permission denied; run as root"
     if why.kind is Missing.NOT_GIVEN:
@@ -87,27 +87,32 @@ def reason(why: Unknown) -> str:
 # Findings that are shown but do not count towards the result.
 
 
-def marked(reported: Reported) -> str:
+def uncounted_message(reported: Reported) -> str:
     """Returns the message with a note that it does not count, for formats that must not show it as an error
     or warning."""
     return f"{reported.finding.message} ({reported.severity.word} that does not count)"
 
 
-def as_infos(report: Report) -> Iterator[Reported]:
+def uncounted_as_infos(report: Report) -> Iterator[Reported]:
     """Yields the uncounted findings as infos, for formats that have only a severity and a message."""
     for uncounted_finding in report.uncounted_findings:
-        finding = uncounted_finding.finding._replace(message=marked(uncounted_finding), blocks=None)
+        finding = uncounted_finding.finding._replace(
+            message=uncounted_message(uncounted_finding), blocks=None
+        )
         yield uncounted_finding._replace(severity=Severity.INFO, finding=finding)
 
 
-def lines(report: Report) -> Iterator[str]:
+def uncounted_lines(report: Report) -> Iterator[str]:
     for uncounted_finding in report.uncounted_findings:
         at = uncounted_finding.finding.at
         if uncounted_finding.severity > Severity.INFO:
-            yield f"{at.source.name}:{at.line}: {uncounted_finding.code} {marked(uncounted_finding)}"
+            yield (
+                f"{at.source.name}:{at.line}: {uncounted_finding.code}"
+                f" {uncounted_message(uncounted_finding)}"
+            )
 
 
-def total(report: Report) -> str:
+def uncounted_total(report: Report) -> str:
     """Returns `N findings not counted` for the uncounted errors and warnings, or an empty string."""
     number = sum(
         uncounted_finding.severity > Severity.INFO
@@ -118,23 +123,23 @@ def total(report: Report) -> str:
 
 # The files of a folder that look like configurations and were not read, a line for each reason.
 
-SHOWN = 3
+MAX_UNREAD_NAMES = 3
 """The maximum number of file names in a line, as a folder can have hundreds of old CIBs."""
 
 
-def unread(files: tuple[Unread, ...], *, verbose: bool) -> Iterator[str]:
+def unread_lines(files: tuple[Unread, ...], *, verbose: bool) -> Iterator[str]:
     by_reason: dict[str, list[str]] = {}
     for file in files:
         by_reason.setdefault(file.why, []).append(printable(file.path))
     for why, paths in by_reason.items():
-        more = 0 if verbose else len(paths) - SHOWN
-        names = ", ".join(paths[:SHOWN] if more > 0 else paths)
+        more = 0 if verbose else len(paths) - MAX_UNREAD_NAMES
+        names = ", ".join(paths[:MAX_UNREAD_NAMES] if more > 0 else paths)
         yield f"not read: {names}{f' and {more} more' if more > 0 else ''}: {printable(why)}"
 
 
 # Findings that a baseline hides, and those of its findings that no longer occur.
 
-LISTED = 5
+MAX_GONE_FINDINGS = 5
 
 
 def baseline_lines(baseline: Baselined, *, verbose: bool) -> Iterator[str]:
@@ -144,7 +149,7 @@ def baseline_lines(baseline: Baselined, *, verbose: bool) -> Iterator[str]:
         yield f"{plural(len(gone), 'known finding')} gone; " + sh(
             "update with --write-baseline {}", path
         )
-    for file, code, message in gone if verbose else gone[:LISTED]:
+    for file, code, message in gone if verbose else gone[:MAX_GONE_FINDINGS]:
         yield printable(f"  {file}: {code} {message}")
-    if len(gone) > LISTED and not verbose:
-        yield f"  and {len(gone) - LISTED} more (-v)"
+    if len(gone) > MAX_GONE_FINDINGS and not verbose:
+        yield f"  and {len(gone) - MAX_GONE_FINDINGS} more (-v)"

@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.collect.inputs.language import CONF, NOTATIONS
 from hadoctor.engine import Upgrade
-from hadoctor.engine.registry import files
+from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
-from hadoctor.report.entry import has_lines, line_numbers, on_a_line
-from hadoctor.report.fold import Shown, fold, once_for_all_files
-from hadoctor.report.summary import fixable_files, skipped, summary
+from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers
+from hadoctor.report.fold import ShownFinding, fold, merge_across_files
+from hadoctor.report.summary import fixable_files, skipped_lines, summary
 from hadoctor.report.terminal import columns_of, write_terminal
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.target import DISTRIBUTIONS
@@ -23,22 +23,22 @@ from hadoctor.target import DISTRIBUTIONS
 if TYPE_CHECKING:
     from hadoctor.engine import Report, Unused
     from hadoctor.finding import Reported
-    from hadoctor.report.board import Folded
-    from hadoctor.report.fold import Older
-    from hadoctor.scheduler.moves import Down, Move
+    from hadoctor.report.board import FoldedCause
+    from hadoctor.report.fold import ReleaseNames
+    from hadoctor.scheduler.moves import DownResource, Move
     from hadoctor.scheduler.verdict import Loss, Verdict
 
-ROOM = 38
+FINDING_LINES = 38
 """The number of lines for the findings. With the verdict and the summary they fill two screens of 24
 lines."""
-BLOCKING = 3
+MIN_BLOCKING_SHOWN = 3
 """The number of blocking findings that are shown in full even if there is not enough room."""
-REJECTED = 5
+MAX_REJECTED_FILES = 5
 """The maximum number of rejected files that are named at the beginning."""
 FOR_COROSYNC_2 = "this looks like a file for corosync 2; to check it as one: --target corosync=2.4"
 
 
-class View(NamedTuple):
+class DisplayOptions(NamedTuple):
     """The options for how much of a report is shown, and how wide."""
 
     infos: bool = False
@@ -61,11 +61,11 @@ def render(
     full: bool = False,
 ) -> None:
     """Writes the report. `DisplayOptions` explains `verbose`, `infos` and `full`."""
-    view = View(infos, verbose, full, columns_of(stream))
+    view = DisplayOptions(infos, verbose, full, columns_of(stream))
     write_terminal(document(report, view), stream, color=color)
 
 
-def document(report: Report, view: View) -> Iterator[list[Piece]]:
+def document(report: Report, view: DisplayOptions) -> Iterator[list[Piece]]:
     for item in report.unreadable:
         yield [
             HANG,
@@ -81,37 +81,39 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     findings = report.findings if remaining is None else remaining
     uncounted, dated = report.uncounted_findings, ""
     if report.searched and not infos:
-        from hadoctor.report.fold import marked, without_dated
+        from hadoctor.report.fold import mark_upgrades, without_dated
 
-        findings = marked(findings, report.targets, least=2)
+        findings = mark_upgrades(findings, report.targets, least=2)
         uncounted, dated = without_dated(uncounted, report.targets)
-    folded = _shown(findings, view)
+    folded = _fold_unless_full(findings, view)
     shown = [entry for entry in folded if infos or not _is_info(entry)]
     if not (view.full and report.causes):
-        shown.sort(key=_weight)
+        shown.sort(key=_severity_key)
     current_entries = [
-        entry for cause in causes for entry in (cause.shown, *map(Shown, cause.follows))
+        entry for cause in causes for entry in (cause.shown, *map(ShownFinding, cause.follows))
     ]
-    yield from _verdict(report, (*current_entries, *shown))
+    yield from _rejection_lines(report, (*current_entries, *shown))
     if causes:
-        from hadoctor.report.board import in_full
+        from hadoctor.report.board import full_cause_lines
 
-        yield from in_full(causes, view.columns, verbose=view.verbose)
+        yield from full_cause_lines(causes, view.columns, verbose=view.verbose)
         yield from [[("plain", "other findings:")]] if shown else ()
     fixable = fixable_files(report)
-    merge = once_for_all_files if report.searched and not view.full else tuple
+    merge = merge_across_files if report.searched and not view.full else tuple
     counting = merge(shown)
-    framed = len(shown) if view.full else _framed(counting, view.columns, fixable)
-    yield from _findings(counting, framed, view.columns, fixable)
-    uncounted_entries = _shown(uncounted, view)
+    framed = len(shown) if view.full else _count_full_entries(counting, view.columns, fixable)
+    yield from _finding_lines(counting, framed, view.columns, fixable)
+    uncounted_entries = _fold_unless_full(uncounted, view)
     visible = sorted(
-        (entry for entry in uncounted_entries if infos or not _is_info(entry)), key=_weight
+        (entry for entry in uncounted_entries if infos or not _is_info(entry)), key=_severity_key
     )
     others = merge(visible)
-    drawn = len(visible) if view.full else 0 if shown else _framed(others, view.columns, ())
+    drawn = (
+        len(visible) if view.full else 0 if shown else _count_full_entries(others, view.columns, ())
+    )
     if visible:
         yield [("warning", "these findings do not count:")]
-        yield from _findings(others, drawn, view.columns, ())
+        yield from _finding_lines(others, drawn, view.columns, ())
     if dated:
         yield [HANG, ("plain", dated)]
     for broken in report.broken:
@@ -121,16 +123,16 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
             ("plain", f" on {printable(broken.input)}: {printable(broken.error)}"),
         ]
         yield [("dim", "this is a bug in hadoctor, not in the file; please report it")]
-    for unused in sorted(report.unused, key=_line):
+    for unused in sorted(report.unused, key=_location_key):
         place = f"{printable(unused.at.source.name)}:{unused.at.line}"
         yield [HANG, ("path", place), ("plain", f": {printable(unused.why)}")]
     if report.unread:
-        from hadoctor.report.gaps import unread
+        from hadoctor.report.gaps import unread_lines
 
-        for line in unread(report.unread, verbose=view.verbose):
+        for line in unread_lines(report.unread, verbose=view.verbose):
             yield [HANG, ("plain", line)]
     if view.verbose:
-        yield from skipped(report)
+        yield from skipped_lines(report)
     chosen = report.upgrade or report.targets.corosync.origin == "chosen"
     if not chosen and any(entry.old for entry in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
@@ -149,63 +151,71 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
         yield from verdict_lines(report.verdicts, view.verbose)
 
 
-def _shown(findings: Sequence[Reported], view: View) -> tuple[Shown, ...]:
-    return tuple(map(Shown, findings)) if view.full else fold(findings)
+def _fold_unless_full(
+    findings: Sequence[Reported], view: DisplayOptions
+) -> tuple[ShownFinding, ...]:
+    return tuple(map(ShownFinding, findings)) if view.full else fold(findings)
 
 
-def _current_causes(report: Report, view: View) -> tuple[list[Folded], list[Reported]]:
+def _current_causes(
+    report: Report, view: DisplayOptions
+) -> tuple[list[FoldedCause], list[Reported]]:
     """Returns the current problems of saved nodes, as `diagnose` shows them, and all other findings."""
-    from hadoctor.diagnosis.graph import current
-    from hadoctor.report.board import folded
+    from hadoctor.diagnosis.graph import is_current_problem
+    from hadoctor.report.board import fold_causes
     from hadoctor.report.cluster_board import with_nodes
 
-    active = [cause for cause in report.causes if current(cause.findings)]
+    active = [cause for cause in report.causes if is_current_problem(cause.findings)]
     active_ids = {id(reported) for cause in active for reported in cause.findings}
-    causes = folded([with_nodes(cause, (), repeats=view.verbose) for cause in active])
+    causes = fold_causes([with_nodes(cause, (), repeats=view.verbose) for cause in active])
     return causes, [reported for reported in report.findings if id(reported) not in active_ids]
 
 
-def _line(unused: Unused) -> tuple[str, int]:
+def _location_key(unused: Unused) -> tuple[str, int]:
     return unused.at.source.name, unused.at.line
 
 
-def _is_info(entry: Shown) -> bool:
+def _is_info(entry: ShownFinding) -> bool:
     return entry.reported.severity is Severity.INFO
 
 
-def _weight(entry: Shown) -> tuple[bool, int]:
+def _severity_key(entry: ShownFinding) -> tuple[bool, int]:
     """Returns a sort key that puts blocking findings first, then errors, then warnings."""
     return entry.reported.finding.blocks is None, -entry.reported.severity
 
 
-def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
+def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[list[Piece]]:
     """Yields the files that a program rejects or does not start with, and the lines to look at."""
     # Of several configurations in a file, the first is the one that the file is about.
     kinds = {item.path: item.kind for item in reversed(report.inputs)}
     lines: dict[tuple[str, str], list[int]] = {}
-    old: dict[Older, dict[str, None]] = {}
+    old: dict[ReleaseNames, dict[str, None]] = {}
     for entry in shown:
         at = entry.reported.finding.at
         if entry.reported.upgrade:
-            from hadoctor.report.fold import older
+            from hadoctor.report.fold import release_names
 
-            old.setdefault(older(entry.reported), {})[at.source.name] = None
+            old.setdefault(release_names(entry.reported), {})[at.source.name] = None
         elif entry.reported.finding.blocks and not entry.reported.guessed:
             of_conf = any(
                 rule_file.code == entry.reported.code and rule_file.scope == COROSYNC
-                for rule_file in files()
+                for rule_file in rule_files()
             )
             kind = CONF if of_conf else kinds.get(at.source.name, "")
             phrase = NOTATIONS.get(kind, NOTATIONS[CONF]).rejects
             lines.setdefault((at.source.name, phrase), []).append(at.line)
     for words, paths in old.items():
-        names = "this file" if len(kinds) == 1 else listed(list(map(printable, paths)), REJECTED)
+        names = (
+            "this file"
+            if len(kinds) == 1
+            else listed(list(map(printable, paths)), MAX_REJECTED_FILES)
+        )
         phrase = (
             f"{names} {'is' if len(paths) == 1 else 'are'} for {words.old}, not {words.new[-1]}"
         )
         yield [HANG, ("warning", phrase), ("plain", words.intended)]
-    more = len(lines) - REJECTED
-    named = REJECTED if more > 1 else len(lines)
+    more = len(lines) - MAX_REJECTED_FILES
+    named = MAX_REJECTED_FILES if more > 1 else len(lines)
     for (name, phrase), numbers in list(lines.items())[:named]:
         file = "this file" if len(kinds) == 1 else printable(name)
         yield [HANG, ("error", f"{phrase} {file}"), ("plain", f": {line_numbers(numbers)}")]
@@ -215,49 +225,51 @@ def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
         yield []
 
 
-def _framed(shown: Sequence[Shown], columns: int, fixable: Container[str]) -> int:
+def _count_full_entries(
+    shown: Sequence[ShownFinding], columns: int, fixable: Container[str]
+) -> int:
     """Returns how many findings fit in full. The others go into the compact list, where findings that share
     a row stay together."""
-    from hadoctor.report.entry import alone
+    from hadoctor.report.entry import count_unshared
     from hadoctor.report.terminal import wrapped
 
-    minimum = sum(entry.reported.finding.blocks is not None for entry in shown[:BLOCKING])
+    minimum = sum(entry.reported.finding.blocks is not None for entry in shown[:MIN_BLOCKING_SHOWN])
     # In full a finding takes at least three lines, in the list one.
-    maximum = min(len(shown), (ROOM - len(shown)) // 2)
-    for number in (len(shown), *range(min(alone(shown), len(shown) - 1), minimum, -1)):
+    maximum = min(len(shown), (FINDING_LINES - len(shown)) // 2)
+    for number in (len(shown), *range(min(count_unshared(shown), len(shown) - 1), minimum, -1)):
         if number <= maximum:
-            lines = wrapped(_findings(shown, number, columns, fixable), columns)
-            if sum(1 for _ in lines) <= ROOM:
+            lines = wrapped(_finding_lines(shown, number, columns, fixable), columns)
+            if sum(1 for _ in lines) <= FINDING_LINES:
                 return number
     return minimum
 
 
-def _findings(
-    shown: Sequence[Shown], framed: int, columns: int, fixable: Container[str]
+def _finding_lines(
+    shown: Sequence[ShownFinding], framed: int, columns: int, fixable: Container[str]
 ) -> Iterator[list[Piece]]:
-    yield from _in_full(shown[:framed], columns, fixable)
+    yield from _full_entries(shown[:framed], columns, fixable)
     if framed < len(shown):
         from hadoctor.report.entry import listing
 
         yield from listing(shown[framed:], columns)
 
 
-def _in_full(
-    findings: Sequence[Shown], columns: int, fixable: Container[str]
+def _full_entries(
+    findings: Sequence[ShownFinding], columns: int, fixable: Container[str]
 ) -> Iterator[list[Piece]]:
-    lines: dict[object, list[Shown]] = {}
+    lines: dict[object, list[ShownFinding]] = {}
     for number, entry in enumerate(findings):
         at = entry.reported.finding.at
         line = (at.source.name, at.line) if has_lines(at) else number
         lines.setdefault(line, []).append(entry)
     for entries in lines.values():
-        yield from on_a_line(entries, columns, fixable)
+        yield from full_entry_lines(entries, columns, fixable)
         yield []
 
 
 # The verdict: whether the cluster survives the loss of each node, and why not.
 
-MOST = 8
+MAX_NAMES = 8
 """The maximum number of moves, and of resources with the same reason, shown without -v."""
 
 
@@ -267,10 +279,10 @@ def verdict_lines(verdicts: Iterable[Verdict], verbose: bool) -> Iterator[list[P
         yield [("plain", "verdict: "), ("dim", "no Pacemaker configuration given")]
     for verdict in verdicts:
         yield []
-        yield from _one(verdict, 1_000_000 if verbose else MOST)
+        yield from _cluster_verdict_lines(verdict, 1_000_000 if verbose else MAX_NAMES)
 
 
-def _one(verdict: Verdict, limit: int) -> Iterator[list[Piece]]:
+def _cluster_verdict_lines(verdict: Verdict, limit: int) -> Iterator[list[Piece]]:
     path = printable(verdict.path)
     if verdict.unchecked:
         yield [
@@ -288,14 +300,14 @@ def _one(verdict: Verdict, limit: int) -> Iterator[list[Piece]]:
     for down in reasons(verdict.never, limit):
         yield [("warning", "  never starts"), ("plain", f": {printable(down)}")]
     for loss in verdict.losses:
-        yield from _loss(loss, limit)
+        yield from _loss_lines(loss, limit)
     if not verdict.losses:
         yield [("plain", "  nothing is running that could fail with a node")]
     for assumed in verdict.assumed:
         yield [("dim", f"  assumes: {printable(assumed)}")]
 
 
-def _loss(loss: Loss, limit: int) -> Iterator[list[Piece]]:
+def _loss_lines(loss: Loss, limit: int) -> Iterator[list[Piece]]:
     head: Piece = ("code", f"  without {printable(loss.node)}")
     if loss.unchecked:
         yield [head, ("plain", ": "), ("warning", "not checked")]
@@ -323,7 +335,7 @@ def destinations(moves: tuple[Move, ...], limit: int) -> str:
     for move in moves:
         by_target.setdefault((move.to, move.promoted), []).append(move.resource)
     words = [
-        f"{_names(names, limit)} {'promoted on' if promoted else 'to'} {', '.join(to)}"
+        f"{_format_names(names, limit)} {'promoted on' if promoted else 'to'} {', '.join(to)}"
         for (to, promoted), names in by_target.items()
     ]
     if words[limit:]:
@@ -331,7 +343,7 @@ def destinations(moves: tuple[Move, ...], limit: int) -> str:
     return printable(f"; {'; '.join(words)}" if words else "")
 
 
-def reasons(down: tuple[Down, ...], limit: int) -> Iterator[str]:
+def reasons(down: tuple[DownResource, ...], limit: int) -> Iterator[str]:
     """Yields a line for each reason, with the resources that are down because of it."""
     by_reason: dict[str, list[str]] = {}
     for entry in down:
@@ -340,24 +352,24 @@ def reasons(down: tuple[Down, ...], limit: int) -> Iterator[str]:
         if number == limit:
             yield f"and more, for {len(by_reason) - limit} other reasons (-v shows them)"
             return
-        yield f"{_names(names, limit)}: {why}"
+        yield f"{_format_names(names, limit)}: {why}"
 
 
-def _names(names: list[str], limit: int) -> str:
+def _format_names(names: list[str], limit: int) -> str:
     shown = ", ".join(names[:limit])
     return f"{shown} and {len(names) - limit} more" if names[limit:] else shown
 
 
 # Whether the cluster is ready for an upgrade.
 
-_WHEN = {
+_UPGRADE_HEADINGS = {
     True: "can be changed before the upgrade:",
     False: "to change during the upgrade, as today's release may not run the result:",
 }
-_STOP = "corosync 2 and 3 cannot form one cluster: stop it on all nodes for the upgrade"
+_FULL_STOP_NOTE = "corosync 2 and 3 cannot form one cluster: stop it on all nodes for the upgrade"
 
 
-def verdict(upgrade: Upgrade) -> str:
+def upgrade_verdict(upgrade: Upgrade) -> str:
     if upgrade.blockers:
         answer = f"not ready, {plural(len(upgrade.blockers), 'blocker')}"
         answer += f" ({', '.join(dict.fromkeys(blocker.code for blocker in upgrade.blockers))})"
@@ -373,24 +385,24 @@ def verdict(upgrade: Upgrade) -> str:
 def upgrade_lines(upgrade: Upgrade, *, brief: bool, selected: bool) -> Iterator[list[Piece]]:
     """Yields the upgrade report. `brief` means that the findings were already shown, and `selected` that
     only some rules were run."""
-    from hadoctor.report.board import short
+    from hadoctor.report.board import short_lines
 
     yield []
-    for before, heading in _WHEN.items():
+    for before, heading in _UPGRADE_HEADINGS.items():
         findings = [change.reported for change in upgrade.changes if change.before is before]
         if findings:
             yield [HANG, ("path", heading)]
         for entry in fold(findings):
-            first, *more = short(entry)
+            first, *more = short_lines(entry)
             if brief:
                 at = entry.reported.finding.at
                 first[-1], more = ("dim", f" ({printable(at.source.name)}:{at.line})"), []
             yield from ([("plain", "  "), *line] for line in (first, *more))
     if upgrade.needs_stop:
-        yield [HANG, ("warning", _STOP)]
+        yield [HANG, ("warning", _FULL_STOP_NOTE)]
     limits = (*upgrade.missing, *upgrade.unchecked, *["rules that were not selected"] * selected)
     for limit in limits:
         yield [("plain", "not checked: "), HANG, ("plain", printable(limit))]
     good = upgrade.ready and not upgrade.other_errors
     style = "error" if upgrade.blockers else "good" if good else "warning"
-    yield [HANG, (style, verdict(upgrade))]
+    yield [HANG, (style, upgrade_verdict(upgrade))]

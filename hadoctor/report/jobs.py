@@ -6,13 +6,20 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from hadoctor.phrase import PREDICTS
-from hadoctor.repair.distribute import Chosen, Manual, Proposal, Transfer, Version, commands
+from hadoctor.repair.distribute import (
+    ManualTransfer,
+    Proposal,
+    Transfer,
+    Version,
+    Winner,
+    transfer_commands,
+)
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.procedure import Turn
+from hadoctor.repair.procedure import Urgency
 from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.step import Repair
-from hadoctor.repair.wanted import Remaining
+from hadoctor.repair.wanted import ManualStep
 from hadoctor.report import repairs
 from hadoctor.report.repairs import Lines
 from hadoctor.report.text import HANG, Piece, difference, plural, printable
@@ -20,7 +27,7 @@ from hadoctor.report.text import HANG, Piece, difference, plural, printable
 # The plan of `diagnose --fix-cluster`.
 
 
-def choices(planned: RepairPlan) -> Lines:
+def choice_lines(planned: RepairPlan) -> Lines:
     """Yields which version of each file is chosen, unless a rollout settles that. The transfers are shown
     with the jobs."""
     settled = {symptom.code for job in planned.jobs for symptom in job.cures}
@@ -29,7 +36,7 @@ def choices(planned: RepairPlan) -> Lines:
             yield from distribution_document(proposal._replace(transfers=()))
 
 
-def name(job: Job) -> str:
+def job_title(job: Job) -> str:
     return f"on {job.node}: {job.title}" if isinstance(job.work, Repair) else job.title
 
 
@@ -40,28 +47,28 @@ def jobs_document(jobs: Sequence[Job], first: int = 1) -> Lines:
     yield [("plain", f"plan: {plural(len(jobs), 'more change' if first > 1 else 'change')}")]
     yield []
     for number, job in enumerate(jobs, first):
-        yield [("code", f"{number}. {printable(name(job))}")]
+        yield [("code", f"{number}. {printable(job_title(job))}")]
         if isinstance(job.work, Repair):
             yield from repairs.details(job.work)
         elif isinstance(job.work, Rollout):
             yield from _rollout(job, job.work)
         else:
-            yield from details(job.work)
+            yield from transfer_details(job.work)
         if job.intent:
             yield _jobs_line("warning", f"note: {job.intent}, so --yes needs --select")
         yield []
 
 
-def postponed(planned: RepairPlan) -> str:
+def postponed_codes(planned: RepairPlan) -> str:
     """Returns the codes for --select, as procedures that can wait are only planned on request."""
     procedures = (procedure for node in planned.by_node.values() for procedure in node.procedures)
-    later = (procedure for procedure in procedures if procedure.turn is Turn.LATER)
+    later = (procedure for procedure in procedures if procedure.turn is Urgency.LATER)
     return ",".join(dict.fromkeys(cure.code for procedure in later for cure in procedure.cures))
 
 
 def nothing_planned(planned: RepairPlan) -> str:
     """Returns the message for a cluster that has problems but no planned repair."""
-    if codes := postponed(planned):
+    if codes := postponed_codes(planned):
         return f"nothing is planned: follow the 'fix' lines above, or add --select {codes}"
     return "--fix-cluster has no repair for this: follow the 'fix' lines above"
 
@@ -82,7 +89,7 @@ def _jobs_line(style: str, text: str, indent: int = 3) -> list[Piece]:
     return [("plain", " " * indent), HANG, (style, printable(text))]
 
 
-def jobs_machine(job: Job) -> dict[str, Any]:
+def job_object(job: Job) -> dict[str, Any]:
     return {
         "title": job.title,
         "node": job.node or None,
@@ -91,11 +98,11 @@ def jobs_machine(job: Job) -> dict[str, Any]:
         "stops_cluster": job.stops_cluster,
         "intent": job.intent or None,
         "preview": list(job.preview),
-        "shows": _shown(job.work),
+        "shows": _work_lines(job.work),
     }
 
 
-def _shown(work: Transfer | Repair | Rollout) -> list[str]:
+def _work_lines(work: Transfer | Repair | Rollout) -> list[str]:
     if isinstance(work, Repair):
         return [line for step in work.steps for line in repairs.step_lines(step)]
     if isinstance(work, Rollout):
@@ -109,11 +116,13 @@ def _shown(work: Transfer | Repair | Rollout) -> list[str]:
 def distribution_document(proposal: Proposal) -> Lines:
     yield _distribution_line("code", f"{proposal.file} is not the same on all nodes", 0)
     for version in proposal.versions:
-        yield _distribution_line("plain", f"{version.names}: {_described(version, proposal)}")
+        yield _distribution_line(
+            "plain", f"{version.names}: {_describe_version(version, proposal)}"
+        )
     if proposal.missing:
         yield _distribution_line("plain", f"{', '.join(proposal.missing)}: missing")
     choice = proposal.choice
-    if isinstance(choice, Chosen):
+    if isinstance(choice, Winner):
         yield _distribution_line(
             "good", f"proposed: the version of {choice.version.names}; {choice.why}"
         )
@@ -124,10 +133,10 @@ def distribution_document(proposal: Proposal) -> Lines:
     yield []
     for transfer in proposal.transfers:
         yield _distribution_line("code", f"plan: {transfer.order.title}", 0)
-        yield from details(transfer)
+        yield from transfer_details(transfer)
         yield []
     for manual in proposal.manual:
-        yield from by_hand(manual)
+        yield from manual_lines(manual)
     for transfers in proposal.alternatives:
         source = transfers[0].order.origin.node
         yield _distribution_line(
@@ -136,13 +145,13 @@ def distribution_document(proposal: Proposal) -> Lines:
         yield from _commands(transfers)
 
 
-def by_hand(manual: Manual) -> Lines:
+def manual_lines(manual: ManualTransfer) -> Lines:
     yield _distribution_line("code", f"by hand: {manual.transfer.order.title}", 0)
     yield _distribution_line("dim", f"why not automatic: {manual.why}")
     yield from _commands([manual.transfer])
 
 
-def still_to_do(title: str, steps: Iterable[Remaining]) -> Lines:
+def remaining_steps(title: str, steps: Iterable[ManualStep]) -> Lines:
     yield _distribution_line("code", title, 0)
     for step in steps:
         yield _distribution_line("plain", f"{step.node}: {step.text}")
@@ -151,12 +160,12 @@ def still_to_do(title: str, steps: Iterable[Remaining]) -> Lines:
     yield []
 
 
-def elsewhere(plans: Mapping[str, Plan]) -> Lines:
+def node_plan_lines(plans: Mapping[str, Plan]) -> Lines:
     """Yields the plans to carry out on individual nodes. A plan that several nodes share is shown once."""
     nodes: dict[tuple[tuple[Piece, ...], ...], list[str]] = {}
     for name, plan in plans.items():
         urgent = tuple(
-            procedure for procedure in plan.procedures if procedure.turn is not Turn.LATER
+            procedure for procedure in plan.procedures if procedure.turn is not Urgency.LATER
         )
         if lines := tuple(map(tuple, repairs.plan_document(plan._replace(procedures=urgent)))):
             nodes.setdefault(lines, []).append(name)
@@ -173,7 +182,7 @@ def elsewhere(plans: Mapping[str, Plan]) -> Lines:
         yield from map(list, lines)
 
 
-def _described(version: Version, proposal: Proposal) -> str:
+def _describe_version(version: Version, proposal: Proposal) -> str:
     parts = (
         "another version" if proposal.versions.index(version) else "one version",
         f" (config_version {version.number})" if version.number else "",
@@ -182,10 +191,10 @@ def _described(version: Version, proposal: Proposal) -> str:
     return "".join(parts)
 
 
-def details(transfer: Transfer) -> Lines:
+def transfer_details(transfer: Transfer) -> Lines:
     """Yields the lines below the title of a transfer."""
     node = transfer.node
-    yield from _changes(transfer)
+    yield from _colored_changes(transfer)
     if transfer.is_key:
         yield _distribution_line(
             "dim", f"{node} fetches the key with its own ssh; hadoctor sees only a digest"
@@ -204,9 +213,9 @@ def details(transfer: Transfer) -> Lines:
 def _commands(transfers: Iterable[Transfer]) -> Lines:
     groups: dict[tuple[str, str], list[Transfer]] = {}
     for transfer in transfers:
-        groups.setdefault(commands(transfer), []).append(transfer)
+        groups.setdefault(transfer_commands(transfer), []).append(transfer)
     for lines, group in groups.items():
-        yield from _changes(group[0])
+        yield from _colored_changes(group[0])
         names = ", then on ".join(member.node for member in group)
         yield _distribution_line(
             "plain", f"As root on {names} (any secure way of copying can replace scp):"
@@ -218,7 +227,7 @@ def _commands(transfers: Iterable[Transfer]) -> Lines:
     yield []
 
 
-def _changes(transfer: Transfer) -> Lines:
+def _colored_changes(transfer: Transfer) -> Lines:
     return repairs.colored_lines(changes(transfer))
 
 
@@ -241,7 +250,7 @@ def _command(text: str) -> list[Piece]:
     return [("plain", f"     $ {printable(text)}")]
 
 
-def distribution_machine(proposal: Proposal) -> dict[str, Any]:
+def distribution_object(proposal: Proposal) -> dict[str, Any]:
     """Returns the proposal for a file as a JSON object."""
     choice = proposal.choice
     return {
@@ -255,7 +264,7 @@ def distribution_machine(proposal: Proposal) -> dict[str, Any]:
             for version in proposal.versions
         ],
         "missing": proposal.missing,
-        "chosen": choice.version.nodes if isinstance(choice, Chosen) else None,
+        "chosen": choice.version.nodes if isinstance(choice, Winner) else None,
         "why": choice.why,
         "transfers": [_transfer_object(transfer) for transfer in proposal.transfers],
         "by_hand": [
@@ -276,5 +285,5 @@ def _transfer_object(transfer: Transfer) -> dict[str, Any]:
         "path": transfer.order.path,
         "disruption": transfer.disruption.word,
         "shows": changes(transfer),
-        "commands": commands(transfer),
+        "commands": transfer_commands(transfer),
     }

@@ -8,17 +8,17 @@ from collections.abc import Hashable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor.engine import Cause, Report
-from hadoctor.engine.judge import identity
+from hadoctor.engine.judge import duplicate_key
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Reported, Severity
-from hadoctor.model.redaction import reveals
+from hadoctor.model.redaction import reveals_secret
 from hadoctor.source import Span, shown
 from hadoctor.target import dotted
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.engine import Skipped
-    from hadoctor.finding import Finding, Lead
+    from hadoctor.finding import Finding, Hint
     from hadoctor.scheduler.verdict import Placement, Verdict
 
 SCHEMA = 1
@@ -56,24 +56,24 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
         "inputs": [
             {"path": i.path, "kind": i.kind, "error": i.error or None} for i in report.inputs
         ],
-        **_unread(report),
-        **_unseen(report),
-        **_bundles(diagnosis),
-        **_incidents(diagnosis),
-        **_clusters(report),
+        **_unread_field(report),
+        **_unseen_field(report),
+        **_source_fields(diagnosis),
+        **_incidents_field(diagnosis),
+        **_clusters_field(report),
         "findings": list(finding_objects(report.findings, report.causes)),
-        **_uncounted(report),
-        **_compared(report),
-        "skipped": [_skipped(skip) for skip in report.skipped],
+        **_uncounted_field(report),
+        **_compared_field(report),
+        "skipped": [_skipped_object(skip) for skip in report.skipped],
         "broken": [
             {"code": broken.code, "name": broken.name, "path": broken.input, "error": broken.error}
             for broken in report.broken
         ],
         "suppressed": report.suppressed,
         "unused_suppressions": [
-            {**_place(comment.at), "why": comment.why} for comment in report.unused
+            {**_location_fields(comment.at), "why": comment.why} for comment in report.unused
         ],
-        **_baseline(report),
+        **_baseline_field(report),
         "summary": {
             "errors": report.count(Severity.ERROR),
             "warnings": report.count(Severity.WARNING),
@@ -83,12 +83,12 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
             "passed": report.passed,
             "not_checked": len(report.skipped),
         },
-        **_verdict(report),
-        **_upgrade(report),
+        **_verdict_field(report),
+        **_upgrade_field(report),
     }
 
 
-def _upgrade(report: Report) -> dict[str, Any]:
+def _upgrade_field(report: Report) -> dict[str, Any]:
     if (upgrade := report.upgrade) is None:
         return {}
     answer = {
@@ -105,7 +105,7 @@ def _upgrade(report: Report) -> dict[str, Any]:
     return {"upgrade": answer}
 
 
-def _bundles(diagnosis: Diagnosis | None) -> dict[str, Any]:
+def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
     if diagnosis is None:
         return {}
     if pasted := diagnosis.snapshots.pasted:
@@ -115,7 +115,7 @@ def _bundles(diagnosis: Diagnosis | None) -> dict[str, Any]:
             ],
             "wanted": [{"command": line, "node": node or None} for line, node in pasted.wanted],
         }
-    from hadoctor.report.cluster_board import stamp
+    from hadoctor.report.cluster_board import iso_timestamp
     from hadoctor.report.history.terminal import timeline
 
     return {
@@ -124,7 +124,7 @@ def _bundles(diagnosis: Diagnosis | None) -> dict[str, Any]:
                 "path": origin.path,
                 "tool": origin.tool,
                 "node": origin.node,
-                "collected": stamp(origin.taken, origin.zone),
+                "collected": iso_timestamp(origin.taken, origin.zone),
                 "used": origin.used,
             }
             for origin in diagnosis.snapshots.origins
@@ -134,23 +134,23 @@ def _bundles(diagnosis: Diagnosis | None) -> dict[str, Any]:
     }
 
 
-def _incidents(diagnosis: Diagnosis | None) -> dict[str, Any]:
+def _incidents_field(diagnosis: Diagnosis | None) -> dict[str, Any]:
     if diagnosis is None:
         return {}
-    from hadoctor.report.history import incidents
+    from hadoctor.report.history import incident_objects
 
-    return {"incidents": incidents(diagnosis.history) if diagnosis.history else []}
+    return {"incidents": incident_objects(diagnosis.history) if diagnosis.history else []}
 
 
-def _compared(report: Report) -> dict[str, Any]:
+def _compared_field(report: Report) -> dict[str, Any]:
     if not report.comparisons:
         return {}
-    from hadoctor.report.diagnosis import objects
+    from hadoctor.report.diagnosis import comparison_objects
 
-    return {"compared": objects(report.comparisons)}
+    return {"compared": comparison_objects(report.comparisons)}
 
 
-def _baseline(report: Report) -> dict[str, Any]:
+def _baseline_field(report: Report) -> dict[str, Any]:
     if report.baseline is None:
         return {}
     gone = [
@@ -159,7 +159,7 @@ def _baseline(report: Report) -> dict[str, Any]:
     return {"baseline": {**report.baseline._asdict(), "gone": gone}}
 
 
-def _uncounted(report: Report) -> dict[str, Any]:
+def _uncounted_field(report: Report) -> dict[str, Any]:
     """Returns the `uncounted` field. These findings are kept separate, as programs decide by `findings` and
     `summary`."""
     if report.uncounted is None:
@@ -169,12 +169,12 @@ def _uncounted(report: Report) -> dict[str, Any]:
     return {"uncounted": {"inputs": inputs, "findings": findings}}
 
 
-def _unread(report: Report) -> dict[str, Any]:
+def _unread_field(report: Report) -> dict[str, Any]:
     """Returns the `unread` field, if a folder has files that were not read."""
     return {"unread": [file._asdict() for file in report.unread]} if report.unread else {}
 
 
-def _unseen(report: Report) -> dict[str, Any]:
+def _unseen_field(report: Report) -> dict[str, Any]:
     """Returns the `unseen` field, if state is unknown that is needed to call a node healthy."""
     if not report.unseen:
         return {}
@@ -185,7 +185,7 @@ def _unseen(report: Report) -> dict[str, Any]:
     return {"unseen": unseen}
 
 
-def _clusters(report: Report) -> dict[str, Any]:
+def _clusters_field(report: Report) -> dict[str, Any]:
     """Returns the `clusters` field, if there are several files to compare."""
     if not report.clusters:
         return {}
@@ -196,7 +196,7 @@ def _clusters(report: Report) -> dict[str, Any]:
     }
 
 
-def _verdict(report: Report) -> dict[str, Any]:
+def _verdict_field(report: Report) -> dict[str, Any]:
     """Returns the `verdict` field, if a verdict was requested."""
     if report.verdicts is None:
         return {}
@@ -254,14 +254,14 @@ def finding_objects(
 ) -> Iterator[dict[str, Any]]:
     hints = {id(cause.finding): cause.leads for cause in causes}
     for reported in findings:
-        hint_objects = [lead_object(hint) for hint in hints.get(id(reported), ())]
+        hint_objects = [hint_object(hint) for hint in hints.get(id(reported), ())]
         yield {**finding_object(reported), **({"leads": hint_objects} if hint_objects else {})}
 
 
-def lead_object(hint: Lead) -> dict[str, Any]:
-    from hadoctor.report.board import discreet
+def hint_object(hint: Hint) -> dict[str, Any]:
+    from hadoctor.report.board import redact_hint
 
-    kind, text, node, details, time = discreet(hint)
+    kind, text, node, details, time = redact_hint(hint)
     return {
         "kind": kind.value,
         "text": text,
@@ -282,33 +282,33 @@ def finding_object(reported: Reported) -> dict[str, Any]:
         "severity": reported.severity.word,
         "message": finding.message,
         "why": finding.why or None,
-        **_about(finding),
+        **_about_field(finding),
         "blocks": finding.blocks.value if finding.blocks else None,
         **({"upgrade": True} if reported.upgrade else {}),
         "follows_from": reported.follows_from or None,
         **({"on": list(reported.on), "affects": list(reported.affects)} if reported.on else {}),
-        **_place(finding.at),
-        "notes": [{**_place(note.at), "message": note.text} for note in finding.notes],
+        **_location_fields(finding.at),
+        "notes": [{**_location_fields(note.at), "message": note.text} for note in finding.notes],
         "fix": fix
         and {
             "title": fix.title,
             "applicability": fix.applicability.value,
             "edits": [
-                {**_place(edit.span), "text": shown(edit.text.encode("latin-1"))}
-                for edit in (() if reveals(fix) else fix.edits)
+                {**_location_fields(edit.span), "text": shown(edit.text.encode("latin-1"))}
+                for edit in (() if reveals_secret(fix) else fix.edits)
             ],
         },
     }
 
 
-def _about(finding: Finding) -> dict[str, Any]:
+def _about_field(finding: Finding) -> dict[str, Any]:
     """Returns the `about` field, if the finding names what it is about."""
     topics = [{"kind": topic.kind.value, "name": topic.name} for topic in finding.about]
     return {"about": topics} if topics else {}
 
 
-def _skipped(skipped: Skipped) -> dict[str, Any]:
-    place = _place(skipped.at) if skipped.at else {"path": skipped.input, "line": None}
+def _skipped_object(skipped: Skipped) -> dict[str, Any]:
+    place = _location_fields(skipped.at) if skipped.at else {"path": skipped.input, "line": None}
     return {
         "code": skipped.code,
         "name": skipped.name,
@@ -319,7 +319,7 @@ def _skipped(skipped: Skipped) -> dict[str, Any]:
     }
 
 
-def _place(span: Span) -> dict[str, Any]:
+def _location_fields(span: Span) -> dict[str, Any]:
     first, last = span.first, span.last
     return {
         "path": span.source.name,
@@ -333,7 +333,7 @@ def _place(span: Span) -> dict[str, Any]:
 # JSON Lines: the JSON report with a line for each finding, and a last line with the rest.
 
 
-class Writer:
+class JsonLinesWriter:
     """Writes each finding once, whether it arrives before the report is complete or with the report."""
 
     def __init__(self, stream: TextIO) -> None:
@@ -342,7 +342,7 @@ class Writer:
 
     def early(self, findings: list[Reported]) -> None:
         self._findings(findings)
-        self._early.update(map(identity, findings))
+        self._early.update(map(duplicate_key, findings))
 
     def finish(self, report: Report, diagnosis: Diagnosis | None = None) -> None:
         self._findings(report.findings, report.causes)
@@ -351,11 +351,11 @@ class Writer:
         print(json.dumps({"type": "summary", **summary}), file=self._stream, flush=True)
 
     def _findings(self, findings: Iterable[Reported], causes: Iterable[Cause] = ()) -> None:
-        new = (reported for reported in findings if identity(reported) not in self._early)
+        new = (reported for reported in findings if duplicate_key(reported) not in self._early)
         for fields in finding_objects(new, causes):
             print(json.dumps({"type": "finding", **fields}), file=self._stream)
         self._stream.flush()
 
 
 def render_json_lines(report: Report, stream: TextIO, diagnosis: Diagnosis | None = None) -> None:
-    Writer(stream).finish(report, diagnosis)
+    JsonLinesWriter(stream).finish(report, diagnosis)

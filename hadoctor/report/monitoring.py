@@ -10,31 +10,31 @@ from typing import TextIO
 
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
-from hadoctor.report.gaps import by_node, gaps, total
+from hadoctor.report.gaps import gaps, unchecked_by_node, uncounted_total
 from hadoctor.report.text import plural, printable
 
 # The line and the exit code of a monitoring plugin, for Nagios, Icinga and the like.
 
-LONGEST = 300
+MAX_MESSAGE_LENGTH = 300
 """The maximum length of the message. Old agents cut the line off at 1024 bytes, and the performance data is
 at its end."""
 
 
-class State(IntEnum):
+class PluginState(IntEnum):
     OK = 0
     WARNING = 1
     CRITICAL = 2
     UNKNOWN = 3
 
 
-def state(report: Report) -> State:
+def state(report: Report) -> PluginState:
     """Returns the plugin state. UNKNOWN outranks WARNING, as a warning must not hide that the cluster could
     not be checked."""
     if report.count(Severity.ERROR):
-        return State.CRITICAL
+        return PluginState.CRITICAL
     if _gaps(report):
-        return State.UNKNOWN
-    return State.WARNING if report.count(Severity.WARNING) else State.OK
+        return PluginState.UNKNOWN
+    return PluginState.WARNING if report.count(Severity.WARNING) else PluginState.OK
 
 
 def render_nagios(report: Report, stream: TextIO) -> None:
@@ -43,14 +43,14 @@ def render_nagios(report: Report, stream: TextIO) -> None:
     stream.write(f"{line(status, _text(report, status))} | {data}\n")
 
 
-def line(status: State, text: str) -> str:
-    return f"HADOCTOR {status.name} - {printable(text).replace('|', '/')[:LONGEST]}"
+def line(status: PluginState, text: str) -> str:
+    return f"HADOCTOR {status.name} - {printable(text).replace('|', '/')[:MAX_MESSAGE_LENGTH]}"
 
 
-def _text(report: Report, status: State) -> str:
-    if status is State.OK:
-        return "; ".join(filter(None, ("no errors or warnings", total(report))))
-    if status is State.UNKNOWN:
+def _text(report: Report, status: PluginState) -> str:
+    if status is PluginState.OK:
+        return "; ".join(filter(None, ("no errors or warnings", uncounted_total(report))))
+    if status is PluginState.UNKNOWN:
         return _gaps(report)[0]
     levels = (Severity.ERROR, Severity.WARNING)
     counts = ", ".join(
@@ -64,7 +64,7 @@ def _text(report: Report, status: State) -> str:
 
 
 def _gaps(report: Report) -> list[str]:
-    return [*(f"{gap.path}: {gap.text}" for gap in gaps(report)), *by_node(report.unseen)]
+    return [*(f"{gap.path}: {gap.text}" for gap in gaps(report)), *unchecked_by_node(report.unseen)]
 
 
 # Metrics in Prometheus's text format, for the textfile collector of node_exporter.

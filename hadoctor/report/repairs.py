@@ -8,27 +8,28 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.phrase import PREDICTS, either, listed
-from hadoctor.repair.procedure import Procedure, Turn
+from hadoctor.repair.procedure import Procedure, Urgency
 from hadoctor.repair.rollout.actions import (
     Action,
-    Copied,
-    Edited,
     Execute,
     Expect,
     InMaintenance,
     Install,
     Need,
     OnStandby,
+    PeerCopy,
     Reload,
     Require,
     Rollout,
     SetProperty,
     Start,
+    TextEdit,
     WhileStopped,
 )
 from hadoctor.repair.step import (
-    NOTHING,
+    NO_OP,
     Argv,
+    CuredSymptom,
     Disruption,
     MakeFolder,
     NftRule,
@@ -36,12 +37,11 @@ from hadoctor.repair.step import (
     Run,
     SetAccess,
     Step,
-    Symptom,
     WriteFile,
-    of_repair,
+    planned_reversibility,
 )
 from hadoctor.report.text import HANG, Piece, difference, plural, printable
-from hadoctor.util.secrets import masked
+from hadoctor.util.secrets import mask_secrets
 
 if TYPE_CHECKING:
     from hadoctor.repair.plan import Plan
@@ -55,8 +55,8 @@ Lines = Iterator[list[Piece]]
 def plan_document(plan: Plan) -> Lines:
     """Yields the whole plan for the terminal."""
     for procedure in plan.procedures:
-        if procedure.turn is Turn.FIRST:
-            yield from _protocol(procedure)
+        if procedure.turn is Urgency.FIRST:
+            yield from _procedure_lines(procedure)
             yield []
     if plan.repairs:
         yield [("plain", f"plan: {plural(len(plan.repairs), 'repair')}")]
@@ -66,10 +66,10 @@ def plan_document(plan: Plan) -> Lines:
         yield from details(repair)
         yield []
     for procedure in plan.procedures:
-        if procedure.turn is Turn.AFTER:
-            yield from _protocol(procedure)
+        if procedure.turn is Urgency.AFTER:
+            yield from _procedure_lines(procedure)
             yield []
-    later = [procedure for procedure in plan.procedures if procedure.turn is Turn.LATER]
+    later = [procedure for procedure in plan.procedures if procedure.turn is Urgency.LATER]
     for procedure in later:
         codes = dict.fromkeys(symptom.code for symptom in procedure.cures)
         pages = "; ".join(f"hadoctor rule {code}" for code in codes)
@@ -88,9 +88,11 @@ def plan_document(plan: Plan) -> Lines:
 
 def details(repair: Repair) -> Lines:
     """Yields the lines below the title of a repair."""
-    yield _plan_text("dim", f"for {_cures(repair.cures)}; disruption: {repair.disruption.word}")
+    yield _plan_text(
+        "dim", f"for {_cured_codes(repair.cures)}; disruption: {repair.disruption.word}"
+    )
     for step in repair.steps:
-        if not (isinstance(step, Run) and step.do == NOTHING):
+        if not (isinstance(step, Run) and step.do == NO_OP):
             yield from _step(step)
     if repair.preview:
         yield [("note", f"   {PREDICTS}")]
@@ -99,28 +101,32 @@ def details(repair: Repair) -> Lines:
     if repair.risk:
         yield _plan_text("warning", f"note: {printable(repair.risk)}")
     yield [("dim", f"   verification: diagnose again within {repair.settle:g} s")]
-    undo_text = f"undo: {undoing(repair)}" if of_repair(repair).open else "cannot be undone"
+    undo_text = (
+        f"undo: {describe_undo(repair)}"
+        if planned_reversibility(repair).open
+        else "cannot be undone"
+    )
     yield [("dim", f"   {undo_text}")]
     if repair.cuts_off:
         yield [("dim", "   rolled back automatically if you lose the connection")]
 
 
-def undoing(repair: Repair) -> str:
+def describe_undo(repair: Repair) -> str:
     """Returns a phrase that says how to undo a repair."""
-    reversal = of_repair(repair)
+    reversal = planned_reversibility(repair)
     if not reversal.open:
         return "cannot be undone"
     return "hadoctor undo" + (" (partly)" if reversal.lasting else "")
 
 
-def _protocol(procedure: Procedure) -> Lines:
+def _procedure_lines(procedure: Procedure) -> Lines:
     yield [("code", f"by hand: {printable(procedure.title)}")]
-    yield _plan_text("dim", f"for {_cures(procedure.cures)}")
+    yield _plan_text("dim", f"for {_cured_codes(procedure.cures)}")
     yield _plan_text("dim", f"why not automatic: {printable(procedure.why)}")
     if procedure.rollouts or procedure.repair:
         yield _plan_text("note", "hadoctor diagnose --fix-cluster can do this for you")
     for line in procedure.lines:
-        text = printable(_safe(line))
+        text = printable(_mask_secrets(line))
         # Commands stay whole, so that they can be copied.
         command = text.startswith(("$", " "))
         yield [("plain", "     "), *([] if command else [HANG]), ("plain", text)]
@@ -130,15 +136,17 @@ def _plan_text(style: str, text: str) -> list[Piece]:
     return [("plain", "   "), HANG, (style, text)]
 
 
-def _cures(cures: tuple[Symptom, ...]) -> str:
+def _cured_codes(cures: tuple[CuredSymptom, ...]) -> str:
     return ", ".join(dict.fromkeys(symptom.code for symptom in cures))
 
 
 def _step(step: Step) -> Lines:
-    from hadoctor.repair.cib_patch import difference as in_cib
+    from hadoctor.repair.cib_patch import patch_diff
 
-    changes = in_cib(step) if isinstance(step, Run) else []
-    return colored_lines(["change the CIB:", *map(_safe, changes)] if changes else step_lines(step))
+    changes = patch_diff(step) if isinstance(step, Run) else []
+    return colored_lines(
+        ["change the CIB:", *map(_mask_secrets, changes)] if changes else step_lines(step)
+    )
 
 
 def colored_lines(texts: Iterable[str]) -> Lines:
@@ -165,22 +173,22 @@ def step_lines(step: Step) -> list[str]:
 
 
 def command_line(words: Argv) -> str:
-    return printable(_safe(sh("{}", words)))
+    return printable(_mask_secrets(sh("{}", words)))
 
 
-def _safe(text: str) -> str:
+def _mask_secrets(text: str) -> str:
     """Returns the text with secrets masked.
 
     Quotes and the start of a comment are kept: a name can be made to look like a secret, and without them
     the shell would run the rest of it."""
     data = text.encode("utf-8", "surrogateescape")
-    shown = bytearray(masked(data))
+    shown = bytearray(mask_secrets(data))
     for kept in re.finditer(rb"""['"]|    # """, data):
         shown[kept.start() : kept.end()] = kept[0]
     return shown.decode("utf-8", "replace")
 
 
-def machine(plan: Plan) -> dict[str, Any]:
+def plan_object(plan: Plan) -> dict[str, Any]:
     """Returns the plan as a JSON object."""
     return {
         "repairs": [repair_object(repair) for repair in plan.repairs],
@@ -189,7 +197,7 @@ def machine(plan: Plan) -> dict[str, Any]:
                 "title": procedure.title,
                 "cures": _symptoms(procedure.cures),
                 "why": procedure.why,
-                "lines": [_safe(line) for line in procedure.lines],
+                "lines": [_mask_secrets(line) for line in procedure.lines],
                 "fix_cluster": bool(procedure.rollouts),
             }
             for procedure in plan.procedures
@@ -207,12 +215,12 @@ def repair_object(repair: Repair) -> dict[str, Any]:
         "preview": list(repair.preview),
         "timer": repair.cuts_off,
         "steps": [_step_object(step) for step in repair.steps],
-        "undo": undoing(repair),
+        "undo": describe_undo(repair),
         "proof": f"within {repair.settle:g} s the findings are gone and there is no new error",
     }
 
 
-def _symptoms(cures: Iterable[Symptom]) -> list[dict[str, str]]:
+def _symptoms(cures: Iterable[CuredSymptom]) -> list[dict[str, str]]:
     return [{"code": symptom.code, "message": symptom.message} for symptom in cures]
 
 
@@ -231,7 +239,7 @@ _CHECKS = {
 }
 
 
-class Told(NamedTuple):
+class StepText(NamedTuple):
     text: str
     difference: Sequence[str] = ()
 
@@ -243,33 +251,37 @@ def rollout_document(rollout: Rollout) -> Lines:
         yield from colored_lines(step.difference)
 
 
-def steps(rollout: Rollout) -> list[Told]:
+def steps(rollout: Rollout) -> list[StepText]:
     """Returns the steps of a rollout, printable and without secrets."""
     descriptions = _steps(rollout.actions, rollout.nodes)
     return [step._replace(text=printable(step.text)) for step in descriptions]
 
 
-def _steps(actions: Iterable[Action], all_nodes: tuple[str, ...]) -> Iterator[Told]:
+def _steps(actions: Iterable[Action], all_nodes: tuple[str, ...]) -> Iterator[StepText]:
     for action in actions:
         if isinstance(action, InMaintenance):
-            yield Told("turn on maintenance mode: resources keep running, but are not monitored")
+            yield StepText(
+                "turn on maintenance mode: resources keep running, but are not monitored"
+            )
             yield from _steps(action.actions, all_nodes)
-            yield Told("set maintenance mode back to what it was")
+            yield StepText("set maintenance mode back to what it was")
         elif isinstance(action, OnStandby):
-            yield Told(f"put {action.node} on standby, and wait until its resources have left")
+            yield StepText(f"put {action.node} on standby, and wait until its resources have left")
             yield from _steps(action.actions, all_nodes)
-            yield Told(f"set the standby of {action.node} back to what it was")
+            yield StepText(f"set the standby of {action.node} back to what it was")
         elif isinstance(action, WhileStopped) and action.actions:
-            yield Told(f"stop {_listed(action.units[::-1])} on {_place(action.nodes, all_nodes)}")
+            yield StepText(
+                f"stop {_join_names(action.units[::-1])} on {_format_nodes(action.nodes, all_nodes)}"
+            )
             yield from _steps([*action.actions, Start(action.nodes, action.units)], all_nodes)
         elif isinstance(action, Install):
-            yield _file(action, _place(action.nodes, all_nodes))
+            yield _describe_install(action, _format_nodes(action.nodes, all_nodes))
         elif isinstance(action, Expect):
             result = f"shows {action.text}" if action.text else "succeeds"
-            place = _place(action.nodes, all_nodes)
-            yield Told(f"check on {place} that this {result}: {command_line(action.command)}")
+            place = _format_nodes(action.nodes, all_nodes)
+            yield StepText(f"check on {place} that this {result}: {command_line(action.command)}")
         else:
-            yield Told(_rollout_text(action, all_nodes))
+            yield StepText(_rollout_text(action, all_nodes))
 
 
 def _rollout_text(
@@ -285,35 +297,35 @@ def _rollout_text(
             if value
             else f"delete the cluster property {name}"
         )
-    place = _place(action.nodes, all_nodes)
+    place = _format_nodes(action.nodes, all_nodes)
     if isinstance(action, Require):
         return _CHECKS[action.need].format(place)
     if isinstance(action, Execute):
         return f"run on {place}: {command_line(action.do)}"
     if isinstance(action, Start):
-        return f"start {_listed(action.units)} on {place}"
-    return f"restart {_listed(action.units)} on {place}" + " at once" * (len(action.nodes) > 1)
+        return f"start {_join_names(action.units)} on {place}"
+    return f"restart {_join_names(action.units)} on {place}" + " at once" * (len(action.nodes) > 1)
 
 
-def _file(file: Install, place: str) -> Told:
+def _describe_install(file: Install, place: str) -> StepText:
     content, path = file.content, printable(file.path)
-    if isinstance(content, Copied):
-        return Told(
+    if isinstance(content, PeerCopy):
+        return StepText(
             f"copy {path} to {place} from {either(content.sources)}, if corosync runs there"
         )
-    if not isinstance(content, Edited):
-        return Told(f"replace {path} on {place} with a new random key")
+    if not isinstance(content, TextEdit):
+        return StepText(f"replace {path} on {place} with a new random key")
     if content.before == content.after:
-        return Told(f"check that {path} is the same on {place}")
+        return StepText(f"check that {path} is the same on {place}")
     verb = "create" if content.before is None else "change"
-    return Told(
+    return StepText(
         f"{verb} {path} on {place}", difference(content.before or b"", content.after, path, path)
     )
 
 
-def _place(nodes: tuple[str, ...], all_nodes: tuple[str, ...]) -> str:
-    return "all nodes" if nodes == all_nodes and nodes[1:] else _listed(nodes)
+def _format_nodes(nodes: tuple[str, ...], all_nodes: tuple[str, ...]) -> str:
+    return "all nodes" if nodes == all_nodes and nodes[1:] else _join_names(nodes)
 
 
-def _listed(names: Sequence[str]) -> str:
+def _join_names(names: Sequence[str]) -> str:
     return listed(names, len(names))

@@ -8,16 +8,16 @@ from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.language import NOTATIONS
 from hadoctor.finding import Applicability, Severity
-from hadoctor.report.entry import applicable
-from hadoctor.report.gaps import cut_off
+from hadoctor.report.entry import fix_applicability
+from hadoctor.report.gaps import cut_off_gaps
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.target import dotted
 
 if TYPE_CHECKING:
     from hadoctor.engine import Report
-    from hadoctor.report.fold import Shown
+    from hadoctor.report.fold import ShownFinding
 
-_NAMED = 5
+_MAX_NAMES = 5
 _PROGRAMS = {"corosync": "corosync", "pacemaker": "Pacemaker", "crmsh": "crmsh", "pcs": "pcs"}
 _NOTATIONS = {"crm": "crm text", "cib": "CIB XML", "pcs": "pcs commands"}
 _ORIGINS = {
@@ -30,9 +30,9 @@ _ORIGINS = {
 
 def summary(
     report: Report,
-    shown: Sequence[Shown],
+    shown: Sequence[ShownFinding],
     hidden: int,
-    uncounted: Sequence[Shown],
+    uncounted: Sequence[ShownFinding],
     *,
     listed: bool,
     dated: bool,
@@ -42,13 +42,13 @@ def summary(
 
     `hidden` is the number of info findings that are not in `shown`. `listed` says whether some findings got
     only one line, and `dated` whether `uncounted` lacks the findings for newer releases."""
-    if report.searched and (read := _read(report)):
+    if report.searched and (read := _describe_files_read(report)):
         yield [HANG, ("dim", read)]
     if report.inputs or not report.uncounted:
         yield _counts(report, shown, hidden)
     if report.uncounted:
-        yield _uncounted(report.uncounted, uncounted, dated=dated)
-    fixes = _fixes(shown, fixable_files(report))
+        yield _uncounted_line(report.uncounted, uncounted, dated=dated)
+    fixes = _describe_fixes(shown, fixable_files(report))
     if fixes:
         yield [HANG, ("dim", fixes)]
     if report.suppressed:
@@ -70,16 +70,16 @@ def summary(
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
     for line in failed_actions(report):
         yield [HANG, ("warning", line)]
-    for gap in cut_off(report):
+    for gap in cut_off_gaps(report):
         yield [HANG, ("warning", printable(f"{gap.path}: {gap.text}"))]
     if report.unseen:
-        from hadoctor.report.gaps import by_node
+        from hadoctor.report.gaps import unchecked_by_node
 
-        for line in by_node(report.unseen):
+        for line in unchecked_by_node(report.unseen):
             yield [HANG, ("warning", line)]
 
 
-def _read(report: Report) -> str:
+def _describe_files_read(report: Report) -> str:
     """Returns a line with the number of files that a search found in each notation. A file can have
     several."""
     uncounted = report.uncounted.inputs if report.uncounted else ()
@@ -93,9 +93,11 @@ def _read(report: Report) -> str:
     return numbers and f"read {files}: {numbers}"
 
 
-def _uncounted(report: Report, shown: Sequence[Shown], *, dated: bool) -> list[Piece]:
+def _uncounted_line(report: Report, shown: Sequence[ShownFinding], *, dated: bool) -> list[Piece]:
     if dated and not shown:
-        return [("plain", f"not counted: no other errors or warnings in {_checked(report)}")]
+        return [
+            ("plain", f"not counted: no other errors or warnings in {_describe_inputs(report)}")
+        ]
     hidden = sum(reported.severity is Severity.INFO for reported in report.findings)
     *counts, _target = _counts(report._replace(clusters=()), shown, hidden)
     how = "; to make them count, name the file or use --count all" if shown else ""
@@ -111,16 +113,18 @@ def failed_actions(report: Report) -> Iterator[str]:
     for path, resources in by_file.items():
         from hadoctor.command import sh
 
-        named = [f"{name} ({', '.join(actions[:_NAMED])})" for name, actions in resources.items()]
-        more = f" and {len(named) - _NAMED} more" if len(named) > _NAMED else ""
+        named = [
+            f"{name} ({', '.join(actions[:_MAX_NAMES])})" for name, actions in resources.items()
+        ]
+        more = f" and {len(named) - _MAX_NAMES} more" if len(named) > _MAX_NAMES else ""
         command = sh("hadoctor diagnose {}", "-" if path == "<stdin>" else path)
         yield printable(
             f"{path}: its status shows {plural(len(named), 'failed resource')}:"
-            f" {', '.join(named[:_NAMED])}{more}; for the cause, run: {command}"
+            f" {', '.join(named[:_MAX_NAMES])}{more}; for the cause, run: {command}"
         )
 
 
-def _counts(report: Report, shown: Sequence[Shown], hidden: int) -> list[Piece]:
+def _counts(report: Report, shown: Sequence[ShownFinding], hidden: int) -> list[Piece]:
     words = []
     worst = max((entry.reported.severity for entry in shown), default=None)
     for severity in (Severity.ERROR, Severity.WARNING, Severity.INFO):
@@ -131,7 +135,7 @@ def _counts(report: Report, shown: Sequence[Shown], hidden: int) -> list[Piece]:
             words.append(
                 plural(len(findings), word) + (f" ({blocking} blocking)" if blocking else "")
             )
-    checked = _checked(report)
+    checked = _describe_inputs(report)
     if not checked and not words:
         return [("plain", "nothing was checked")]
     no = "no new" if report.baseline and report.baseline.hidden else "no"
@@ -143,11 +147,11 @@ def _counts(report: Report, shown: Sequence[Shown], hidden: int) -> list[Piece]:
         HANG,
         ("good" if worst is None else worst.word, totals),
         ("plain", f" in {checked}{clusters}"),
-        ("dim", f" (target: {judged_for(report)})"),
+        ("dim", f" (target: {describe_targets(report)})"),
     ]
 
 
-def _checked(report: Report) -> str:
+def _describe_inputs(report: Report) -> str:
     """Returns text such as `2 files` or `2 nodes`. Files saved from a node count as part of that node."""
     read = [item for item in report.inputs if not item.error]
     paths = fixable_files(report)
@@ -164,11 +168,11 @@ def fixable_files(report: Report) -> frozenset[str]:
     return frozenset(i.path for i in report.inputs if not i.path.startswith(nodes))
 
 
-def _fixes(shown: Sequence[Shown], fixable: frozenset[str]) -> str:
+def _describe_fixes(shown: Sequence[ShownFinding], fixable: frozenset[str]) -> str:
     """Returns a line that says how many of the shown findings can be fixed, and how."""
     safe = unsafe = 0
     for entry in shown:
-        kind = applicable(entry.reported, fixable)
+        kind = fix_applicability(entry.reported, fixable)
         safe += kind is Applicability.SAFE
         unsafe += kind is Applicability.UNSAFE
     parts = [f"{safe} can be fixed with --fix"] if safe else []
@@ -177,7 +181,7 @@ def _fixes(shown: Sequence[Shown], fixable: frozenset[str]) -> str:
     return ", ".join(parts)
 
 
-def judged_for(report: Report) -> str:
+def describe_targets(report: Report) -> str:
     """Returns the programs and releases that the inputs were checked for, and where each release comes
     from.
 
@@ -197,7 +201,7 @@ def judged_for(report: Report) -> str:
     return "; ".join(parts + unknown)
 
 
-def skipped(report: Report) -> Iterator[list[Piece]]:
+def skipped_lines(report: Report) -> Iterator[list[Piece]]:
     """Yields the skipped checks. Those with the same reason share a line, as a daemon that does not answer
     affects many rules."""
     if not report.skipped:

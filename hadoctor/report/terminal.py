@@ -9,13 +9,13 @@ from typing import TextIO
 
 from hadoctor.report.text import HANG, PROGRAM, Piece, width
 
-PAGE = 120
+PAGE_WIDTH = 120
 PLAIN_TERMINALS = ("linux", "vt100", "vt102", "vt220", "dumb")
 """Consoles whose fonts have no check marks."""
-ASCII = str.maketrans(
+TO_ASCII = str.maketrans(
     {"✓": "+", "✗": "x", "–": "-", "│": "|", "┆": ":", "→": "->", "…": "...", "—": "-", "•": "*"}
 )
-SOURCE = str.maketrans({**ASCII, ord("…"): "~"})
+SOURCE_TO_ASCII = str.maketrans({**TO_ASCII, ord("…"): "~"})
 """The translation for source lines. It keeps `…` one column wide, so that the marks below stay aligned."""
 
 
@@ -24,9 +24,9 @@ def write_terminal(
 ) -> None:
     """Writes the lines. `piped` is the width to use for a file or pipe; with 0, their lines stay whole and
     can be searched."""
-    shown = lines if speaks_unicode(stream) else map(in_ascii, lines)
+    shown = lines if supports_unicode(stream) else map(in_ascii, lines)
     if columns := columns_of(stream) or piped:
-        shown = _fitted(shown, columns)
+        shown = _fit_to_width(shown, columns)
     if color:
         write_color(shown, stream)
         return
@@ -34,7 +34,7 @@ def write_terminal(
         stream.write("".join(text for _, text in line).rstrip() + "\n")
 
 
-def _fitted(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[Piece]]:
+def _fit_to_width(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[Piece]]:
     for line in lines:
         if sum(width(text) for _, text in line) <= columns:
             yield line
@@ -45,7 +45,7 @@ def _fitted(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[Piece]]
 def page_width() -> int:
     """Returns the width for a report that is read in a pager or a ticket; 0 means no limit."""
     setting = os.environ.get("HADOCTOR_WIDTH", "")[:9]
-    return int(setting) if setting.isascii() and setting.isdecimal() else PAGE
+    return int(setting) if setting.isascii() and setting.isdecimal() else PAGE_WIDTH
 
 
 def columns_of(stream: TextIO) -> int:
@@ -57,8 +57,8 @@ def columns_of(stream: TextIO) -> int:
     return get_terminal_size().columns
 
 
-def speaks_unicode(stream: TextIO) -> bool:
-    if _plain_locale():
+def supports_unicode(stream: TextIO) -> bool:
+    if _is_plain_locale():
         return False
     if stream.isatty() and os.environ.get("TERM") in PLAIN_TERMINALS:
         return False
@@ -69,7 +69,7 @@ def speaks_unicode(stream: TextIO) -> bool:
     return True
 
 
-def _plain_locale() -> bool:
+def _is_plain_locale() -> bool:
     """Returns whether the user has chosen a locale without UTF-8. Python writes UTF-8 there all the same,
     and sets LC_CTYPE to C.UTF-8 for that."""
     kind = os.environ.get("LC_CTYPE", "")
@@ -79,7 +79,12 @@ def _plain_locale() -> bool:
 
 def in_ascii(line: list[Piece]) -> list[Piece]:
     return [
-        (style, text if text.isascii() else text.translate(SOURCE if style == "source" else ASCII))
+        (
+            style,
+            text
+            if text.isascii()
+            else text.translate(SOURCE_TO_ASCII if style == "source" else TO_ASCII),
+        )
         for style, text in line
     ]
 
@@ -107,18 +112,18 @@ WITHOUT_LINKS = ("dumb", "linux", "screen")
 def write_color(lines: Iterable[list[Piece]], stream: TextIO) -> None:
     links = stream.isatty() and not os.environ.get("TERM", "dumb").startswith(WITHOUT_LINKS)
     for line in lines:
-        stream.write("".join(_painted(style, text, links) for style, text in line) + "\n")
+        stream.write("".join(_colorize(style, text, links) for style, text in line) + "\n")
 
 
-def _painted(style: str, text: str, links: bool) -> str:
+def _colorize(style: str, text: str, links: bool) -> str:
     if not text or style not in STYLES:
         return text
     painted = f"\x1b[{STYLES[style]}m{text}\x1b[0m"
-    page = _page(text.strip()) if links and style == "code" else ""
+    page = _rule_url(text.strip()) if links and style == "code" else ""
     return f"\x1b]8;;{page}\x1b\\{painted}\x1b]8;;\x1b\\" if page else painted
 
 
-def _page(code: str) -> str:
+def _rule_url(code: str) -> str:
     from hadoctor.report.text import terminal_url
 
     return terminal_url(code)
@@ -129,32 +134,32 @@ def _page(code: str) -> str:
 # A command stays on one line. If no line can hold it, its lines end with a backslash, and no quoted
 # word is broken: it can always be pasted.
 
-LEFT = 4
+FALLBACK_INDENT = 4
 """The indentation of continuation lines, if aligning them with the text would leave too little room."""
 CONTINUED = " \\"
 _SHELL_WORD = r"""(?:\\.|'[^']*'|"[^"]*"|[^ ])+"""
-_OWN = r"(?<![\w/.-])hadoctor(?= (?:history|plan|rule|show|why)\b)"
-Place = tuple[int, int]
+_HADOCTOR_COMMAND = r"(?<![\w/.-])hadoctor(?= (?:history|plan|rule|show|why)\b)"
+TextRange = tuple[int, int]
 
 
 def wrapped(lines: Iterable[list[Piece]], columns: int) -> Iterator[list[Piece]]:
     """Yields the lines, wrapped to `columns` where the words allow it; 0 means no limit."""
     for line in lines:
         if columns and HANG in line and sum(width(text) for _, text in line) > columns:
-            yield from _wrapped(line, columns)
+            yield from _wrap_line(line, columns)
         else:
             yield line
 
 
-def _wrapped(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
+def _wrap_line(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
     at = line.index(HANG)
     pieces = line[at + 1 :]
     text = "".join(text for _, text in pieces)
     row = [*line[:at], ("plain", " " * (len(text) - len(text.lstrip(" "))))]
     used = sum(width(text) for _, text in row)
-    margin = used if 0 < used < columns * 2 // 5 else LEFT
+    margin = used if 0 < used < columns * 2 // 5 else FALLBACK_INDENT
     begun = continued = False
-    for (start, end), continues in _units(text, columns - margin):
+    for (start, end), continues in _unbreakable_parts(text, columns - margin):
         length = width(text[start:end])
         if begun and used + 1 + length + continues * len(CONTINUED) > columns:
             yield [*row, ("plain", CONTINUED * continued)]
@@ -162,22 +167,22 @@ def _wrapped(line: list[Piece], columns: int) -> Iterator[list[Piece]]:
         if begun:
             row.append(("plain", " "))
             used += 1
-        row += _cut(pieces, start, end)
+        row += _slice_pieces(pieces, start, end)
         used += length
         begun, continued = True, continues
     yield row
 
 
-def _units(text: str, room: int) -> Iterator[tuple[Place, bool]]:
+def _unbreakable_parts(text: str, room: int) -> Iterator[tuple[TextRange, bool]]:
     """Yields the range of each unbreakable part of the text, and whether a command continues after it."""
-    starts = [match.start() for match in re.finditer(f"{PROGRAM}|{_OWN}", text)]
+    starts = [match.start() for match in re.finditer(f"{PROGRAM}|{_HADOCTOR_COMMAND}", text)]
     position = 0
     for word in re.finditer(r"[^ ]+", text):
         start, end = word.span()
         if start < position:
             continue
         program = next((offset for offset in starts if start <= offset < end), None)
-        words = [(start, end)] if program is None else _command(text, start, program)
+        words = [(start, end)] if program is None else _command_words(text, start, program)
         position = words[-1][1]
         if width(text[start:position]) <= room:
             yield (start, position), False
@@ -185,7 +190,7 @@ def _units(text: str, room: int) -> Iterator[tuple[Place, bool]]:
             yield from ((word, word[1] < position) for word in words)
 
 
-def _command(text: str, start: int, program: int) -> list[Place]:
+def _command_words(text: str, start: int, program: int) -> list[TextRange]:
     """Returns the ranges of a command's words, including adjacent punctuation. The command ends where the
     sentence resumes."""
     closing = {"'": "'", "(": ")"}.get(text[start], "")
@@ -203,7 +208,7 @@ def _command(text: str, start: int, program: int) -> list[Place]:
     return words
 
 
-def _cut(pieces: Iterable[Piece], start: int, end: int) -> Iterator[Piece]:
+def _slice_pieces(pieces: Iterable[Piece], start: int, end: int) -> Iterator[Piece]:
     """Yields the styled pieces for the text from `start` to `end`."""
     for style, text in pieces:
         if part := text[max(0, start) : max(0, end)]:

@@ -9,9 +9,9 @@ from urllib.parse import quote
 
 from hadoctor import rules
 from hadoctor.engine import fix
-from hadoctor.engine.registry import files
+from hadoctor.engine.registry import rule_files
 from hadoctor.source import Source, Span, shown
-from hadoctor.util.secrets import masked
+from hadoctor.util.secrets import mask_secrets
 
 # Text that is safe to show: an input must not send control sequences to the terminal.
 
@@ -59,10 +59,10 @@ def plural(number: int, word: str) -> str:
 # Code frames: the source lines of a finding, with marks below them.
 
 TAB = "    "
-LONGEST = 160
+DEFAULT_LINE_WIDTH = 160
 """The default width of a source line. Longer lines are shown in part, around the mark."""
-CUT = "…"
-SHORTEST = 20
+ELLIPSIS = "…"
+MIN_LINE_WIDTH = 20
 
 Piece = tuple[str, str]
 """A style and a text. `terminal.STYLES` has the colour of each style."""
@@ -71,7 +71,7 @@ HANG: Piece = ("hang", "")
 it are never wrapped."""
 
 
-class Mark(NamedTuple):
+class FrameMark(NamedTuple):
     """A span to underline in a code frame, with its note. `main` is true for the finding's own location."""
 
     at: Span
@@ -79,12 +79,12 @@ class Mark(NamedTuple):
     main: bool
 
 
-def gutter(marks: Sequence[Mark]) -> int:
+def gutter(marks: Sequence[FrameMark]) -> int:
     """Returns the width of the line numbers."""
     return max((len(str(mark.at.line)) for mark in marks), default=1)
 
 
-def frame(marks: Sequence[Mark], columns: int = 0, fixed: str = "") -> Iterator[list[Piece]]:
+def frame(marks: Sequence[FrameMark], columns: int = 0, fixed: str = "") -> Iterator[list[Piece]]:
     """Yields the lines of a code frame, with a part for each file and the main file first.
 
     `columns` is the maximum width, or 0 for the default. `fixed` is the line that the fix would write,
@@ -94,23 +94,23 @@ def frame(marks: Sequence[Mark], columns: int = 0, fixed: str = "") -> Iterator[
         if mark.at.source not in sources:
             sources.append(mark.at.source)
     digits = gutter(marks)
-    room = max(SHORTEST, columns - digits - len(" │ ")) if columns else LONGEST
+    room = max(MIN_LINE_WIDTH, columns - digits - len(" │ ")) if columns else DEFAULT_LINE_WIDTH
     for number, source in enumerate(sources):
         file_marks = [mark for mark in marks if mark.at.source is source]
         if number or not any(mark.main for mark in file_marks):
             yield [("gutter", " " * digits + " ┆ "), HANG, ("path", printable(source.name))]
-        yield from _part(file_marks, digits, room)
+        yield from _file_lines(file_marks, digits, room)
         if fixed and not number and width(fixed) <= room:
             yield [("gutter", " " * digits + " + "), ("fixed", fixed)]
 
 
 def line_text(data: bytes) -> str:
     """Returns a line of a file for display: without secrets, and safe to print."""
-    return _flat(masked(data))
+    return _to_printable(mask_secrets(data))
 
 
-def _part(marks: list[Mark], digits: int, room: int) -> Iterator[list[Piece]]:
-    lines: dict[int, list[Mark]] = {}
+def _file_lines(marks: list[FrameMark], digits: int, room: int) -> Iterator[list[Piece]]:
+    lines: dict[int, list[FrameMark]] = {}
     for mark in sorted(marks, key=lambda mark: (mark.at.start, not mark.main)):
         lines.setdefault(mark.at.line, []).append(mark)
     before = 0
@@ -118,34 +118,36 @@ def _part(marks: list[Mark], digits: int, room: int) -> Iterator[list[Piece]]:
         if before and line > before + 1:
             yield [("gutter", " " * digits + " …")]
         before = line
-        yield from _line(line, line_marks, digits, room)
+        yield from _marked_line(line, line_marks, digits, room)
 
 
-def _line(line: int, marks: list[Mark], digits: int, room: int) -> Iterator[list[Piece]]:
+def _marked_line(
+    line: int, marks: list[FrameMark], digits: int, room: int
+) -> Iterator[list[Piece]]:
     source = marks[0].at.source
     start = source.line_starts[line - 1]
     data = source.masked(start, start + len(source.line_bytes(line)))
     places = [(mark.at.start - start, min(mark.at.end - start, len(data))) for mark in marks]
-    begin, end = _part_shown(data, min(places)[0], max(end for _, end in places), room)
+    begin, end = _visible_range(data, min(places)[0], max(end for _, end in places), room)
     left_out, data, right_out = data[:begin], data[begin:end], data[end:]
-    text = (CUT if left_out else "") + _flat(data) + (CUT if right_out else "")
+    text = (ELLIPSIS if left_out else "") + _to_printable(data) + (ELLIPSIS if right_out else "")
     yield [("gutter", f"{line:>{digits}} │ "), ("source", text)]
-    shift = len(CUT) if left_out else 0
+    shift = len(ELLIPSIS) if left_out else 0
     row: list[Piece] = []
     used = 0
     for number, (mark, place) in enumerate(zip(marks, places, strict=True)):
-        if _superfluous(mark, marks[:number], marks):
+        if _is_redundant(mark, marks[:number], marks):
             continue
         first = max(0, place[0] - begin)
         last = max(first, min(place[1] - begin, len(data)))
-        left = shift + width(_flat(data[:first]))
+        left = shift + width(_to_printable(data[:first]))
         if row and (left <= used or HANG in row):
             yield row
             row = []
         if not row:
             row, used = [("gutter", " " * digits + " │ ")], 0
         style, sign = ("mark", "^") if mark.main else ("note", "-")
-        length = max(1, width(_flat(data[first:last])))
+        length = max(1, width(_to_printable(data[first:last])))
         row.append((style, " " * (left - used) + sign * length))
         used = left + length
         if mark.text:
@@ -153,32 +155,32 @@ def _line(line: int, marks: list[Mark], digits: int, room: int) -> Iterator[list
     yield row
 
 
-def _superfluous(mark: Mark, before: Sequence[Mark], marks: Sequence[Mark]) -> bool:
+def _is_redundant(mark: FrameMark, before: Sequence[FrameMark], marks: Sequence[FrameMark]) -> bool:
     """Returns whether the other marks of the line show all that this one does."""
     if any(other.at == mark.at and mark.text in ("", other.text) for other in before):
         return True
-    return not mark.text and any(other.main and _inside(mark.at, other.at) for other in marks)
+    return not mark.text and any(other.main and _is_inside(mark.at, other.at) for other in marks)
 
 
-def _inside(inner: Span, outer: Span) -> bool:
+def _is_inside(inner: Span, outer: Span) -> bool:
     """Returns whether `inner` is a proper part of `outer`."""
     return inner != outer and outer.start <= inner.start and inner.end <= outer.end
 
 
-def _part_shown(data: bytes, first: int, last: int, room: int) -> tuple[int, int]:
+def _visible_range(data: bytes, first: int, last: int, room: int) -> tuple[int, int]:
     """Returns the byte range of a line to show: all of it if it fits, otherwise the part around the marks,
     which are between `first` and `last`."""
-    if width(_flat(data)) <= room:
+    if width(_to_printable(data)) <= room:
         return 0, len(data)
-    begin = max(0, first - room // 3) if last > room - len(CUT) else 0
-    room -= len(CUT) * (2 if begin else 1)
+    begin = max(0, first - room // 3) if last > room - len(ELLIPSIS) else 0
+    room -= len(ELLIPSIS) * (2 if begin else 1)
     end = begin + room
-    while width(_flat(data[begin:end])) > room:
+    while width(_to_printable(data[begin:end])) > room:
         end -= 1
     return begin, end
 
 
-def _flat(data: bytes) -> str:
+def _to_printable(data: bytes) -> str:
     return printable(shown(data).replace("\t", TAB))
 
 
@@ -190,19 +192,19 @@ def difference(before: bytes, after: bytes, old: str, new: str) -> list[str]:
     # A tab does no harm, and files are indented by them.
     return [
         "\t".join(map(printable, line.split("\t")))
-        for line in fix.difference(before, after, old, new)
+        for line in fix.masked_diff(before, after, old, new)
     ]
 
 
 # Recognises a command in a text.
 
-_ALONE = r"""
+_UNAMBIGUOUS_PROGRAMS = r"""
     systemctl journalctl systemd-analyze hostnamectl timedatectl chronyc crm_\w+ crmadmin cibadmin
     stonith_admin attrd_updater corosync-[\w-]+ pvecm drbdadm scp chmod chown chgrp mkdir rm mv cp ls
     cat grep sed df du dd findmnt lsblk sha256sum getent nmcli arping tcpdump ethtool tc sysctl
     modprobe firewall-cmd fail2ban-client cscli apt-get zypper dnf
 """.split()
-_WITH_A_WORD = (
+_AMBIGUOUS_PROGRAMS = (
     r"(?:sbd|ping|mount|kill|ps|ss|ssh|test|install|ip6?tables|nft|ip)(?= -)",
     r"(?<!cannot )(?:ssh|ping)(?= (?:root@|\{\}|\$?'))",
     r"ip(?= (?:addr|address|link|neigh|route|rule) (?:add|del|get|set|show) )",
@@ -213,13 +215,13 @@ _WITH_A_WORD = (
     r"hadoctor(?= (?:check|diagnose|drill|undo|generate|rule trust) )",
 )
 """Patterns for programs whose names also occur in ordinary sentences, so that the next word decides."""
-PROGRAM = rf"(?<![\w/.-])(?:{'|'.join((*_ALONE, *_WITH_A_WORD))})(?= )"
+PROGRAM = rf"(?<![\w/.-])(?:{'|'.join((*_UNAMBIGUOUS_PROGRAMS, *_AMBIGUOUS_PROGRAMS))})(?= )"
 
 
 # The URL of a rule's documentation.
 
-BASE_URL = "HADOCTOR_DOCS_URL"
-INSTALLED = "/usr/share/hadoctor"
+BASE_URL_VARIABLE = "HADOCTOR_DOCS_URL"
+INSTALLED_DOCS = "/usr/share/hadoctor"
 """The .deb and the .rpm put the pages here."""
 
 
@@ -227,13 +229,13 @@ def page_url(code: str, host: str = "") -> str:
     """Returns the URL of a rule's web page, or else of its source file, which begins with the same text.
 
     The result is empty if neither exists. `host` goes into the URL of a local file."""
-    source = next((file.path for file in files() if file.code == code), "")
+    source = next((file.path for file in rule_files() if file.code == code), "")
     if not source.startswith(tuple(rules.__path__)):
         return ""
     page = f"rules/{code}.html"
-    if base := os.environ.get(BASE_URL):
+    if base := os.environ.get(BASE_URL_VARIABLE):
         return f"{quote(os.fsencode(base.rstrip('/')), safe=':/%@[]')}/{page}"
-    return _file_url(f"{INSTALLED}/{page}", host) or _file_url(source, host)
+    return _file_url(f"{INSTALLED_DOCS}/{page}", host) or _file_url(source, host)
 
 
 def terminal_url(code: str) -> str:

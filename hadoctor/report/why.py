@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
 from hadoctor.report.text import HANG, Piece, printable
-from hadoctor.scheduler.why.answer import Answer, Explanation, Fact, Remedy, Topic
+from hadoctor.scheduler.why.answer import ExplainedClaim, Fact, GoalExplanation, Remedy, WhyAnswer
 from hadoctor.source import Span
 from hadoctor.util.formats import WHY
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 Line = list[Piece]
 
 
-class Past(NamedTuple):
+class PastIncident(NamedTuple):
     """The information in the logs about a resource or node."""
 
     history: History
@@ -31,7 +31,7 @@ def _line(indent: int, text: str, style: str = "plain", at: Span | None = None) 
     return [("plain", " " * indent), HANG, (style, printable(text)), *place]
 
 
-def lines(answer: Answer) -> Iterator[Line]:
+def lines(answer: WhyAnswer) -> Iterator[Line]:
     style = "good" if answer.well else "error"
     repeats_claim = answer.topics and answer.topics[0].claim == answer.text
     if answer.assumed:
@@ -40,12 +40,12 @@ def lines(answer: Answer) -> Iterator[Line]:
         yield _line(0, answer.text, style if answer.well or not answer.topics else "plain")
     for number, topic in enumerate(answer.topics):
         yield from [[]] * bool(number or not repeats_claim)
-        yield from _topic(topic, "code" if answer.well else style, answer.scheduler)
+        yield from _topic_lines(topic, "code" if answer.well else style, answer.scheduler)
     yield from [[]] * bool(answer.notes)
     yield from (_line(0, note) for note in answer.notes)
 
 
-def past_lines(past: Past, *, alone: bool) -> Iterator[Line]:
+def past_lines(past: PastIncident, *, alone: bool) -> Iterator[Line]:
     from hadoctor.report.history import terminal, words
 
     history, incident, _ = past
@@ -54,17 +54,17 @@ def past_lines(past: Past, *, alone: bool) -> Iterator[Line]:
         # Saved facts have a few events, but do not cover any period.
         yield _line(0, "past incidents were not checked: they need the logs of the nodes", "dim")
     elif incident is None:
-        yield _line(0, f"no incident concerned it in {words.what_was_read(history)}", "dim")
+        yield _line(0, f"no incident concerned it in {words.describe_logs(history)}", "dim")
     elif alone:
-        yield from terminal.in_full(incident, history)
+        yield from terminal.full_incident(incident, history)
     else:
         yield _line(
             0, "the last incident that concerned it (more with 'hadoctor history'):", "note"
         )
-        yield from terminal.short(incident, history)
+        yield from terminal.short_incident(incident, history)
 
 
-def _topic(topic: Topic, style: str, scheduler: str) -> Iterator[Line]:
+def _topic_lines(topic: ExplainedClaim, style: str, scheduler: str) -> Iterator[Line]:
     claim, explanation = topic
     reasons = explanation.reasons
     if not reasons:
@@ -73,15 +73,17 @@ def _topic(topic: Topic, style: str, scheduler: str) -> Iterator[Line]:
         yield _line(0, f"{claim} for {len(reasons)} reasons, each of which is enough", style)
         for number, reason in enumerate(reasons, 1):
             yield []
-            yield from _reason(f"{number}. ", reason.summary, reason.facts, "code", 3)
+            yield from _reason_lines(f"{number}. ", reason.summary, reason.facts, "code", 3)
     else:
-        yield from _reason(f"{claim} because ", reasons[0].summary, reasons[0].facts, style, 2)
-    yield from _remedies(explanation, scheduler)
+        yield from _reason_lines(
+            f"{claim} because ", reasons[0].summary, reasons[0].facts, style, 2
+        )
+    yield from _remedy_lines(explanation, scheduler)
     if explanation.limit:
         yield from ([], _line(0, f"the search is incomplete: {explanation.limit}", "warning"))
 
 
-def _reason(
+def _reason_lines(
     prefix: str, summary: str, facts: tuple[Fact, ...], style: str, indent: int
 ) -> Iterator[Line]:
     alone = [fact.text for fact in facts] == [summary]
@@ -98,7 +100,7 @@ def _reason(
         yield from (_line(indent + 4, detail) for detail in fact.details)
 
 
-def _remedies(explanation: Explanation, scheduler: str) -> Iterator[Line]:
+def _remedy_lines(explanation: GoalExplanation, scheduler: str) -> Iterator[Line]:
     for number, remedy in enumerate(explanation.remedies):
         together = ", do all of this" if remedy.steps[1:] else ""
         title = (
@@ -118,7 +120,9 @@ def _result(remedy: Remedy) -> str:
     return text + (f"; this also {' and '.join(remedy.effects)}" if remedy.effects else "")
 
 
-def as_json(name: str, answer: Answer | None, past: Past | None, stream: TextIO) -> None:
+def write_json(
+    name: str, answer: WhyAnswer | None, past: PastIncident | None, stream: TextIO
+) -> None:
     """Writes the answer as JSON. Without an answer, the fields about the current state are null or
     empty."""
     import json
@@ -130,7 +134,9 @@ def as_json(name: str, answer: Answer | None, past: Past | None, stream: TextIO)
         "tool": {"name": "hadoctor", "version": __version__},
     }
     document |= (
-        dict.fromkeys(Answer._fields) | Answer._field_defaults | {"name": name, "incident": None}
+        dict.fromkeys(WhyAnswer._fields)
+        | WhyAnswer._field_defaults
+        | {"name": name, "incident": None}
     )
     if answer:
         document |= answer._asdict() | {"topics": [*map(_topic_data, answer.topics)]}
@@ -141,7 +147,7 @@ def as_json(name: str, answer: Answer | None, past: Past | None, stream: TextIO)
     stream.write(json.dumps(document, indent=2) + "\n")
 
 
-def _topic_data(topic: Topic) -> dict[str, Any]:
+def _topic_data(topic: ExplainedClaim) -> dict[str, Any]:
     goal, _, reasons, remedies, limit = topic.explanation
     return {
         "claim": topic.claim,

@@ -10,19 +10,19 @@ from typing import NamedTuple
 from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
 from hadoctor.collect.probe.pacemaker import read_cluster
-from hadoctor.collect.probe.query import reply
+from hadoctor.collect.probe.query import parse_xml_output
 from hadoctor.facts.node.cluster import ClusterState, plain
 from hadoctor.model.pacemaker.relations import is_promoted
-from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
+from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.status import mark_fenced, node_states
-from hadoctor.scheduler.transition import Planned, read_summary
+from hadoctor.scheduler.transition import SummaryEntry, read_summary
 
 # Where resources run after the next transition, without simulating its actions.
 #
 # The graph of a transition has only the actions that can run. Applying it to the current state is much
 # faster than `crm_simulate --simulate`, which records each action in the CIB.
 
-Places = Mapping[str, Mapping[str, bool]]
+NodesByResource = Mapping[str, Mapping[str, bool]]
 """Maps each primitive to its nodes, and each node to whether the primitive is promoted there. Failed
 instances are left out. A bundle and the primitive in it have the nodes of the bundle's containers."""
 _Instances = dict[tuple[str, str], bool]
@@ -84,40 +84,40 @@ def read_graph(graph: Element) -> list[GraphAction]:
     ]
 
 
-class Outcome(NamedTuple):
+class TransitionOutcome(NamedTuple):
     """The placement of the resources before and after the next transition."""
 
     state: ClusterState
     """The state before the transition. Only its nodes and resources are known."""
-    now: Places
-    after: Places
+    now: NodesByResource
+    after: NodesByResource
     stopping: frozenset[str]
     """The primitives that stop somewhere, if only to start again."""
     fenced: frozenset[str]
-    planned: tuple[Planned, ...]
+    planned: tuple[SummaryEntry, ...]
     action_count: int
     """The number of actions, including monitors but not pseudo-actions."""
 
 
-def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
+def predict_transition(scheduler: Scheduler, cib: bytes) -> TransitionOutcome:
     """Returns the outcome of the next transition. Raises SchedulerError if the output is incomplete."""
     output, graph = scheduler.next_transition(cib)
-    root = reply(NAME, output.decode("utf-8", "replace"))
+    root = parse_xml_output(CRM_SIMULATE, output.decode("utf-8", "replace"))
     state = read_cluster(root.first("cluster_status") or root) if root else None
     try:
         actions = read_graph(fromstring(graph))
     except ParseError:
         state = None
     if root is None or state is None:
-        raise SchedulerError(f"{NAME} did not print the state of the cluster")
+        raise SchedulerError(f"{CRM_SIMULATE} did not print the state of the cluster")
     fenced = frozenset(action.node for action in actions if action.is_fencing)
     steps = [
         (_PHASES.index(action.operation), action.resource, action.node)
         for action in actions
         if action.operation in _PHASES and action.primitive
     ]
-    instances = _instances(state)
-    before = _by_resource(instances, state)
+    instances = _running_instances(state)
+    before = _group_by_resource(instances, state)
     instances = {key: promoted for key, promoted in instances.items() if key[1] not in fenced}
     known = {resource.id for resource in state.resources}
     for phase, name, node in sorted(steps):
@@ -128,20 +128,26 @@ def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
         elif _PHASES[phase] != "demote" or (id_, node) in instances:
             instances[id_, node] = _PHASES[phase] == "promote"
     stopping = frozenset(plain(id_) for phase, id_, _ in steps if _PHASES[phase] == "stop")
-    after = _by_resource(instances, state)
+    after = _group_by_resource(instances, state)
     action_count = sum(action.tag != "pseudo_event" for action in actions)
-    return Outcome(
-        state, before, after, stopping, fenced, tuple(_normalize(read_summary(root))), action_count
+    return TransitionOutcome(
+        state,
+        before,
+        after,
+        stopping,
+        fenced,
+        tuple(_normalize_summary(read_summary(root))),
+        action_count,
     )
 
 
-def at_rest(state: ClusterState) -> Outcome:
+def idle_outcome(state: ClusterState) -> TransitionOutcome:
     """Returns the outcome for a state in which the cluster has nothing left to do."""
-    placement = _by_resource(_instances(state), state)
-    return Outcome(state, placement, placement, frozenset(), frozenset(), (), 0)
+    placement = _group_by_resource(_running_instances(state), state)
+    return TransitionOutcome(state, placement, placement, frozenset(), frozenset(), (), 0)
 
 
-def _instances(state: ClusterState) -> _Instances:
+def _running_instances(state: ClusterState) -> _Instances:
     """Returns whether each running instance is promoted, by id and node.
 
     A node that is fenced because of a failure counts as running its other resources until then."""
@@ -155,7 +161,7 @@ def _instances(state: ClusterState) -> _Instances:
     }
 
 
-def _by_resource(instances: _Instances, state: ClusterState) -> Places:
+def _group_by_resource(instances: _Instances, state: ClusterState) -> NodesByResource:
     """Returns the instances by primitive, with the guest nodes of bundles replaced by their hosts."""
     bundled = {resource.id for resource in state.resources if resource.around == "bundle"}
     placement: dict[str, dict[str, bool]] = {}
@@ -170,7 +176,7 @@ def _by_resource(instances: _Instances, state: ClusterState) -> Places:
     return placement
 
 
-def _normalize(summary: Iterable[Planned]) -> Iterator[Planned]:
+def _normalize_summary(summary: Iterable[SummaryEntry]) -> Iterator[SummaryEntry]:
     """Yields the actions other than "leave", with a task of one word and without instance numbers."""
     for planned in summary:
         task = planned.task.lower()
@@ -186,24 +192,31 @@ def _normalize(summary: Iterable[Planned]) -> Iterator[Planned]:
 # time in a large cluster. Nothing is decided here: the scheduler plans the actions, and reads the
 # result. Transitions with anything unusual are left to crm_simulate.
 
-RECORDED = ("start", "stop", "promote", "demote")
-NOT_DIGESTED = ("crm_feature_set", "id", "on_node", "on_node_uuid", "op-digest", "pcmk_external_ip")
-ESCAPES = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;"})
-KEY = "1:-1:0:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
+RECORDED_OPERATIONS = ("start", "stop", "promote", "demote")
+EXCLUDED_FROM_DIGEST = (
+    "crm_feature_set",
+    "id",
+    "on_node",
+    "on_node_uuid",
+    "op-digest",
+    "pcmk_external_ip",
+)
+XML_ESCAPES = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;"})
+TRANSITION_KEY = "1:-1:0:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
 """A transition key like those of crm_simulate; the third field is the expected exit code."""
 
 
-class Recorded(NamedTuple):
+class RecordedTransition(NamedTuple):
     """The CIB after a transition, and the nodes that the transition fenced."""
 
     cib: bytes
     fenced: frozenset[str]
 
 
-def record(cib: bytes, graph: bytes) -> Recorded | None:
+def record_transition(cib: bytes, graph: bytes) -> RecordedTransition | None:
     """Records the actions of a graph in a CIB. Returns None if crm_simulate has to do that."""
     try:
-        root, actions = fromstring(cib), _in_order(read_graph(fromstring(graph)))
+        root, actions = fromstring(cib), _sort_by_inputs(read_graph(fromstring(graph)))
     except (ParseError, CycleError, KeyError):
         return None
     nodes = {state.get("uname", ""): state for state in node_states(root)}
@@ -216,17 +229,17 @@ def record(cib: bytes, graph: bytes) -> Recorded | None:
             continue
         if name not in nodes or not action.attributes:
             return None
-        if action.operation in RECORDED and action.primitive:
-            _succeed(nodes[name], action)
+        if action.operation in RECORDED_OPERATIONS and action.primitive:
+            _record_success(nodes[name], action)
         elif action.stonith_action in ("reboot", "off"):
             mark_fenced(nodes[name])
             fenced.add(name)
         else:
             return None
-    return Recorded(tostring(root), frozenset(fenced))
+    return RecordedTransition(tostring(root), frozenset(fenced))
 
 
-def _in_order(actions: list[GraphAction]) -> list[GraphAction]:
+def _sort_by_inputs(actions: list[GraphAction]) -> list[GraphAction]:
     """Returns the actions in an order in which they can run.
 
     Raises CycleError or KeyError if an action would wait forever."""
@@ -235,46 +248,48 @@ def _in_order(actions: list[GraphAction]) -> list[GraphAction]:
     return [by_id[id_] for id_ in sorter.static_order()]
 
 
-def _succeed(node: Element, action: GraphAction) -> None:
+def _record_success(node: Element, action: GraphAction) -> None:
     """Records the successful action in the resource history of a `node_state` element."""
     id_, operation, attributes = action.resource, action.operation, action.attributes
-    resources = _child(_child(node, "lrm", node.get("id")), "lrm_resources", None)
-    resource = _child(resources, "lrm_resource", id_)
+    resources = _find_or_add_child(
+        _find_or_add_child(node, "lrm", node.get("id")), "lrm_resources", None
+    )
+    resource = _find_or_add_child(resources, "lrm_resource", id_)
     resource.attrib.update(
         (name, value) for name, value in action.primitive.items() if name != "long-id"
     )
     call_id = max((int(op.get("call-id", 0)) for op in resource), default=0) + 1
-    _child(resource, "lrm_rsc_op", f"{id_}_last_0").attrib.update(
+    _find_or_add_child(resource, "lrm_rsc_op", f"{id_}_last_0").attrib.update(
         {
             "operation": operation,
             "operation_key": f"{id_}_{operation}_0",
             "crm_feature_set": attributes.get("crm_feature_set", ""),
-            "transition-key": KEY,
-            "transition-magic": f"0:0;{KEY}",
+            "transition-key": TRANSITION_KEY,
+            "transition-magic": f"0:0;{TRANSITION_KEY}",
             "call-id": str(call_id),
             "rc-code": "0",
             "op-status": "0",
             "interval": "0",
-            "op-digest": digest(attributes),
+            "op-digest": parameter_digest(attributes),
         }
     )
 
 
-def _child(parent: Element, tag: str, id_: str | None) -> Element:
+def _find_or_add_child(parent: Element, tag: str, id_: str | None) -> Element:
     existing = next(
         (child for child in parent if child.get("id") == id_ and child.tag == tag), None
     )
     return SubElement(parent, tag, {"id": id_} if id_ else {}) if existing is None else existing
 
 
-def digest(attributes: dict[str, str]) -> str:
+def parameter_digest(attributes: dict[str, str]) -> str:
     """Returns the `op-digest` that tells the scheduler that the parameters have not changed.
 
     If a release escapes a value differently, it restarts the resource in the next transition, and
     crm_simulate records that restart."""
     pairs = "".join(
-        f' {name}="{value.translate(ESCAPES)}"'
+        f' {name}="{value.translate(XML_ESCAPES)}"'
         for name, value in sorted(attributes.items())
-        if name not in NOT_DIGESTED and not name.startswith("CRM_meta_")
+        if name not in EXCLUDED_FROM_DIGEST and not name.startswith("CRM_meta_")
     )
     return md5(f" <parameters{pairs}/>\n".encode(), usedforsecurity=False).hexdigest()

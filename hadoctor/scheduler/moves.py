@@ -7,13 +7,13 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState, ResourceState, plain
-from hadoctor.facts.reasons import NOT_SEARCHED, Explanation, Question, Reasons, Waiting
+from hadoctor.facts.reasons import NOT_SEARCHED, DownExplainer, Question, Reasons, WaitFinder
 from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
 
 _CONTAINER = re.compile(r"-(?:docker|podman|rkt)(-\d+)")
-Stopped = dict[str, bool]
+StoppedResources = dict[str, bool]
 """Maps each resource that went down to True if it still runs but is no longer promoted anywhere."""
 
 
@@ -29,39 +29,41 @@ class Move(NamedTuple):
     """Whether only the promoted role moves."""
 
 
-class Down(NamedTuple):
+class DownResource(NamedTuple):
     """A resource that is down, and why."""
 
     resource: str
     why: str
 
 
-class Placed(NamedTuple):
+class ActiveNodes(NamedTuple):
     """The nodes where the instances of a resource run, and where they are promoted."""
 
     nodes: tuple[str, ...] = ()
     promoted: tuple[str, ...] = ()
 
 
-def placed(state: ClusterState, pacemaker: Pacemaker, *, apart: bool = False) -> dict[str, Placed]:
+def active_nodes(
+    state: ClusterState, pacemaker: Pacemaker, *, apart: bool = False
+) -> dict[str, ActiveNodes]:
     """Returns where each primitive runs, and where each bundle runs its containers.
 
     With `apart`, each instance is listed under its own id, such as `p:0` or `web-docker-1`. A resource that
     is still listed as active on a lost node does not count as running."""
     online = {node.name for node in state.nodes if node.online and not node.pending}
-    placement: dict[str, Placed] = {}
+    placement: dict[str, ActiveNodes] = {}
     for resource in state.resources:
-        name = resource.parents[0] if replica(resource) else plain(resource.id)
+        name = resource.parents[0] if guest_node_name(resource) else plain(resource.id)
         if name in pacemaker.resources and not resource.orphaned:
             name = resource.id if apart else name
             nodes = tuple(node for node in resource.nodes if node in online)
             promoted = nodes if is_promoted(resource.role) else ()
-            before = placement.get(name, Placed())
-            placement[name] = Placed(before.nodes + nodes, before.promoted + promoted)
+            before = placement.get(name, ActiveNodes())
+            placement[name] = ActiveNodes(before.nodes + nodes, before.promoted + promoted)
     return placement
 
 
-def replica(resource: ResourceState) -> str:
+def guest_node_name(resource: ResourceState) -> str:
     """Returns the name of the guest node in a bundle's container; empty for any other resource."""
     match = resource.around == "bundle" and _CONTAINER.fullmatch(
         resource.id, len(resource.parents[0])
@@ -69,26 +71,28 @@ def replica(resource: ResourceState) -> str:
     return resource.parents[0] + match[1] if match else ""
 
 
-def moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> tuple[Move, ...]:
+def find_moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> tuple[Move, ...]:
     """Returns the moves between two states. A group that moves as a whole is one move with the group's
     name."""
     by_route: dict[tuple[object, ...], dict[str, Move]] = {}
-    for move in _moves(before, after, pacemaker):
+    for move in _instance_moves(before, after, pacemaker):
         by_route.setdefault(move[1:], {})[move.resource] = move
     return tuple(
         route_moves[id_]._replace(resource=name)
         for route_moves in by_route.values()
-        for name, id_ in _together(route_moves, pacemaker).items()
+        for name, id_ in _merge_members(route_moves, pacemaker).items()
     )
 
 
-def _moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> Iterator[Move]:
+def _instance_moves(
+    before: ClusterState, after: ClusterState, pacemaker: Pacemaker
+) -> Iterator[Move]:
     placed_after, devices = (
-        placed(after, pacemaker, apart=True),
+        active_nodes(after, pacemaker, apart=True),
         {fence_device.id for fence_device in pacemaker.fence_devices},
     )
-    for id_, old in placed(before, pacemaker, apart=True).items():
-        new = Placed() if plain(id_) in devices else placed_after.get(id_, Placed())
+    for id_, old in active_nodes(before, pacemaker, apart=True).items():
+        new = ActiveNodes() if plain(id_) in devices else placed_after.get(id_, ActiveNodes())
         gained = tuple(node for node in new.nodes if node not in old.nodes)
         if gained and old.nodes:
             yield Move(id_, tuple(node for node in old.nodes if node not in new.nodes), gained)
@@ -97,49 +101,51 @@ def _moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> I
             yield Move(id_, (), promoted, promoted=True)
 
 
-def stopped(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> Stopped:
+def find_stopped(
+    before: ClusterState, after: ClusterState, pacemaker: Pacemaker
+) -> StoppedResources:
     """Returns the resources that ran before and are now down, without fence devices."""
-    placed_after, down_resources = placed(after, pacemaker), {}
-    for id_, old in placed(before, pacemaker).items():
-        new = placed_after.get(id_, Placed())
+    placed_after, down_resources = active_nodes(after, pacemaker), {}
+    for id_, old in active_nodes(before, pacemaker).items():
+        new = placed_after.get(id_, ActiveNodes())
         lost = (old.nodes and not new.nodes) or (old.promoted and not new.promoted)
         if lost and not pacemaker.resources[id_].is_fencing:
             down_resources[id_] = bool(new.nodes)
     return down_resources
 
 
-def down(
-    down_resources: Stopped,
+def explain_stopped(
+    down_resources: StoppedResources,
     state: ClusterState,
     pacemaker: Pacemaker,
     search: Callable[[Sequence[Question]], Reasons] = lambda _: NOT_SEARCHED,
     cause: str = "",
-) -> tuple[Down, ...]:
+) -> tuple[DownResource, ...]:
     """Returns the stopped resources with their reasons.
 
     `cause` is a reason that stops the whole cluster; if it is given, `search` is not called."""
     questions = {
         name: Question(id_, down_resources[id_])
-        for name, id_ in _together(down_resources, pacemaker).items()
+        for name, id_ in _merge_members(down_resources, pacemaker).items()
     }
-    blockers = Waiting(pacemaker, state).firsts(down_resources)
+    blockers = WaitFinder(pacemaker, state).firsts(down_resources)
     # A resource that waits for another stopped resource has no reason of its own.
     independent = [
         question
         for question in questions.values()
         if blockers[question.resource] == question.resource
     ]
-    explanation = Explanation(
+    explanation = DownExplainer(
         pacemaker, state, search(independent) if independent and not cause else NOT_SEARCHED
     )
 
     def why(question: Question) -> str:
         return "nothing is promoted: " * question.promoted + (cause or explanation.why(question))
 
-    return tuple(Down(name, why(question)) for name, question in questions.items())
+    return tuple(DownResource(name, why(question)) for name, question in questions.items())
 
 
-def _together(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
+def _merge_members(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
     """Maps the names to use in messages to ids. A complete group or a bundle replaces its members.
 
     For each name, only the first id is kept."""
@@ -158,13 +164,13 @@ def _together(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
     return id_by_name
 
 
-def without(state: ClusterState, lost: str, pacemaker: Pacemaker) -> ClusterState:
+def state_after_loss(state: ClusterState, lost: str, pacemaker: Pacemaker) -> ClusterState:
     """Returns the state right after a node and all its guests are lost, before the cluster reacts."""
     lost_nodes = {lost}
     for instance in state.resources:
         if lost in instance.nodes:
             resource = pacemaker.resources.get(instance.id)
-            guest = remote_name(resource) if resource else replica(instance)
+            guest = remote_name(resource) if resource else guest_node_name(instance)
             if guest and guest != instance.id:  # A remote node outlives its connection.
                 lost_nodes.add(guest)
     return state._replace(

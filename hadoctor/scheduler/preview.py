@@ -9,16 +9,16 @@ from typing import NamedTuple, TypeVar
 from hadoctor.facts import Facts
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.model.cib.load import SHIPPED, first_with_schema, newest
+from hadoctor.model.cib.load import SHIPPED_SCHEMAS, first_release_with_schema, newest_schema
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.scheduler.graph import record
+from hadoctor.scheduler.graph import record_transition
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError, TooSlowError
-from hadoctor.scheduler.start import lean, start
+from hadoctor.scheduler.start import build_initial_cib, without_monitors
 from hadoctor.scheduler.transition import Transition
 from hadoctor.target import leading_release
 
-STEPS = 8
+MAX_TRANSITIONS = 8
 """Maximum number of consecutive transitions; more than three are rare."""
 
 
@@ -26,7 +26,7 @@ class BusyError(SchedulerError):
     """The effect of a change cannot be told apart from what the cluster does anyway."""
 
 
-def idle(scheduler: Scheduler, cib: bytes) -> ClusterState:
+def require_idle(scheduler: Scheduler, cib: bytes) -> ClusterState:
     """Returns the state of a cluster that has nothing to do. Raises BusyError if it has a pending
     action."""
     transition = scheduler.run(cib)
@@ -36,10 +36,10 @@ def idle(scheduler: Scheduler, cib: bytes) -> ClusterState:
 
 
 def preview(
-    scheduler: Scheduler, cib: bytes, changed: bytes, steps: int = STEPS
+    scheduler: Scheduler, cib: bytes, changed: bytes, steps: int = MAX_TRANSITIONS
 ) -> tuple[ClusterState, Transition]:
     """Returns the state of an idle cluster, and what the cluster does when its CIB becomes `changed`."""
-    return idle(scheduler, cib), settle(scheduler, changed, steps=steps)
+    return require_idle(scheduler, cib), settle(scheduler, changed, steps=steps)
 
 
 def settle(
@@ -47,7 +47,7 @@ def settle(
     cib: bytes,
     *event: str,
     options: Sequence[str] = (),
-    steps: int = STEPS,
+    steps: int = MAX_TRANSITIONS,
     quickly: bool = False,
 ) -> Transition:
     """Returns all transitions after an event as one, which is `finished` if nothing is left to do.
@@ -55,13 +55,13 @@ def settle(
     `options` apply to every run, the event only to the first. With `quickly`, the first transition is
     recorded from its graph without crm_simulate. It has nearly all actions, which are then not listed."""
     try:
-        first = record(*scheduler.plan(cib, *options, *event)) if quickly else None
+        first = record_transition(*scheduler.plan(cib, *options, *event)) if quickly else None
     except TooSlowError:
         raise
     except SchedulerError:  # A full run has the better message.
         first = None
     if first is not None:
-        remaining = settle(scheduler, first.cib, options=options, steps=STEPS - 1)
+        remaining = settle(scheduler, first.cib, options=options, steps=MAX_TRANSITIONS - 1)
         return remaining._replace(fenced=remaining.fenced | first.fenced)
     last = combined = scheduler.run(cib, *options, *event)
     for _ in range(steps - 1):
@@ -93,7 +93,7 @@ def has_status(file: PacemakerFile) -> bool:
     return file.cib is not None and b"<node_state" in file.source.data
 
 
-def situation(
+def build_situation(
     scheduler: Scheduler,
     pacemaker: Pacemaker,
     file: PacemakerFile,
@@ -108,27 +108,32 @@ def situation(
     if has_status(file):
         return Situation(pacemaker, file.source.data.lstrip(), taken=taken)
     corosync = facts.get(Corosync)
-    simplified = lean(pacemaker.configuration, pacemaker.target) if quick else None
-    initial = start(
+    simplified = without_monitors(pacemaker.configuration, pacemaker.target) if quick else None
+    initial = build_initial_cib(
         pacemaker, corosync if isinstance(corosync, Corosync) else None, file.cib, simplified
     )
     if not initial.nodes:
         raise SchedulerError("the configuration has no nodes")
-    settled = settle(scheduler, initial.cib(_schema(scheduler, file)), quickly=True)
+    settled = settle(scheduler, initial.cib(_choose_schema(scheduler, file)), quickly=True)
     assumed = "a healthy, idle cluster, as the input has no status", *initial.assumed
     return Situation(pacemaker, settled.cib, assumed, taken)
 
 
-def _schema(scheduler: Scheduler, file: PacemakerFile) -> str:
+def _choose_schema(scheduler: Scheduler, file: PacemakerFile) -> str:
     """Returns the schema that the file names, or else the newest one that the scheduler supports.
 
     A configuration for one release may be simulated by an older one."""
     if named := file.cib and file.cib.get("validate-with"):
         return named
     series = leading_release(scheduler.version())[:2]
-    wanted = newest(file.targets.pacemaker)
+    wanted = newest_schema(file.targets.pacemaker)
     return next(
-        (schema for schema in (wanted, *SHIPPED) if first_with_schema(schema)[:2] <= series), wanted
+        (
+            schema
+            for schema in (wanted, *SHIPPED_SCHEMAS)
+            if first_release_with_schema(schema)[:2] <= series
+        ),
+        wanted,
     )
 
 
@@ -137,7 +142,7 @@ def _schema(scheduler: Scheduler, file: PacemakerFile) -> str:
 T = TypeVar("T")
 
 
-def smallest(items: Sequence[T], enough: Callable[[Sequence[T]], bool]) -> list[T]:
+def minimal_subset(items: Sequence[T], enough: Callable[[Sequence[T]], bool]) -> list[T]:
     """Returns a minimal subset of `items` for which `enough` is true. Early items are preferred.
 
     `enough` must be true for all items together, and false for an empty list. It may be called twice with

@@ -16,19 +16,26 @@ import time
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
-from hadoctor.collect.probe.world import ENVIRONMENT, FOLDERS, SCRATCH
+from hadoctor.collect.probe.world import ENVIRONMENT, FOLDERS, SCRATCH_VARIABLES
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.scheduler.transition import ENDED, Action, Transition, as_xml, initial, read
-from hadoctor.util.sandbox import Job, Result, Sandbox
+from hadoctor.scheduler.transition import (
+    FINAL_STATE_HEADING,
+    ClusterAction,
+    Transition,
+    read_initial_state,
+    read_transition,
+    text_to_xml,
+)
+from hadoctor.util.sandbox import Sandbox, SandboxJob, SandboxResult
 
 if TYPE_CHECKING:
-    from hadoctor.collect.remote.route import Route
+    from hadoctor.collect.remote.route import SshRoute
 
-NAME = "crm_simulate"
-MONITOR = "crm_mon"
-ONE_RUN = 30.0
+CRM_SIMULATE = "crm_simulate"
+CRM_MON = "crm_mon"
+RUN_TIMEOUT = 30.0
 """Timeout of one run in seconds; a CIB with a thousand resources takes one second."""
-WORKERS_MAX = 8
+MAX_WORKERS = 8
 T = TypeVar("T")
 _INPUT, _OUTPUT, _GRAPH = "--save-input", "--save-output", "--save-graph"
 _FINAL_STATE = b"<revised_cluster_status"
@@ -43,21 +50,21 @@ class TooSlowError(SchedulerError):
     """A time limit was reached, so there is no point in asking again."""
 
 
-def program(name: str = NAME) -> str | None:
+def find_program(name: str = CRM_SIMULATE) -> str | None:
     """Returns the path of the installed scheduler, or of another of Pacemaker's tools."""
     paths = (f"{folder}/{name}" for folder in FOLDERS)
     return next((path for path in paths if os.access(path, os.X_OK)), None)
 
 
 class _Runner(Protocol):
-    def run(self, job: Job) -> Result | str: ...
+    def run(self, job: SandboxJob) -> SandboxResult | str: ...
 
     def close(self) -> None: ...
 
 
-class _Here(Sandbox):
-    def run(self, job: Job) -> Result | str:
-        if path := program(job.program):
+class _LocalRunner(Sandbox):
+    def run(self, job: SandboxJob) -> SandboxResult | str:
+        if path := find_program(job.program):
             return super().run(job._replace(program=path))
         return f"{job.program} (of Pacemaker's command line tools) is not installed"
 
@@ -68,12 +75,12 @@ class Scheduler:
     `limit` is the timeout in seconds for all runs together. `on` is the route to the node that runs it;
     nothing is started or connected before the first run."""
 
-    def __init__(self, limit: float, on: Route | None = None) -> None:
+    def __init__(self, limit: float, on: SshRoute | None = None) -> None:
         self._deadline = time.monotonic() + limit
         self._limit = limit
         self._text_only = False
-        self._cuts_off = False
-        self._runner: _Runner = _Here(ENVIRONMENT, SCRATCH)
+        self._truncates_xml = False
+        self._runner: _Runner = _LocalRunner(ENVIRONMENT, SCRATCH_VARIABLES)
         if on is not None:
             from hadoctor.collect.remote.world import Simulator
 
@@ -107,19 +114,19 @@ class Scheduler:
         """Simulates the next transition of the cluster in this CIB, with all its actions."""
         try:
             output, saved, code = self._as_xml(cib, options)
-            return read(output, saved, finished=not code)
+            return read_transition(output, saved, finished=not code)
         except ValueError as error:
             raise SchedulerError(str(error)) from None
 
-    def now(self, cib: bytes) -> tuple[ClusterState, tuple[Action, ...]]:
+    def now(self, cib: bytes) -> tuple[ClusterState, tuple[ClusterAction, ...]]:
         """Returns the nodes and resources in this CIB, and the actions that the cluster takes next.
 
         It simulates no action, so it also reads a CIB of a later release. With Pacemaker 2.0 it raises
         SchedulerError."""
         result = self._run(cib, ("--run", "--output-as=xml"))
-        if answer := initial(result.out):
+        if answer := read_initial_state(result.out):
             return answer
-        raise _refused(result)
+        raise _rejection_error(result)
 
     def next_transition(self, cib: bytes) -> tuple[bytes, bytes]:
         """Returns the XML with the state and the summary of the next transition, and the transition graph.
@@ -130,20 +137,22 @@ class Scheduler:
         result = self._run(cib, ("--run", "--output-as=xml"), (_GRAPH,))
         self._text_only = bool(re.search(_NO_XML, result.err))
         return (
-            self.next_transition(cib) if self._text_only else (result.out, _saved(result, _GRAPH))
+            self.next_transition(cib)
+            if self._text_only
+            else (result.out, _saved_file(result, _GRAPH))
         )
 
     def plan(self, cib: bytes, *options: str) -> tuple[bytes, bytes]:
         """Returns the CIB with the changes that the options make, and the graph of its next transition."""
         result = self._run(cib, ("--run", *options), (_INPUT, _GRAPH))
-        return _saved(result, _INPUT), _saved(result, _GRAPH)
+        return _saved_file(result, _INPUT), _saved_file(result, _GRAPH)
 
     def in_parallel(self, ask: Callable[[str], T], names: Sequence[str]) -> list[T]:
         """Calls `ask` for each name in threads, and returns the results in order. The calls share the time
         limit."""
         from concurrent.futures import ThreadPoolExecutor
 
-        with ThreadPoolExecutor(min(os.cpu_count() or 1, WORKERS_MAX)) as pool:
+        with ThreadPoolExecutor(min(os.cpu_count() or 1, MAX_WORKERS)) as pool:
             try:
                 return list(pool.map(ask, names))
             except RuntimeError:  # The limits of this process leave no room for a thread.
@@ -158,61 +167,61 @@ class Scheduler:
         """Runs a simulation, and returns its output as XML, the resulting CIB and the exit code."""
         if self._text_only:
             return self._from_text(cib, options)
-        if self._cuts_off and options:
-            cib, options = _saved(self._run(cib, ("--run", *options), (_INPUT,)), _INPUT), ()
+        if self._truncates_xml and options:
+            cib, options = _saved_file(self._run(cib, ("--run", *options), (_INPUT,)), _INPUT), ()
         result = self._run(cib, ("--simulate", "--output-as=xml", *options), (_OUTPUT,))
         if _FINAL_STATE in result.out:
-            return result.out, _saved(result, _OUTPUT), result.code
+            return result.out, _saved_file(result, _OUTPUT), result.code
         if re.search(_NO_XML, result.err):
             self._text_only = True
         elif result.code:
-            raise _refused(result)
+            raise _rejection_error(result)
         elif options:
             # The output ends after the list of changes that the options make.
-            self._cuts_off = True
+            self._truncates_xml = True
         else:
-            raise SchedulerError(f"{NAME} did not print the final state")
+            raise SchedulerError(f"{CRM_SIMULATE} did not print the final state")
         return self._as_xml(cib, options)
 
     def _from_text(self, cib: bytes, options: Sequence[str]) -> tuple[bytes, bytes, int]:
         result = self._run(cib, ("--simulate", *options), (_OUTPUT,))
-        if ENDED not in result.out:
-            raise _refused(result)
-        saved = _saved(result, _OUTPUT)
-        return as_xml(result.out, self._status(saved)), saved, result.code
+        if FINAL_STATE_HEADING not in result.out:
+            raise _rejection_error(result)
+        saved = _saved_file(result, _OUTPUT)
+        return text_to_xml(result.out, self._status(saved)), saved, result.code
 
     def _status(self, cib: bytes) -> bytes:
         form = "--as-xml" if self._text_only else "--output-as=xml"
-        return self._run(cib, (form, "--inactive"), name=MONITOR).out
+        return self._run(cib, (form, "--inactive"), name=CRM_MON).out
 
     def _run(
         self,
         cib: bytes | None,
         arguments: Sequence[str],
         saves: Sequence[str] = (),
-        name: str = NAME,
-    ) -> Result:
-        limit = min(self.seconds_left, ONE_RUN)
+        name: str = CRM_SIMULATE,
+    ) -> SandboxResult:
+        limit = min(self.seconds_left, RUN_TIMEOUT)
         if limit <= 0:
             raise TooSlowError(f"timeout: more than {self._limit:g} s for one configuration")
         reads = {} if cib is None else {"--xml-file": cib}
         deadline = time.monotonic() + limit
-        result = self._runner.run(Job(name, arguments, reads, saves, limit))
+        result = self._runner.run(SandboxJob(name, arguments, reads, saves, limit))
         if isinstance(result, str):
             raise (SchedulerError if time.monotonic() < deadline else TooSlowError)(result)
         return result
 
 
-def _saved(result: Result, option: str) -> bytes:
+def _saved_file(result: SandboxResult, option: str) -> bytes:
     if option not in result.written:
-        raise _refused(result)
+        raise _rejection_error(result)
     return result.written[option]
 
 
-def _refused(result: Result) -> SchedulerError:
+def _rejection_error(result: SandboxResult) -> SchedulerError:
     """Returns the error for a failed run, with its last error message."""
     text = (result.err.strip() or result.out.strip()).decode("utf-8", "replace")
     lines = [line.strip() for line in text.splitlines() if line.strip()]
     errors = [line for line in lines if "error" in line.lower() and line[:2] != "</"]
     message = (errors or lines or ["no error message"])[-1]
-    return SchedulerError(f"{NAME} cannot use this configuration: {message[:300]}")
+    return SchedulerError(f"{CRM_SIMULATE} cannot use this configuration: {message[:300]}")

@@ -11,31 +11,38 @@ from typing import NamedTuple
 
 from hadoctor.model.cib.text import render
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.crm.objects import deep
+from hadoctor.model.crm.objects import deep_copy
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import Ticket
 from hadoctor.model.pacemaker.node_names import corosync_names, remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import readers, writers
+from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.syntax.element import Element, Value
 from hadoctor.target import Target
 
 FEATURE_SET = "3.0.14"
 """An old version: crm_simulate rejects a CIB with a newer one than its own."""
-READY = "100"
+PROMOTION_SCORE = "100"
 """The promotion score of every instance; it only has to be positive."""
 UNFENCED = "#node-unfenced"
 """The attribute that says when a node was last unfenced, in seconds since the epoch."""
-HOLDS = ("fail-count-", "last-failure-", "shutdown", "terminate", "standby", "probe_complete")
+PROBLEM_PREFIXES = (
+    "fail-count-",
+    "last-failure-",
+    "shutdown",
+    "terminate",
+    "standby",
+    "probe_complete",
+)
 """Prefixes of attributes that report a current problem."""
-REPLICAS_MAX = 100
+MAX_REPLICAS = 100
 Attributes = dict[str, str]
 _ESCAPES = {ord(character): f"&#{ord(character)};" for character in '&<>"\t\n\r'}
 """Replaces xml.sax.saxutils, whose imports take as long as a run of the scheduler."""
 
 
-class Start(NamedTuple):
+class InitialCib(NamedTuple):
     body: str
     """The content of the `<cib>` element."""
     nodes: tuple[str, ...]
@@ -50,7 +57,7 @@ class Start(NamedTuple):
         return f"{head}{self.body}</cib>\n".encode("utf-8", "replace")
 
 
-class _Member(NamedTuple):
+class _ClusterNode(NamedTuple):
     id: str
     name: str
     online: bool
@@ -58,25 +65,28 @@ class _Member(NamedTuple):
     """Whether only corosync.conf has the node: Pacemaker adds it to the CIB when it joins."""
 
 
-def start(
+def build_initial_cib(
     pacemaker: Pacemaker,
     corosync: Corosync | None,
     cib: Element | None,
     configuration: Element | None = None,
-) -> Start:
+) -> InitialCib:
     """Returns the initial CIB.
 
     `cib` is the `<cib>` element, if the XML has one. `configuration`, if given, is written instead of
     `pacemaker.configuration`."""
     members = tuple(_members(pacemaker, corosync))
-    recorded = _attributes(cib)
+    recorded = _recorded_attributes(cib)
     known = {name for attributes in recorded.values() for name in attributes}
     online = tuple(member.name for member in members if member.online)
-    defaults = _taken(pacemaker, known)
-    states = [_state(member, {**defaults, **recorded.get(member.id, {})}) for member in members]
+    defaults = _default_attributes(pacemaker, known)
+    states = [
+        _render_node_state(member, {**defaults, **recorded.get(member.id, {})})
+        for member in members
+    ]
     # The scheduler refers to remote nodes by name.
-    for name in _others(pacemaker):
-        states.append(_remote_state(name, {**defaults, **recorded.get(name, {})}))
+    for name in _remote_nodes(pacemaker):
+        states.append(_render_remote_state(name, {**defaults, **recorded.get(name, {})}))
     tickets = sorted(
         {
             constraint.ticket
@@ -84,13 +94,13 @@ def start(
             if isinstance(constraint, Ticket)
         }
     )
-    status = "<status>\n" + "".join(states) + _tickets(tickets) + "</status>\n"
-    body = _configuration(configuration or pacemaker.configuration, members) + status
-    assumptions = _assumed(pacemaker, defaults, tickets, members, known)
-    return Start(body, online, tuple(assumptions))
+    status = "<status>\n" + "".join(states) + _render_tickets(tickets) + "</status>\n"
+    body = _render_configuration(configuration or pacemaker.configuration, members) + status
+    assumptions = _assumptions(pacemaker, defaults, tickets, members, known)
+    return InitialCib(body, online, tuple(assumptions))
 
 
-def _members(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[_Member]:
+def _members(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[_ClusterNode]:
     named = corosync_names(corosync)[0] if corosync is not None else {}
     # Nodes whose names are unknown could be any of those in the CIB.
     all_named = corosync is not None and bool(named) and len(named) == len(corosync.nodes)
@@ -99,13 +109,13 @@ def _members(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[_Membe
         if node.name:
             seen.add(node.name.lower())
             online = not all_named or node.name.lower() in named
-            yield _Member(node.id or node.name, node.name, online, False)
+            yield _ClusterNode(node.id or node.name, node.name, online, False)
     for key, member in named.items():
         if key not in seen and member.nodeid is not None:
-            yield _Member(str(member.nodeid), member.label, True, True)
+            yield _ClusterNode(str(member.nodeid), member.label, True, True)
 
 
-def _attributes(cib: Element | None) -> dict[str, Attributes]:
+def _recorded_attributes(cib: Element | None) -> dict[str, Attributes]:
     """Returns the transient attributes in the status of a CIB by node id, without those that report
     problems."""
     by_node: dict[str, Attributes] = {}
@@ -116,22 +126,22 @@ def _attributes(cib: Element | None) -> dict[str, Attributes]:
             for nvset in transient.all("instance_attributes"):
                 for pair in nvset.all("nvpair"):
                     name, value = pair.get("name"), pair.get("value")
-                    if name and value is not None and not name.startswith(HOLDS):
+                    if name and value is not None and not name.startswith(PROBLEM_PREFIXES):
                         attributes.setdefault(name, value)
     return by_node
 
 
-def _taken(pacemaker: Pacemaker, known: set[str]) -> Attributes:
+def _default_attributes(pacemaker: Pacemaker, known: set[str]) -> Attributes:
     """Returns the attributes that every node gets unless the status has them. `known` are the names in the
     status."""
     defaults: Attributes = {}
     for resource in pacemaker.primitives:
         if resource.promotable is not False:
-            names = [f"master-{resource.id}", *_numbered(resource)]
-            defaults.update((name, READY) for name in names if name not in known)
-    for name, resource in writers(pacemaker).items():
+            names = [f"master-{resource.id}", *_instance_score_names(resource)]
+            defaults.update((name, PROMOTION_SCORE) for name in names if name not in known)
+    for name, resource in ping_resources(pacemaker).items():
         if name not in known:
-            defaults[name] = str(reached_by(resource))
+            defaults[name] = str(full_ping_score(resource))
     if any(_is_unfencing(resource) for resource in pacemaker.primitives):
         # A running node has been unfenced; otherwise the scheduler would request it again and
         # again.
@@ -147,15 +157,15 @@ def _is_unfencing(resource: Resource) -> bool:
     )
 
 
-def _numbered(resource: Resource) -> Iterator[str]:
+def _instance_score_names(resource: Resource) -> Iterator[str]:
     """Yields the promotion score attributes for the instances of a globally unique clone."""
     clone = resource.clone
     setting = clone.meta("globally-unique") if clone is not None else None
     if setting is not None and values.boolean(setting.value or "") is True:
-        yield from (f"master-{resource.id}:{number}" for number in range(REPLICAS_MAX))
+        yield from (f"master-{resource.id}:{number}" for number in range(MAX_REPLICAS))
 
 
-def reached_by(resource: Resource) -> int:
+def full_ping_score(resource: Resource) -> int:
     """Returns the value that a ping agent writes if all hosts reply: their number, times the multiplier."""
     hosts = resource.param("host_list")
     number = len((hosts.value or "").split()) if hosts is not None else 1
@@ -164,7 +174,7 @@ def reached_by(resource: Resource) -> int:
     return max(1, number) * (1 if factor is None else factor)
 
 
-def _others(pacemaker: Pacemaker) -> Iterator[str]:
+def _remote_nodes(pacemaker: Pacemaker) -> Iterator[str]:
     """Yields the nodes without corosync: remote nodes, guests, and the replicas of bundles."""
     for resource in pacemaker.primitives:
         name = remote_name(resource)
@@ -172,20 +182,22 @@ def _others(pacemaker: Pacemaker) -> Iterator[str]:
             yield name
     for bundle in pacemaker.top:
         if bundle.kind == "bundle" and any(bundle.element.all("primitive")):
-            yield from (f"{bundle.id}-{number}" for number in range(_replicas(bundle)))
+            yield from (f"{bundle.id}-{number}" for number in range(_replica_count(bundle)))
 
 
-def _replicas(bundle: Resource) -> int:
+def _replica_count(bundle: Resource) -> int:
     for container in bundle.element.all("docker", "podman", "rkt"):
         for name in ("replicas", "promoted-max", "masters"):
             number = values.integer(container.get(name) or "")
             if number is not None and number > 0:
-                return min(number, REPLICAS_MAX)
+                return min(number, MAX_REPLICAS)
     return 1
 
 
-def _configuration(configuration: Element, members: Iterable[_Member]) -> str:
-    added = [_tag("node", id=member.id, uname=member.name) for member in members if member.added]
+def _render_configuration(configuration: Element, members: Iterable[_ClusterNode]) -> str:
+    added = [
+        _render_tag("node", id=member.id, uname=member.name) for member in members if member.added
+    ]
     if not added:
         return render(configuration, 0)
     parts = ["<configuration>\n"]
@@ -198,10 +210,10 @@ def _configuration(configuration: Element, members: Iterable[_Member]) -> str:
     return "".join([*parts, "</configuration>\n"])
 
 
-def _state(member: _Member, attributes: Attributes) -> str:
+def _render_node_state(member: _ClusterNode, attributes: Attributes) -> str:
     words = ("true", "online", "member") if member.online else ("false", "offline", "down")
     in_ccm, crmd, join = words
-    head = _tag(
+    head = _render_tag(
         "node_state",
         closed=False,
         id=member.id,
@@ -211,85 +223,85 @@ def _state(member: _Member, attributes: Attributes) -> str:
         join=join,
         expected=join,
     )
-    return head + _transient(member.id, attributes) + "</node_state>\n"
+    return head + _render_transient(member.id, attributes) + "</node_state>\n"
 
 
-def _remote_state(name: str, attributes: Attributes) -> str:
-    head = _tag("node_state", closed=False, id=name, uname=name, remote_node="true")
-    return head + _transient(name, attributes) + "</node_state>\n"
+def _render_remote_state(name: str, attributes: Attributes) -> str:
+    head = _render_tag("node_state", closed=False, id=name, uname=name, remote_node="true")
+    return head + _render_transient(name, attributes) + "</node_state>\n"
 
 
-def _transient(node: str, attributes: Attributes) -> str:
+def _render_transient(node: str, attributes: Attributes) -> str:
     if not attributes:
         return ""
-    set_id = f"hadoctor-status-{_id(node)}"
+    set_id = f"hadoctor-status-{_sanitize_id(node)}"
     pairs = (
-        _tag("nvpair", id=f"{set_id}-{number}", name=name, value=value)
+        _render_tag("nvpair", id=f"{set_id}-{number}", name=name, value=value)
         for number, (name, value) in enumerate(attributes.items())
     )
     return "".join(
         [
-            _tag("transient_attributes", closed=False, id=node),
-            _tag("instance_attributes", closed=False, id=set_id),
+            _render_tag("transient_attributes", closed=False, id=node),
+            _render_tag("instance_attributes", closed=False, id=set_id),
             *pairs,
             "</instance_attributes>\n</transient_attributes>\n",
         ]
     )
 
 
-def _tickets(names: Iterable[str]) -> str:
+def _render_tickets(names: Iterable[str]) -> str:
     inside = "".join(
-        _tag("ticket_state", id=name, granted="true", standby="false") for name in names
+        _render_tag("ticket_state", id=name, granted="true", standby="false") for name in names
     )
     return f"<tickets>\n{inside}</tickets>\n" if inside else ""
 
 
-def _tag(tag: str, *, closed: bool = True, **attributes: str) -> str:
+def _render_tag(tag: str, *, closed: bool = True, **attributes: str) -> str:
     inside = "".join(f' {name}="{value.translate(_ESCAPES)}"' for name, value in attributes.items())
     return f"<{tag}{inside}{'/' if closed else ''}>\n"
 
 
-def _id(text: str) -> str:
+def _sanitize_id(text: str) -> str:
     """Returns the text with `_` for each character that an XML id cannot contain."""
     return "".join(
         char if char.isascii() and (char.isalnum() or char in "-_.") else "_" for char in text
     )
 
 
-def _assumed(
+def _assumptions(
     pacemaker: Pacemaker,
     defaults: Attributes,
     tickets: list[str],
-    members: tuple[_Member, ...],
+    members: tuple[_ClusterNode, ...],
     known: set[str],
 ) -> Iterator[str]:
     offline = [member.name for member in members if not member.online]
     if offline:
-        yield f"{_names(offline)} is offline: corosync.conf has no such node"
+        yield f"{_format_names(offline)} is offline: corosync.conf has no such node"
     promoted = [
         primitive.clone.id
         for primitive in pacemaker.primitives
         if f"master-{primitive.id}" in defaults and primitive.clone is not None
     ]
     if promoted:
-        yield f"every copy of {_names(list(dict.fromkeys(promoted)))} can be promoted"
-    pings = [name for name in writers(pacemaker) if name in defaults]
+        yield f"every copy of {_format_names(list(dict.fromkeys(promoted)))} can be promoted"
+    pings = [name for name in ping_resources(pacemaker) if name in defaults]
     if pings:
-        yield f"every node reaches all ping hosts ({_names(pings)})"
+        yield f"every node reaches all ping hosts ({_format_names(pings)})"
     if tickets:
-        yield f"{'ticket' if len(tickets) == 1 else 'tickets'} {_names(tickets)} granted here"
+        yield f"{'ticket' if len(tickets) == 1 else 'tickets'} {_format_names(tickets)} granted here"
     if known:
         yield "the node attributes in the CIB's status"
     unknown = [
         name
-        for name in readers(pacemaker)
+        for name in attribute_readers(pacemaker)
         if not name.startswith("#") and name not in defaults and name not in known
     ]
     if unknown:
-        yield f"no node has the attribute {_names(unknown)}, which a rule uses"
+        yield f"no node has the attribute {_format_names(unknown)}, which a rule uses"
 
 
-def _names(names: list[str]) -> str:
+def _format_names(names: list[str]) -> str:
     shown = ", ".join(f"'{name}'" for name in names[:4])
     return f"{shown} and {len(names) - 4} more" if names[4:] else shown
 
@@ -302,14 +314,14 @@ def _names(names: list[str]) -> str:
 # nothing fails.
 
 PROBES_PROPERTY = "enable-startup-probes"
-SET = "hadoctor-verdict"
+PROPERTY_SET_ID = "hadoctor-verdict"
 
 
-def lean(configuration: Element, target: Target) -> Element:
+def without_monitors(configuration: Element, target: Target) -> Element:
     """Returns a copy of the configuration without recurring operations, and with probes disabled.
 
     Anything that is referenced from elsewhere in the configuration is kept."""
-    copy = deep(configuration)
+    copy = deep_copy(configuration)
     used = {
         name.text
         for element in copy.walk()
@@ -320,7 +332,7 @@ def lean(configuration: Element, target: Target) -> Element:
             element.children = [
                 op
                 for op in element.children
-                if not _recurs(op, target) or any(child.id in used for child in op.walk())
+                if not _is_recurring(op, target) or any(child.id in used for child in op.walk())
             ]
     for section in copy.all("crm_config"):
         for nvset in section.children:
@@ -329,19 +341,23 @@ def lean(configuration: Element, target: Target) -> Element:
                 for child in nvset.children
                 if child.get("name") != PROBES_PROPERTY or child.id in used
             ]
-        section.children.append(_no_probes(section))
+        section.children.append(_no_probes_property_set(section))
     return copy
 
 
-def _recurs(op: Element, target: Target) -> bool:
+def _is_recurring(op: Element, target: Target) -> bool:
     return op.tag == "op" and bool(values.interval(op.get("interval") or "0", target))
 
 
-def _no_probes(section: Element) -> Element:
+def _no_probes_property_set(section: Element) -> Element:
     nvset = Element("cluster_property_set", section.source, section.start, section.end)
-    nvset.attributes["id"] = Value(SET)
+    nvset.attributes["id"] = Value(PROPERTY_SET_ID)
     pair = Element("nvpair", section.source, section.start, section.end)
-    attributes = {"id": f"{SET}-{PROBES_PROPERTY}", "name": PROBES_PROPERTY, "value": "false"}
+    attributes = {
+        "id": f"{PROPERTY_SET_ID}-{PROBES_PROPERTY}",
+        "name": PROBES_PROPERTY,
+        "value": "false",
+    }
     pair.attributes.update({name: Value(text) for name, text in attributes.items()})
     nvset.children.append(pair)
     return nvset

@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from hadoctor.model.pacemaker.values import boolean
 
 STANDBY, MAINTENANCE = "standby", "maintenance-mode"
-PROPERTIES = "configuration/crm_config/cluster_property_set/nvpair"
+PROPERTIES_PATH = "configuration/crm_config/cluster_property_set/nvpair"
 
 
 def version(cib: bytes) -> tuple[int, ...]:
@@ -61,13 +61,13 @@ def without_tickets(cib: bytes) -> bytes:
 
 
 def in_maintenance(cib: bytes) -> bool:
-    pairs = ET.fromstring(cib).iterfind(f"{PROPERTIES}[@name='{MAINTENANCE}']")
+    pairs = ET.fromstring(cib).iterfind(f"{PROPERTIES_PATH}[@name='{MAINTENANCE}']")
     return any(boolean(pair.get("value", "")) for pair in pairs)
 
 
 def without_maintenance(cib: bytes) -> bytes:
     root = ET.fromstring(cib)
-    for pair in root.iterfind(f"{PROPERTIES}[@name='{MAINTENANCE}']"):
+    for pair in root.iterfind(f"{PROPERTIES_PATH}[@name='{MAINTENANCE}']"):
         pair.set("value", "false")
     return ET.tostring(root)
 

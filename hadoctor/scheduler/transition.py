@@ -8,12 +8,12 @@ from typing import NamedTuple
 from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
 from hadoctor.collect.probe.pacemaker import read_cluster
-from hadoctor.collect.probe.query import reply
+from hadoctor.collect.probe.query import parse_xml_output
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.syntax.element import Element as SyntaxElement
 
 
-class Planned(NamedTuple):
+class SummaryEntry(NamedTuple):
     """An action in the scheduler's summary."""
 
     task: str
@@ -27,7 +27,7 @@ class Planned(NamedTuple):
     blocked: bool
 
 
-class Action(NamedTuple):
+class ClusterAction(NamedTuple):
     """An action that the cluster can run, in the form in which messages name it."""
 
     task: str
@@ -52,43 +52,43 @@ class Transition(NamedTuple):
     """The state afterwards. Only its nodes and resources are known."""
     cib: bytes
     """The CIB afterwards."""
-    actions: tuple[Action, ...]
+    actions: tuple[ClusterAction, ...]
     """The actions that can run, fencing first."""
     fenced: frozenset[str]
     finished: bool
     """False if actions wait for each other, so that some never run."""
 
 
-def read(output: bytes, cib: bytes, *, finished: bool) -> Transition:
+def read_transition(output: bytes, cib: bytes, *, finished: bool) -> Transition:
     """Reads the XML output of a simulation whose resulting CIB is `cib`. Raises ValueError if it is
     incomplete."""
     # The initial state is half of the output, so it is cut out before parsing.
     head, _, tail = output.partition(b"<cluster_status>")
     text = (head + tail.partition(b"</cluster_status>")[2]).decode("utf-8", "replace")
-    root = reply("crm_simulate", text)
+    root = parse_xml_output("crm_simulate", text)
     end = root and root.first("revised_cluster_status")
     if root is None or end is None or (state := read_cluster(end)) is None:
         raise ValueError("crm_simulate did not print the final state")
     fencing = (element for part in root.all("transition") for element in part.all("fencing_action"))
     fenced = [element.get("target") or "?" for element in fencing]
-    actions = [Action("fence", "", node) for node in fenced]
-    actions += (action for action in _runnable(root) if action.task.lower() != "leave")
+    actions = [ClusterAction("fence", "", node) for node in fenced]
+    actions += (action for action in _runnable_actions(root) if action.task.lower() != "leave")
     return Transition(state, cib, tuple(actions), frozenset(fenced), finished)
 
 
-def initial(output: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
+def read_initial_state(output: bytes) -> tuple[ClusterState, tuple[ClusterAction, ...]] | None:
     """Returns the state before the transition, and the actions that can run."""
-    root = reply("crm_simulate", output.decode("utf-8", "replace"))
+    root = parse_xml_output("crm_simulate", output.decode("utf-8", "replace"))
     start = root and root.first("cluster_status")
     if root is None or start is None or (state := read_cluster(start)) is None:
         return None
-    return state, tuple(_runnable(root))
+    return state, tuple(_runnable_actions(root))
 
 
-def read_summary(root: SyntaxElement) -> Iterator[Planned]:
+def read_summary(root: SyntaxElement) -> Iterator[SummaryEntry]:
     """Yields the actions in the transition summary, with the values that crm_simulate printed."""
     for element in (child for part in root.all("actions") for child in part.children):
-        yield Planned(
+        yield SummaryEntry(
             element.get("action") or element.get("task") or "",
             element.get("resource") or "",
             element.get("source") or element.get("node") or "",
@@ -98,12 +98,12 @@ def read_summary(root: SyntaxElement) -> Iterator[Planned]:
         )
 
 
-def _runnable(root: SyntaxElement) -> Iterator[Action]:
+def _runnable_actions(root: SyntaxElement) -> Iterator[ClusterAction]:
     for task, resource, node, destination, _, blocked in read_summary(root):
         if not blocked:
             verb = task if resource else task.lower().partition(" ")[0]
             origin = node if destination and destination != node else ""
-            yield Action(verb or "?", resource, destination or node or "?", origin)
+            yield ClusterAction(verb or "?", resource, destination or node or "?", origin)
 
 
 # Converts the text of crm_simulate 2.0 to the XML that later releases print.
@@ -111,14 +111,14 @@ def _runnable(root: SyntaxElement) -> Iterator[Action]:
 # The text lists clones and bundles without their members, so the final state comes from crm_mon.
 # Source: LogAction() and LogNodeActions() in lib/pacemaker of Pacemaker 2.0.5.
 
-ENDED = b"\nRevised cluster status:"
+FINAL_STATE_HEADING = b"\nRevised cluster status:"
 _FENCING = r"(?m)^ \* Fencing (?P<target>\S+) \("
 _NODE_ACTION = r" \* (?P<task>Shutdown|Fence \(\w+\)) (?P<node>\S+)"
 _RESOURCE_ACTION = r" \* (\S+) +(\S+) +\(([^()]+)\) *(?! )(?:due to (.*?))?( \(blocked\)|blocked)?"
 _NOT_NODES = ("->", "Stopped", "Started", "Slave", "Master", "Unknown")
 
 
-def as_xml(output: bytes, status: bytes) -> bytes:
+def text_to_xml(output: bytes, status: bytes) -> bytes:
     """Converts the text output to XML. `status` is the XML of crm_mon for the resulting CIB.
 
     Raises ValueError rather than overlook an action."""
@@ -128,7 +128,7 @@ def as_xml(output: bytes, status: bytes) -> bytes:
     summary, _, executed = tail.partition("\nExecuting cluster transition:\n")
     root = Element("pacemaker-result")
     SubElement(root, "actions").extend(
-        [_text_output_action(line) for line in summary.splitlines() if line.startswith(" * ")]
+        [_parse_action_line(line) for line in summary.splitlines() if line.startswith(" * ")]
     )
     SubElement(root, "transition").extend(
         [Element("fencing_action", match.groupdict()) for match in re.finditer(_FENCING, executed)]
@@ -147,7 +147,7 @@ def _final_state(status: bytes) -> list[Element]:
     return parts
 
 
-def _text_output_action(line: str) -> Element:
+def _parse_action_line(line: str) -> Element:
     if match := re.match(_NODE_ACTION, line):
         return Element("node_action", match.groupdict())
     match = re.fullmatch(_RESOURCE_ACTION, line)

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.source import Source, Span
-from hadoctor.syntax.grammar import token, tokens, tree
-from hadoctor.syntax.tree import Comment, Document, Junk, Kind, Pair, Problem, Section
+from hadoctor.syntax.grammar import make_token, parse_tokens, tokenize
+from hadoctor.syntax.tree import Comment, Document, Junk, Pair, Problem, Section, SyntaxProblemKind
 from hadoctor.target import DEFAULT, Target
 
 if TYPE_CHECKING:
@@ -18,28 +18,28 @@ if TYPE_CHECKING:
 
 
 def parse(source: Source, target: Target = DEFAULT) -> Document:
-    reader = Reader.of(target)
-    line_tokens, unreadable = lines(source, reader)
-    builder = _Builder(source, reader)
-    root = builder.build(tree("corosync", line_tokens))
+    reader = LineReader.of(target)
+    line_tokens, unreadable = tokenize_lines(source, reader)
+    builder = _ConfTreeBuilder(source, reader)
+    root = builder.build(parse_tokens("corosync", line_tokens))
     problems = builder.problems
     if unreadable:
         problems = sorted(unreadable + problems, key=lambda problem: problem.at.start)
-    brace_problems = builder.misplaced()
+    brace_problems = builder.brace_problems()
     if not brace_problems:
         return Document(source, root, tuple(problems), nesting_sure=True)
 
-    line_tokens, causes = closed_by_indentation(
+    line_tokens, causes = close_by_indentation(
         source, line_tokens, builder.sections, brace_problems
     )
-    root = _Builder(source, reader).build(tree("corosync", line_tokens))
+    root = _ConfTreeBuilder(source, reader).build(parse_tokens("corosync", line_tokens))
     return Document(source, root, (*problems, *(causes or brace_problems)), nesting_sure=False)
 
 
-class _Builder:
+class _ConfTreeBuilder:
     """Builds the nodes of `syntax.tree` from Lark's tree, and collects the problems."""
 
-    def __init__(self, source: Source, reader: Reader) -> None:
+    def __init__(self, source: Source, reader: LineReader) -> None:
         self.source = source
         self.reader = reader
         self.problems: list[Problem] = []
@@ -82,7 +82,9 @@ class _Builder:
                 stack.pop()
         return self.root
 
-    def problem(self, kind: Kind, start: int, end: int, *, refused: bool = True) -> None:
+    def problem(
+        self, kind: SyntaxProblemKind, start: int, end: int, *, refused: bool = True
+    ) -> None:
         self.problems.append(Problem(kind, Span(self.source, start, end), refused))
 
     def pair(self, line: Token) -> Pair:
@@ -99,14 +101,16 @@ class _Builder:
             start + max(value_start, len(content)),
         )
         if key_start == key_end and self.reader.refuses_empty_key:
-            self.problem(Kind.EMPTY_KEY, *pair.span[1:])
+            self.problem(SyntaxProblemKind.EMPTY_KEY, *pair.span[1:])
         return pair
 
     def junk(self, line: Token) -> Junk:
         start = line.start_pos or 0
         node = self.last_junk = Junk(self.source, start, start + len(line))
         if line.type == "JUNK":
-            self.problem(Kind.NOT_A_DIRECTIVE, *node.span[1:], refused=self.reader.strict)
+            self.problem(
+                SyntaxProblemKind.NOT_A_DIRECTIVE, *node.span[1:], refused=self.reader.strict
+            )
         return node
 
     def open(self, line: Token) -> Section:
@@ -117,11 +121,16 @@ class _Builder:
         name = self.source.text[start + name_start : start + name_end]
         if self.reader.strict and not name:
             brace = start + content.index("{")
-            self.problem(Kind.NO_SECTION_NAME, brace, brace + 1)
+            self.problem(SyntaxProblemKind.NO_SECTION_NAME, brace, brace + 1)
             name = self.word_above(start)
         if after_brace < len(content):
             end = start + len(content)
-            self.problem(Kind.TEXT_AFTER_OPEN, start + after_brace, end, refused=self.reader.strict)
+            self.problem(
+                SyntaxProblemKind.TEXT_AFTER_OPEN,
+                start + after_brace,
+                end,
+                refused=self.reader.strict,
+            )
         section = Section(
             self.source, name, start, start + len(line), start + name_start, start + name_end
         )
@@ -150,7 +159,9 @@ class _Builder:
             self.last_junk = Junk(self.source, start, start + len(line))
             section.children.append(self.last_junk)
             brace = start + line.index("}")
-            self.surplus.append(Problem(Kind.STRAY_CLOSE, Span(self.source, brace, brace + 1)))
+            self.surplus.append(
+                Problem(SyntaxProblemKind.STRAY_CLOSE, Span(self.source, brace, brace + 1))
+            )
 
     def text_around(self, start: int, line: Token) -> None:
         """Reports text next to a closing brace, or a second brace."""
@@ -164,14 +175,18 @@ class _Builder:
             first = line.index(content)
             last = first + len(content)
         at = Span(self.source, start + first, start + last)
-        self.problems.append(Problem(Kind.TEXT_AROUND_CLOSE, at, self.reader.strict, brace))
+        self.problems.append(
+            Problem(SyntaxProblemKind.TEXT_AROUND_CLOSE, at, self.reader.strict, brace)
+        )
 
-    def misplaced(self) -> list[Problem]:
+    def brace_problems(self) -> list[Problem]:
         """Returns the problems for missing and surplus braces."""
         unclosed = self.unclosed
         if len(unclosed) == 1 and not unclosed[0].name and not self.reader.strict:
             unclosed = []  # Corosync 2 treats a nameless section at top level as the file itself.
-        return self.surplus + [Problem(Kind.UNCLOSED, section.head_span) for section in unclosed]
+        return self.surplus + [
+            Problem(SyntaxProblemKind.UNCLOSED, section.head_span) for section in unclosed
+        ]
 
 
 # Finds the start and end of names, keys and values on a line of corosync.conf, by release.
@@ -182,7 +197,7 @@ class _Builder:
 BLANKS = " \t"
 
 
-class Reader(NamedTuple):
+class LineReader(NamedTuple):
     """Splits lines in the same way as one release of corosync."""
 
     nbsp_is_blank: bool
@@ -192,9 +207,9 @@ class Reader(NamedTuple):
     refuses_empty_key: bool
 
     @staticmethod
-    def of(target: Target) -> Reader:
+    def of(target: Target) -> LineReader:
         """Returns the line reader for a release."""
-        return Reader(
+        return LineReader(
             nbsp_is_blank=target.since("3.1.8"),
             strict=target.since("3.0"),
             refuses_empty_key=target.since("3.1.10"),
@@ -253,59 +268,59 @@ class Reader(NamedTuple):
 # Releases differ on lines that are too long for the daemon's buffer, on lines with a NUL byte, and on
 # several braces on one line.
 
-BUFFER = 511
+LINE_BUFFER_SIZE = 511
 """The size of the daemon's line buffer in bytes, including the line end."""
 
 
-def lines(source: Source, reader: Reader) -> tuple[list[Token], list[Problem]]:
+def tokenize_lines(source: Source, reader: LineReader) -> tuple[list[Token], list[Problem]]:
     """Returns a token for each line, and a problem for each line that corosync cannot read completely."""
     text = source.text
     if reader.nbsp_is_blank:
         text = text.replace("\xa0", " ")
-    line_tokens = tokens("corosync", text)
+    line_tokens = tokenize("corosync", text)
     problems: list[Problem] = []
-    if "\0" in text or max(map(len, text.split("\n"))) >= BUFFER:
+    if "\0" in text or max(map(len, text.split("\n"))) >= LINE_BUFFER_SIZE:
         line_tokens = [
-            part for line in line_tokens for part in _readable(line, source, reader, problems)
+            part for line in line_tokens for part in _readable_parts(line, source, reader, problems)
         ]
     if reader.strict:
         line_tokens = [
             part
             for line in line_tokens
-            for part in (_braces(line) if line.type in ("OPEN", "CLOSE") else (line,))
+            for part in (_with_extra_closes(line) if line.type in ("OPEN", "CLOSE") else (line,))
         ]
     return line_tokens, problems
 
 
-def _readable(
-    line: Token, source: Source, reader: Reader, problems: list[Problem]
+def _readable_parts(
+    line: Token, source: Source, reader: LineReader, problems: list[Problem]
 ) -> Iterator[Token]:
     """Yields the tokens that corosync reads from a line that may be too long or contain a NUL byte.
 
     Corosync 2 splits long lines every 511 bytes, and ignores the rest of a line after a NUL. Corosync 3
     rejects both, unless the NUL comes first (then the line is empty) or the file ends without a newline."""
-    if len(line) < BUFFER and "\0" not in line:
+    if len(line) < LINE_BUFFER_SIZE and "\0" not in line:
         yield line
         return
     line_start = line.start_pos or 0
     reported = False
-    for start in range(line_start, line_start + len(line), BUFFER):
-        piece = line[start - line_start : start - line_start + BUFFER]
+    for start in range(line_start, line_start + len(line), LINE_BUFFER_SIZE):
+        piece = line[start - line_start : start - line_start + LINE_BUFFER_SIZE]
         visible = piece.partition("\0")[0]
-        at_end = start + len(piece) == len(source.data) and len(piece) < BUFFER
+        at_end = start + len(piece) == len(source.data) and len(piece) < LINE_BUFFER_SIZE
         if visible and not visible.endswith("\n") and not at_end and not reported:
             reported = True
-            kind = Kind.NUL if "\0" in piece else Kind.LINE_TOO_LONG
+            kind = SyntaxProblemKind.NUL if "\0" in piece else SyntaxProblemKind.LINE_TOO_LONG
             end = line_start + len(line.rstrip("\r\n"))
             at = source.span(start, max(start, end))
             problems.append(Problem(kind, at, refused=reader.strict))
             if reader.strict:
-                yield token("UNREADABLE", line, line_start)
+                yield make_token("UNREADABLE", line, line_start)
                 return
-        yield from tokens("corosync", visible, start)
+        yield from tokenize("corosync", visible, start)
 
 
-def _braces(line: Token) -> Iterator[Token]:
+def _with_extra_closes(line: Token) -> Iterator[Token]:
     """Yields a line, and an extra CLOSE token for each further section that it is meant to end.
 
     Corosync 3 rejects lines like `}}` and `node { nodeid: 1 }`. The first is meant to end two sections, and
@@ -316,7 +331,7 @@ def _braces(line: Token) -> Iterator[Token]:
         for _ in range(closing - 1):
             yield line
     elif closing >= line.count("{") and line.partition("{")[2].strip():
-        yield token("CLOSE", line, line.start_pos or 0)
+        yield make_token("CLOSE", line, line.start_pos or 0)
 
 
 # Finds missing and surplus braces by indentation.
@@ -326,10 +341,10 @@ def _braces(line: Token) -> Iterator[Token]:
 # section. Missing braces are added here, so that the grammar nests the sections as the author
 # intended. The result is used for hints and further parsing, never to decide what the daemon does.
 
-TOP_LEVEL = frozenset(
+TOP_LEVEL_SECTIONS = frozenset(
     ("totem", "nodelist", "quorum", "logging", "system", "uidgid", "nozzle", "resources", "service")
 )
-MEMBERS = {
+SUBSECTIONS = {
     "totem": ("interface",),
     "nodelist": ("node",),
     "quorum": ("device",),
@@ -337,14 +352,16 @@ MEMBERS = {
 }
 
 
-def closed_by_indentation(
+def close_by_indentation(
     source: Source, lines: list[Token], sections: list[Section], misplaced: list[Problem]
 ) -> tuple[list[Token], list[Problem]]:
     """Returns the lines with an empty CLOSE token for each missing brace, and the problems, placed at their
     causes.
 
     `sections` are the sections of these lines, in order."""
-    closer = _Closer(any(problem.kind is Kind.UNCLOSED for problem in misplaced))
+    closer = _BraceInserter(
+        any(problem.kind is SyntaxProblemKind.UNCLOSED for problem in misplaced)
+    )
     heads = iter(sections)
     for line in lines:
         if line.type == "OPEN":
@@ -359,7 +376,7 @@ def closed_by_indentation(
     return closer.lines, closer.problems
 
 
-class _Open:
+class _OpenSection:
     """A section that is still open."""
 
     def __init__(self, section: Section) -> None:
@@ -369,31 +386,31 @@ class _Open:
         """Whether its content is indented deeper than its head; None if it has no content yet."""
 
 
-class _Closer:
+class _BraceInserter:
     """Follows the indentation line by line, and inserts the missing closing braces."""
 
     def __init__(self, left_open: bool) -> None:
-        self.left_open = left_open
+        self.has_unclosed = left_open
         """Whether a brace is missing. If there are only surplus braces, all sections end where corosync
         ends them."""
         self.lines: list[Token] = []
         self.problems: list[Problem] = []
-        self.stack: list[_Open] = []
+        self.stack: list[_OpenSection] = []
         self.early: Section | None = None
         """The first section whose closing brace is not indented like its head."""
 
     def open(self, line: Token, section: Section) -> None:
         self.leave(line, section.indent, section.head_span)
         while (
-            self.left_open
+            self.has_unclosed
             and self.stack
             and section.indent <= self.stack[-1].indent
-            and section.name in TOP_LEVEL
-            and section.name not in MEMBERS.get(self.stack[-1].section.name, ())
+            and section.name in TOP_LEVEL_SECTIONS
+            and section.name not in SUBSECTIONS.get(self.stack[-1].section.name, ())
         ):
             self.end(line, section.head_span)
         self.content(section.indent)
-        self.stack.append(_Open(section))
+        self.stack.append(_OpenSection(section))
 
     def pair(self, line: Token, source: Source) -> None:
         start, indent = line.start_pos or 0, _indent(line)
@@ -412,7 +429,7 @@ class _Closer:
 
     def deeper_than(self, indent: int) -> bool:
         """Returns whether the innermost section is indented deeper, and its indentation is consistent."""
-        if not self.left_open or not self.stack:
+        if not self.has_unclosed or not self.stack:
             return False
         innermost = self.stack[-1]
         return innermost.indent > indent and bool(innermost.indented)
@@ -429,16 +446,18 @@ class _Closer:
         brace = Span(source, start + indent, start + indent + 1)
         if not self.problems or self.problems[-1].at != brace:
             cause = self.early.head_span if self.early else None
-            self.problems.append(Problem(Kind.STRAY_CLOSE, brace, True, cause))
+            self.problems.append(Problem(SyntaxProblemKind.STRAY_CLOSE, brace, True, cause))
 
     def end(self, line: Token, at: Span) -> None:
         """Ends the innermost section before this line, because its brace is missing."""
-        self.lines.append(token("CLOSE", "", line.start_pos or 0))
+        self.lines.append(make_token("CLOSE", "", line.start_pos or 0))
         self.unclosed(self.stack.pop(), at)
 
-    def unclosed(self, open_section: _Open, at: Span | None = None) -> None:
+    def unclosed(self, open_section: _OpenSection, at: Span | None = None) -> None:
         """Reports a section without a closing brace. `at` is the line before which the brace belongs."""
-        self.problems.append(Problem(Kind.UNCLOSED, open_section.section.head_span, True, at))
+        self.problems.append(
+            Problem(SyntaxProblemKind.UNCLOSED, open_section.section.head_span, True, at)
+        )
 
 
 def _indent(line: Token) -> int:

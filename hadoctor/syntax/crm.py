@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.source import Source, Span
-from hadoctor.syntax.element import Comment
-from hadoctor.syntax.grammar import parser
+from hadoctor.syntax.element import ElementComment
+from hadoctor.syntax.grammar import parser_for
 
 if TYPE_CHECKING:
     from lark import Token
 
-__all__ = ["Fault", "Script", "Statement", "Word", "parse"]
+__all__ = ["CrmScript", "CrmWord", "Fault", "Statement", "parse"]
 
 
 class Fault(NamedTuple):
@@ -29,8 +29,8 @@ class Statement(NamedTuple):
     """One logical line that is not a comment, with the comments before it, which belong to it."""
 
     source: Source
-    words: tuple[Word, ...]
-    comments: tuple[Comment, ...]
+    words: tuple[CrmWord, ...]
+    comments: tuple[ElementComment, ...]
     start: int
     end: int
     raw: str | None = None
@@ -60,7 +60,7 @@ class Statement(NamedTuple):
         return offset
 
 
-class Statements:
+class LazyStatements:
     """The statements of a text, as a lazy sequence. A statement is split into words only when it is
     accessed, because the words of a whole text would take thirty times its size."""
 
@@ -73,67 +73,71 @@ class Statements:
 
     def __getitem__(self, number: int) -> Statement:
         *comments, code = self._lines[number]
-        return _statement(self._source, code, tuple(map(_comment, comments)))
+        return _parse_statement(self._source, code, tuple(map(_parse_comment, comments)))
 
     def __iter__(self) -> Iterator[Statement]:
         return map(self.__getitem__, range(len(self)))
 
 
-class Script(NamedTuple):
+class CrmScript(NamedTuple):
     """A parsed crm text."""
 
     source: Source
-    statements: Statements
+    statements: LazyStatements
     problems: tuple[Fault, ...] = ()
     """Errors of the whole text. The error of a statement is in its `fault`."""
-    lost: tuple[Comment, ...] = ()
+    lost: tuple[ElementComment, ...] = ()
     """Comments after the last statement, which the shell drops."""
 
 
-MAX_STATEMENT = 50_000
+MAX_STATEMENT_WORDS = 50_000
 """The maximum number of words in a statement. The longest statements of real clusters have a few
 hundred."""
 
 
-def parse(source: Source) -> Script:
-    items: list[Any] = parser("crm").parse(source.text).children
+def parse(source: Source) -> CrmScript:
+    items: list[Any] = parser_for("crm").parse(source.text).children
     lines = [item.children for item in items if hasattr(item, "children")]
-    trailing_comments = tuple(_comment(item) for item in items if not hasattr(item, "children"))
-    return Script(source, Statements(source, lines), _not_utf8(source), trailing_comments)
+    trailing_comments = tuple(
+        _parse_comment(item) for item in items if not hasattr(item, "children")
+    )
+    return CrmScript(source, LazyStatements(source, lines), _utf8_faults(source), trailing_comments)
 
 
-def _logical(token: Token) -> Logical:
-    return logical(token, token.start_pos or 0)
+def _logical_line_of(token: Token) -> LogicalLine:
+    return logical_line(token, token.start_pos or 0)
 
 
-def _comment(token: Token) -> Comment:
-    line = _logical(token)
-    return Comment(line.text, 0, line.start, line.end)
+def _parse_comment(token: Token) -> ElementComment:
+    line = _logical_line_of(token)
+    return ElementComment(line.text, 0, line.start, line.end)
 
 
-def _statement(source: Source, code: Token, comments: tuple[Comment, ...]) -> Statement:
-    if len(code) < MAX_STATEMENT:
+def _parse_statement(
+    source: Source, code: Token, comments: tuple[ElementComment, ...]
+) -> Statement:
+    if len(code) < MAX_STATEMENT_WORDS:
         plain = plain_words(code, code.start_pos or 0)
         if plain and not plain[0].text.lower().startswith("xml"):
             return Statement(source, tuple(plain), comments, plain[0].start, plain[-1].end)
-    line = _logical(code)
-    split = xml_words if line.text.startswith("xml") else words
-    statement_words, message, at = split(line, MAX_STATEMENT)
+    line = _logical_line_of(code)
+    split = xml_words if line.text.startswith("xml") else split_words
+    statement_words, message, at = split(line, MAX_STATEMENT_WORDS)
     fault = Fault(message, Span(source, at, at + 1)) if message else None
     raw = (
-        _raw(statement_words)
+        _xml_text(statement_words)
         if statement_words and statement_words[0].text.lower() == "xml"
         else None
     )
     return Statement(source, statement_words, comments, line.start, line.end, raw, fault)
 
 
-def _raw(statement_words: tuple[Word, ...]) -> str:
+def _xml_text(statement_words: tuple[CrmWord, ...]) -> str:
     """Returns the XML text of an `xml` statement."""
     return " ".join(word.text for word in statement_words[1:])
 
 
-def _not_utf8(source: Source) -> tuple[Fault, ...]:
+def _utf8_faults(source: Source) -> tuple[Fault, ...]:
     try:
         source.data.decode("utf-8")
     except UnicodeDecodeError as error:
@@ -146,7 +150,7 @@ def _not_utf8(source: Source) -> tuple[Fault, ...]:
 # Logical lines of crm text. Continued lines are joined before quotes are parsed, as in the shell.
 
 
-class Run(NamedTuple):
+class ContiguousRun(NamedTuple):
     """A stretch of a logical line, up to the index `end`, that is contiguous in the source.
 
     The byte offset of each character is its index plus `shift`. `shift` is None if the line has character
@@ -156,7 +160,7 @@ class Run(NamedTuple):
     shift: int | None
 
 
-class Logical:
+class LogicalLine:
     """One logical line: continued lines joined, without surrounding blanks, ASCII only.
 
     Other characters are XML character references, e.g. `&#233;` for é, as they end up in the CIB.
@@ -165,7 +169,12 @@ class Logical:
     __slots__ = ("_places", "end", "runs", "start", "text")
 
     def __init__(
-        self, text: str, start: int, end: int, runs: list[Run], places: list[int] | None = None
+        self,
+        text: str,
+        start: int,
+        end: int,
+        runs: list[ContiguousRun],
+        places: list[int] | None = None,
     ) -> None:
         self.text = text
         self.start = start
@@ -188,8 +197,8 @@ class Logical:
 _BLANKS = " \t\x0b\x0c\x1c\x1d\x1e\x1f"
 _BLANK = r"[ \t\x0b\x0c\x1c-\x1f]|\xc2[\x85\xa0]|\xe1\x9a\x80|\xe2\x80[\x80-\x8a\xa8\xa9\xaf]"
 _BLANK += r"|\xe2\x81\x9f|\xe3\x80\x80"
-_LEADING = re.compile(f"(?:{_BLANK})*")
-_WIDE = tuple(
+_LEADING_BLANKS = re.compile(f"(?:{_BLANK})*")
+_MULTIBYTE_BLANKS = tuple(
     character.encode().decode("latin-1")
     for character in "\u0085\u00a0\u1680\u2028\u2029\u202f\u205f\u3000"
     + "".join(map(chr, range(0x2000, 0x200B)))
@@ -202,15 +211,15 @@ _CHARACTER = re.compile(
 )
 
 
-_PHYSICAL = re.compile(r"[^\r\n]+")
+_PHYSICAL_LINE = re.compile(r"[^\r\n]+")
 
 
-def logical(text: str, start: int) -> Logical:
+def logical_line(text: str, start: int) -> LogicalLine:
     """Returns the logical line for a statement or comment that begins at the byte `start`."""
     pieces: list[tuple[str, int]] = []
     continued = False
-    for match in _PHYSICAL.finditer(text):
-        i, j = _stripped(match[0])
+    for match in _PHYSICAL_LINE.finditer(text):
+        i, j = _strip_bounds(match[0])
         piece = match[0][i:j]
         continued = piece.endswith("\\")
         if continued:
@@ -221,52 +230,52 @@ def logical(text: str, start: int) -> Logical:
     # final newline.
     if not continued or text[-1] in "\r\n":
         piece, at = pieces[-1]
-        pieces[-1] = (piece[: _stripped(piece)[1]], at)
-    return _mapped(pieces)
+        pieces[-1] = (piece[: _strip_bounds(piece)[1]], at)
+    return _join_pieces(pieces)
 
 
-def _stripped(text: str) -> tuple[int, int]:
+def _strip_bounds(text: str) -> tuple[int, int]:
     """Returns the start and end of the text without surrounding blanks."""
     end = len(text.rstrip(_BLANKS))
     if text.isascii():
         return end - len(text[:end].lstrip(_BLANKS)), end
-    leading = _LEADING.match(text, 0, end)
+    leading = _LEADING_BLANKS.match(text, 0, end)
     i = leading.end() if leading else 0
     while end > i:
         if text[end - 1] in _BLANKS:
             end -= 1
-        elif text.endswith(_WIDE, i, end):
+        elif text.endswith(_MULTIBYTE_BLANKS, i, end):
             end -= 2 if text[end - 2] == "\xc2" else 3
         else:
             break
     return i, end
 
 
-def _mapped(pieces: list[tuple[str, int]]) -> Logical:
+def _join_pieces(pieces: list[tuple[str, int]]) -> LogicalLine:
     """Joins pieces, each with its byte offset, into a logical line."""
     start = pieces[0][1]
     end = pieces[-1][1] + len(pieces[-1][0])
     text = "".join([piece for piece, _ in pieces])
     if not text.isascii():
-        return _with_references(pieces, start, end)
-    runs: list[Run] = []
+        return _join_with_references(pieces, start, end)
+    runs: list[ContiguousRun] = []
     size = 0
     for piece, at in pieces:
-        runs.append(Run(size + len(piece), at - size))
+        runs.append(ContiguousRun(size + len(piece), at - size))
         size += len(piece)
-    return Logical(text, start, end, runs)
+    return LogicalLine(text, start, end, runs)
 
 
-def _with_references(pieces: list[tuple[str, int]], start: int, end: int) -> Logical:
+def _join_with_references(pieces: list[tuple[str, int]], start: int, end: int) -> LogicalLine:
     texts: list[str] = []
     places: list[int] = []
     for piece, at in pieces:
-        _referenced(piece, at, texts, places)
+        _append_with_references(piece, at, texts, places)
     text = "".join(texts)
-    return Logical(text, start, end, [Run(len(text), None)], [*places, end])
+    return LogicalLine(text, start, end, [ContiguousRun(len(text), None)], [*places, end])
 
 
-def _referenced(piece: str, start: int, texts: list[str], places: list[int]) -> None:
+def _append_with_references(piece: str, start: int, texts: list[str], places: list[int]) -> None:
     """Appends a piece to `texts`, with references for characters outside ASCII, and their byte offsets to
     `places`."""
     for match in _CHARACTER.finditer(piece):
@@ -288,7 +297,7 @@ def _referenced(piece: str, start: int, texts: list[str], places: list[int]) -> 
 # character.
 
 
-class Word(NamedTuple):
+class CrmWord(NamedTuple):
     """One word without its quotes.
 
     `text` is what the shell sees: ASCII, with every other character as a reference `&#NNN;`.
@@ -313,15 +322,15 @@ class Word(NamedTuple):
         return offsets[i], offsets[j - 1] + 1
 
 
-_new = tuple.__new__
+_new_tuple = tuple.__new__
 """Creates a word in half the time of its constructor, which matters as there are many."""
 
 
-class Unquoted(NamedTuple):
+class SplitLine(NamedTuple):
     """The words of a line, and any error in its quotes: a message and the byte offset of the open
     quote or lone backslash."""
 
-    words: tuple[Word, ...]
+    words: tuple[CrmWord, ...]
     fault: str = ""
     fault_at: int = 0
 
@@ -333,104 +342,108 @@ _WORD = re.compile(
     r"""|(?:[^ \t\r'"\\]+|\\.|'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*")+"""
     r"""|['"\\]"""
 )
-_PART = re.compile(r"""([^'"\\]+)|\\(.)|'([^']*)'|"([^"\\]*(?:\\.[^"\\]*)*)\"""")
-_INSIDE = re.compile(r"""[^\\]+|\\.""")
-_OPEN = {
+_WORD_PART = re.compile(r"""([^'"\\]+)|\\(.)|'([^']*)'|"([^"\\]*(?:\\.[^"\\]*)*)\"""")
+_IN_DOUBLE_QUOTES = re.compile(r"""[^\\]+|\\.""")
+_UNCLOSED_MESSAGES = {
     "'": "unclosed single quote",
     '"': "unclosed double quote",
     "\\": "nothing after the backslash",
 }
-_TOO_MANY = "more than {} words in one statement"
+_TOO_MANY_WORDS = "more than {} words in one statement"
 _XML_WORD = re.compile(r"\S+")
 
 
-def plain_words(text: str, start: int) -> list[Word] | None:
+def plain_words(text: str, start: int) -> list[CrmWord] | None:
     """Returns the words of a statement that begins at the byte `start`, if only blanks separate them, as in
     most statements. Returns None if the statement needs the full parser, for example for quotes."""
     line = text.replace(" \\\n", "   ").replace("\n", " ").replace("\t", " ")
     if "\\" in line or '"' in line or "'" in line or not (line.isascii() and line.isprintable()):
         return None
-    line_words: list[Word] = []
+    line_words: list[CrmWord] = []
     for word in line.split(" "):
         end = start + len(word)
         if word:
-            line_words.append(_new(Word, (word, start, end, None)))
+            line_words.append(_new_tuple(CrmWord, (word, start, end, None)))
         start = end + 1
     return line_words
 
 
-def words(line: Logical, max_words: int) -> Unquoted:
+def split_words(line: LogicalLine, max_words: int) -> SplitLine:
     """Splits a logical line into words, and stops after `max_words`."""
     text, runs = line.text, iter(line.runs)
     run_end, shift = next(runs)
-    line_words: list[Word] = []
+    line_words: list[CrmWord] = []
     add = line_words.append
     for match in _WORD.finditer(text):
         i, j = match.span()
         while i >= run_end:
             run_end, shift = next(runs)
         if len(line_words) == max_words:
-            return Unquoted(tuple(line_words), _TOO_MANY.format(max_words), line.places[i])
+            return SplitLine(tuple(line_words), _TOO_MANY_WORDS.format(max_words), line.places[i])
         if match.lastindex:
             if shift is not None and j <= run_end:
-                add(Word(match[0], i + shift, j + shift))
+                add(CrmWord(match[0], i + shift, j + shift))
             else:
-                add(_plain(match[0], i, j, line.places))
-        elif j - i == 1 and (fault := _OPEN.get(text[i])):
-            return Unquoted(tuple(line_words), fault, line.places[i])
+                add(_plain_word(match[0], i, j, line.places))
+        elif j - i == 1 and (fault := _UNCLOSED_MESSAGES.get(text[i])):
+            return SplitLine(tuple(line_words), fault, line.places[i])
         else:
-            add(_quoted(match[0], i, j, line.places))
-    return Unquoted(tuple(line_words))
+            add(_quoted_word(match[0], i, j, line.places))
+    return SplitLine(tuple(line_words))
 
 
-def xml_words(line: Logical, max_words: int) -> Unquoted:
+def xml_words(line: LogicalLine, max_words: int) -> SplitLine:
     """Splits an `xml` line into words: quotes are kept, and only blanks separate words."""
     # A backslash can be left at the very end of a file; the shell drops it here.
     text, places = line.text.rstrip().rstrip("\\"), line.places
-    line_words: list[Word] = []
+    line_words: list[CrmWord] = []
     for match in _XML_WORD.finditer(text):
         if len(line_words) == max_words:
-            return Unquoted(tuple(line_words), _TOO_MANY.format(max_words), places[match.start()])
-        line_words.append(_plain(match[0], *match.span(), places))
-    return Unquoted(tuple(line_words))
+            return SplitLine(
+                tuple(line_words), _TOO_MANY_WORDS.format(max_words), places[match.start()]
+            )
+        line_words.append(_plain_word(match[0], *match.span(), places))
+    return SplitLine(tuple(line_words))
 
 
-def _plain(text: str, i: int, j: int, places: Sequence[int]) -> Word:
+def _plain_word(text: str, i: int, j: int, places: Sequence[int]) -> CrmWord:
     """Returns the word for a text without quotes, from index `i` to `j` of its line."""
     start, end = places[i], places[j - 1] + 1
-    if end - start == j - i and _verbatim(i, j, places):
-        return Word(text, start, end)
-    return Word(text, start, end, (*places[i:j], end))
+    if end - start == j - i and _is_contiguous(i, j, places):
+        return CrmWord(text, start, end)
+    return CrmWord(text, start, end, (*places[i:j], end))
 
 
-def _verbatim(i: int, j: int, places: Sequence[int]) -> bool:
+def _is_contiguous(i: int, j: int, places: Sequence[int]) -> bool:
     """Returns whether the characters from index `i` to `j` have consecutive byte offsets."""
     return all(places[index] == places[i] + index - i for index in range(i, j))
 
 
-def _quoted(raw: str, i: int, j: int, places: Sequence[int]) -> Word:
+def _quoted_word(raw: str, i: int, j: int, places: Sequence[int]) -> CrmWord:
     """Returns the word for a text with quotes or escapes, from index `i` to `j` of its line."""
     texts: list[str] = []
     indexes: list[int] = []
     start, end = places[i], places[j - 1] + 1
     text_end = end
-    for text, part_indexes, part_end in _parts(raw):
+    for text, part_indexes, part_end in _word_parts(raw):
         texts.append(text)
         indexes.extend(part_indexes)
         text_end = end if part_end == len(raw) else places[i + part_end]
-    return Word("".join(texts), start, end, (*(places[i + index] for index in indexes), text_end))
+    return CrmWord(
+        "".join(texts), start, end, (*(places[i + index] for index in indexes), text_end)
+    )
 
 
-def _parts(raw: str) -> Iterator[tuple[str, Sequence[int], int]]:
+def _word_parts(raw: str) -> Iterator[tuple[str, Sequence[int], int]]:
     """Yields the quoted, escaped and plain parts of a word: the text, the index of each of its characters
     in `raw`, and the index where the part ends."""
-    for match in _PART.finditer(raw):
+    for match in _WORD_PART.finditer(raw):
         group = match.lastindex or 1
         text, (i, j) = match[group], match.span(group)
         if group < 4 or "\\" not in text:
             yield text, range(i, j), j
             continue
-        for inner_match in _INSIDE.finditer(text):
+        for inner_match in _IN_DOUBLE_QUOTES.finditer(text):
             piece, index = inner_match[0], i + inner_match.start()
             if piece in ('\\"', "\\\\"):
                 yield piece[1], range(index + 1, index + 2), j

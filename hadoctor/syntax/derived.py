@@ -29,27 +29,27 @@ class Piece(NamedTuple):
     end: int
 
 
-def copy(source: Source, start: int, end: int) -> Piece:
+def copied_piece(source: Source, start: int, end: int) -> Piece:
     """Returns a piece that is copied unchanged from the source."""
     return Piece(source.data[start:end].decode("latin-1"), start, end)
 
 
-def added(text: str, at: int) -> Piece:
+def added_piece(text: str, at: int) -> Piece:
     """Returns a piece that the base text does not have, placed at the offset `at`."""
     return Piece(text, at, at)
 
 
-class Derived(Source):
+class DerivedSource(Source):
     """A source that consists of pieces of a `base` source. The pieces may be in any order, and may repeat
     parts of the base."""
 
     def __init__(self, base: Source, pieces: Iterable[Piece]) -> None:
         self.base = base
-        self._pieces = [piece for piece in pieces if piece.text] or [added("", 0)]
+        self._pieces = [piece for piece in pieces if piece.text] or [added_piece("", 0)]
         self._starts = [0, *accumulate(len(piece.text) for piece in self._pieces[:-1])]
         self._copied = [
             len(piece.text) == piece.end - piece.start
-            and piece == copy(base, piece.start, piece.end)
+            and piece == copied_piece(base, piece.start, piece.end)
             for piece in self._pieces
         ]
         super().__init__(base.name, "".join(piece.text for piece in self._pieces).encode("latin-1"))
@@ -58,15 +58,15 @@ class Derived(Source):
     def file(self) -> Source:
         return self.base.file
 
-    def renamed(self, name: str) -> Derived:
-        return Derived(self.base.renamed(name), self._pieces)
+    def renamed(self, name: str) -> DerivedSource:
+        return DerivedSource(self.base.renamed(name), self._pieces)
 
     def in_base(self, start: int, end: int) -> Span:
         """Returns the span of the base that corresponds to these offsets."""
         first = max(0, bisect_right(self._starts, start) - 1)
         last = max(first, bisect_left(self._starts, end) - 1)
-        base_start = self._moved(first, start, self._pieces[first].start)
-        base_end = self._moved(last, end, self._pieces[last].end)
+        base_start = self._base_offset(first, start, self._pieces[first].start)
+        base_end = self._base_offset(last, end, self._pieces[last].end)
         return Span(
             self.base, base_start, base_end if base_end >= base_start else self._pieces[first].end
         )
@@ -74,14 +74,14 @@ class Derived(Source):
     def place_in_base(self, at: Span) -> Span | None:
         """Returns the span of the base for a place in this text or in a text derived from it; None for any
         other place."""
-        while isinstance(at.source, Derived):
+        while isinstance(at.source, DerivedSource):
             # The reader of crm commands works on a shallow copy, which has the same pieces.
             if at.source._pieces is self._pieces:
                 return self.in_base(at.start, at.end)
             at = at.source.in_base(at.start, at.end)
         return None
 
-    def _moved(self, number: int, offset: int, fallback: int) -> int:
+    def _base_offset(self, number: int, offset: int, fallback: int) -> int:
         """Returns the offset in the base for an offset in the piece `number`; `fallback` if that piece is
         not a copy."""
         piece = self._pieces[number]
@@ -94,7 +94,7 @@ class Derived(Source):
         # An insertion belongs to the word before it.
         first = max(0, bisect_right(self._starts, start if end > start else start - 1) - 1)
         last = max(first, bisect_left(self._starts, end) - 1)
-        base_start = self._moved(first, start, 0)
+        base_start = self._base_offset(first, start, 0)
         span = Span(self.base, base_start, base_start + end - start)
         is_same_text = self.base.data[span.start : span.end] == self.data[start:end]
         return (
@@ -117,12 +117,12 @@ class Derived(Source):
 
 def origin(span: Span) -> Span:
     """Returns the corresponding place in the user's file."""
-    while isinstance(span.source, Derived):
+    while isinstance(span.source, DerivedSource):
         span = span.source.in_base(span.start, span.end)
     return span
 
 
-def changes_words(edit: Edit) -> bool:
+def changes_only_words(edit: Edit) -> bool:
     """Returns whether an edit only changes or adds plain words.
 
     Other edits are not safe in a script or document: a new line would be run as a command, a command
@@ -130,15 +130,15 @@ def changes_words(edit: Edit) -> bool:
     return bool(edit.text and re.fullmatch(r"[\w .:=/-]+", edit.span.text + edit.text, re.ASCII))
 
 
-def _edits_of_file(edits: Iterable[Edit]) -> tuple[Edit, ...]:
+def _relocate_edits(edits: Iterable[Edit]) -> tuple[Edit, ...]:
     """Returns the edits moved to the user's file; none if any of them is impossible there. A word that is
     used several times must change in each use."""
     counts: Counter[Edit] = Counter()
     needed: dict[Edit, int] = {}
     for edit in edits:
         uses = 1
-        while isinstance(source := edit.span.source, Derived):
-            moved = source.edit_of_base(edit) if changes_words(edit) else None
+        while isinstance(source := edit.span.source, DerivedSource):
+            moved = source.edit_of_base(edit) if changes_only_words(edit) else None
             if moved is None:
                 return ()
             edit, uses = moved, uses * source.uses(moved.span)
@@ -147,22 +147,22 @@ def _edits_of_file(edits: Iterable[Edit]) -> tuple[Edit, ...]:
     return tuple(counts) if all(counts[edit] >= uses for edit, uses in needed.items()) else ()
 
 
-def relocated(finding: Finding) -> Finding:
+def relocate_finding(finding: Finding) -> Finding:
     """Returns the finding with its places in the user's files. A fix that cannot be made there keeps only
     its title."""
     fix = finding.fix
     if fix and fix.edits:
-        edits = _edits_of_file(fix.edits)
+        edits = _relocate_edits(fix.edits)
         fix = fix._replace(edits=edits) if edits else guided(fix.title)
     return finding._replace(
         at=origin(finding.at),
         notes=tuple(note._replace(at=origin(note.at)) for note in finding.notes),
         fix=fix,
-        mirror=finding.mirror and relocated(finding.mirror),
+        mirror=finding.mirror and relocate_finding(finding.mirror),
     )
 
 
-def relocated_remark(remark: Remark) -> Remark:
+def relocate_remark(remark: Remark) -> Remark:
     """Returns the comment with its place and lines in the user's file."""
     source = remark.at.source
     starts = source.line_starts
@@ -174,7 +174,7 @@ def relocated_remark(remark: Remark) -> Remark:
 
 # Comments that address hadoctor, such as suppressions, in any of the languages.
 
-MARK = b"hadoctor:"
+REMARK_PREFIX = b"hadoctor:"
 
 
 class Remark(NamedTuple):
@@ -187,14 +187,14 @@ class Remark(NamedTuple):
     last: int
 
 
-def of_document(document: Document) -> tuple[Remark, ...]:
+def corosync_remarks(document: Document) -> tuple[Remark, ...]:
     """Returns the comments of a corosync.conf that address hadoctor. Each applies to the next line that is
     neither a comment nor blank."""
-    if MARK not in document.source.data:
+    if REMARK_PREFIX not in document.source.data:
         return ()
     remarks = []
     for comment in _comments(document.root):
-        if MARK.decode() in comment.text:
+        if REMARK_PREFIX.decode() in comment.text:
             line = _next_line(comment)
             remarks.append(Remark(comment.text, comment.span, line, line))
     return tuple(remarks)

@@ -13,10 +13,10 @@ from hadoctor.source import Source, Span, TooLargeError
 
 NOWHERE = -1
 """The offset of anything that is not in the text, but was added by the shell or the reader."""
-_SHORT = 20
-_BITS = 28
+_MAX_INTERNED_LENGTH = 20
+_OFFSET_BITS = 28
 """The bits for one offset. They suffice for 256 MiB, four times the largest input."""
-_MASK = (1 << _BITS) - 1
+_OFFSET_MASK = (1 << _OFFSET_BITS) - 1
 
 
 class Value:
@@ -31,25 +31,25 @@ class Value:
     def __init__(
         self, text: str, start: int = NOWHERE, end: int = NOWHERE, name_start: int = NOWHERE
     ) -> None:
-        self.text = intern(text) if start >= 0 and len(text) < _SHORT else text
+        self.text = intern(text) if start >= 0 and len(text) < _MAX_INTERNED_LENGTH else text
         name_distance = 0 if name_start < 0 else start - name_start + 1
-        self._places = (name_distance << _BITS | end + 1) << _BITS | start + 1
+        self._places = (name_distance << _OFFSET_BITS | end + 1) << _OFFSET_BITS | start + 1
 
     def __repr__(self) -> str:
         return f"Value({self.text!r}, {self.start}, {self.end}, {self.name_start})"
 
     @property
     def start(self) -> int:
-        return (self._places & _MASK) - 1
+        return (self._places & _OFFSET_MASK) - 1
 
     @property
     def end(self) -> int:
-        return (self._places >> _BITS & _MASK) - 1
+        return (self._places >> _OFFSET_BITS & _OFFSET_MASK) - 1
 
     @property
     def name_start(self) -> int:
         """Returns the offset where `name=` begins; NOWHERE if the attribute is written without its name."""
-        name_distance = self._places >> 2 * _BITS
+        name_distance = self._places >> 2 * _OFFSET_BITS
         return self.start - name_distance + 1 if name_distance else NOWHERE
 
     def with_text(self, text: str) -> Value:
@@ -62,7 +62,7 @@ class Value:
         return self.start >= 0
 
 
-class Comment(NamedTuple):
+class ElementComment(NamedTuple):
     """A comment inside an element, before the child with index `before`."""
 
     text: str
@@ -71,7 +71,7 @@ class Comment(NamedTuple):
     end: int
 
 
-_KEY_OWNERS = {
+_KEY_SHARING_CLASSES = {
     tag: type(tag, (), {})
     for tag in ("nvpair", "op", "primitive", "instance_attributes", "meta_attributes")
 }
@@ -107,12 +107,12 @@ class Element:
         self.start = start
         self.end = end
         self.head_end = end if head_end is None else head_end
-        owner = _KEY_OWNERS.get(tag)
+        owner = _KEY_SHARING_CLASSES.get(tag)
         self.attributes: dict[str, Value] = {} if owner is None else owner().__dict__
         self.children: list[Element] = []
-        self.comments: Sequence[Comment] = ()
+        self.comments: Sequence[ElementComment] = ()
 
-    def add_comment(self, comment: Comment) -> None:
+    def add_comment(self, comment: ElementComment) -> None:
         """Adds a comment. Few elements have comments, so the list is created only when needed."""
         if not isinstance(self.comments, list):
             self.comments = []
@@ -171,17 +171,17 @@ class Element:
             pending.extend(reversed(element.children))
 
 
-PARTS = 2_000_000
+MAX_PARTS = 2_000_000
 """The maximum size of a configuration, in parts. A part takes about 125 bytes while it is checked. An
 attribute counts as one part, and an element as three, or more if the rules build objects for it."""
-_WEIGHTS = {
+_PARTS_BY_TAG = {
     **dict.fromkeys(("primitive", "template", "group", "clone", "master", "bundle", "node"), 20),
     **dict.fromkeys(("rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"), 8),
     **dict.fromkeys(("crmsh-ref", "resource_ref", "obj_ref"), 6),
 }
 
 
-def scaled(limit: int, size: int) -> int:
+def scale_limit(limit: int, size: int) -> int:
     """Returns the limit for a text of `size` bytes: beyond 20 MB, it grows with the text."""
     return max(limit, limit * size // 20_000_000)
 
@@ -190,12 +190,12 @@ class Budget:
     """Counts the parts of a configuration while it is read."""
 
     def __init__(self, source: Source) -> None:
-        self._limit = self._left = scaled(PARTS, len(source.data))
+        self._limit = self._left = scale_limit(MAX_PARTS, len(source.data))
 
     def spend(self, tag: str, attributes: int) -> None:
         """Counts an element with its number of attributes, and raises TooLargeError if the limit is
         exceeded."""
-        self._left -= _WEIGHTS.get(tag, 3) + attributes
+        self._left -= _PARTS_BY_TAG.get(tag, 3) + attributes
         if self._left < 0:
             raise TooLargeError(
                 f"too large: the limit is {self._limit:,} parts (resources, elements and attributes)"

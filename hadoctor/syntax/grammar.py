@@ -20,27 +20,30 @@ if TYPE_CHECKING:
 
 # In an installed package the grammars are inside it, in a checkout next to it.
 _PACKAGE = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-FOLDERS = (os.path.join(_PACKAGE, "grammars"), os.path.join(os.path.dirname(_PACKAGE), "grammars"))
+GRAMMAR_FOLDERS = (
+    os.path.join(_PACKAGE, "grammars"),
+    os.path.join(os.path.dirname(_PACKAGE), "grammars"),
+)
 
 
-def grammar(language: str) -> str:
+def read_grammar(language: str) -> str:
     """Returns the text of the grammar for a language."""
-    for folder in FOLDERS:
+    for folder in GRAMMAR_FOLDERS:
         with suppress(OSError):
             return read_text(os.path.join(folder, f"{language}.lark"))
-    raise FileNotFoundError(f"no grammar {language}.lark in {' or '.join(FOLDERS)}")
+    raise FileNotFoundError(f"no grammar {language}.lark in {' or '.join(GRAMMAR_FOLDERS)}")
 
 
 @cache
-def parser(language: str) -> Lark:
+def parser_for(language: str) -> Lark:
     from lark import Lark
 
-    return Lark(grammar(language), parser="lalr", lexer="basic")
+    return Lark(read_grammar(language), parser="lalr", lexer="basic")
 
 
-def tokens(language: str, text: str, offset: int = 0) -> list[Token]:
+def tokenize(language: str, text: str, offset: int = 0) -> list[Token]:
     """Returns the tokens of a text that begins at `offset` in its source."""
-    interactive: Any = parser(language).parse_interactive(text)  # Lark's lexer has no types.
+    interactive: Any = parser_for(language).parse_interactive(text)  # Lark's lexer has no types.
     lexed: list[Token] = list(interactive.lexer_thread.lex(interactive.parser_state))
     if offset:
         for lexeme in lexed:
@@ -48,16 +51,16 @@ def tokens(language: str, text: str, offset: int = 0) -> list[Token]:
     return lexed
 
 
-def token(kind: str, text: str, start: int) -> Token:
+def make_token(kind: str, text: str, start: int) -> Token:
     """Returns a new token that does not come from the lexer."""
     from lark import Token
 
     return Token(kind, text, start)
 
 
-def tree(language: str, lexemes: Iterable[Token]) -> Tree[Token]:
+def parse_tokens(language: str, lexemes: Iterable[Token]) -> Tree[Token]:
     """Returns the syntax tree for a sequence of tokens."""
-    interactive: Any = parser(language).parse_interactive()
+    interactive: Any = parser_for(language).parse_interactive()
     feed = interactive.feed_token
     for lexeme in lexemes:
         feed(lexeme)

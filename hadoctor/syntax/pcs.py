@@ -8,7 +8,7 @@ from typing import Any, NamedTuple, cast
 
 from hadoctor.source import Source, Span, shown
 from hadoctor.syntax.element import NOWHERE, Value
-from hadoctor.syntax.grammar import parser
+from hadoctor.syntax.grammar import parser_for
 
 # Commands of pcs: their words and options.
 
@@ -25,14 +25,14 @@ class Word(NamedTuple):
     name_start: int = NOWHERE
     """The offset of the name, if this word is the value in `name=value`."""
 
-    def pair(self) -> Pair | None:
+    def pair(self) -> PcsPair | None:
         """Returns the word split at its first `=`; None if it has none."""
         name, equals, value = self.text.partition("=")
         if not equals:
             return None
         source, start, end = self.at
         equals_at = source.data.index(b"=", start, end)
-        return Pair(
+        return PcsPair(
             Word(name, Span(source, start, equals_at)),
             Word(value, Span(source, equals_at + 1, end), start),
             self.at,
@@ -60,7 +60,7 @@ class Word(NamedTuple):
         return Value(self.text, start, end, self.name_start)
 
 
-class Pair(NamedTuple):
+class PcsPair(NamedTuple):
     """An argument of the form `name=value`."""
 
     name: Word
@@ -68,7 +68,7 @@ class Pair(NamedTuple):
     at: Span
 
 
-class Option(NamedTuple):
+class PcsOption(NamedTuple):
     """A command-line option: `--name`, `--name=VALUE` or `--name VALUE`."""
 
     name: Word
@@ -82,7 +82,7 @@ class Invocation(NamedTuple):
     program: Word
     words: tuple[Word, ...]
     """The arguments that are not options."""
-    options: Mapping[str, Option]
+    options: Mapping[str, PcsOption]
     """The options by name, including its hyphens."""
     at: Span
     comments: tuple[Span, ...] = ()
@@ -91,22 +91,24 @@ class Invocation(NamedTuple):
     """The comment at the end of the command."""
 
 
-def commands(source: Source) -> Iterator[Invocation]:
+def parse_commands(source: Source) -> Iterator[Invocation]:
     comments_above: list[Span] = []
-    for line in parser("pcs").parse(f"{source.text}\n").children:
+    for line in parser_for("pcs").parse(f"{source.text}\n").children:
         parts: list[Any] = cast(Any, line).children
-        comment = _pcs_word(source, parts[-1]).at if isinstance(parts[-1], str) else None
+        comment = _command_word(source, parts[-1]).at if isinstance(parts[-1], str) else None
         if not isinstance(parts[0], str):
-            command = _command(source, parts[0].children)
+            command = _parse_command(source, parts[0].children)
             yield command._replace(comments=tuple(comments_above), last_comment=comment)
             comments_above.clear()
         elif comment is not None:
             comments_above.append(comment)
 
 
-def _command(source: Source, parts: list[Any]) -> Invocation:
+def _parse_command(source: Source, parts: list[Any]) -> Invocation:
     items = [
-        _pcs_word(source, part) if isinstance(part, str) else _option(source, part.children)
+        _command_word(source, part)
+        if isinstance(part, str)
+        else _parse_option(source, part.children)
         for part in parts
     ]
     first, *arguments = items
@@ -114,25 +116,25 @@ def _command(source: Source, parts: list[Any]) -> Invocation:
         first if isinstance(first, Word) else first.name,
         # `--` comes before a negative score, which would look like an option.
         tuple(item for item in arguments if isinstance(item, Word) and item.text != "--"),
-        {item.name.text: item for item in arguments if isinstance(item, Option)},
+        {item.name.text: item for item in arguments if isinstance(item, PcsOption)},
         Span(source, first.at.start, items[-1].at.end),
     )
 
 
-def _option(source: Source, tokens: list[Any]) -> Option:
-    name, *value = (_pcs_word(source, token) for token in tokens)
+def _parse_option(source: Source, tokens: list[Any]) -> PcsOption:
+    name, *value = (_command_word(source, token) for token in tokens)
     if value:
-        return Option(name, value[0], Span(source, name.at.start, value[0].at.end))
+        return PcsOption(name, value[0], Span(source, name.at.start, value[0].at.end))
     pair = name.pair()
-    return Option(pair.name, pair.value, name.at) if pair else Option(name, None, name.at)
+    return PcsOption(pair.name, pair.value, name.at) if pair else PcsOption(name, None, name.at)
 
 
-def _pcs_word(source: Source, token: Any) -> Word:
-    text = shown(unquoted(token).encode("latin-1"))
+def _command_word(source: Source, token: Any) -> Word:
+    text = shown(unquote_word(token).encode("latin-1"))
     return Word(text, Span(source, token.start_pos, token.start_pos + len(token)))
 
 
-def unquoted(word: str) -> str:
+def unquote_word(word: str) -> str:
     """Returns a word of a POSIX shell without its quotes and escapes."""
 
     def unquote_match(match: re.Match[str]) -> str:
@@ -145,10 +147,10 @@ def unquoted(word: str) -> str:
 
 # Rule expressions of pcs.
 
-DEEPEST = 30
+MAX_RULE_DEPTH = 30
 """The maximum nesting depth of `and` and `or`. Each level makes the generated ids longer."""
-_PART = re.compile(r"[()]|[^\s()]+")
-_BESIDE_PARENTHESES = re.compile(r"[()]|[^()]+")
+_RULE_PART = re.compile(r"[()]|[^\s()]+")
+_PARENTHESIS_OR_TEXT = re.compile(r"[()]|[^()]+")
 
 
 class RuleError(Exception):
@@ -176,33 +178,33 @@ def words_in(at: Span) -> list[Word]:
     ]
 
 
-def expression(words: Sequence[Word]) -> Expression:
+def parse_expression(words: Sequence[Word]) -> Expression:
     """Parses a rule expression, or raises RuleError. `words` is either one word with the whole expression,
     or a word for each of its parts."""
     from lark import UnexpectedInput
 
-    pattern = _PART if len(words) == 1 else _BESIDE_PARENTHESES
+    pattern = _RULE_PART if len(words) == 1 else _PARENTHESIS_OR_TEXT
     parts: dict[int, Word] = {}
     end = 0
     for word in words:
-        for part in _split(word, pattern):
+        for part in _split_word(word, pattern):
             parts[end] = part
             end += len(part.text) + 1
     if not parts:
         raise RuleError("the rule is empty", words[0].at)
     text = " ".join(part.text.replace(" ", "_") for part in parts.values())
     try:
-        tree = parser("pcs_rule").parse(text)
+        tree = parser_for("pcs_rule").parse(text)
     except UnexpectedInput as error:
         token: Any = getattr(error, "token", None)
         if token is None or token.type == "$END":
             raise RuleError("the rule is incomplete", parts[max(parts)].at) from None
         unexpected = parts[token.start_pos]
         raise RuleError(f"unexpected '{unexpected.text}' in the rule", unexpected.at) from None
-    return _joined(tree, parts, 0)
+    return _compound_expression(tree, parts, 0)
 
 
-def _split(word: Word, pattern: re.Pattern[str]) -> Iterator[Word]:
+def _split_word(word: Word, pattern: re.Pattern[str]) -> Iterator[Word]:
     """Yields the parts of a word. If escapes prevent finding a part in the source, it gets the place of the
     whole word."""
     texts = pattern.findall(word.text)
@@ -218,34 +220,34 @@ def _split(word: Word, pattern: re.Pattern[str]) -> Iterator[Word]:
         yield Word(text, word.at if offset < 0 else Span(source, offset, start))
 
 
-def _joined(tree: Any, parts: Mapping[int, Word], level: int) -> Expression:
+def _compound_expression(tree: Any, parts: Mapping[int, Word], level: int) -> Expression:
     """Returns the expression for a tree with `and` and `or`. They have equal precedence and group from the
     left. `parts` has the words by their offset in the parsed text."""
     while tree.data == "start" and len(tree.children) == 1:
         tree = tree.children[0]
     if tree.data != "start":
-        return _single(tree, parts)
+        return _simple_expression(tree, parts)
     operators = [parts[token.start_pos] for token in tree.children[1::2]]
-    if level > DEEPEST:
+    if level > MAX_RULE_DEPTH:
         raise RuleError("the rule is nested too deeply", operators[0].at)
-    first, *others = (_joined(child, parts, level + 1) for child in tree.children[::2])
+    first, *others = (_compound_expression(child, parts, level + 1) for child in tree.children[::2])
     operands, last_operator = [first], operators[0]
     for operator, operand in zip(operators, others, strict=True):
         if operator.text.lower() != last_operator.text.lower():
-            operands, last_operator = [_rule(last_operator, operands)], operator
+            operands, last_operator = [_rule_expression(last_operator, operands)], operator
         operands.append(operand)
-    return _rule(last_operator, operands)
+    return _rule_expression(last_operator, operands)
 
 
-def _rule(operator: Word, operands: Sequence[Expression]) -> Expression:
+def _rule_expression(operator: Word, operands: Sequence[Expression]) -> Expression:
     depth = 1 + max(operand.depth for operand in operands)
-    if depth > DEEPEST:
+    if depth > MAX_RULE_DEPTH:
         raise RuleError("the rule is nested too deeply", operator.at)
     at = operands[0].at._replace(end=operands[-1].at.end)
     return Expression("rule", {"boolean-op": _lower(operator)}, at, tuple(operands), depth)
 
 
-def _single(tree: Any, parts: Mapping[int, Word]) -> Expression:
+def _simple_expression(tree: Any, parts: Mapping[int, Word]) -> Expression:
     """Returns the expression for a tree without `and` and `or`."""
     words = [parts[token.start_pos] for token in tree.scan_values(lambda _: True)]
     first, *arguments = words
@@ -254,14 +256,16 @@ def _single(tree: Any, parts: Mapping[int, Word]) -> Expression:
     if tree.data == "presence":
         return Expression("expression", {"attribute": arguments[0], "operation": _lower(first)}, at)
     if tree.data == "date_spec":
-        spec = Expression("date_spec", _pairs(arguments), at)
+        spec = Expression("date_spec", _pair_attributes(arguments), at)
         return Expression("date_expression", {"operation": "date_spec"}, at, (spec,))
     if tree.data == "operation":
-        return Expression("op_expression", {"name": arguments[0], **_pairs(arguments[1:])}, at)
+        return Expression(
+            "op_expression", {"name": arguments[0], **_pair_attributes(arguments[1:])}, at
+        )
     if tree.data == "resource":
-        return Expression("rsc_expression", _agent(arguments[0]), at)
+        return Expression("rsc_expression", _agent_attributes(arguments[0]), at)
     if tree.data == "range":
-        return _range(words, at)
+        return _date_range(words, at)
     operation = _lower(arguments[0])
     bound = {"gt": "start", "lt": "end"}.get(operation.text)
     if first.text.lower() == "date" and bound and len(arguments) == 2:
@@ -272,7 +276,7 @@ def _single(tree: Any, parts: Mapping[int, Word]) -> Expression:
     return Expression("expression", attributes, at)
 
 
-def _range(words: Sequence[Word], at: Span) -> Expression:
+def _date_range(words: Sequence[Word], at: Span) -> Expression:
     subject, operation, *arguments = words
     if subject.text.lower() != "date":
         raise RuleError("only 'date' can be in a range", subject.at)
@@ -282,12 +286,12 @@ def _range(words: Sequence[Word], at: Span) -> Expression:
     if len(arguments) == 2:
         return Expression("date_expression", {**attributes, "end": arguments[1]}, at)
     duration = Expression(
-        "duration", _pairs(arguments[2:]), at._replace(start=arguments[1].at.start)
+        "duration", _pair_attributes(arguments[2:]), at._replace(start=arguments[1].at.start)
     )
     return Expression("date_expression", attributes, at, (duration,))
 
 
-def _agent(word: Word) -> dict[str, Word | str]:
+def _agent_attributes(word: Word) -> dict[str, Word | str]:
     """Returns the attributes for `STANDARD:PROVIDER:TYPE`, without the empty ones."""
     texts = word.text.split(":")
     if len(texts) != 3:
@@ -296,7 +300,7 @@ def _agent(word: Word) -> dict[str, Word | str]:
     return {name: word.with_text(text) for name, text in zip(names, texts, strict=True) if text}
 
 
-def _pairs(words: Sequence[Word]) -> dict[str, Word | str]:
+def _pair_attributes(words: Sequence[Word]) -> dict[str, Word | str]:
     return {pair.name.text: pair.value for word in words if (pair := word.pair())}
 
 
@@ -306,32 +310,34 @@ def _lower(word: Word) -> Word:
 
 # The output of `pcs config`, as lines with indentation, label and words.
 
-_GAP = "\x01"
+_FILLER = "\x01"
 """A filler that replaces the characters added by line wrapping, so that all offsets stay valid."""
-_HANGING = 4
+_HANGING_INDENT = 4
 """The extra indentation that pcs gives to the rest of a long line on a terminal."""
-_NARROWEST = 40
+_MIN_WRAP_WIDTH = 40
 """pcs is assumed not to wrap lines that fit into this width."""
 _MAIL_WIDTH = 64
-_TERMINAL = 80
-_BEGINS = r"[A-Z][A-Za-z ()]{0,40}:(?!\S)|Level \d|[#$]|\[?[\w.-]{1,80}(?:@|:[~/])|(?:sudo )?pcs "
+_TERMINAL_WIDTH = 80
+_LINE_START = (
+    r"[A-Z][A-Za-z ()]{0,40}:(?!\S)|Level \d|[#$]|\[?[\w.-]{1,80}(?:@|:[~/])|(?:sudo )?pcs "
+)
 """Matches the start of a line that cannot be the rest of a wrapped line."""
-_ANNOTATED = r"""(?m)([=)]\S{0,200}) {1,80}# [^"'\r\n]{0,200}(?=\r?$)"""
+_TRAILING_COMMENT = r"""(?m)([=)]\S{0,200}) {1,80}# [^"'\r\n]{0,200}(?=\r?$)"""
 """Matches a comment that the author of a guide has added at the end of a line."""
-_IN_ASIDE = r"""([^\s=:]{1,200})(?:=|: ?(?!\S{1,200}=))("[^"]*"|\S*)|\S+"""
+_PARENTHESIZED_ITEM = r"""([^\s=:]{1,200})(?:=|: ?(?!\S{1,200}=))("[^"]*"|\S*)|\S+"""
 
 
-class Aside(NamedTuple):
+class Parenthesized(NamedTuple):
     """A group in parentheses: `(score:50)`, `(class=ocf type=Dummy)`, `(non-symmetrical)`."""
 
-    items: tuple[Word | Pair, ...]
+    items: tuple[Word | PcsPair, ...]
     at: Span
 
 
-Item = Word | Pair | Aside
+Item = Word | PcsPair | Parenthesized
 
 
-class Line(NamedTuple):
+class PcsOutputLine(NamedTuple):
     """A line that pcs has printed."""
 
     indent: int
@@ -341,7 +347,7 @@ class Line(NamedTuple):
     at: Span
 
 
-class Typed(NamedTuple):
+class UserInputLine(NamedTuple):
     """A line that the user has typed, rather than output of pcs."""
 
     is_command: bool
@@ -349,59 +355,65 @@ class Typed(NamedTuple):
     at: Span
 
 
-def lines(source: Source) -> Iterator[Line | Typed]:
+def parse_config_output(source: Source) -> Iterator[PcsOutputLine | UserInputLine]:
     """Yields the lines of the output of `pcs config`, with wrapped lines joined."""
-    text = source.text.replace("\xc2\xa0", f" {_GAP}")
-    text = _unwrapped(re.sub(_ANNOTATED, lambda match: match[1].ljust(len(match[0])), text))
-    parsed_lines: list[Any] = parser("pcs_config").parse(f"{text}\n").children
+    text = source.text.replace("\xc2\xa0", f" {_FILLER}")
+    text = _unwrap_lines(
+        re.sub(_TRAILING_COMMENT, lambda match: match[1].ljust(len(match[0])), text)
+    )
+    parsed_lines: list[Any] = parser_for("pcs_config").parse(f"{text}\n").children
     for line in parsed_lines:
         tokens = line.children
-        indent = _width(tokens.pop(0)) if tokens[0].type == "INDENT" else 0
+        indent = _indent_width(tokens.pop(0)) if tokens[0].type == "INDENT" else 0
         if not tokens:
             continue
         first, last = tokens[0], tokens[-1]
-        start = first.start_pos + len(first) - len(first.lstrip(f" \t{_GAP}"))
+        start = first.start_pos + len(first) - len(first.lstrip(f" \t{_FILLER}"))
         at = Span(source, start, last.start_pos + len(last.rstrip("\r")))
         if first.type in ("PROMPT", "COMMENT"):
-            yield Typed(first.type == "PROMPT", at)
+            yield UserInputLine(first.type == "PROMPT", at)
         else:
             label = tokens.pop(0).rstrip(": -") if first.type == "LABEL" else ""
-            yield Line(indent, str(label), tuple(_item(source, token) for token in tokens), at)
+            yield PcsOutputLine(
+                indent, str(label), tuple(_output_item(source, token) for token in tokens), at
+            )
 
 
-def _width(indentation: str) -> int:
-    return len(indentation.replace(_GAP, "").expandtabs())
+def _indent_width(indentation: str) -> int:
+    return len(indentation.replace(_FILLER, "").expandtabs())
 
 
-def _item(source: Source, token: Any) -> Item:
+def _output_item(source: Source, token: Any) -> Item:
     start = token.start_pos
     if token.type == "PAIR":
         equals_at = token.index("=", token.find('"=') if token[0] == '"' and '"=' in token else 0)
-        return _pair(
+        return _output_pair(
             source, start, token[:equals_at], start + equals_at + 1, token[equals_at + 1 :]
         )
     if token.type != "ASIDE":
-        return _pcs_config_word(source, start, token)
-    matches = re.finditer(_IN_ASIDE, token[1:-1], re.ASCII)
+        return _output_word(source, start, token)
+    matches = re.finditer(_PARENTHESIZED_ITEM, token[1:-1], re.ASCII)
     items = (
-        _pair(source, start + 1 + match.start(), match[1], start + 1 + match.start(2), match[2])
+        _output_pair(
+            source, start + 1 + match.start(), match[1], start + 1 + match.start(2), match[2]
+        )
         if match[1]
-        else _pcs_config_word(source, start + 1 + match.start(), match[0])
+        else _output_word(source, start + 1 + match.start(), match[0])
         for match in matches
     )
-    return Aside(tuple(items), Span(source, start, start + len(token)))
+    return Parenthesized(tuple(items), Span(source, start, start + len(token)))
 
 
-def _pair(source: Source, start: int, name: str, value_start: int, value: str) -> Pair:
-    value_word = _pcs_config_word(source, value_start, value)._replace(name_start=start)
-    return Pair(
-        _pcs_config_word(source, start, name), value_word, Span(source, start, value_word.at.end)
+def _output_pair(source: Source, start: int, name: str, value_start: int, value: str) -> PcsPair:
+    value_word = _output_word(source, value_start, value)._replace(name_start=start)
+    return PcsPair(
+        _output_word(source, start, name), value_word, Span(source, start, value_word.at.end)
     )
 
 
-def _pcs_config_word(source: Source, start: int, written: str) -> Word:
+def _output_word(source: Source, start: int, written: str) -> Word:
     """Returns a word of the output, without fillers and without the quotes that pcs has added."""
-    text = written.replace(_GAP, "")
+    text = written.replace(_FILLER, "")
     # pcs quotes only what needs it, so any other quotes belong to the value.
     if len(text) > 2 and text[0] == text[-1] in "\"'" and (" " in text or "=" in text):
         text = text[1:-1].replace('\\"', '"') if "'" in text[1:-1] else text[1:-1]
@@ -409,10 +421,10 @@ def _pcs_config_word(source: Source, start: int, written: str) -> Word:
     return Word(text if text.isascii() else shown(text.encode("latin-1")), at)
 
 
-def _unwrapped(text: str) -> str:
+def _unwrap_lines(text: str) -> str:
     """Joins the lines that pcs, a terminal or a mail program has wrapped."""
     rows = text.split("\n")
-    stripped = [row.rstrip("\r").lstrip(f" \t{_GAP}") for row in rows]
+    stripped = [row.rstrip("\r").lstrip(f" \t{_FILLER}") for row in rows]
     lengths = [len(row.rstrip("\r")) for row in rows]
     indents = [length - len(row) for length, row in zip(lengths, stripped, strict=True)]
     margin = min((indent for indent, row in zip(indents, stripped, strict=True) if row), default=0)
@@ -421,14 +433,16 @@ def _unwrapped(text: str) -> str:
     for n in range(1, len(rows)):
         previous, row = stripped[n - 1], stripped[n]
         needed_width = lengths[n - 1] + 1 + len(row.partition(" ")[0])
-        wrapped_by_pcs = indents[n] == indents[line_start] + _HANGING and needed_width > _NARROWEST
+        wrapped_by_pcs = (
+            indents[n] == indents[line_start] + _HANGING_INDENT and needed_width > _MIN_WRAP_WIDTH
+        )
         wrapped_by_others = (
             indents[n] <= margin + 1 < indents[line_start] + 1 and needed_width > _MAIL_WIDTH
         )
         wrapped_by_others &= indents[n] < indents[line_start]
         if (
             not (previous and row and (wrapped_by_pcs or wrapped_by_others))
-            or re.match(_BEGINS, row)
+            or re.match(_LINE_START, row)
             or (
                 stripped[line_start][0] == "#"
                 or (wrapped_by_others and indents[n] > margin and lengths[n - 1] < widest)
@@ -438,15 +452,15 @@ def _unwrapped(text: str) -> str:
             result += ["\n", rows[n]]
             continue
         is_full = lengths[n - 1] == widest and (
-            wrapped_by_pcs or (widest >= _TERMINAL and not indents[n])
+            wrapped_by_pcs or (widest >= _TERMINAL_WIDTH and not indents[n])
         )
         splits_word = _is_one_word(
             previous.rpartition(" ")[2], row.partition(" ")[0], is_full, wrapped_by_pcs
         )
         if result[-1].endswith("\r"):
-            result[-1] = result[-1][:-1] + _GAP
+            result[-1] = result[-1][:-1] + _FILLER
         blank = "" if splits_word or previous.endswith(" ") else " "
-        result += [blank.ljust(indents[n] + 1, _GAP), rows[n][indents[n] :]]
+        result += [blank.ljust(indents[n] + 1, _FILLER), rows[n][indents[n] :]]
     return "".join(result)
 
 
@@ -460,4 +474,4 @@ def _is_one_word(last_word: str, next_word: str, is_full: bool, by_pcs: bool) ->
     complete = "=" in last_word or last_word.endswith(")")
     if not is_full or (complete and re.match(r"\(|[\w-]+=.", next_word)):
         return False
-    return not by_pcs or len(last_word) + len(next_word) > _NARROWEST
+    return not by_pcs or len(last_word) + len(next_word) > _MIN_WRAP_WIDTH

@@ -13,7 +13,7 @@ from typing import NamedTuple
 # The syntax tree. `start` and `end` are offsets in the shell text.
 
 
-class Kind(Enum):
+class WordPartKind(Enum):
     """The kind of a part of a word."""
 
     TEXT = auto()
@@ -27,20 +27,20 @@ class Kind(Enum):
     """A placeholder, or something that only a running shell can expand."""
 
 
-class Bit(NamedTuple):
+class WordPart(NamedTuple):
     """A part of a word. `steps` has the commands in `$(…)`."""
 
-    kind: Kind
+    kind: WordPartKind
     start: int
     end: int
     quoted: bool = False
-    steps: Sequence[Step] = ()
+    steps: Sequence[ShellStep] = ()
 
 
-Word = list[Bit]
+Word = list[WordPart]
 
 
-class Line(NamedTuple):
+class RawLine(NamedTuple):
     """A comment, or a line in another language."""
 
     kind: str
@@ -48,14 +48,14 @@ class Line(NamedTuple):
     end: int
 
 
-class Document(NamedTuple):
+class HereDocument(NamedTuple):
     """A here-document. `literal` is True if its marker is quoted, and `indented` if it begins with
     `<<-`."""
 
     marker: str
     literal: bool
     indented: bool
-    bits: list[Bit]
+    bits: list[WordPart]
 
 
 class SimpleCommand:
@@ -65,8 +65,8 @@ class SimpleCommand:
         self.lead, self.start, self.end = lead, start, end
         self.words: list[Word] = []
         self.redirections: list[tuple[str, Word]] = []
-        self.document: Document | None = None
-        self.comment: Line | None = None
+        self.document: HereDocument | None = None
+        self.comment: RawLine | None = None
 
 
 class Compound(NamedTuple):
@@ -76,16 +76,16 @@ class Compound(NamedTuple):
     keyword: str
     start: int
     end: int
-    bodies: list[list[Step]]
+    bodies: list[list[ShellStep]]
     name: str = ""
     """The name of a function, or of the variable of `for`."""
     words: Sequence[Word] = ()
 
 
-Node = SimpleCommand | Compound | Line
+Node = SimpleCommand | Compound | RawLine
 
 
-class Step(NamedTuple):
+class ShellStep(NamedTuple):
     """An item in a list of commands."""
 
     node: Node
@@ -93,21 +93,21 @@ class Step(NamedTuple):
     """The operator before the node, such as `&&` or `|`."""
 
 
-DEEPEST = 24
-_PROGRAM = r"(?:sudo |/usr/s?bin/)?(?:pcs|crm)\s"
+MAX_NESTING = 24
+_CLUSTER_SHELL = r"(?:sudo |/usr/s?bin/)?(?:pcs|crm)\s"
 _PROMPT = (
     r"(?:\([\w.-]{1,40}\) )?(?:\[[^\]\s][^\]\n]{0,80}\] ?[$#%>]"  # [root@n1 ~]#
     r"|[\w.-]{1,80}[@:][\w.@~:/()-]{0,120}(?: [\w.~/-]{1,80})? ?[$#%>]"  # root@n1:~#, n1:~ #
     r"|(?:[\w.~/()-]{0,80}[$%>]|[\w.~/()-]{1,80}#|\xe2\x9d\xaf)(?=[ \t])"  # $, n1#
-    rf"|(?!pcs|crm|echo)[\w.~/-]{{1,80}}(?: [~/][\w./-]{{0,80}})? [$#%>](?= {_PROGRAM}))[ \t]*"
+    rf"|(?!pcs|crm|echo)[\w.~/-]{{1,80}}(?: [~/][\w./-]{{0,80}})? [$#%>](?= {_CLUSTER_SHELL}))[ \t]*"
 )
 PROMPT = re.compile(_PROMPT)
 ROOT_PROMPT = re.compile(
-    rf"#[ \t]+(?={_PROGRAM}|(?:sudo|ssh|cat|tee|export|docker|podman|for \w+ in) |\w+=\S)"
+    rf"#[ \t]+(?={_CLUSTER_SHELL}|(?:sudo|ssh|cat|tee|export|docker|podman|for \w+ in) |\w+=\S)"
 )
 _BLANKS = re.compile(r"(?:[ \t]|\r(?=\n)|\\[ \t]*\r?\n(?:[ \t]*> (?!/))?)*")
-_REST = re.compile(r"[^\r\n]*")
-_LOGICAL = re.compile(r"(?:[^\r\n]*\\[ \t]*\r?\n)*[^\r\n]*")
+_REST_OF_LINE = re.compile(r"[^\r\n]*")
+_LOGICAL_LINE = re.compile(r"(?:[^\r\n]*\\[ \t]*\r?\n)*[^\r\n]*")
 _OPERATOR = re.compile(r";;&?|;&|&&|\|\||\|&?|;|&(?!>)|[\r\n]")
 _PLACEHOLDER = (
     r"\{\{.{0,300}?\}\}|\{%.{0,300}?%\}|<%.{0,300}?%>|(?<!cat)(?<!cat )<<\w{1,60}>>"
@@ -120,32 +120,32 @@ _EXPANSION = (
     r"|(?P<unknown>\$\{(?:[^{}\n]|\{[^{}\n]{0,200}\}){0,300}\}|\$[?$!#]|\$\(\(.{0,300}?\)\)"
     r"|`(?:[^`\n\\]|\\[\s\S]){0,2000}`|\{\{.{0,300}?\}\}|<%.{0,300}?%>)"
 )
-_UNQUOTED = re.compile(
+_UNQUOTED_PART = re.compile(
     rf"(?P<text>[^ \t\r\n'\"\\$`<>|&;(){{]+)|(?!\\[ \t]*\r?\n[ \t>]|\\[ \t]+\r?\n)(?:{_EXPANSION}"
     rf"|(?P<placeholder>{_PLACEHOLDER}|\$'(?:[^'\\\n]|\\.){{0,300}}'|(?<==)\([^()]{{0,4000}}\))"
     r"|(?P<process>[<>]\()|(?P<escape>\\[^\r\n])|(?P<quote>['\"])|(?P<other>[$`{\\]))",
     re.ASCII,
 )
-_QUOTED = re.compile(
+_QUOTED_PART = re.compile(
     rf"(?P<text>[^\"\\$`{{<\n]+)|{_EXPANSION}|(?P<escape>\\[$`\"\\])|(?P<other>[\s\S])", re.ASCII
 )
-_CLOSED = {"'": re.compile(r"'[^']*'"), '"': re.compile(r'"(?:[^"\\]|\\[\s\S])*"')}
-_KINDS = {
-    **dict.fromkeys(("text", "other"), Kind.TEXT),
-    **dict.fromkeys(("unknown", "placeholder"), Kind.UNKNOWN),
-    "variable": Kind.VARIABLE,
-    "join": Kind.MARK,
-    "escape": Kind.ESCAPE,
+_QUOTED_STRINGS = {"'": re.compile(r"'[^']*'"), '"': re.compile(r'"(?:[^"\\]|\\[\s\S])*"')}
+_KIND_BY_GROUP = {
+    **dict.fromkeys(("text", "other"), WordPartKind.TEXT),
+    **dict.fromkeys(("unknown", "placeholder"), WordPartKind.UNKNOWN),
+    "variable": WordPartKind.VARIABLE,
+    "join": WordPartKind.MARK,
+    "escape": WordPartKind.ESCAPE,
 }
 _KEYWORD = re.compile(
     r"(?:if|then|elif|else|fi|case|esac|for|while|until|do|done|[{}!])(?![^\s;&|()<>])|[()]|;[;&]"
 )
-_FUNCTION = re.compile(
+_FUNCTION_HEAD = re.compile(
     r"(?:function[ \t]+([\w:.-]+)(?:[ \t]*\(\))?|([\w:.-]+)[ \t]*\([ \t]*\))\s*(?=[{(])"
 )
-_FOR = re.compile(r"[ \t]+(\w+)(?:[ \t]+in\b|(?=[ \t]*[;\n]))|[ \t]*\(\(.{0,300}?\)\)")
-_TEST = re.compile(r"\[\[ [\s\S]{0,500}? \]\]|\(\(.{0,300}?\)\)")
-_PATTERN = re.compile(r"(?:\s|#[^\n]*\n)*(?!esac\b)\(?[^()\n#]{1,300}\)")
+_FOR_HEAD = re.compile(r"[ \t]+(\w+)(?:[ \t]+in\b|(?=[ \t]*[;\n]))|[ \t]*\(\(.{0,300}?\)\)")
+_TEST_COMMAND = re.compile(r"\[\[ [\s\S]{0,500}? \]\]|\(\(.{0,300}?\)\)")
+_CASE_PATTERN = re.compile(r"(?:\s|#[^\n]*\n)*(?!esac\b)\(?[^()\n#]{1,300}\)")
 
 
 class Parser:
@@ -170,7 +170,7 @@ class Parser:
         """Whether nothing of the current line has been read."""
         self.lead: int | None = None
         """The start of the current line; None after its first command was read."""
-        self.waiting: list[Document] = []
+        self.waiting: list[HereDocument] = []
         """The here-documents whose text begins after the current line."""
         self.closers: list[Collection[str]] = []
         """For each open construct, the keywords that close it."""
@@ -184,15 +184,15 @@ class Parser:
             self.at = match.end()
         return match
 
-    def steps(self, *closers: str) -> list[Step]:
+    def steps(self, *closers: str) -> list[ShellStep]:
         """Parses commands up to a keyword that closes this construct or an enclosing one."""
-        steps: list[Step] = []
+        steps: list[ShellStep] = []
         last_operator = ""
         self.closers.append(closers)
         self.depth += 1
         while self._take(_BLANKS) and self.at < self.end:
             if self.fresh and (line := self._begin_line()):
-                steps.append(Step(line, ""))
+                steps.append(ShellStep(line, ""))
             elif (word := self._peek(_KEYWORD)) and any(
                 word[0] in closer for closer in self.closers
             ):
@@ -201,13 +201,13 @@ class Parser:
                 break  # A parenthesis in prose may never be closed.
             elif operator := self._take(_OPERATOR):
                 if operator[0] in "\r\n":
-                    self._documents()
+                    self._read_here_documents()
                 else:
                     last_operator = operator[0]
             elif self.text.startswith("#", self.at):
-                steps.append(Step(self._comment(), ""))
+                steps.append(ShellStep(self._comment(), ""))
             elif node := self._node():
-                steps.append(Step(node, last_operator))
+                steps.append(ShellStep(node, last_operator))
                 last_operator = ""
         self.depth -= 1
         self.closers.pop()
@@ -216,22 +216,22 @@ class Parser:
     def _ends_line(self) -> bool:
         return self.text.startswith("\n", self.at)
 
-    def _begin_line(self) -> Line | None:
+    def _begin_line(self) -> RawLine | None:
         """Skips the prompt at the start of a line. Returns the whole line if it is in another language."""
         self.fresh, self.lead = False, self.at
         if match := self._peek(self.verbatim):
-            self._take(_LOGICAL)
-            return Line(match.lastgroup or "", match.start(), self.at)
+            self._take(_LOGICAL_LINE)
+            return RawLine(match.lastgroup or "", match.start(), self.at)
         if not self._take(PROMPT) and self.root:
             self._take(ROOT_PROMPT)
         return None
 
-    def _comment(self) -> Line:
+    def _comment(self) -> RawLine:
         start = self.at
-        self._take(_REST)
-        return Line("comment", start, self.at)
+        self._take(_REST_OF_LINE)
+        return RawLine("comment", start, self.at)
 
-    def _documents(self) -> None:
+    def _read_here_documents(self) -> None:
         """Reads the here-documents of the line that has just ended."""
         self.fresh = True
         for document in self.waiting:
@@ -246,28 +246,28 @@ class Parser:
                 document.bits.extend(self._document_line(start, literal=document.literal))
         self.waiting = []
 
-    def _document_line(self, start: int, *, literal: bool) -> list[Bit]:
-        if literal or self.depth > DEEPEST:
-            return [Bit(Kind.TEXT, start, self.at, quoted=True)]
+    def _document_line(self, start: int, *, literal: bool) -> list[WordPart]:
+        if literal or self.depth > MAX_NESTING:
+            return [WordPart(WordPartKind.TEXT, start, self.at, quoted=True)]
         line_parser = Parser(self.text, (start, self.at), self.verbatim)
         line_parser.depth, line_parser.fresh = self.depth + 1, False
         return line_parser.quoted("")
 
     def _node(self) -> Node | None:
         start = self.at
-        if self.depth <= DEEPEST and (function := self._take(_FUNCTION)):
+        if self.depth <= MAX_NESTING and (function := self._take(_FUNCTION_HEAD)):
             self.depth += 1
             body = self._node()
             self.depth -= 1
-            bodies = [[Step(body, "")] if body else []]
+            bodies = [[ShellStep(body, "")] if body else []]
             return Compound("function", start, self.at, bodies, function[1] or function[2])
-        if self._take(_TEST):
+        if self._take(_TEST_COMMAND):
             return SimpleCommand(start, start, self.at)
         if keyword := self._take(_KEYWORD):
-            return self._compound(keyword[0], start) if self.depth <= DEEPEST else None
+            return self._compound(keyword[0], start) if self.depth <= MAX_NESTING else None
         return self._command()
 
-    def _closed_by(self, *words: str) -> str:
+    def _take_keyword(self, *words: str) -> str:
         """Consumes and returns the next keyword if it is one of `words`; otherwise returns an empty
         text."""
         match = self._peek(_KEYWORD)
@@ -276,34 +276,34 @@ class Parser:
         self.at = match.end()
         return match[0]
 
-    def _body(self, *closers: str) -> list[Step]:
+    def _body(self, *closers: str) -> list[ShellStep]:
         """Parses commands up to one of `closers`, and consumes that keyword."""
         steps = self.steps(*closers)
-        self._closed_by(*closers)
+        self._take_keyword(*closers)
         return steps
 
     def _compound(self, keyword: str, start: int) -> Compound | None:
         name, words, bodies = "", [], []
         if keyword in ("{", "("):
             bodies = [self._body("}" if keyword == "{" else ")")]
-        elif self.session and keyword != "case" and not self._continues():
+        elif self.session and keyword != "case" and not self._has_then_or_do():
             return None
         elif keyword == "if":
             word = keyword
             while word not in ("fi", ""):
                 bodies.append([] if word == "else" else self._body("then"))
                 bodies.append(self.steps("elif", "else", "fi"))
-                word = self._closed_by("elif", "else", "fi")
+                word = self._take_keyword("elif", "else", "fi")
         elif keyword in ("while", "until"):
             bodies = [self._body("do"), self._body("done")]
-        elif keyword == "for" and (head := self._take(_FOR)):
+        elif keyword == "for" and (head := self._take(_FOR_HEAD)):
             name, words = head[1] or "", self._command().words
             bodies = [self._body("do"), self._body("done")]
         elif keyword == "case":
             self._take(_BLANKS)
             self._word()
             self._take(re.compile(r"\s+in\b"))
-            while self._take(_PATTERN):
+            while self._take(_CASE_PATTERN):
                 bodies += [], self.steps(";;", ";&", "esac")
                 self._take(re.compile(";;&?|;&"))
             self._take(re.compile(r"(?:\s|#[^\n]*\n)*esac\b"))
@@ -311,7 +311,7 @@ class Parser:
             return None
         return Compound(keyword, start, self.at, bodies, name, words)
 
-    def _continues(self) -> bool:
+    def _has_then_or_do(self) -> bool:
         """Returns whether `then` or `do` follows, so that a line that begins with `if` or `for` is not
         prose."""
         ahead = self.text[self.at : min(self.at + 400, self.end)]
@@ -333,7 +333,7 @@ class Parser:
                 # pcs's rules have parentheses, and guides do not always quote them.
                 match = self._take(re.compile(r"\((?:[^()\n]|\([^()\n]{0,300}\)){0,300}\)|\("))
                 assert match is not None
-                command.words.append([Bit(Kind.TEXT, *match.span())])
+                command.words.append([WordPart(WordPartKind.TEXT, *match.span())])
             else:
                 break
             end = self.at
@@ -344,43 +344,47 @@ class Parser:
         if operator.lstrip("0") in ("<<", "<<-") and target:
             written = self.text[target[0].start : target[-1].end]
             marker = re.sub(r"""['"\\]""", "", written)
-            command.document = Document(marker, marker != written, operator.endswith("-"), [])
+            command.document = HereDocument(marker, marker != written, operator.endswith("-"), [])
             self.waiting.append(command.document)
         elif target:
             command.redirections.append((operator.lstrip("1"), target))
 
     def _word(self) -> Word:
         parts: Word = []
-        while match := self._take(_UNQUOTED):
+        while match := self._take(_UNQUOTED_PART):
             if match.lastgroup == "quote":
-                parts += self._quotation(match.start())
+                parts += self._quoted_string(match.start())
             else:
-                parts.append(self._bit(match, quoted=False))
+                parts.append(self._word_part(match, quoted=False))
         return parts
 
-    def _bit(self, match: re.Match[str], *, quoted: bool) -> Bit:
+    def _word_part(self, match: re.Match[str], *, quoted: bool) -> WordPart:
         """Returns the part of a word for a match, and parses the commands of a substitution."""
-        if kind := _KINDS.get(match.lastgroup or ""):
-            return Bit(kind, *match.span(), quoted)
-        steps = self._body(")") if self.depth <= DEEPEST else []
-        return Bit(Kind.UNKNOWN, match.start(), self.at, quoted, steps)
+        if kind := _KIND_BY_GROUP.get(match.lastgroup or ""):
+            return WordPart(kind, *match.span(), quoted)
+        steps = self._body(")") if self.depth <= MAX_NESTING else []
+        return WordPart(WordPartKind.UNKNOWN, match.start(), self.at, quoted, steps)
 
-    def _quotation(self, start: int) -> list[Bit]:
+    def _quoted_string(self, start: int) -> list[WordPart]:
         """Parses the quoted text that begins at `start`, including its quotes."""
         quote = self.text[start]
-        closed = _CLOSED[quote].match(self.text, start, self.end)
-        if closed is None or self._runs_on(closed):
-            return [Bit(Kind.STRAY, start, self.at)]
+        closed = _QUOTED_STRINGS[quote].match(self.text, start, self.end)
+        if closed is None or self._is_runaway_quote(closed):
+            return [WordPart(WordPartKind.STRAY, start, self.at)]
         if quote == "'":
-            inside = [Bit(Kind.TEXT, self.at, closed.end() - 1, quoted=True)]
+            inside = [WordPart(WordPartKind.TEXT, self.at, closed.end() - 1, quoted=True)]
             self.at = closed.end() - 1
         else:
             inside = self.quoted(quote)
         end = self.at
         self.at = min(end + 1, self.end)
-        return [Bit(Kind.MARK, start, start + 1), *inside, Bit(Kind.MARK, end, self.at)]
+        return [
+            WordPart(WordPartKind.MARK, start, start + 1),
+            *inside,
+            WordPart(WordPartKind.MARK, end, self.at),
+        ]
 
-    def _runs_on(self, closed: re.Match[str]) -> bool:
+    def _is_runaway_quote(self, closed: re.Match[str]) -> bool:
         """Returns whether a quoted text spans lines only by accident: its opening quote is an apostrophe or
         was not closed, and an unrelated quote on a later line matches it."""
         if not re.search(r"[^\\\s][ \t]*\r?\n", closed[0]):
@@ -391,14 +395,14 @@ class Parser:
             return True
         return before == "=" and after.isalnum() and closed[0][-2] == "="
 
-    def quoted(self, closer: str) -> list[Bit]:
+    def quoted(self, closer: str) -> list[WordPart]:
         """Parses the inside of double quotes; without `closer`, a line of a here-document."""
         parts = []
         while not (closer and self.text.startswith(closer, self.at)):
-            if (match := self._take(_QUOTED)) is None:
+            if (match := self._take(_QUOTED_PART)) is None:
                 break
             if not closer and match[0] == '\\"':
-                parts.append(Bit(Kind.TEXT, *match.span(), quoted=True))
+                parts.append(WordPart(WordPartKind.TEXT, *match.span(), quoted=True))
             else:
-                parts.append(self._bit(match, quoted=True))
+                parts.append(self._word_part(match, quoted=True))
         return parts

@@ -151,7 +151,7 @@ class Section:
 Node = Pair | Comment | Junk | Section
 
 
-class Kind(Enum):
+class SyntaxProblemKind(Enum):
     """The kind of a syntax error in a line or in the nesting."""
 
     LINE_TOO_LONG = "line too long"
@@ -171,7 +171,7 @@ class Problem(NamedTuple):
     `refused` is True if this release of corosync rejects the file because of it; otherwise corosync
     silently drops the text that it cannot use. `other` is a second place that explains the error."""
 
-    kind: Kind
+    kind: SyntaxProblemKind
     at: Span
     refused: bool = True
     other: Span | None = None

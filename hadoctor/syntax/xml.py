@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.source import Source, Span
-from hadoctor.syntax.element import NO_CHILDREN, Budget, Comment, Element, Value
+from hadoctor.syntax.element import NO_CHILDREN, Budget, Element, ElementComment, Value
 
 if TYPE_CHECKING:
     from pyexpat import XMLParserType
@@ -24,12 +24,12 @@ MAX_ELEMENTS = 400_000
 MAX_ATTRIBUTES = 1_000_000
 """The maximum numbers of elements and attributes in the output of a program. Comments count as
 attributes."""
-MAX_TEXTS = 100
+MAX_TEXT_PROBLEMS = 100
 """The maximum number of problems that are reported for text between elements."""
 
-BLANK = " \t\r\n"
-_HISTORY = frozenset(("lrm_resource", "lrm_rsc_op"))
-_XML_NAME = re.compile(rb"<[^\s/>]+")
+WHITESPACE = " \t\r\n"
+_OPERATION_HISTORY_TAGS = frozenset(("lrm_resource", "lrm_rsc_op"))
+_START_TAG_NAME = re.compile(rb"<[^\s/>]+")
 _ATTRIBUTE = re.compile(rb"""\s+([^\s=]+)\s*=\s*(?:"([^"]*)"|'([^']*)')""")
 
 
@@ -65,7 +65,7 @@ def parse(source: Source, budget: Budget | None = None) -> XmlDocument:
 
     A `budget` replaces the general limits. The results of operations in the status section are then left
     out, as they can be far larger than the rest of a CIB."""
-    builder = _Builder(source, source.data, None, None)
+    builder = _ElementBuilder(source, source.data, None, None)
     builder.budget = budget
     return builder.run()
 
@@ -87,14 +87,14 @@ def parse_text(text: str, source: Source, offset_of: Callable[[int], int]) -> Xm
         def place(byte: int) -> int:
             return offset_of(bisect_right(starts, byte) - 1)
 
-    return _Builder(source, data, "utf-8", place).run()
+    return _ElementBuilder(source, data, "utf-8", place).run()
 
 
 class _StopError(Exception):
     """Raised in a handler to stop parsing; the problem is already recorded."""
 
 
-class _Builder:
+class _ElementBuilder:
     """Builds elements from expat's events. `place` maps an offset in `data` to the offset in `source`; it
     is None if they are the same."""
 
@@ -171,7 +171,7 @@ class _Builder:
     def fault(self, code: int, at: int) -> None:
         """Records a problem for the error that expat found at `at`."""
         innermost = self.stack[-1] if self.stack else None
-        explanation = fault(
+        explanation = explain_expat_error(
             code, self.data, at, innermost.tag if innermost else "", self.root is not None
         )
         if explanation.unclosed and innermost is not None:
@@ -185,7 +185,7 @@ class _Builder:
         if len(self.stack) >= MAX_DEPTH:
             self.problem(f"elements are nested more than {MAX_DEPTH} deep", at, at + 1)
             raise _StopError
-        if tag in _HISTORY and self.budget and self.in_status():
+        if tag in _OPERATION_HISTORY_TAGS and self.budget and self.in_status():
             self.stack.append(Element(tag, self.source, at, at + 1))
             return
         self.elements += 1
@@ -193,7 +193,7 @@ class _Builder:
         if self.wide or self.place is not None:
             element = self.element(tag, attributes, at)
         else:
-            element = _element(tag, attributes, at, self.source)
+            element = _locate_element(tag, attributes, at, self.source)
         if self.stack:
             self.stack[-1].children.append(element)
         else:
@@ -222,7 +222,7 @@ class _Builder:
             for i in range(0, len(attributes), 2):
                 element.attributes[attributes[i]] = Value(attributes[i + 1])
             return element
-        unmapped = _element(tag, attributes, at, self.source, self.data)
+        unmapped = _locate_element(tag, attributes, at, self.source, self.data)
         offset = self.offset
         element = Element(tag, self.source, offset(unmapped.start), offset(unmapped.head_end))
         for name, value in unmapped.attributes.items():
@@ -246,11 +246,11 @@ class _Builder:
 
     def text(self, text: str) -> None:
         """Reports text between elements."""
-        if not text.strip(BLANK) or self.in_text:
+        if not text.strip(WHITESPACE) or self.in_text:
             return
         self.in_text = True
         # The status section may contain anything.
-        if self.texts >= MAX_TEXTS or self.in_status():
+        if self.texts >= MAX_TEXT_PROBLEMS or self.in_status():
             return
         self.texts += 1
         at = self.parser.CurrentByteIndex
@@ -274,7 +274,9 @@ class _Builder:
         self.count("", 1, at)
         end = at if self.wide else self.data.find(b"-->", at) + 3
         parent = self.stack[-1]
-        parent.add_comment(Comment(text, len(parent.children), self.offset(at), self.offset(end)))
+        parent.add_comment(
+            ElementComment(text, len(parent.children), self.offset(at), self.offset(end))
+        )
 
     def doctype(self, *_: object) -> None:
         at = self.parser.CurrentByteIndex
@@ -284,13 +286,13 @@ class _Builder:
         raise _StopError
 
 
-def _element(
+def _locate_element(
     tag: str, attributes: list[str], at: int, source: Source, data: bytes | None = None
 ) -> Element:
     """Returns the element whose start tag begins at `at`. Expat has already checked the tag, so this only
     finds the positions."""
     raw = source.data if data is None else data
-    name = _XML_NAME.match(raw, at)
+    name = _START_TAG_NAME.match(raw, at)
     end = at if name is None else name.end()
     element = Element(tag, source, at, end)
     values = element.attributes
@@ -328,7 +330,7 @@ INCORRECT_ENCODING = 19
 UNCLOSED_CDATA = 20
 DECLARATION_MALFORMED = 30
 
-MESSAGES = {
+EXPAT_MESSAGES = {
     NO_ELEMENTS: "no XML element",
     UNCLOSED_TOKEN: "the text ends inside a tag, a comment or a reference",
     PARTIAL_CHARACTER: "the text ends inside a character",
@@ -344,14 +346,14 @@ MESSAGES = {
 # Quoted words are cut at a reasonable length.
 _END_TAG = re.compile(rb"</\s*([^\s>]{0,100})")
 _REFERENCE = re.compile(rb"&[^\s;&<\"']{0,100};?")
-_XML_FAULTS_NAME = re.compile(rb"[^\s=/>]{1,100}")
-_OPEN_REFERENCE = re.compile(rb"&[\w#.:-]{0,40}\Z")
+_ATTRIBUTE_NAME = re.compile(rb"[^\s=/>]{1,100}")
+_UNFINISHED_REFERENCE = re.compile(rb"&[\w#.:-]{0,40}\Z")
 _BARE_NAME = re.compile(rb"\s([^\s=\"'<>/]{1,100})\s*\Z")
-LOOK_BACK = 2_000
+MAX_LOOKBEHIND = 2_000
 """How far back to search for the beginning of a broken tag, in bytes."""
 
 
-class Fault(NamedTuple):
+class XmlFault(NamedTuple):
     """An explained XML error. `start` and `end` are byte offsets. `unclosed` is True if the cause is the
     innermost open element."""
 
@@ -361,32 +363,32 @@ class Fault(NamedTuple):
     unclosed: bool = False
 
 
-def fault(code: int, data: bytes, at: int, open_tag: str, has_root: bool) -> Fault:
+def explain_expat_error(code: int, data: bytes, at: int, open_tag: str, has_root: bool) -> XmlFault:
     """Explains expat's error `code` at the byte `at`.
 
     `open_tag` is the innermost open element; `has_root` is False before the root element."""
     end = min(at + 1, len(data))
     if code == NO_ELEMENTS and open_tag:
-        return Fault(f"no end tag for <{open_tag}>", at, end, unclosed=True)
+        return XmlFault(f"no end tag for <{open_tag}>", at, end, unclosed=True)
     if code == TAG_MISMATCH:
-        return _mismatch(data, at, open_tag)
+        return _tag_mismatch(data, at, open_tag)
     if code == DUPLICATE_ATTRIBUTE:
-        match = _XML_FAULTS_NAME.match(data, at)
+        match = _ATTRIBUTE_NAME.match(data, at)
         name = match.group().decode("utf-8", "replace") if match else ""
-        return Fault(f"duplicate attribute '{name}'", at, at + len(match[0] if match else b""))
+        return XmlFault(f"duplicate attribute '{name}'", at, at + len(match[0] if match else b""))
     if code == UNDEFINED_ENTITY:
         match = _REFERENCE.match(data, at)
         word = match.group() if match else b"&"
         shown = word.decode("utf-8", "replace")
-        return Fault(f"unknown entity '{shown}'", at, at + len(word))
+        return XmlFault(f"unknown entity '{shown}'", at, at + len(word))
     if code in (SYNTAX, INVALID_TOKEN):
-        if not has_root and (leading_text := _before_root(data, at)) is not None:
+        if not has_root and (leading_text := _text_before_root(data, at)) is not None:
             return leading_text
-        return Fault(_invalid(data, at, open_tag), at, end)
-    return Fault(MESSAGES.get(code, f"invalid XML (expat error {code})"), at, end)
+        return XmlFault(_describe_invalid_token(data, at, open_tag), at, end)
+    return XmlFault(EXPAT_MESSAGES.get(code, f"invalid XML (expat error {code})"), at, end)
 
 
-def _before_root(data: bytes, at: int) -> Fault | None:
+def _text_before_root(data: bytes, at: int) -> XmlFault | None:
     """Returns the error for text where the first tag should be, as in a file that is not XML at all;
     otherwise None."""
     if not b" " <= data[at : at + 1] < b"\x80":
@@ -397,18 +399,18 @@ def _before_root(data: bytes, at: int) -> Fault | None:
         return None
     start = data.index(text[:1])
     end = data.find(b"<", start)
-    return Fault("text before the root element", start, max(at, end, start + 1))
+    return XmlFault("text before the root element", start, max(at, end, start + 1))
 
 
-def _mismatch(data: bytes, at: int, open_tag: str) -> Fault:
+def _tag_mismatch(data: bytes, at: int, open_tag: str) -> XmlFault:
     start = max(data.rfind(b"</", 0, at + 2), 0)
     match = _END_TAG.match(data, start)
     name = match.group(1).decode("utf-8", "replace") if match else ""
     end = match.end() if match else at + 1
-    return Fault(f"</{name}> instead of </{open_tag}>", start, end)
+    return XmlFault(f"</{name}> instead of </{open_tag}>", start, end)
 
 
-def _invalid(data: bytes, at: int, open_tag: str) -> str:
+def _describe_invalid_token(data: bytes, at: int, open_tag: str) -> str:
     """Returns a message for the invalid token at `at`."""
     byte = data[at : at + 1]
     if not byte:
@@ -422,22 +424,22 @@ def _invalid(data: bytes, at: int, open_tag: str) -> str:
         if character != "\ufffd":
             return f"unexpected character U+{ord(character):04X}"
         return f"byte 0x{byte[0]:02X} is not valid in the encoding of the text"
-    before = data[max(at - LOOK_BACK, 0) : at]
+    before = data[max(at - MAX_LOOKBEHIND, 0) : at]
     if byte == b"<":
         return "'<' inside a tag or value: write '&lt;' in a value"
-    if byte == b"&" or _OPEN_REFERENCE.search(before):
+    if byte == b"&" or _UNFINISHED_REFERENCE.search(before):
         return "'&' must be written '&amp;'"
     if before.endswith(b"--"):
         return "'--' inside a comment"
     tag = before[before.rfind(b"<") :]
-    if before.rfind(b"<") >= 0 and b">" not in tag and (fault := _in_tag(byte, tag)):
+    if before.rfind(b"<") >= 0 and b">" not in tag and (fault := _describe_tag_mistake(byte, tag)):
         return fault
     where = f" inside <{open_tag}>" if open_tag else ""
     shown = "space" if byte.isspace() else f"'{byte.decode('ascii')}'"
     return f"unexpected {shown}{where}"
 
 
-def _in_tag(byte: bytes, before: bytes) -> str:
+def _describe_tag_mistake(byte: bytes, before: bytes) -> str:
     """Returns a message for a common mistake at `byte` inside a tag; otherwise an empty text. `before` is
     the tag up to that byte."""
     if before.rstrip().endswith(b"="):

@@ -12,16 +12,18 @@ from typing import Any, NamedTuple
 import yaml
 
 from hadoctor.source import Source, Span
-from hadoctor.syntax.derived import Piece, copy
+from hadoctor.syntax.derived import Piece, copied_piece
 
-DEEPEST = 64
-MOST_NODES = 500_000
+MAX_DEPTH = 64
+MAX_NODES = 500_000
 """The maximum number of nodes with all aliases expanded, so that it is safe to walk through a tree."""
 
 # PyYAML counts characters rather than bytes, and rejects some characters. This table replaces every byte
 # that is not printable ASCII with `x`, so that its positions are byte offsets.
-_ASCII = bytes(byte if 32 <= byte < 127 or byte in b"\t\r\n" else ord("x") for byte in range(256))
-_WORDS = {
+_TO_ASCII = bytes(
+    byte if 32 <= byte < 127 or byte in b"\t\r\n" else ord("x") for byte in range(256)
+)
+_WORD_PATTERNS = {
     '"': r"\\[\sntr]|(\\(?:x..|u.{4}|U.{8}|.))|([^ \t\r\n\\]+)",
     "'": r"('')|([^ \t\r\n']+)",
     "": r"()([^ \t\r\n]+)",
@@ -55,34 +57,36 @@ class Scalar(NamedTuple):
     def pieces(self) -> list[Piece]:
         """Returns the value as pieces for a derived text, each with its place in the source."""
         source, start, end = self.at
-        raw = copy(source, start, end).text
+        raw = copied_piece(source, start, end).text
         opening = {"|": r"[^\n]*", ">": r"[^\n]*"}.get(self.style, self.style)
         head = re.match(rf"(?:[&!]\S*\s*)*{opening}", raw)
         content_start = head.end() if head else 0
-        quote = self.style if self.style in _WORDS else ""
+        quote = self.style if self.style in _WORD_PATTERNS else ""
         pieces: list[Piece] = []
         consumed, last_end = 0, start + content_start
-        for word in re.compile(_WORDS[quote]).finditer(raw, content_start, len(raw) - len(quote)):
+        for word in re.compile(_WORD_PATTERNS[quote]).finditer(
+            raw, content_start, len(raw) - len(quote)
+        ):
             if word.lastindex is None:
                 continue
             word_start, word_end = start + word.start(), start + word.end()
-            blank = _blanks(self.parsed, consumed)
+            blank = _blanks_at(self.parsed, consumed)
             consumed += len(blank)
-            text = _bytes(self.parsed[consumed : consumed + 1]) if word[1] else word[2]
+            text = _as_byte_text(self.parsed[consumed : consumed + 1]) if word[1] else word[2]
             pieces += Piece(blank, last_end, word_start), Piece(text, word_start, word_end)
             consumed, last_end = consumed + (1 if word[1] else len(text)), word_end
         trailing = self.parsed[consumed:]
         if trailing.strip() or consumed > len(self.parsed):  # a blank was written as a number
-            return [Piece(_bytes(self.parsed), start, end)]
+            return [Piece(_as_byte_text(self.parsed), start, end)]
         return [piece for piece in (*pieces, Piece(trailing, last_end, last_end)) if piece.text]
 
 
-class Sequence(NamedTuple):
+class YamlSequence(NamedTuple):
     at: Span
     items: tuple[Node, ...]
 
 
-class Mapping(NamedTuple):
+class YamlMapping(NamedTuple):
     at: Span
     entries: dict[str, tuple[Scalar, Node]]
     """The key and the value of each entry, including the entries that `<<` has merged in. If a key is
@@ -92,20 +96,20 @@ class Mapping(NamedTuple):
         return self.entries[key][1] if key in self.entries else None
 
 
-Node = Scalar | Sequence | Mapping
+Node = Scalar | YamlSequence | YamlMapping
 
 
-def documents(source: Source) -> list[Node]:
+def parse_documents(source: Source) -> list[Node]:
     """Returns the root of each document in a text. An alias is the same object as its anchor."""
-    text = re.sub(rb"\A\xef\xbb\xbf", b"\n\n\n", source.data).translate(_ASCII).decode()
+    text = re.sub(rb"\A\xef\xbb\xbf", b"\n\n\n", source.data).translate(_TO_ASCII).decode()
     try:
-        return _tree(source, yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader)))
+        return _build_tree(source, yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader)))
     except yaml.MarkedYAMLError as error:
         at = min(error.problem_mark.index if error.problem_mark else 0, len(text))
         raise YamlError(f"not valid YAML: {error.problem}", source.span(at, at)) from None
 
 
-def _tree(source: Source, events: Iterator[Any]) -> list[Node]:
+def _build_tree(source: Source, events: Iterator[Any]) -> list[Node]:
     items: list[Node] = []
     stack: list[tuple[Any, int, list[Node]]] = []
     anchors: dict[str, tuple[Node, int]] = {}
@@ -113,7 +117,7 @@ def _tree(source: Source, events: Iterator[Any]) -> list[Node]:
     for event in events:
         at, count_before = source.span(event.start_mark.index, event.end_mark.index), count
         node: Node
-        if count > MOST_NODES or len(stack) > DEEPEST:
+        if count > MAX_NODES or len(stack) > MAX_DEPTH:
             raise YamlError("the YAML is too large or too deeply nested", at)
         if isinstance(event, yaml.CollectionStartEvent):
             stack.append((event, count, items))
@@ -133,7 +137,7 @@ def _tree(source: Source, events: Iterator[Any]) -> list[Node]:
             children, is_list = items, isinstance(event, yaml.SequenceEndEvent)
             event, count_before, items = stack.pop()
             at = source.span(event.start_mark.index, at.end)
-            node = Sequence(at, tuple(children)) if is_list else _mapping(at, children)
+            node = YamlSequence(at, tuple(children)) if is_list else _build_mapping(at, children)
         else:
             continue
         items.append(node)
@@ -143,23 +147,23 @@ def _tree(source: Source, events: Iterator[Any]) -> list[Node]:
     return items
 
 
-def _mapping(at: Span, nodes: list[Node]) -> Mapping:
+def _build_mapping(at: Span, nodes: list[Node]) -> YamlMapping:
     """Returns the mapping for alternating keys and values, with `<<` merged in."""
     pairs = zip(nodes[::2], nodes[1::2], strict=True)
     entries = {key.text: (key, value) for key, value in pairs if isinstance(key, Scalar)}
     _, merged = entries.pop("<<", (None, None))
-    for other in merged.items if isinstance(merged, Sequence) else (merged,):
-        if isinstance(other, Mapping):
+    for other in merged.items if isinstance(merged, YamlSequence) else (merged,):
+        if isinstance(other, YamlMapping):
             entries = other.entries | entries
-    return Mapping(at, entries)
+    return YamlMapping(at, entries)
 
 
-def _blanks(text: str, start: int) -> str:
+def _blanks_at(text: str, start: int) -> str:
     """Returns the whitespace at the index `start`."""
     match = re.compile(r"[ \t\r\n]*").match(text, start)
     return match[0] if match else ""
 
 
-def _bytes(text: str) -> str:
+def _as_byte_text(text: str) -> str:
     """Returns the UTF-8 bytes of a text, with one character per byte."""
     return text.encode("utf-8", "replace").decode("latin-1")

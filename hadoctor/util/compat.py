@@ -19,14 +19,14 @@ else:
 
 # Recognises a lack of memory, whatever error it causes.
 
-RESERVE = 8 * 1024 * 1024
+MIN_FREE_MEMORY = 8 * 1024 * 1024
 
 
-def exhausted(error: Exception) -> bool:
+def is_out_of_memory(error: Exception) -> bool:
     """Returns whether an error was caused by a lack of memory. Near the limit, Python also raises OSError,
     ImportError and SystemError."""
     try:
-        bytes(RESERVE)
+        bytes(MIN_FREE_MEMORY)
     except MemoryError:
         return True
     return isinstance(error, MemoryError)
@@ -43,13 +43,13 @@ class TomlError(ValueError):
         self.line, self.column, self.problem = line, column, problem
 
 
-def decoded(data: bytes) -> str:
+def decode_text(data: bytes) -> str:
     """Decodes a text file. Editors on Windows add a byte order mark, or use UTF-16. Raises
     UnicodeDecodeError."""
     return data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
 
 
-def parsed(text: str) -> dict[str, Any]:
+def parse_toml(text: str) -> dict[str, Any]:
     """Parses TOML text. Raises TomlError."""
 
     try:
@@ -60,7 +60,9 @@ def parsed(text: str) -> dict[str, Any]:
             (int(position[1]), int(position[2])) if position else (text.count("\n") + 1, 1)
         )
         message = str(error).partition(" (at ")[0]
-        problem = _cause(text.split("\n")[line - 1], column) or message[:1].lower() + message[1:]
+        problem = (
+            _explain_error(text.split("\n")[line - 1], column) or message[:1].lower() + message[1:]
+        )
         raise TomlError(line, column, problem) from error
     except RecursionError as error:
         raise TomlError(1, 1, "nested too deeply") from error
@@ -68,7 +70,7 @@ def parsed(text: str) -> dict[str, Any]:
         raise TomlError(1, 1, f"not valid TOML: {str(error)[:100].lower()}") from error
 
 
-def _cause(line: str, column: int) -> str:
+def _explain_error(line: str, column: int) -> str:
     if line.startswith("<<<<<<<"):
         return "unresolved merge conflict"
     # A typographic closing quote is noticed only at the end of the line.

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 # Replaces the content of a file so that it is never half-written. Owner, mode, extended attributes
 # (such as the SELinux label) and links stay the same.
 
-STOPS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 """The signals with which a user ends the program."""
 _UNREPLACEABLE = (errno.EACCES, errno.EPERM, errno.EBUSY, errno.EROFS)
 """The errors that mean that the folder does not allow new files, or that the file is a mount point."""
@@ -24,9 +24,9 @@ class ChangedError(Exception):
 
 
 @contextlib.contextmanager
-def undisturbed() -> Iterator[None]:
+def deferred_signals() -> Iterator[None]:
     """Delays signals that would end the program until the block is finished."""
-    before = signal.pthread_sigmask(signal.SIG_BLOCK, STOPS)
+    before = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
     try:
         yield
     finally:
@@ -48,12 +48,12 @@ def replace(path: str, data: bytes, expected: bytes | None = None) -> int:
         raise PermissionError(errno.EACCES, "the file is read-only")
     target = os.path.realpath(path)
     folder = os.path.dirname(target)
-    with undisturbed():
+    with deferred_signals():
         handle, temporary = tempfile.mkstemp(prefix=".hadoctor-", dir=folder)
         try:
             with os.fdopen(handle, "wb") as stream:
                 stream.write(data)
-                _like(stream.fileno(), target, before)
+                _copy_attributes(stream.fileno(), target, before)
                 stream.flush()
                 os.fsync(stream.fileno())
             # Checked as late as possible, because a question to the user can stay open for an hour.
@@ -86,7 +86,7 @@ def put(path: str, data: bytes) -> None:
             _overwrite(path, data)
         return
     # Like any new file, it gets its mode from the umask.
-    with undisturbed(), open(path, "xb") as stream:
+    with deferred_signals(), open(path, "xb") as stream:
         try:
             stream.write(data)
             stream.flush()
@@ -106,7 +106,7 @@ def _is_output(path: str) -> bool:
 
 def _overwrite(path: str, data: bytes) -> None:
     """Overwrites in place; the disk space is reserved before the first byte changes."""
-    with undisturbed(), open(path, "r+b") as stream:
+    with deferred_signals(), open(path, "r+b") as stream:
         size = os.fstat(stream.fileno()).st_size
         try:
             if data:
@@ -127,7 +127,7 @@ def _content(path: str) -> bytes | None:
         return None
 
 
-def _like(handle: int, target: str, before: os.stat_result) -> None:
+def _copy_attributes(handle: int, target: str, before: os.stat_result) -> None:
     """Gives an open file the owner, mode and extended attributes of `target`, whose status is `before`."""
     status = os.fstat(handle)
     if (status.st_uid, status.st_gid) != (before.st_uid, before.st_gid):
@@ -152,7 +152,7 @@ def sync(folder: str) -> None:
 
 # Whether another user could have put a file in place, or could change it.
 
-LINKS = 40
+MAX_LINKS = 40
 """As many symbolic links as Linux follows in a path."""
 
 
@@ -160,12 +160,12 @@ def exposure(path: str, *, with_content: bool = False) -> str:
     """Returns why a path is open to users other than this one and root; empty if it is not. Every folder
     and link on the way counts, and with `with_content` so does everything in the folder."""
     try:
-        return _on_the_way(path) or (_inside(path) if with_content else "")
+        return _path_exposure(path) or (_content_exposure(path) if with_content else "")
     except OSError as error:
         return f"{error.filename or path}: {(error.strerror or str(error)).lower()}"
 
 
-def _on_the_way(path: str) -> str:
+def _path_exposure(path: str) -> str:
     parts = (path if os.path.isabs(path) else os.path.join(os.getcwd(), path)).split("/")
     reached, links = "/", 0
     while parts:
@@ -174,7 +174,7 @@ def _on_the_way(path: str) -> str:
             return why
         if not os.path.islink(step):
             reached = step
-        elif (links := links + 1) > LINKS:
+        elif (links := links + 1) > MAX_LINKS:
             return f"{path}: too many symbolic links"
         else:
             target = os.readlink(step)
@@ -183,13 +183,13 @@ def _on_the_way(path: str) -> str:
     return _open_to_others(reached, passing=False)
 
 
-def _inside(folder: str) -> str:
+def _content_exposure(folder: str) -> str:
     for above, folders, files in os.walk(folder):
         for name in folders + files:
             path = os.path.join(above, name)
             if os.path.islink(path) and os.path.isdir(path):
                 return f"{path} is a link to another folder"
-            if why := _on_the_way(path):
+            if why := _path_exposure(path):
                 return why
     return ""
 

@@ -14,13 +14,13 @@ INDEX = ".index"
 _LOADER: Any = sys.modules[__name__].__loader__
 
 
-def zipped(path: str) -> bool:
+def is_zipped(path: str) -> bool:
     return hasattr(_LOADER, "archive") and path.startswith(f"{_LOADER.archive}/")
 
 
 def read_text(path: str) -> str:
     """Returns the text of a file. Raises OSError if there is no such file."""
-    if zipped(path):
+    if is_zipped(path):
         return str(_LOADER.get_data(path), "utf-8")
     with open(path, "rb") as stream:
         return stream.read().decode()
@@ -28,6 +28,6 @@ def read_text(path: str) -> str:
 
 def list_folder(path: str) -> list[str]:
     """Returns the names in a folder, sorted."""
-    if zipped(path):
+    if is_zipped(path):
         return read_text(os.path.join(path, INDEX)).splitlines()
     return sorted(os.listdir(path))

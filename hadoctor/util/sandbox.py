@@ -23,7 +23,7 @@ SIZE_MAX = 64 * 1024 * 1024
 MEMORY_MAX = 4 * 1024 * 1024 * 1024
 
 
-class Job(NamedTuple):
+class SandboxJob(NamedTuple):
     program: str
     arguments: Sequence[str]
     reads: Mapping[str, bytes]
@@ -34,7 +34,7 @@ class Job(NamedTuple):
     """The timeout in seconds."""
 
 
-class Result(NamedTuple):
+class SandboxResult(NamedTuple):
     code: int
     out: bytes
     err: bytes
@@ -53,14 +53,14 @@ class Sandbox:
         self._folders: set[str] = set()
         self._closed = False
 
-    def run(self, job: Job) -> Result | str:
+    def run(self, job: SandboxJob) -> SandboxResult | str:
         """Runs a job, and returns its result or the reason why there is none. Many threads can call it at
         once."""
         name, folder = os.path.basename(job.program), ""
         try:
             folder = tempfile.mkdtemp(prefix="hadoctor-")
             self._folders.add(folder)
-            result = self._in(folder, job)
+            result = self._run_in(folder, job)
         except subprocess.TimeoutExpired:
             return f"{name} did not answer in {job.limit:.0f} s"
         except OSError as error:  # a full disk, or a limit on file sizes or processes
@@ -82,7 +82,7 @@ class Sandbox:
                 process.kill()
             time.sleep(0.01)
 
-    def _in(self, folder: str, job: Job) -> Result:
+    def _run_in(self, folder: str, job: SandboxJob) -> SandboxResult:
         if self._closed:
             raise OSError(0, "it was interrupted")
         paths = {option: f"{folder}/{option.strip('-')}" for option in (*job.reads, *job.writes)}
@@ -93,7 +93,7 @@ class Sandbox:
         # Output goes to files, so that neither a pipe nor memory can fill up.
         with open(f"{folder}/stdout", "w+b") as out, open(f"{folder}/stderr", "w+b") as err:
             process = subprocess.Popen(
-                [*_limited(job.limit), *argv],
+                [*_ulimit_prefix(job.limit), *argv],
                 stdin=subprocess.PIPE,
                 stdout=out,
                 stderr=err,
@@ -105,7 +105,7 @@ class Sandbox:
         try:
             code = _wait(process, job.limit)
         except BaseException:
-            _end(process)
+            _kill_group(process)
             raise
         finally:
             self._running.discard(process)
@@ -116,7 +116,7 @@ class Sandbox:
         written = {
             write: _content(paths[write]) for write in job.writes if os.path.exists(paths[write])
         }
-        return Result(code, stdout, stderr, written)
+        return SandboxResult(code, stdout, stderr, written)
 
 
 def _content(path: str) -> bytes:
@@ -124,7 +124,7 @@ def _content(path: str) -> bytes:
         return stream.read(os.fstat(stream.fileno()).st_size)
 
 
-def _limited(seconds: float) -> list[str]:
+def _ulimit_prefix(seconds: float) -> list[str]:
     """Returns the prefix that runs a command within the limits, or not at all.
 
     It disables core dumps, which could contain passwords, and never raises an inherited limit. A shell sets
@@ -156,7 +156,7 @@ def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
     return process.wait(until - time.monotonic())
 
 
-def _end(process: subprocess.Popen[bytes]) -> None:
+def _kill_group(process: subprocess.Popen[bytes]) -> None:
     try:
         os.killpg(process.pid, signal.SIGKILL)
     except OSError:

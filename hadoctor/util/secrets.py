@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from hashlib import shake_256
 
-# What is secret, and where it is in a text. Every output that hides secrets uses these functions.\n\nA
-# secret is recognised by its name. No parser is used, because the line that a report shows is often the one
-# that cannot be parsed. This module is also sent to the nodes.
+# What is secret, and where it is in a text. Every output that hides secrets uses these functions. A
+# secret is recognised by its name. No parser is used, because the line that a report shows is often the
+# one that cannot be parsed. This module is also sent to the nodes.
 
-_CERTAIN = rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
-_NAME = _CERTAIN + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
+_CERTAIN_NAME = rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
+_NAME = _CERTAIN_NAME + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
 _HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"
 """Such a parameter says where the secret is, or how it is used."""
 _MISSPELT = b"password passwd passphrase secret token community apikey apitoken accesskey testpass"
@@ -25,8 +25,8 @@ _PLACEHOLDER = r"(?s)\*+|[/$<{%@].*|lrm://.*"
 """Values that are not secret themselves: stars, a path, a template variable, and Pacemaker's
 placeholder for values that it stores elsewhere (cibsecret)."""
 
-_PIECE = 4096
-_REACH = 2048
+_CHUNK_SIZE = 4096
+_MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
 _LETTERS = bytes(
     byte if byte in b"abcdefghijklmnopqrstuvwxyz_.-" else 32 for byte in bytes(range(256)).lower()
@@ -34,13 +34,13 @@ _LETTERS = bytes(
 _QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
 _SECRET_WORD = rb"(?:" + _QUOTED + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
 _BLANKS = rb"(?:[ \t]|\\\r?\n)*"
-_REST = rb"(?:[^\\\r\n]|\\\r?\n?)*"
-_NEXT = (
+_REST_OF_LINE = rb"(?:[^\\\r\n]|\\\r?\n?)*"
+_AFTER_PARAMETER = (
     rb"[\"']?\$?[\w.-]+=[^\s=]|(?:op|meta|params|utilization|operations|clone|promotable)\s"
     rb"|--(?:force|group|disabled|wait|no-default-ops)\b|&& |\|\| |[\r\n]|\Z"
 )
 """What can follow a parameter in crm text or a pcs command."""
-_LONG = 30
+_MIN_WRAPPED_LENGTH = 30
 _WRAPPED = rb"(?:\r?\n {8,99}[^\s=:]+=*(?=\r?\n|\Z))*"
 """On a terminal, pcs breaks a word that is too long for one line, and indents the rest."""
 _ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
@@ -81,17 +81,17 @@ def is_secret(name: str, value: str) -> bool:
     return is_secret_name(name.encode()) and value != "" and not re.fullmatch(_PLACEHOLDER, value)
 
 
-def mentioned(text: bytes) -> bool:
+def mentions_secret(text: bytes) -> bool:
     """Returns whether a text has a word that may be the name of a secret."""
-    return any(_names(text))
+    return any(_suspect_names(text))
 
 
 def secrets(text: bytes) -> list[tuple[int, int]]:
     """Returns the start and end of each secret in a text, in order. In a damaged line, a range covers
     everything that may belong to the secret."""
     merged: list[tuple[int, int]] = []
-    places = [*keys(text), *values(text, _damaged_value), *_by_position(text)]
-    for start, end in sorted((*places, *_of_variables(text, places))):
+    places = [*keys(text), *values(text, _damaged_value), *_positional_passwords(text)]
+    for start, end in sorted((*places, *_variable_values(text, places))):
         if merged and start <= merged[-1][1]:
             merged[-1] = merged[-1][0], max(end, merged[-1][1])
         elif start < end:
@@ -99,7 +99,7 @@ def secrets(text: bytes) -> list[tuple[int, int]]:
     return merged
 
 
-def _by_position(text: bytes) -> Iterator[tuple[int, int]]:
+def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
     """Yields the places of passwords without a name before them: the option -p of pcs, the input of passwd,
     and a new value in Pacemaker's log, where only the ID of the nvpair hints at its name."""
     if b"@value=" in text:
@@ -107,12 +107,15 @@ def _by_position(text: bytes) -> Iterator[tuple[int, int]]:
             rb"nvpair\[@id='([^'\n]{1,300})'\]:[^\n]{0,300}?@value=(.*)", text
         ):
             if is_secret_name(change[1].rpartition(b"-")[2]) or re.search(
-                _CERTAIN, change[1].lower()
+                _CERTAIN_NAME, change[1].lower()
             ):
                 yield change.span(2)
     if b"auth" in text:
         # In YAML, the options may be on further lines without a backslash.
-        auth = rb"(?:host |cluster |local-) {0,9}auth\b%s(?:\r?\n[ \t]+-[up]%s)*" % (_REST, _REST)
+        auth = rb"(?:host |cluster |local-) {0,9}auth\b%s(?:\r?\n[ \t]+-[up]%s)*" % (
+            _REST_OF_LINE,
+            _REST_OF_LINE,
+        )
         for command in re.finditer(auth, text):
             option = re.compile(rb"\s-p" + _BLANKS).search(text, *command.span())
             if option:
@@ -124,7 +127,7 @@ def _by_position(text: bytes) -> Iterator[tuple[int, int]]:
             yield from (match.span(1) for match in re.finditer(pattern, text))
 
 
-def _of_variables(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
+def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
     """Yields the places of the values of the variables that these secrets come from, in a script or a
     playbook."""
     # `token` is usually corosync's timeout, and a variable for an API's token is named after it.
@@ -150,7 +153,7 @@ def _of_variables(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[
             yield from spans
 
 
-def masked(text: bytes) -> bytes:
+def mask_secrets(text: bytes) -> bytes:
     """Returns the text without its secrets. Positions and line numbers stay valid."""
     return starred(text, secrets(text))
 
@@ -196,7 +199,7 @@ def values(
     if b"@" in text:
         yield from (url.span(1) for url in re.finditer(rb"://[\w.%-]*:([^\s/@\"']+)@", text))
     position, conf = 0, _is_conf(text)
-    for name in _names(text):
+    for name in _suspect_names(text):
         if name.start() < position or _is_timeout(name, conf) or _is_folder(name):
             continue
         for start, end in _xml_values(name) or [value_after(name)]:
@@ -205,13 +208,13 @@ def values(
                 yield start, end
 
 
-def _names(text: bytes) -> Iterator[re.Match[bytes]]:
+def _suspect_names(text: bytes) -> Iterator[re.Match[bytes]]:
     """Yields the words that may be the name of a secret. A large text is searched in chunks: most have no
     such word, which the set of their words shows quickly."""
     word, at = re.compile(rb"[\w.-]+"), 0
     while at < len(text):
-        last = word.match(text, at + _PIECE)
-        end = last.end() if last else at + _PIECE
+        last = word.match(text, at + _CHUNK_SIZE)
+        end = last.end() if last else at + _CHUNK_SIZE
         if any(map(_is_suspect, set(text[at:end].translate(_LETTERS, b"0123456789").split()))):
             yield from (match for match in word.finditer(text, at, end) if _is_suspect(match[0]))
         at = end
@@ -229,7 +232,7 @@ def _is_timeout(name: re.Match[bytes], conf: bool) -> bool:
     """Returns whether a name is harmless in its context, mainly corosync's `token`, whose value is a time
     or a template tag."""
     if not name[0].lower().endswith(b"token"):
-        return conf and not re.search(_CERTAIN, name[0].lower())
+        return conf and not re.search(_CERTAIN_NAME, name[0].lower())
     number = rb"[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])|: ?(?:\{\{|<%=)"
     return bool(re.compile(number).match(name.string, name.end())) or (
         conf and not _in_parameters(name)
@@ -250,7 +253,7 @@ def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
     assigned = re.compile(rb"=(?![\"'][/ ])").match(text, end)
     if not named or assigned or not is_secret_name(name[0]):
         return []
-    near = max(0, start - _REACH)
+    near = max(0, start - _MAX_LOOKBACK)
     opening = max(near, text.rfind(b"<", near, start))
     tag = re.compile(rb"<([\w:-]+)(?:" + _ATTRIBUTE + rb")+\s*/?>").match(text, opening)
     pair = tag is not None and tag[1].startswith(b"nv")
@@ -276,27 +279,27 @@ def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
 def _in_damaged_tag(name: re.Match[bytes], label: int) -> list[tuple[int, int]]:
     """Returns the places that may hold the value in a damaged nvpair. `label` is where the attribute with
     the name begins."""
-    text, near = name.string, max(0, name.start() - _REACH)
+    text, near = name.string, max(0, name.start() - _MAX_LOOKBACK)
     begin = max(near, text.rfind(b"/>", near, label), text.rfind(b"<nvpair", near, label))
     if all(text.find(word, begin, name.end() + 200) < 0 for word in (b"nvpair", b"value=")):
         return []
     following = re.compile(rb"<nvpair|</\w|\n\s{0,99}<").search(text, name.end())
     end = following.start() if following else len(text)
-    after = _past(rb"\W{0,99}value=?[\"']?|[\"']", text, name.end())
+    after = _skip(rb"\W{0,99}value=?[\"']?|[\"']", text, name.end())
     earlier = re.compile(rb"value=?[\"']?|\bv[^=]{0,7}=").search(text, begin, label)
     return [*([(earlier.end(), label)] if earlier else []), (after, end)]
 
 
-def _statement(name: re.Match[bytes]) -> bytes:
+def _statement_before(name: re.Match[bytes]) -> bytes:
     """Returns the text before a name in its line, with the lines that it continues."""
-    before = name.string[max(0, name.start() - _REACH) : name.start()]
+    before = name.string[max(0, name.start() - _MAX_LOOKBACK) : name.start()]
     return before.replace(b"\\\n", b" ").replace(b"\\\r\n", b" ").rpartition(b"\n")[2]
 
 
 def _in_parameters(name: re.Match[bytes]) -> bool:
     """Returns whether a name is among the parameters of a resource, in crm text, or a command or the output
     of pcs."""
-    before = _statement(name)
+    before = _statement_before(name)
     created = rb"(?:primitive|(?:stonith|resource) (?:create|update)) +\S{1,99} +\S"
     signs = (rb"params\s", b"stonith:", created, rb"(?:Attributes|Options): ")
     return any(re.search(sign, before) for sign in signs)
@@ -304,19 +307,19 @@ def _in_parameters(name: re.Match[bytes]) -> bool:
 
 def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
     """Returns the place of what follows a name, up to where something else certainly begins."""
-    text, before, in_params = name.string, _statement(name), _in_parameters(name)
+    text, before, in_params = name.string, _statement_before(name), _in_parameters(name)
     if is_secret_name(name[0]):
-        at = _past(rb"[ \t]*=" if name[0][:2] != b"--" else rb"[ =]", text, name.end())
+        at = _skip(rb"[ \t]*=" if name[0][:2] != b"--" else rb"[ =]", text, name.end())
         if at > name.end() and (in_params or before.strip() or text[name.end()] == ord("=")):
-            return _assigned(text, at, before, in_params)
+            return _assigned_value(text, at, before, in_params)
         # As in an INI or YAML file.
-        at = _past(rb"[ \t]*[:=][ \t]*", text, name.end())
+        at = _skip(rb"[ \t]*[:=][ \t]*", text, name.end())
         if at > name.end() and not before.strip(b" \t#"):
-            return at, _past(rb"[^\r\n]*", text, at)
+            return at, _skip(rb"[^\r\n]*", text, at)
         # As in the variables of the role ha_cluster.
-        at = _past(rb"[\"']?,?\s+value: +", text, name.end())
+        at = _skip(rb"[\"']?,?\s+value: +", text, name.end())
         if at > name.end() and before.rstrip(b"\"' ").endswith(b"name:"):
-            return at, _past(rb"[^\r\n]*", text, at)
+            return at, _skip(rb"[^\r\n]*", text, at)
     # Among parameters, a name without '=' is a mistake, and the secret follows.
     outside = before.rstrip(b"\"'\\")
     if not in_params or not outside[-1:].isspace() or _open_quote(outside):
@@ -324,22 +327,24 @@ def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
     glued = re.match(_GLUED, name[0])
     if text[name.end() : name.end() + 1] == b"=" or not (glued or is_secret_name(name[0])):
         return 0, 0
-    at = _past(_BLANKS, text, name.start() + glued.end() if glued else name.end())
+    at = _skip(_BLANKS, text, name.start() + glued.end() if glued else name.end())
     return at, _words_end(text, at, in_params)
 
 
-def _assigned(text: bytes, at: int, before: bytes, in_params: bool) -> tuple[int, int]:
+def _assigned_value(text: bytes, at: int, before: bytes, in_params: bool) -> tuple[int, int]:
     quote = _open_quote(before)
     if quote:
-        end = _past(rb"(?:\\.|[^\n\\%s])+(?=%s(?![^\s/>,}]))" % (quote, quote), text, at)
+        end = _skip(rb"(?:\\.|[^\n\\%s])+(?=%s(?![^\s/>,}]))" % (quote, quote), text, at)
         if end > at:
-            following = _past(_BLANKS, text, end + 1)
+            following = _skip(_BLANKS, text, end + 1)
             more = (
-                in_params and following > end + 1 and not re.compile(_NEXT).match(text, following)
+                in_params
+                and following > end + 1
+                and not re.compile(_AFTER_PARAMETER).match(text, following)
             )
             return at, _words_end(text, following, in_params) if more else end
-    start = _past(_BLANKS, text, at)
-    if start > at and re.compile(_NEXT).match(text, start):
+    start = _skip(_BLANKS, text, at)
+    if start > at and re.compile(_AFTER_PARAMETER).match(text, start):
         return 0, 0
     return start, _words_end(text, start, in_params)
 
@@ -352,26 +357,26 @@ def _open_quote(before: bytes) -> bytes:
 def _words_end(text: bytes, at: int, listed: bool) -> int:
     """Returns the end of a value. Among parameters (`listed`), words without a name are a part of it."""
     while True:
-        end = _past(_SECRET_WORD, text, at)
+        end = _skip(_SECRET_WORD, text, at)
         quote = text[end : end + 1]
         if quote in (b'"', b"'"):
             # It is not closed, or in the next line if the text was wrapped.
             wrapped = rb"(?:\r?\n[^\n=%s]*%s(?!\S))?" % (quote, quote)
-            return _past(_REST + wrapped, text, end)
-        end = _past(_WRAPPED, text, end) if end - at > _LONG else end
-        following = _past(_BLANKS, text, end)
-        if not listed or following == at or re.compile(_NEXT).match(text, following):
+            return _skip(_REST_OF_LINE + wrapped, text, end)
+        end = _skip(_WRAPPED, text, end) if end - at > _MIN_WRAPPED_LENGTH else end
+        following = _skip(_BLANKS, text, end)
+        if not listed or following == at or re.compile(_AFTER_PARAMETER).match(text, following):
             return end
         at = following
 
 
-def _past(pattern: bytes, text: bytes, at: int) -> int:
+def _skip(pattern: bytes, text: bytes, at: int) -> int:
     """Returns the position after the pattern; `at` if it does not match there."""
     match = re.compile(pattern).match(text, at)
     return match.end() if match else at
 
 
-# Removes secrets from what leaves a node: its answers over ssh, and its saved facts.\n\nUnlike the texts
+# Removes secrets from what leaves a node: its answers over ssh, and its saved facts. Unlike the texts
 # that `mask_secrets` prepares for people, these are still to be parsed and checked: their syntax and
 # positions stay valid, and different keys stay different.
 
@@ -417,15 +422,15 @@ class Masks:
 
     def text(self, data: bytes, path: str = "") -> bytes:
         """Masks the secrets in a file, or in the output of a command."""
-        data = _by_name(data, _MOUNT_OPTION if path == "/etc/fstab" else _MASKING_WORD)
+        data = _mask_by_name(data, _MOUNT_OPTION if path == "/etc/fstab" else _MASKING_WORD)
         data = _REASON.sub(
-            lambda reason: _with(reason, 1, _hide(self._in_messages, reason[1])), data
+            lambda reason: _replace_last_group(reason, 1, _hide(self._in_messages, reason[1])), data
         )
         return _hide(self._anywhere, data)
 
     def messages(self, data: bytes) -> bytes:
         """Masks the secrets in a log, error messages or a command line."""
-        return _by_name(_hide(self._in_messages, data), _MASKING_WORD)
+        return _mask_by_name(_hide(self._in_messages, data), _MASKING_WORD)
 
     def line(self, text: str) -> str:
         """Masks the secrets in a line that is already decoded, and may have been cut within a password."""
@@ -436,7 +441,7 @@ class Masks:
         return data.decode("utf-8", "replace")
 
 
-def _by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
+def _mask_by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
     def value_after(name: re.Match[bytes]) -> tuple[int, int]:
         sign = re.compile(rb"=| +" if name[0][:2] == b"--" else rb"=").match(data, name.end())
         value = word.match(data, sign.end()) if sign and is_secret_name(name[0]) else None
@@ -483,7 +488,7 @@ def _stars(value: bytes) -> bytes:
     return quote + _GARBLED.sub(lambda match: match[1] or b"*", inner) + quote
 
 
-def _with(match: re.Match[bytes], last_group: int, new: bytes) -> bytes:
+def _replace_last_group(match: re.Match[bytes], last_group: int, new: bytes) -> bytes:
     return match.string[match.start() : match.start(last_group)] + new
 
 

@@ -14,26 +14,26 @@ from hadoctor.finding import Applicability, Fix
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix, remove_pair, rename, rename_attribute, set_value
 from hadoctor.model.pacemaker.option import Place
-from hadoctor.model.pacemaker.options import instead, option, rows
+from hadoctor.model.pacemaker.options import option, replacement_for, rows_of_all_releases
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import NOT_USED
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
-from hadoctor.target import PACEMAKERS
+from hadoctor.target import PACEMAKER_TARGETS
 
 SAFE = Applicability.SAFE
-_OLD, _NEW = PACEMAKERS["2.1"], PACEMAKERS["3.0"]
-_TAGS = frozenset(
+_PACEMAKER_2_1, _PACEMAKER_3_0 = PACEMAKER_TARGETS["2.1"], PACEMAKER_TARGETS["3.0"]
+_CHECKED_TAGS = frozenset(
     "primitive template rkt docker podman lifetime date_spec node"
     " fencing-level instance_attributes meta_attributes".split()
 )
 """The tags of the elements that `_check_element` checks."""
-_TOPOLOGY = 9
+_MAX_FENCING_LEVEL = 9
 """The highest fencing level that the fencer accepts."""
 
 
-class Removed(NamedTuple):
+class RemovedSetting(NamedTuple):
     """A setting or element of an older release. All with the same `kind` are reported in one finding."""
 
     kind: str
@@ -46,23 +46,25 @@ class Removed(NamedTuple):
     fix: Fix | None = None
 
 
-def removed(pacemaker: Pacemaker, *, translated: bool) -> Iterator[Removed]:
+def find_removed_settings(pacemaker: Pacemaker, *, translated: bool) -> Iterator[RemovedSetting]:
     """Yields the properties, meta attributes and elements that Pacemaker 3 no longer has.
 
     `translated` says that the CIB has a schema before 3.0. Every release then translates the names that
     schema 3.0 removed."""
     for setting in pacemaker.properties.all:
-        yield from _property(pacemaker, setting, translated=translated)
-    for setting in _metas(pacemaker):
-        yield from _meta(setting)
+        yield from _check_property(pacemaker, setting, translated=translated)
+    for setting in _meta_attributes(pacemaker):
+        yield from _check_meta_attribute(setting)
     for element in pacemaker.elements:
-        if element.tag in _TAGS:
-            yield from _element(element)
+        if element.tag in _CHECKED_TAGS:
+            yield from _check_element(element)
 
 
-def _property(pacemaker: Pacemaker, setting: Setting, *, translated: bool) -> Iterator[Removed]:
-    name, new_name = setting.name, instead(Place.PROPERTY, setting.name)
-    old_option = option(Place.PROPERTY, name, _OLD)
+def _check_property(
+    pacemaker: Pacemaker, setting: Setting, *, translated: bool
+) -> Iterator[RemovedSetting]:
+    name, new_name = setting.name, replacement_for(Place.PROPERTY, setting.name)
+    old_option = option(Place.PROPERTY, name, _PACEMAKER_2_1)
     if new_name:
         effect = "Pacemaker translates it" if translated else "Pacemaker ignores the old name"
         cannot_rename = new_name in pacemaker.properties or not option(Place.PROPERTY, new_name)
@@ -72,10 +74,10 @@ def _property(pacemaker: Pacemaker, setting: Setting, *, translated: bool) -> It
             else fix(f"rename it to {new_name}", rename(setting, new_name))
         )
         message = f"'{name}' is called '{new_name}' since Pacemaker 2"
-        yield Removed(name, message, setting.name_at, effect, not translated, rename_fix)
+        yield RemovedSetting(name, message, setting.name_at, effect, not translated, rename_fix)
     elif old_option and old_option.name != name:
         change = rename(setting, old_option.name)
-        yield Removed(
+        yield RemovedSetting(
             "crmd",
             f"'{name}' is now called '{old_option.name}'",
             setting.name_at,
@@ -93,7 +95,7 @@ def _property(pacemaker: Pacemaker, setting: Setting, *, translated: bool) -> It
     elif name == "remove-after-stop":
         enabled = values.boolean(setting.value or "") is True
         change = remove_pair(setting)
-        yield Removed(
+        yield RemovedSetting(
             name,
             f"obsolete property '{name}'",
             setting.span,
@@ -110,7 +112,7 @@ def _property(pacemaker: Pacemaker, setting: Setting, *, translated: bool) -> It
         change = set_value(setting.pair, "value", "off")
         message = f"{name} is 'poweroff', the old name of 'off'"
         effect = "Pacemaker 3 translates it"
-        yield Removed(
+        yield RemovedSetting(
             name,
             message,
             setting.at,
@@ -120,25 +122,25 @@ def _property(pacemaker: Pacemaker, setting: Setting, *, translated: bool) -> It
         )
 
 
-def _metas(pacemaker: Pacemaker) -> Iterator[Setting]:
+def _meta_attributes(pacemaker: Pacemaker) -> Iterator[Setting]:
     for resource in pacemaker.resources.values():
         yield from resource.own_meta.all
     yield from pacemaker.rsc_defaults.all
 
 
-def _meta(setting: Setting) -> Iterator[Removed]:
+def _check_meta_attribute(setting: Setting) -> Iterator[RemovedSetting]:
     name = setting.name
-    variants = rows(Place.RESOURCE, name)
-    if variants and all(row.until and _NEW.since(row.until) for row in variants):
+    variants = rows_of_all_releases(Place.RESOURCE, name)
+    if variants and all(row.until and _PACEMAKER_3_0.since(row.until) for row in variants):
         message = f"obsolete meta attribute '{name}'"
-        yield Removed(name, message, setting.name_at, "Pacemaker 3 drops it", lost=True)
+        yield RemovedSetting(name, message, setting.name_at, "Pacemaker 3 drops it", lost=True)
 
 
-def _element(element: Element) -> Iterator[Removed]:
+def _check_element(element: Element) -> Iterator[RemovedSetting]:
     if element.tag in ("primitive", "template"):
         agent_class = element.get("class")
         if agent_class in ("upstart", "nagios"):
-            yield Removed(
+            yield RemovedSetting(
                 agent_class,
                 f"'{element.id}' has the obsolete resource class '{agent_class}'",
                 element.place("class"),
@@ -147,10 +149,12 @@ def _element(element: Element) -> Iterator[Removed]:
             )
     elif element.tag == "rkt":
         effect = "Pacemaker 3 drops the whole bundle, with its constraints"
-        yield Removed("rkt", "obsolete bundle of rkt containers", element.span, effect, lost=True)
+        yield RemovedSetting(
+            "rkt", "obsolete bundle of rkt containers", element.span, effect, lost=True
+        )
     elif element.tag in ("docker", "podman") and element.get("masters") is not None:
         change = rename_attribute(element, "masters", "promoted-max")
-        yield Removed(
+        yield RemovedSetting(
             "masters",
             "'masters' of a bundle is now called 'promoted-max'",
             element.place("masters"),
@@ -160,25 +164,25 @@ def _element(element: Element) -> Iterator[Removed]:
         )
     elif element.tag == "lifetime":
         effect = "Pacemaker 3 drops it, or the whole constraint if that has a node and a score"
-        yield Removed(
+        yield RemovedSetting(
             "lifetime", "obsolete lifetime of a constraint", element.span, effect, lost=True
         )
     elif element.tag == "date_spec" and element.get("moon") is not None:
         effect = "Pacemaker 3 drops it; a date_spec with nothing else is then always true"
-        yield Removed(
+        yield RemovedSetting(
             "moon", "obsolete 'moon' in a date_spec", element.place("moon"), effect, lost=True
         )
     elif element.tag == "node" and element.get("type") == "ping":
         effect = "Pacemaker 3 treats it as a cluster node that is lost, and fences it"
         message = f"'{element.get('uname') or element.id}' has the obsolete node type 'ping'"
-        yield Removed("ping", message, element.place("type"), effect, lost=True)
+        yield RemovedSetting("ping", message, element.place("type"), effect, lost=True)
     elif element.tag == "fencing-level":
         index = values.integer(element.get("index") or "")
-        if index is not None and index > _TOPOLOGY:
-            message = f"fencing level {index} is above the maximum of {_TOPOLOGY}"
+        if index is not None and index > _MAX_FENCING_LEVEL:
+            message = f"fencing level {index} is above the maximum of {_MAX_FENCING_LEVEL}"
             effect = NOT_USED
-            yield Removed("level", message, element.place("index"), effect, lost=True)
+            yield RemovedSetting("level", message, element.place("index"), effect, lost=True)
     elif element.tag in ("instance_attributes", "meta_attributes") and element.get("id-ref"):
         message = f"the list '{element.get('id-ref')}' is used by reference"
         effect = "Pacemaker 3.0.2 does not find it: the resource runs without its values"
-        yield Removed("id-ref", message, element.place("id-ref"), effect, lost=True)
+        yield RemovedSetting("id-ref", message, element.place("id-ref"), effect, lost=True)

@@ -39,19 +39,25 @@ The options of Pacemaker 2.1.5, 2.1.10 and 3.0.2, as their daemons list them; cr
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.crm.session import KEYWORDS
-from hadoctor.model.pacemaker.cib_release import from_before, judged
+from hadoctor.model.pacemaker.cib_release import effective_target, is_written_before
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.option import Place
-from hadoctor.model.pacemaker.options import elsewhere, instead, near, option, rows
+from hadoctor.model.pacemaker.options import (
+    option,
+    places_with_option,
+    replacement_for,
+    rows_of_all_releases,
+    suggest_option,
+)
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.settings import BOOTSTRAP, Setting
+from hadoctor.model.pacemaker.settings import BOOTSTRAP_SET_ID, Setting
 from hadoctor.phrase import NOT_USED, did_you_mean
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
-MOST = 500
+MAX_SUGGESTIONS = 500
 """The number of unknown names for which a similar known name is searched."""
-LISTS = {
+DEFAULTS_SECTIONS = {
     Place.RESOURCE: ("a meta attribute of resources", "rsc_defaults", "'pcs resource defaults'"),
     Place.OPERATION: ("an option of operations", "op_defaults", "'pcs resource op defaults'"),
 }
@@ -61,11 +67,11 @@ command that sets it."""
 
 @rule("PCM002", severity=Severity.WARNING, reach=Reach.WORD)
 def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    target, refused, unknown_count = judged(pacemaker), file.refused(), 0
+    target, refused, unknown_count = effective_target(pacemaker), file.refused(), 0
     pacemaker_sets = {
         id(setting.set)
         for setting in pacemaker.properties.all
-        if setting.set.id == BOOTSTRAP or option(Place.PROPERTY, setting.name, target)
+        if setting.set.id == BOOTSTRAP_SET_ID or option(Place.PROPERTY, setting.name, target)
     }
     swallowed: Setting | None = None
     for setting in pacemaker.properties.all:
@@ -83,11 +89,11 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
             continue
         if option(Place.PROPERTY, name, target) or refused(setting.span):
             continue
-        variants = rows(Place.PROPERTY, name)
+        variants = rows_of_all_releases(Place.PROPERTY, name)
         if (
             variants
             and all(row.since for row in variants)
-            and from_before(pacemaker, variants[0].since)
+            and is_written_before(pacemaker, variants[0].since)
         ):
             if variants[0].legacy:
                 continue  # PCM021 reports the new name of a renamed property.
@@ -96,14 +102,18 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
                 setting.name_at,
                 why=NOT_USED,
             )
-        if variants or instead(Place.PROPERTY, name):
+        if variants or replacement_for(Place.PROPERTY, name):
             continue  # PCM019 and PCM021 report the properties of other releases.
         unknown_count += 1
-        meant = near(Place.PROPERTY, name, target) if unknown_count < MOST else None
+        meant = (
+            suggest_option(Place.PROPERTY, name, target)
+            if unknown_count < MAX_SUGGESTIONS
+            else None
+        )
         in_custom_set = id(setting.set) not in pacemaker_sets
-        if meant and (not in_custom_set or _plain(name) == meant):
+        if meant and (not in_custom_set or _normalize_name(name) == meant):
             message, severity = f"unknown cluster property '{name}'{did_you_mean(meant)}", None
-        elif not in_custom_set and (place := _elsewhere(name, file.notation)):
+        elif not in_custom_set and (place := _describe_misplaced(name, file.notation)):
             message, severity = f"'{name}' is not a cluster property but {place}", None
         elif not in_custom_set and "_" not in name:
             message, severity = f"unknown cluster property '{name}'", Severity.INFO
@@ -114,7 +124,7 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
             setting.name_at,
             why=NOT_USED,
             severity=severity,
-            fix=_fix(pacemaker, setting, meant),
+            fix=_rename_fix(pacemaker, setting, meant),
         )
 
 
@@ -127,20 +137,20 @@ def _backslash_before(setting: Setting) -> Span | None:
     return Span(source, len(text) - 1, len(text)) if text.endswith("\\") else None
 
 
-def _plain(name: str) -> str:
+def _normalize_name(name: str) -> str:
     return name.lower().replace("_", "-")
 
 
-def _elsewhere(name: str, notation: str) -> str | None:
+def _describe_misplaced(name: str, notation: str) -> str | None:
     """Returns what the option is and where it belongs, if it is an option of resources or operations."""
     for description, section, command in (
-        LISTS[place] for place in elsewhere(name) if place in LISTS
+        DEFAULTS_SECTIONS[place] for place in places_with_option(name) if place in DEFAULTS_SECTIONS
     ):
         return f"{description}: it belongs in {command if notation.startswith('pcs') else section}"
     return None
 
 
-def _fix(pacemaker: Pacemaker, setting: Setting, meant: str | None) -> Fix | None:
+def _rename_fix(pacemaker: Pacemaker, setting: Setting, meant: str | None) -> Fix | None:
     if meant is None or meant in pacemaker.properties:
         return None
     return fix(f"rename it to {meant}", rename(setting, meant))

@@ -35,21 +35,24 @@ The options of Pacemaker 2.1.5, 2.1.10 and 3.0.2, and how they read values; crm_
 """
 
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.pacemaker.cib_release import judged
+from hadoctor.model.pacemaker.cib_release import effective_target
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.option import Option, Place, Type
-from hadoctor.model.pacemaker.options import option, rows
+from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
+from hadoctor.model.pacemaker.options import option, rows_of_all_releases
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 
-DECIDES = (Type.BOOLEAN, Type.WORD)  # For the other types, an invalid value is only a warning.
+ERROR_TYPES = (
+    OptionType.BOOLEAN,
+    OptionType.WORD,
+)  # For the other types, an invalid value is only a warning.
 
 
 @rule("PCM003", severity=Severity.ERROR, reach=Reach.WORD)
 def invalid_property_value(pacemaker: Pacemaker) -> Findings:
-    target = judged(pacemaker)
+    target = effective_target(pacemaker)
     for setting in pacemaker.properties.all:
         definition, value = option(Place.PROPERTY, setting.name, target), setting.value
         if (
@@ -61,20 +64,22 @@ def invalid_property_value(pacemaker: Pacemaker) -> Findings:
             continue
         if not setting.conditional and pacemaker.properties.get(setting.name) != setting:
             continue  # Another setting overrides this one; PCM018 reports that.
-        if any(row.reads(value, target) for row in rows(Place.PROPERTY, setting.name)):
+        if any(
+            row.reads(value, target) for row in rows_of_all_releases(Place.PROPERTY, setting.name)
+        ):
             continue  # PCM013 and PCM019 report the values of other releases.
-        meant = suggest(value, _words(definition))
+        meant = suggest(value, _allowed_words(definition))
         default = f" ({definition.default})" if definition.default else ""
         yield Finding(
             must_be(setting.name, definition.expected, value),
             setting.at,
             why=f"Pacemaker uses the default{default} and only logs the error",
-            severity=None if definition.type in DECIDES else Severity.WARNING,
+            severity=None if definition.type in ERROR_TYPES else Severity.WARNING,
             fix=fix(f"set {setting.name}={meant}", set_value(setting.pair, "value", meant))
             if meant
             else None,
         )
 
 
-def _words(option: Option) -> list[str]:
-    return ["true", "false"] if option.type is Type.BOOLEAN else list(option.words)
+def _allowed_words(option: PacemakerOption) -> list[str]:
+    return ["true", "false"] if option.type is OptionType.BOOLEAN else list(option.words)

@@ -37,14 +37,14 @@ Pacemaker Explained, "Cluster Options" and "Cluster Nodes"; crm_simulate.
 from hadoctor import thing
 from hadoctor.defect import Intent
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 
-SWITCHES = {
+PROPERTY_EFFECTS = {
     "maintenance-mode": "no resource is started, stopped, monitored or recovered",
     "stop-all-resources": "all resources stay stopped",
 }
@@ -52,7 +52,7 @@ SWITCHES = {
 
 @rule("PCM004", severity=Severity.WARNING, when=When.NOW, shows=Condition.MAINTENANCE)
 def maintenance_left_on(pacemaker: Pacemaker) -> Findings:
-    for name, effect in SWITCHES.items():
+    for name, effect in PROPERTY_EFFECTS.items():
         setting = pacemaker.property(name)
         if setting is not None and boolean(setting.value or "") is True:
             unmonitored = name == "maintenance-mode"
@@ -76,7 +76,7 @@ def maintenance_left_on(pacemaker: Pacemaker) -> Findings:
             if len(in_maintenance) > 1
             else f"node {names} is in maintenance",
             in_maintenance[0][1].at,
-            notes=also([setting.at for _, setting in in_maintenance], "and here"),
+            notes=repetition_notes([setting.at for _, setting in in_maintenance], "and here"),
             why="no resource is started, stopped, monitored or recovered there",
             fix=fix(
                 "end the maintenance", *(remove_pair(setting) for _, setting in in_maintenance)

@@ -38,7 +38,7 @@ Pacemaker Explained, "Cluster Nodes"; crm_simulate.
 from hadoctor import thing
 from hadoctor.defect import Intent
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
@@ -56,14 +56,14 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
     if not in_standby:
         return
     active_count = len(pacemaker.nodes) - len(in_standby)
-    no_node_left = pacemaker.whole and not active_count and not _more_nodes(pacemaker)
+    no_node_left = pacemaker.whole and not active_count and not _may_have_unlisted_nodes(pacemaker)
     names = quoted([node.name for node, _ in in_standby], 8)
     remaining = "no node" if no_node_left else f"{active_count} of {len(pacemaker.nodes)} nodes"
     yield Finding(
         (f"nodes {names} are in standby" if len(in_standby) > 1 else f"node {names} is in standby")
         + (f", which leaves {remaining} to run resources" if pacemaker.whole else ""),
         in_standby[0][1].at,
-        notes=also([setting.at for _, setting in in_standby], "and here"),
+        notes=repetition_notes([setting.at for _, setting in in_standby], "and here"),
         why="standby survives reboots: it lasts until someone ends it",
         severity=Severity.ERROR if no_node_left else None,
         fix=fix("end the standby", *(remove_pair(setting) for _, setting in in_standby)),
@@ -74,7 +74,7 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
     )
 
 
-def _more_nodes(pacemaker: Pacemaker) -> bool:
+def _may_have_unlisted_nodes(pacemaker: Pacemaker) -> bool:
     """Returns whether resources create nodes that need not be listed: remote nodes, guests, bundles."""
     return any(resource.kind == "bundle" for resource in pacemaker.top) or any(
         primitive.meta("remote-node")

@@ -30,7 +30,13 @@ crm_verify of Pacemaker 2.1.5, 2.1.10, 3.0.0 and 3.0.2 on CIBs with these names;
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.cib.load import NAMES, first_with_schema, may_have, newest, outdated
+from hadoctor.model.cib.load import (
+    SCHEMA_NAMES,
+    first_release_with_schema,
+    is_outdated_schema,
+    may_have_features_of,
+)
+from hadoctor.model.cib.load import newest_schema as newest
 from hadoctor.rule import Findings, rule
 
 
@@ -51,16 +57,16 @@ def schema_version(file: PacemakerFile) -> Findings:
     elif schema == "none":
         why = "Pacemaker stores invalid configuration, too, and cannot upgrade this CIB"
         yield Finding("validation of the CIB is off: validate-with is 'none'", at, why=why)
-    elif schema not in NAMES:
+    elif schema not in SCHEMA_NAMES:
         if target.beyond:
             return  # A release newer than all known ones may have new schemas.
         yield Finding(f"unknown schema '{schema}'", at, why=rejected)
-    elif not may_have(target, first_with_schema(schema)):
+    elif not may_have_features_of(target, first_release_with_schema(schema)):
         yield Finding(
             f"schema '{schema}' is too new for Pacemaker {target.words}, which supports '{newest_schema}'",
             at,
         )
-    elif outdated(schema, target):
+    elif is_outdated_schema(schema, target):
         yield Finding(
             f"outdated schema '{schema}'; Pacemaker {target.words} has '{newest_schema}'",
             at,

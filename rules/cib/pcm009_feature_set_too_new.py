@@ -30,7 +30,12 @@ crm_verify of Pacemaker 2.1.10, 3.0.0 and 3.0.2; that of 2.1.5 says nothing.
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
-from hadoctor.model.cib.load import NEWEST_FEATURES, feature_set, first_with_features, may_have
+from hadoctor.model.cib.load import (
+    NEWEST_FEATURE_SET,
+    feature_set,
+    first_release_with_feature_set,
+    may_have_features_of,
+)
 from hadoctor.rule import Findings, rule
 from hadoctor.target import leading_release, release
 
@@ -42,8 +47,8 @@ def feature_set_too_new(file: PacemakerFile) -> Findings:
         return
     written, at = file.cib.get("crm_feature_set") or "", file.cib.place("crm_feature_set")
     features = leading_release(written)
-    newer_than_known = features > release(NEWEST_FEATURES)
-    if not may_have(target, first_with_features(features)) or (
+    newer_than_known = features > release(NEWEST_FEATURE_SET)
+    if not may_have_features_of(target, first_release_with_feature_set(features)) or (
         newer_than_known and target.origin == "chosen"
     ):
         yield Finding(

@@ -28,7 +28,7 @@ crm_verify of Pacemaker 2.1.5 ("Resetting no-quorum-policy to 'stop' because fen
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.cib_release import judged
+from hadoctor.model.pacemaker.cib_release import effective_target
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.options import option
@@ -38,12 +38,12 @@ from hadoctor.rule import Findings, rule
 
 @rule("PCM013", severity=Severity.ERROR)
 def quorum_policy_needs_fencing(pacemaker: Pacemaker) -> Findings:
-    policy, switch = pacemaker.property("no-quorum-policy"), pacemaker.fencing_switch
+    policy, switch = pacemaker.property("no-quorum-policy"), pacemaker.fencing_enabled_setting
     value = (policy.value or "").lower() if policy else ""
     fencing_off_notes = (
         (Note(switch.at, "fencing is off"),) if switch and pacemaker.fencing is False else ()
     )
-    definition = option(Place.PROPERTY, "no-quorum-policy", judged(pacemaker))
+    definition = option(Place.PROPERTY, "no-quorum-policy", effective_target(pacemaker))
     if policy and value in ("suicide", "fence"):
         if definition and value not in definition.words:
             yield Finding(

@@ -45,7 +45,7 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import Location
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -65,7 +65,7 @@ def opt_in_without_location(pacemaker: Pacemaker) -> Findings:
         return
     if pacemaker.properties.depends("symmetric-cluster"):
         return
-    unplaced = list(_unplaced(pacemaker))
+    unplaced = list(_resources_without_location(pacemaker))
     if unplaced:
         names = quoted([resource.id for resource in unplaced])
         yield Finding(
@@ -74,7 +74,7 @@ def opt_in_without_location(pacemaker: Pacemaker) -> Findings:
             unplaced[0].id_at,
             notes=(
                 Note(setting.at, "resources run only where a location constraint allows it"),
-                *also([resource.id_at for resource in unplaced], "this one, too"),
+                *repetition_notes([resource.id_at for resource in unplaced], "this one, too"),
             ),
             why="without one, a resource never starts",
             about=resources(*(part.id for resource in unplaced for part in resource.walk())),
@@ -82,7 +82,7 @@ def opt_in_without_location(pacemaker: Pacemaker) -> Findings:
         )
 
 
-def _unplaced(pacemaker: Pacemaker) -> Iterator[Resource]:
+def _resources_without_location(pacemaker: Pacemaker) -> Iterator[Resource]:
     """Yields the outermost resources that no location constraint allows on any node.
 
     Tested with crm_simulate of 2.1.5: a score of 0 is enough. A colocation allows no node. A location of a
@@ -90,7 +90,7 @@ def _unplaced(pacemaker: Pacemaker) -> Iterator[Resource]:
     allowed: set[str] = set()
     patterns: list[str] = []
     for location in pacemaker.locations:
-        if not _allows(location):
+        if not _allows_a_node(location):
             continue
         if location.pattern is not None:
             patterns.append(location.pattern)
@@ -101,12 +101,12 @@ def _unplaced(pacemaker: Pacemaker) -> Iterator[Resource]:
     for resource in pacemaker.top:
         ids = {part.id for part in resource.walk()}
         if not ids & allowed and not any(
-            _fits(pattern, id_) for pattern in patterns for id_ in ids
+            _may_match(pattern, id_) for pattern in patterns for id_ in ids
         ):
             yield resource
 
 
-def _allows(location: Location) -> bool:
+def _allows_a_node(location: Location) -> bool:
     """Returns whether a location gives a score of 0 or more, or one that depends on the node."""
     scores = [rule.get("score") for rule in location.rules]
     scores += [resource_set.element.get("score") for resource_set in location.sets]
@@ -117,7 +117,7 @@ def _allows(location: Location) -> bool:
     return any((values.score(score) or 0) >= 0 for score in written)
 
 
-def _fits(pattern: str, id_: str) -> bool:
+def _may_match(pattern: str, id_: str) -> bool:
     """Returns whether a pattern matches a resource. A complex pattern counts as a match."""
     simple = re.escape(pattern) == pattern or re.fullmatch(r"[\w.*^$+-]*", pattern, re.ASCII)
     # The time to match a pattern with several stars can grow exponentially.

@@ -36,14 +36,14 @@ from hadoctor.model.pacemaker.values import interval
 from hadoctor.phrase import use_default
 from hadoctor.rule import Findings, rule
 
-MINUTE = 60_000
+MINUTE_MS = 60_000
 
 
 @rule("PCM017", severity=Severity.WARNING)
 def recheck_interval(pacemaker: Pacemaker) -> Findings:
     setting = pacemaker.property("cluster-recheck-interval")
     interval_ms = interval(setting.value or "", pacemaker.target) if setting is not None else None
-    if setting is None or interval_ms is None or interval_ms >= MINUTE:
+    if setting is None or interval_ms is None or interval_ms >= MINUTE_MS:
         return
     if interval_ms == 0:
         message = f"cluster-recheck-interval is '{setting.value}', which turns the recheck off"

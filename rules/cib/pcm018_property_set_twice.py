@@ -30,8 +30,8 @@ The scheduler of Pacemaker 2.1.5 and 3.0.2, asked with crm_simulate; crmsh 4.4.1
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Applicability, Finding, Severity
-from hadoctor.model.outline import also
-from hadoctor.model.pacemaker.edits import fix, remove_pair, twice
+from hadoctor.model.outline import repetition_notes
+from hadoctor.model.pacemaker.edits import fix, is_repeated_name, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.rule import Findings, rule
@@ -42,7 +42,7 @@ def property_set_twice(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     by_name: dict[str, list[Setting]] = {}
     for setting in pacemaker.properties.all:
         # Commands run one after the other: the second one changes the value on purpose.
-        if twice(setting) and file.session is None:
+        if is_repeated_name(setting) and file.session is None:
             yield Finding(
                 f"'{setting.name}' is set twice; the crm shell stores the last value,"
                 f" '{setting.value}'",
@@ -71,7 +71,7 @@ def property_set_twice(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
                 else f", to {values}; Pacemaker uses '{effective.value}'"
             ),
             overridden[0].span,
-            notes=also([overridden[0].span, effective.span], "Pacemaker uses this one"),
+            notes=repetition_notes([overridden[0].span, effective.span], "Pacemaker uses this one"),
             severity=Severity.INFO if same else None,
             fix=fix(
                 "remove the one that is ignored",

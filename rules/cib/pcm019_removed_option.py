@@ -36,23 +36,22 @@ primitive web systemd:web op monitor interval=30s
 crm_verify, crm_simulate and cibadmin --upgrade of Pacemaker 2.1.5, 2.1.10, 3.0.0 and 3.0.2
 """
 
-from hadoctor.defect import Dated
+from hadoctor.defect import ForOlderRelease
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
-from hadoctor.model.outline import also
-from hadoctor.model.pacemaker.cib_release import from_before
+from hadoctor.model.outline import repetition_notes
+from hadoctor.model.pacemaker.cib_release import is_written_before
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
-
-from ._removed_in_3 import Removed, removed
+from rules.cib._removed_in_3 import RemovedSetting, find_removed_settings
 
 
 @rule("PCM019", severity=Severity.WARNING, reach=Reach.WORD)
 def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     is_version_3 = pacemaker.target.since("3.0")
     refused = file.refused()
-    by_kind: dict[str, list[Removed]] = {}
-    for setting in removed(pacemaker, translated=pacemaker.translated):
+    by_kind: dict[str, list[RemovedSetting]] = {}
+    for setting in find_removed_settings(pacemaker, translated=pacemaker.translated):
         if not refused(setting.at) and (
             setting.kind != "id-ref" or pacemaker.target.since("3.0.2")
         ):
@@ -67,15 +66,15 @@ def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
         yield Finding(
             f"{first.message}{more}",
             first.at,
-            notes=also([setting.at for setting in group], "this one, too"),
+            notes=repetition_notes([setting.at for setting in group], "this one, too"),
             why=first.effect,
             severity=severity,
-            fix=_fix(group),
-            data=Dated("pacemaker", proof=from_before(pacemaker, "2")),
+            fix=_combine_fixes(group),
+            data=ForOlderRelease("pacemaker", proof=is_written_before(pacemaker, "2")),
         )
 
 
-def _fix(group: list[Removed]) -> Fix | None:
+def _combine_fixes(group: list[RemovedSetting]) -> Fix | None:
     fixes = [setting.fix for setting in group]
     first = fixes[0]
     if first is None or any(fix is None or not fix.edits for fix in fixes):

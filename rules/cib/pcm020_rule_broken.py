@@ -48,11 +48,19 @@ from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
 
-BUILTIN = ("#uname", "#id", "#kind", "#site-name", "#cluster-name", "#is_dc", "#ra-version")
+BUILTIN_ATTRIBUTES = (
+    "#uname",
+    "#id",
+    "#kind",
+    "#site-name",
+    "#cluster-name",
+    "#is_dc",
+    "#ra-version",
+)
 """Node attributes that Pacemaker itself provides to rules."""
-DAEMONS = re.compile(r"#(?:health|attrd|feature-set|node-unfenced|digests)")
+DAEMON_ATTRIBUTES = re.compile(r"#(?:health|attrd|feature-set|node-unfenced|digests)")
 """Further attributes with `#` that the daemons set."""
-FIELDS = {
+DATE_SPEC_RANGES = {
     "seconds": (0, 59),
     "minutes": (0, 59),
     "hours": (0, 23),
@@ -79,28 +87,30 @@ def rule_broken(pacemaker: Pacemaker) -> Findings:
     is_version_3 = pacemaker.target.since("3.0")
     for element in pacemaker.elements:
         if element.tag == "expression":
-            yield from _attribute(element, defined_names)
-            yield from _value(element, is_version_3=is_version_3)
+            yield from _check_attribute(element, defined_names)
+            yield from _check_value(element, is_version_3=is_version_3)
         elif element.tag == "date_spec":
-            yield from _date_spec(element, is_version_3=is_version_3)
+            yield from _check_date_spec(element, is_version_3=is_version_3)
         elif element.tag == "date_expression":
-            yield from _dates(element)
+            yield from _check_date_range(element)
         elif element.tag == "rule":
-            yield from _names(element)
+            yield from _check_node_names(element)
         elif element.tag == "rsc_location":
-            yield from _scores(element, is_version_3=is_version_3)
+            yield from _check_scores(element, is_version_3=is_version_3)
 
 
-def _attribute(expression: Element, defined_names: set[str]) -> Iterator[Finding]:
+def _check_attribute(expression: Element, defined_names: set[str]) -> Iterator[Finding]:
     name = expression.get("attribute") or ""
-    if name in BUILTIN or name in defined_names or DAEMONS.match(name):
+    if name in BUILTIN_ATTRIBUTES or name in defined_names or DAEMON_ATTRIBUTES.match(name):
         return
     meant = None
     if name == "uname":
         meant = "#uname"
     elif name.startswith("#"):
-        matches = [builtin for builtin in BUILTIN if builtin == name.lower().replace("_", "-")]
-        meant = matches[0] if matches else suggest(name, BUILTIN)
+        matches = [
+            builtin for builtin in BUILTIN_ATTRIBUTES if builtin == name.lower().replace("_", "-")
+        ]
+        meant = matches[0] if matches else suggest(name, BUILTIN_ATTRIBUTES)
     if meant:
         yield Finding(
             f"unknown node attribute '{name}'{did_you_mean(meant)}",
@@ -110,7 +120,7 @@ def _attribute(expression: Element, defined_names: set[str]) -> Iterator[Finding
         )
 
 
-def _value(expression: Element, *, is_version_3: bool) -> Iterator[Finding]:
+def _check_value(expression: Element, *, is_version_3: bool) -> Iterator[Finding]:
     name, operation = expression.get("attribute") or "", expression.get("operation") or ""
     unary = operation.lower() in ("defined", "not_defined")
     if not unary and expression.get("value") is None and operation:
@@ -132,7 +142,7 @@ def _value(expression: Element, *, is_version_3: bool) -> Iterator[Finding]:
         )
 
 
-def _date_spec(spec: Element, *, is_version_3: bool) -> Iterator[Finding]:
+def _check_date_spec(spec: Element, *, is_version_3: bool) -> Iterator[Finding]:
     if not set(spec.attributes) - IGNORED_FIELDS:
         yield Finding(
             f"unknown field 'yearsdays' in a date_spec{did_you_mean('yeardays')}"
@@ -141,14 +151,16 @@ def _date_spec(spec: Element, *, is_version_3: bool) -> Iterator[Finding]:
             spec.span,
             why="a date_spec without a valid field is always true",
         )
-    for name in FIELDS:
+    for name in DATE_SPEC_RANGES:
         text = spec.get(name)
         if text is not None:
-            yield from _field(spec, name, text, is_version_3=is_version_3)
+            yield from _check_date_field(spec, name, text, is_version_3=is_version_3)
 
 
-def _field(spec: Element, name: str, text: str, *, is_version_3: bool) -> Iterator[Finding]:
-    low, high = FIELDS[name]
+def _check_date_field(
+    spec: Element, name: str, text: str, *, is_version_3: bool
+) -> Iterator[Finding]:
+    low, high = DATE_SPEC_RANGES[name]
     at, match = spec.place(name), RANGE.fullmatch(text)
     if match is None:
         if NOT_A_RANGE.search(text):
@@ -175,7 +187,7 @@ def _field(spec: Element, name: str, text: str, *, is_version_3: bool) -> Iterat
         yield Finding(message, at, why="the range does not include Sunday")
 
 
-def _dates(expression: Element) -> Iterator[Finding]:
+def _check_date_range(expression: Element) -> Iterator[Finding]:
     start, end = expression.get("start") or "", expression.get("end") or ""
     if not (DATE.fullmatch(start) and DATE.fullmatch(end)):
         return
@@ -187,7 +199,7 @@ def _dates(expression: Element) -> Iterator[Finding]:
         )
 
 
-def _names(rule: Element) -> Iterator[Finding]:
+def _check_node_names(rule: Element) -> Iterator[Finding]:
     """Reports a rule that compares `#uname` with several names and always has the same result.
 
     `#uname eq a and #uname eq b` is never true; `#uname ne a or #uname ne b` is always true."""
@@ -227,7 +239,7 @@ def _names(rule: Element) -> Iterator[Finding]:
     )
 
 
-def _scores(location: Element, *, is_version_3: bool) -> Iterator[Finding]:
+def _check_scores(location: Element, *, is_version_3: bool) -> Iterator[Finding]:
     for rule_element in location.all("rule"):
         if not {"score", "score-attribute", "id-ref"} & set(rule_element.attributes):
             yield Finding(

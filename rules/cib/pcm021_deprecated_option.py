@@ -29,13 +29,13 @@ property stonith-enabled=true concurrent-fencing=true
 Pacemaker 2.1.5, 2.1.10, 3.0.0 and 3.0.2, asked with crm_verify and crm_simulate
 """
 
-from hadoctor.defect import Early
+from hadoctor.defect import ForNewerRelease
 from hadoctor.finding import Finding, Fix, Note, Reach, Severity
-from hadoctor.model.outline import also
-from hadoctor.model.pacemaker.cib_release import from_before, judged, own_release
+from hadoctor.model.outline import repetition_notes
+from hadoctor.model.pacemaker.cib_release import dc_release, effective_target, is_written_before
 from hadoctor.model.pacemaker.edits import fix, remove_pair, rename
-from hadoctor.model.pacemaker.option import Option, Place
-from hadoctor.model.pacemaker.options import option, rows
+from hadoctor.model.pacemaker.option import PacemakerOption, Place
+from hadoctor.model.pacemaker.options import option, rows_of_all_releases
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.model.pacemaker.values import boolean
@@ -45,32 +45,34 @@ from hadoctor.target import release
 
 @rule("PCM021", severity=Severity.INFO, reach=Reach.WORD)
 def deprecated_option(pacemaker: Pacemaker) -> Findings:
-    target = judged(pacemaker)
-    old_names: list[tuple[Setting, Option]] = []
-    new_names: list[tuple[Setting, Option]] = []
+    target = effective_target(pacemaker)
+    old_names: list[tuple[Setting, PacemakerOption]] = []
+    new_names: list[tuple[Setting, PacemakerOption]] = []
     for setting in pacemaker.properties.all:
         definition = option(Place.PROPERTY, setting.name, target)
-        future = next((row for row in rows(Place.PROPERTY, setting.name) if row.renamed), None)
+        future = next(
+            (row for row in rows_of_all_releases(Place.PROPERTY, setting.name) if row.renamed), None
+        )
         if definition is None and future and future.name == setting.name:
-            if target.pinned or (own_release(pacemaker) or target.release) < release(
-                future.renamed
-            ):
+            if target.pinned or (dc_release(pacemaker) or target.release) < release(future.renamed):
                 new_names.append((setting, future))
         elif definition and definition.name != setting.name and definition.renamed:
-            if not from_before(pacemaker, definition.renamed):
+            if not is_written_before(pacemaker, definition.renamed):
                 old_names.append((setting, definition))
         elif (
             definition
             and definition.deprecated_for(target)
-            and _matters(setting)
+            and _differs_from_true(setting)
             and not definition.until
         ):
-            yield _deprecated(setting, definition)
-    yield from _too_new(pacemaker, new_names)
-    yield from _old(pacemaker, old_names)
+            yield _deprecation_finding(setting, definition)
+    yield from _check_new_names(pacemaker, new_names)
+    yield from _check_old_names(pacemaker, old_names)
 
 
-def _too_new(pacemaker: Pacemaker, new_names: list[tuple[Setting, Option]]) -> Findings:
+def _check_new_names(
+    pacemaker: Pacemaker, new_names: list[tuple[Setting, PacemakerOption]]
+) -> Findings:
     """Reports properties that are set by a name that the release of the cluster does not know yet."""
     only_new = [
         (setting, row) for setting, row in new_names if row.legacy[0] not in pacemaker.properties
@@ -93,24 +95,24 @@ def _too_new(pacemaker: Pacemaker, new_names: list[tuple[Setting, Option]]) -> F
             f"'{setting.name}' requires Pacemaker {row.renamed}; older releases call it"
             f" '{row.legacy[0]}'",
             setting.name_at,
-            notes=also([setting.name_at for setting, _ in only_new], "this one, too"),
+            notes=repetition_notes([setting.name_at for setting, _ in only_new], "this one, too"),
             why="older releases silently ignore it and use the default",
             severity=Severity.ERROR,
             fix=fix(
                 "use the old names", *(rename(setting, row.legacy[0]) for setting, row in only_new)
             ),
-            data=Early("pacemaker"),
+            data=ForNewerRelease("pacemaker"),
         )
 
 
-def _matters(setting: Setting) -> bool:
+def _differs_from_true(setting: Setting) -> bool:
     """Returns whether dropping the property would change anything. Like Pacemaker, the rule does not report
     a value of true."""
     value = boolean(setting.value or "")
     return value is False or value is None
 
 
-def _deprecated(setting: Setting, definition: Option) -> Finding:
+def _deprecation_finding(setting: Setting, definition: PacemakerOption) -> Finding:
     return Finding(
         f"'{setting.name}' is deprecated since Pacemaker {definition.deprecated}"
         f" and set to '{setting.value or ''}'",
@@ -122,7 +124,9 @@ def _deprecated(setting: Setting, definition: Option) -> Finding:
     )
 
 
-def _old(pacemaker: Pacemaker, old_names: list[tuple[Setting, Option]]) -> Findings:
+def _check_old_names(
+    pacemaker: Pacemaker, old_names: list[tuple[Setting, PacemakerOption]]
+) -> Findings:
     """Reports properties that are still set by their old name."""
     only_old = [
         (setting, row) for setting, row in old_names if row.name not in pacemaker.properties
@@ -147,13 +151,13 @@ def _old(pacemaker: Pacemaker, old_names: list[tuple[Setting, Option]]) -> Findi
         yield Finding(
             f"'{setting.name}' is called '{row.name}' since Pacemaker {row.renamed}{more}",
             setting.name_at,
-            notes=also([setting.name_at for setting, _ in only_old], "this one, too"),
+            notes=repetition_notes([setting.name_at for setting, _ in only_old], "this one, too"),
             why="a later release will drop the old names",
-            fix=_rename(only_old),
+            fix=_rename_fix(only_old),
         )
 
 
-def _rename(only_old: list[tuple[Setting, Option]]) -> Fix:
+def _rename_fix(only_old: list[tuple[Setting, PacemakerOption]]) -> Fix:
     renamed = only_old[0][1].renamed
     title = f"use the new names, once all nodes have Pacemaker {renamed}"
     return fix(title, *(rename(setting, row.name) for setting, row in only_old))

@@ -41,14 +41,14 @@ from hadoctor.rule import Findings, rule
 @rule("PCM022", severity=Severity.ERROR, reach=Reach.PLACES)
 def schema_violation(file: PacemakerFile, pacemaker: Pacemaker | Unknown) -> Findings:
     skipped_offsets = (
-        _seemingly_empty(pacemaker) if isinstance(pacemaker, Pacemaker) else frozenset()
+        _seemingly_empty_containers(pacemaker) if isinstance(pacemaker, Pacemaker) else frozenset()
     )
     for finding in file.findings(Topic.SCHEMA):
         if finding.at.start not in skipped_offsets:
             yield finding
 
 
-def _seemingly_empty(pacemaker: Pacemaker) -> frozenset[int]:
+def _seemingly_empty_containers(pacemaker: Pacemaker) -> frozenset[int]:
     """Returns the start offsets of empty groups and clones whose members may be in statements that were not
     understood."""
     return frozenset(

@@ -43,21 +43,21 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
-HARMLESS = ("id", "description")
+SKIPPED_ATTRIBUTES = ("id", "description")
 """Attributes in which the crm shell rejects special characters, or that no program reads."""
-REFERENCE = re.compile(r"&#(\d{3,7});")
-CONTROL = {"\t": ("a tab", "spaces"), "\x7f": ("the control character DEL", "'\\177'")}
+CHARACTER_REFERENCE = re.compile(r"&#(\d{3,7});")
+CONTROL_CHARACTERS = {"\t": ("a tab", "spaces"), "\x7f": ("the control character DEL", "'\\177'")}
 
 
 @rule("PCM026", severity=Severity.WARNING, covers=("PCM026",), reach=Reach.STATEMENT)
 def garbled_character(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    if not _may_have_some(file.source.data):
+    if not _may_be_garbled(file.source.data):
         return
     for element in pacemaker.elements:
         for name, value in element.attributes.items():
-            if value.written and name not in HARMLESS:
+            if value.written and name not in SKIPPED_ATTRIBUTES:
                 at = Span(element.source, value.start, value.end)
-                message = _garbled(at.text, value.text, file.notation)
+                message = _describe_garbling(at.text, value.text, file.notation)
                 if message:
                     # The message does not show the value, which can be a password.
                     yield Finding(
@@ -65,7 +65,7 @@ def garbled_character(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
                     )
 
 
-def _may_have_some(data: bytes) -> bool:
+def _may_be_garbled(data: bytes) -> bool:
     """Returns whether the file may contain an affected character. This quick test rules out most files."""
     return (
         not data.isascii()
@@ -74,16 +74,16 @@ def _may_have_some(data: bytes) -> bool:
     )
 
 
-def _garbled(written: str, stored: str, notation: str) -> str:
+def _describe_garbling(written: str, stored: str, notation: str) -> str:
     """Returns a message that says how the value is garbled, or an empty string if it is intact."""
-    reference = REFERENCE.search(stored)
+    reference = CHARACTER_REFERENCE.search(stored)
     if reference and 127 < int(reference[1]) <= 0x10FFFF:
         character = chr(int(reference[1]))
         if notation == "crm" and character in written:
             return f"the crm shell stores '{character}' as '{reference[0]}'"
         return f"the value contains '{reference[0]}', probably a garbled '{character}'"
     if notation == "crm":
-        for character, (name, text) in CONTROL.items():
+        for character, (name, text) in CONTROL_CHARACTERS.items():
             if character in written and character not in stored:
                 return f"the crm shell stores {name} as {text}"
     return ""

@@ -34,7 +34,7 @@ The changelog of pcs, 0.10.1 and 0.12.0; pcs 0.11.5 and 0.12.0, which the tests 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.defect import Dated
+from hadoctor.defect import ForOlderRelease
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Blocks, Edit, Finding, Fix, Note, Reach, Severity, guided
 from hadoctor.rule import Findings, rule
@@ -48,7 +48,7 @@ if TYPE_CHECKING:
 def pcs_old_form(file: PacemakerFile) -> Findings:
     pcs = file.targets.pcs
     if file.old_forms and pcs.origin == "file":
-        yield _written_for(pcs, file.old_forms)
+        yield _old_release_finding(pcs, file.old_forms)
         return
     for old_form in file.old_forms:
         title = f"write '{old_form.instead}'"
@@ -62,7 +62,7 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
         )
 
 
-def _written_for(pcs: Target, forms: "Sequence[OldForm]") -> Finding:
+def _old_release_finding(pcs: Target, forms: "Sequence[OldForm]") -> Finding:
     """Returns one finding for a file whose command forms show that it was written for an older pcs."""
     first, *others = sorted(forms, key=lambda form: (release(form.gone), form.at.start))
     return Finding(
@@ -72,5 +72,5 @@ def _written_for(pcs: Target, forms: "Sequence[OldForm]") -> Finding:
         why=f"since {first.gone}, pcs does not accept {first.what}",
         severity=Severity.INFO,
         fix=guided(f"for a newer release, --target pcs={first.gone} lists what to change"),
-        data=Dated("pacemaker") if pcs.before("0.10") else None,
+        data=ForOlderRelease("pacemaker") if pcs.before("0.10") else None,
     )

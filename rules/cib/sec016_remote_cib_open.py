@@ -38,7 +38,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix, remove_attribute
 from hadoctor.rule import Findings, rule
 
-PORTS = {
+PORT_RISKS = {
     "remote-clear-port": (
         Severity.WARNING,
         "unencrypted",
@@ -57,7 +57,7 @@ def remote_cib_open(file: PacemakerFile) -> Findings:
     cib = file.cib
     if cib is None:
         return  # crm syntax cannot express the attributes of <cib>.
-    for name, (severity, weakness, why) in PORTS.items():
+    for name, (severity, weakness, why) in PORT_RISKS.items():
         port = cib.get(name)
         if port and port.strip().isdecimal() and int(port) > 0:
             yield Finding(

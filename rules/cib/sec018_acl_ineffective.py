@@ -43,7 +43,7 @@ from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
-ALWAYS = ("root", "hacluster")
+PRIVILEGED_USERS = ("root", "hacluster")
 
 
 @rule("SEC018", severity=Severity.WARNING)
@@ -53,7 +53,7 @@ def acl_ineffective(pacemaker: Pacemaker) -> Findings:
     ]
     users = [entry for entry in entries if entry.tag in ("acl_target", "acl_user", "acl_group")]
     for user in users:
-        if user.tag != "acl_group" and user.id in ALWAYS:
+        if user.tag != "acl_group" and user.id in PRIVILEGED_USERS:
             yield Finding(
                 f"access control list for '{user.id}' has no effect",
                 user.place("id"),

@@ -62,11 +62,11 @@ nodelist {
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Member
+from hadoctor.model.links import LinkMember
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
-MOVED = {
+ADDRESS_PARAMETERS = {
     "ocf:heartbeat:IPaddr": "ip",
     "ocf:heartbeat:IPaddr2": "ip",
     "ocf:heartbeat:IPv6addr": "ipv6addr",
@@ -78,11 +78,11 @@ MOVED = {
 
 @rule("NET016", severity=Severity.ERROR, explains=("NET021", "NET031"))
 def vip_used_as_ring_address(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
-    rings: dict[object, Member] = {
+    rings: dict[object, LinkMember] = {
         member.address: member for member in corosync.members if isinstance(member.address, Literal)
     }
     for resource in pacemaker.primitives:
-        name = MOVED.get(resource.agent.name) if resource.agent is not None else None
+        name = ADDRESS_PARAMETERS.get(resource.agent.name) if resource.agent is not None else None
         setting = resource.param(name) if name else None
         if setting is None:
             continue

@@ -54,7 +54,7 @@ from hadoctor.rule import Findings, rule
 @rule("QUO005", severity=Severity.ERROR, covers=("FEN001",), deliberate=True)
 def two_node_without_fencing(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.two_node")
-    switch = pacemaker.fencing_switch
+    switch = pacemaker.fencing_enabled_setting
     if not (votes.counted and votes.two_node_in_force and votes.nodes == 2 and entry and switch):
         return
     if pacemaker.fencing is False:

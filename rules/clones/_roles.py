@@ -1,7 +1,7 @@
 """Finds the resources that are colocated with a role of a promotable clone."""
 
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import Tie, colocated
+from hadoctor.model.pacemaker.placement import ConstraintPair, colocation_pairs
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import Resource
 
@@ -11,18 +11,18 @@ def tied_to_role(
 ) -> bool:
     """Returns whether the resource, or a resource that it runs with, has a colocation with one of these
     roles of the clone."""
-    representatives, tied = pacemaker.once(_colocations)
+    representatives, tied = pacemaker.once(_role_colocations)
     return any(
         (representatives.get(resource.top, resource.top), clone, role) in tied for role in roles
     )
 
 
-def _colocations(
+def _role_colocations(
     pacemaker: Pacemaker,
 ) -> tuple[dict[Resource, Resource], set[tuple[Resource, Resource, str]]]:
     """Returns the representative of each resource, and a (representative, clone, role) for each colocation
     with a role of a promotable clone."""
-    ties = pacemaker.once(colocated)
+    ties = pacemaker.once(colocation_pairs)
     representatives = _representatives(ties)
     tied = set()
     for tie in ties:
@@ -36,7 +36,7 @@ def _colocations(
     return representatives, tied
 
 
-def _representatives(ties: tuple[Tie, ...]) -> dict[Resource, Resource]:
+def _representatives(ties: tuple[ConstraintPair, ...]) -> dict[Resource, Resource]:
     """Maps all resources that are colocated with each other to one of them. Clones are left out."""
     neighbours: dict[Resource, list[Resource]] = {}
     for tie in ties:

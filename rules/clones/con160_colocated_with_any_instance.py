@@ -36,11 +36,11 @@ colocation with-primary inf: vip ags:Promoted
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import colocated, placed_by_rule
-from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
+from hadoctor.model.pacemaker.placement import colocation_pairs, placed_by_service_state
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
 from hadoctor.rule import Findings, rule
 
 from ._roles import tied_to_role
@@ -50,13 +50,13 @@ from ._roles import tied_to_role
 def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.sure or not any(top.promotable for top in pacemaker.top):
         return
-    for tie in pacemaker.once(colocated):
+    for tie in pacemaker.once(colocation_pairs):
         follower, clone = tie.follower, tie.leader.top
         if tie.score <= 0 or follower.clone or not _has_one_primary(clone):
             continue
         if tied_to_role(
-            pacemaker, follower, clone, (*PROMOTED, *UNPROMOTED)
-        ) or follower.top.id in pacemaker.once(placed_by_rule):
+            pacemaker, follower, clone, (*PROMOTED_ROLES, *UNPROMOTED_ROLES)
+        ) or follower.top.id in pacemaker.once(placed_by_service_state):
             continue
         yield Finding(
             f"'{follower.id}' is colocated with any instance of '{clone.id}', not with the promoted one",
@@ -69,4 +69,4 @@ def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
 def _has_one_primary(clone: Resource) -> bool:
     if not clone.promotable or clone.kind == "bundle":
         return False
-    return plain(clone.meta("promoted-max") or clone.meta("master-max")) in ("", "1")
+    return setting_text(clone.meta("promoted-max") or clone.meta("master-max")) in ("", "1")

@@ -44,10 +44,14 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import colocated, complete, ordered
-from hadoctor.model.pacemaker.relations import Graphs, is_promoted
-from hadoctor.model.pacemaker.resources import PROMOTED, Resource
-from hadoctor.model.pacemaker.services import DRBD, Stack
+from hadoctor.model.pacemaker.placement import (
+    colocation_pairs,
+    is_complete_configuration,
+    order_pairs,
+)
+from hadoctor.model.pacemaker.relations import ConstraintGraphs, is_promoted
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.services import DRBD_AGENT, StorageStack
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 
@@ -58,19 +62,19 @@ from ._roles import tied_to_role
 def ordered_after_start(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.sure or not any(top.promotable for top in pacemaker.top):
         return
-    yield from _after_start(pacemaker)
-    if complete(pacemaker):
-        yield from _without_order(pacemaker)
+    yield from _check_orders_after_start(pacemaker)
+    if is_complete_configuration(pacemaker):
+        yield from _check_missing_orders(pacemaker)
 
 
-def _after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
-    for tie in pacemaker.once(ordered):
+def _check_orders_after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
+    for tie in pacemaker.once(order_pairs):
         follower, clone = tie.follower, tie.leader.top
         if tie.actions != ("start", "start") or follower.clone or not clone.promotable:
             continue
         if any(primitive.traits.generated for primitive in clone.primitives()):
             continue
-        if tied_to_role(pacemaker, follower, clone, PROMOTED) and _unordered(
+        if tied_to_role(pacemaker, follower, clone, PROMOTED_ROLES) and _is_unordered(
             pacemaker, follower, clone
         ):
             # Without an action of its own, the second resource would inherit `promote`.
@@ -87,19 +91,19 @@ def _after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
             )
 
 
-def _without_order(pacemaker: Pacemaker) -> Iterator[Finding]:
+def _check_missing_orders(pacemaker: Pacemaker) -> Iterator[Finding]:
     # Any order between the two shows that the administrator has considered it.
-    handled = {frozenset((tie.follower.top, tie.leader.top)) for tie in pacemaker.once(ordered)}
-    stack = Stack(pacemaker)
-    for tie in pacemaker.once(colocated):
+    handled = {frozenset((tie.follower.top, tie.leader.top)) for tie in pacemaker.once(order_pairs)}
+    stack = StorageStack(pacemaker)
+    for tie in pacemaker.once(colocation_pairs):
         follower, clone = tie.follower.top, tie.leader.top
         if tie.score != INFINITY or not is_promoted(tie.as_leader.role) or not clone.promotable:
             continue
         if follower.clone or frozenset((follower, clone)) in handled:
             continue
-        if pacemaker.whole and stack.stands_on(tie.follower, clone, promoted=True):
+        if pacemaker.whole and stack.disk_dependency(tie.follower, clone, promoted=True):
             continue  # CON006 reports this.
-        if _needs_order(follower, clone) and _unordered(pacemaker, follower, clone):
+        if _needs_order(follower, clone) and _is_unordered(pacemaker, follower, clone):
             handled.add(frozenset((follower, clone)))
             yield Finding(
                 f"'{follower.id}' runs with the promoted instance of '{clone.id}',"
@@ -121,12 +125,12 @@ def _needs_order(resource: Resource, clone: Resource) -> bool:
     if any(primitive.traits.unordered or primitive.traits.generated for primitive in primitives):
         return False
     only_addresses = all(map(is_address, resource.primitives()))
-    return not (only_addresses and all(is_agent(primitive, DRBD) for primitive in primitives))
+    return not (only_addresses and all(is_agent(primitive, DRBD_AGENT) for primitive in primitives))
 
 
-def _unordered(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
+def _is_unordered(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
     """Returns whether the resource starts neither after the promotion nor, on purpose, before it."""
-    graph = pacemaker.once(Graphs).in_time
+    graph = pacemaker.once(ConstraintGraphs).all_orders
     promotion = [(part.id, "promote.") for part in clone.walk()]
     start = [(part.id, "start>") for part in resource.walk()]
     return graph.reaches(promotion, start) is False and graph.reaches(start, promotion) is False

@@ -34,7 +34,7 @@ clone ags ag meta promotable=true notify=true
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
-from hadoctor.model.pacemaker.meta_attributes import set_meta, unmet
+from hadoctor.model.pacemaker.meta_attributes import set_meta, unmet_requirements
 from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
@@ -46,7 +46,7 @@ def clone_refused_by_agent(pacemaker: EachResource) -> Findings:
         clone, agent = service.clone, service.facts
         if clone is None or agent is None or is_agent(service, "ocf:linbit:drbd"):
             continue
-        for need, setting, value in unmet(pacemaker, service):
+        for need, setting, value in unmet_requirements(pacemaker, service):
             name = setting.name if setting else need.name
             actual = f"not '{setting.value}'" if setting else f"but it defaults to {value}"
             yield Finding(

@@ -76,7 +76,7 @@ def wrong_kind_of_clone(pacemaker: EachResource) -> Findings:
 
 def _cannot_be_promoted(resource: Resource) -> bool:
     agent = resource.facts
-    return agent is not None and not agent.presumed and not agent.promotable
+    return agent is not None and not agent.is_presumed_copy and not agent.promotable
 
 
 def _lacks_clone(pacemaker: Pacemaker, resource: Resource) -> bool:

@@ -37,7 +37,7 @@ from hadoctor.model.distributions import Platform
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.fencing import effective_timeout, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.timing import seconds
+from hadoctor.model.pacemaker.timing import format_milliseconds
 from hadoctor.rule import Findings, rule
 
 
@@ -54,7 +54,7 @@ def fence_timeout_too_low_for_platform(pacemaker: Pacemaker, platform: Platform)
             continue
         recommended = str(platform.fence_timeout)
         yield Finding(
-            f"{key} {'is' if setting else 'defaults to'} {seconds(timeout_ms)}, but {platform.title} needs at least {minimum}s",
+            f"{key} {'is' if setting else 'defaults to'} {format_milliseconds(timeout_ms)}, but {platform.title} needs at least {minimum}s",
             setting.at if setting else device.resource.id_at,
             why="slow fencing counts as failed, and the resources are not recovered",
             fix=fix(

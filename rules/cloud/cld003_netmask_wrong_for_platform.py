@@ -32,7 +32,7 @@ primitive vip IPaddr2 params ip=10.0.0.9 cidr_netmask=32 nic=eth0
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.distributions import Platform
-from hadoctor.model.pacemaker.agent_info import addresses
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
@@ -40,7 +40,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("CLD003", severity=Severity.WARNING, layer="resources")
 def netmask_wrong_for_platform(pacemaker: Pacemaker, platform: Platform) -> Findings:
-    for address in addresses(pacemaker) if platform.host_netmask else ():
+    for address in floating_addresses(pacemaker) if platform.host_netmask else ():
         if (
             address.mask
             and address.literal

@@ -42,11 +42,11 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import Platform
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.fencing import fence_devices, priority_delay, two_nodes
+from hadoctor.model.pacemaker.fencing import fence_devices, has_two_nodes, priority_delay
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.timing import seconds
+from hadoctor.model.pacemaker.timing import format_milliseconds
 from hadoctor.rule import Findings, rule
 
 
@@ -55,7 +55,7 @@ def fence_delay_too_low_for_platform(
     pacemaker: Pacemaker, platform: Platform, corosync: Corosync | Unknown
 ) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
-    if not (pacemaker.whole and pacemaker.fencing and two_nodes(pacemaker, conf)):
+    if not (pacemaker.whole and pacemaker.fencing and has_two_nodes(pacemaker, conf)):
         return
     devices = [
         device
@@ -65,14 +65,16 @@ def fence_delay_too_low_for_platform(
     if not devices or priority_delay(pacemaker) or (conf and conf.votes.device):
         return
     delays_ms = [
-        values.interval(plain(device.delay), pacemaker.target) or 0
+        values.interval(setting_text(device.delay), pacemaker.target) or 0
         for device in devices
         if device.may_delay
     ]
     longest = max(delays_ms, default=0)
     # A delay of 0 here means that it differs by node or depends on a rule.
     if all(delays_ms) and longest < 1000 * platform.fence_delay:
-        actual = f"a fence delay of {seconds(longest)}" if delays_ms else "no fence delay"
+        actual = (
+            f"a fence delay of {format_milliseconds(longest)}" if delays_ms else "no fence delay"
+        )
         yield Finding(
             f"two nodes with {actual}, but {platform.title} needs {platform.fence_delay}s",
             next(

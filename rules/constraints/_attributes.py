@@ -4,7 +4,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import PacemakerFile
 
 
-def transient(file: PacemakerFile | Unknown) -> set[str]:
+def transient_attribute_names(file: PacemakerFile | Unknown) -> set[str]:
     """Returns the names of the transient node attributes of all nodes."""
     cib = None if isinstance(file, Unknown) else file.cib
     status = None if cib is None else cib.first("status")

@@ -47,7 +47,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.constraints import INFINITY, Location
 from hadoctor.model.pacemaker.edits import fix, remove
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import only_node
+from hadoctor.model.pacemaker.placement import single_node_and_score
 from hadoctor.rule import Findings, When, rule
 
 
@@ -71,7 +71,7 @@ def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) 
         uses_pcs = isinstance(identity, Unknown) and pacemaker.notation.startswith("pcs")
         command = (Shell.PCS if uses_pcs else shell_of(identity)).clear(name)
         yield Finding(
-            f"leftover move constraint '{location.id}' {_does(location)}"
+            f"leftover move constraint '{location.id}' {_describe_effect(location)}"
             + (" until its end date" if expires else ""),
             location.span,
             why="" if expires else f"it applies until someone runs '{command}'",
@@ -81,7 +81,7 @@ def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) 
         )
 
 
-def _does(location: Location) -> str:
+def _describe_effect(location: Location) -> str:
     member = next(location.members(), None)
     subject = f"'{member.name}'" if member is not None else "resources"
     role = (
@@ -89,7 +89,7 @@ def _does(location: Location) -> str:
     ).lower()
     if role not in ("", "started"):
         subject = f"the {role} instance of {subject}"
-    node_and_score = only_node(location)
+    node_and_score = single_node_and_score(location)
     if node_and_score is None:
         return f"restricts where {subject} can run"
     node, score = node_and_score

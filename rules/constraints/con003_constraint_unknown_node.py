@@ -58,7 +58,7 @@ def constraint_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
     if not nodes.complete:
         return
     unknown_nodes: dict[str, list[tuple[Element, str, bool]]] = {}
-    for element, attribute, ban in _places(pacemaker):
+    for element, attribute, ban in _node_references(pacemaker):
         name = element.get(attribute) or ""
         if name and not nodes.has(name):
             unknown_nodes.setdefault(name, []).append((element, attribute, ban))
@@ -73,17 +73,17 @@ def constraint_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
             tuple(Note(other.place(key), "and here") for other, key, _ in places[1:]),
             why="the constraint has no effect",
             severity=Severity.INFO if only_bans and not meant else None,
-            fix=_fix(meant, [set_value(other, key, meant) for other, key, _ in places])
+            fix=_rename_fix(meant, [set_value(other, key, meant) for other, key, _ in places])
             if meant
             else None,
         )
 
 
-def _fix(meant: str, edits: list[Edit | None]) -> Fix:
+def _rename_fix(meant: str, edits: list[Edit | None]) -> Fix:
     return fix(f"use '{meant}'", *edits)
 
 
-def _places(pacemaker: Pacemaker) -> Iterator[tuple[Element, str, bool]]:
+def _node_references(pacemaker: Pacemaker) -> Iterator[tuple[Element, str, bool]]:
     """Yields each use of a node name in a location constraint: the element, the attribute, and whether the
     constraint is a ban."""
     for location in pacemaker.locations:

@@ -41,7 +41,7 @@ from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.agent_info import passive
+from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.node_names import NodeNames, is_connection
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -68,7 +68,7 @@ def banned_everywhere(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Fin
         return set(possible_nodes) <= banned_from(resource, all_bans).keys()
 
     for resource in pacemaker.resources.values():
-        if resource.id not in all_bans or resource.is_fencing or passive(resource):
+        if resource.id not in all_bans or resource.is_fencing or is_passive(resource):
             continue
         if any(
             ancestor.id in reported for ancestor in resource.lineage

@@ -45,9 +45,20 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.constraints import INFINITY, Colocation, Constraint, Member, Order
+from hadoctor.model.pacemaker.constraints import (
+    INFINITY,
+    Colocation,
+    Constraint,
+    ConstraintMember,
+    Order,
+)
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import Cycle, Graphs, is_promoted, pairs
+from hadoctor.model.pacemaker.relations import (
+    ConstraintGraphs,
+    Cycle,
+    constraint_pairs,
+    is_promoted,
+)
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
@@ -63,31 +74,33 @@ def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
     self_referring = set()
     constraints: tuple[Order | Colocation, ...] = (*pacemaker.orders, *pacemaker.colocations)
     for constraint in constraints:
-        finding = _with_itself(constraint)
+        finding = _check_self_reference(constraint)
         if finding is not None:
             self_referring.add(constraint.id)
             yield finding
-    for cycle in pacemaker.once(Graphs).in_time.cycles():
+    for cycle in pacemaker.once(ConstraintGraphs).all_orders.cycles():
         if not self_referring & {constraint.id for constraint in cycle.constraints}:
-            text = " before ".join(_names(cycle))
+            text = " before ".join(_cycle_names(cycle))
             why = "if all of them have to start, none of them does"
-            yield _cycle(cycle, f"circular order: {text}", why)
-    for cycle in pacemaker.once(Graphs).together.cycles():
+            yield _cycle_finding(cycle, f"circular order: {text}", why)
+    for cycle in pacemaker.once(ConstraintGraphs).together.cycles():
         if not self_referring & {constraint.id for constraint in cycle.constraints}:
-            text = " with ".join(_names(cycle))
+            text = " with ".join(_cycle_names(cycle))
             why = "Pacemaker ignores one of the constraints, so one resource can run without the others"
-            yield _cycle(cycle, f"circular colocation: {text}", why, Severity.WARNING)
-    yield from _apart_and_together(pacemaker)
+            yield _cycle_finding(cycle, f"circular colocation: {text}", why, Severity.WARNING)
+    yield from _check_opposed_colocations(pacemaker)
 
 
-def _with_itself(constraint: Order | Colocation) -> Finding | None:
+def _check_self_reference(constraint: Order | Colocation) -> Finding | None:
     """Returns a finding if the constraint relates a resource to itself."""
     is_order = isinstance(constraint, Order)
     kind = "action" if is_order else "role"
     if isinstance(constraint, Colocation) and constraint.score == 0:
         return None
-    for first, second in pairs(constraint):
-        if first.name == second.name and _role(first, kind) == _role(second, kind):
+    for first, second in constraint_pairs(constraint):
+        if first.name == second.name and _normalize_role(first, kind) == _normalize_role(
+            second, kind
+        ):
             return Finding(
                 f"'{constraint.id}' orders '{first.name}' after itself"
                 if is_order
@@ -102,49 +115,53 @@ def _with_itself(constraint: Order | Colocation) -> Finding | None:
     return None
 
 
-def _cycle(cycle: Cycle, message: str, why: str, severity: Severity | None = None) -> Finding:
+def _cycle_finding(
+    cycle: Cycle, message: str, why: str, severity: Severity | None = None
+) -> Finding:
     first, *others = cycle.constraints
     notes = tuple(Note(constraint.span, "this one, too") for constraint in others)
     about = resources(*cycle.resources)
     return Finding(message, first.span, notes, why=why, severity=severity, about=about)
 
 
-def _names(cycle: Cycle) -> list[str]:
+def _cycle_names(cycle: Cycle) -> list[str]:
     """Returns the quoted names of the resources in a cycle. The middle of a long cycle is left out."""
     names = (*cycle.resources, cycle.resources[0])
     shown = names if len(names) <= 12 else (*names[:10], "...", names[-1])
     return [f"'{name}'" for name in shown]
 
 
-def _apart_and_together(pacemaker: Pacemaker) -> Iterator[Finding]:
+def _check_opposed_colocations(pacemaker: Pacemaker) -> Iterator[Finding]:
     """Reports pairs with a colocation of -INFINITY that another constraint or a group keeps together."""
     together: dict[tuple[str, str, str, str], Colocation] = {}
     for colocation in pacemaker.colocations:
         if colocation.score == INFINITY and not colocation.element.get("node-attribute"):
-            for dependent, primary in pairs(colocation):
-                together.setdefault(_key(dependent, primary), colocation)
+            for dependent, primary in constraint_pairs(colocation):
+                together.setdefault(_pair_key(dependent, primary), colocation)
     for colocation in pacemaker.colocations:
         if colocation.score != -INFINITY or colocation.element.get("node-attribute"):
             continue
-        for dependent, primary in pairs(colocation):
+        for dependent, primary in constraint_pairs(colocation):
             same, reverse = (
-                together.get(_key(dependent, primary)),
-                together.get(_key(primary, dependent)),
+                together.get(_pair_key(dependent, primary)),
+                together.get(_pair_key(primary, dependent)),
             )
             if same is not None or reverse is not None:
                 opposed = same if same is not None else reverse
-                yield _clash(colocation, opposed, dependent, primary, never_runs=same is not None)
+                yield _conflict_finding(
+                    colocation, opposed, dependent, primary, never_runs=same is not None
+                )
             else:
-                later = _is_later(pacemaker, dependent, primary)
+                later = _is_later_in_group(pacemaker, dependent, primary)
                 if later is not None:
-                    yield _clash(colocation, None, dependent, primary, never_runs=later)
+                    yield _conflict_finding(colocation, None, dependent, primary, never_runs=later)
 
 
-def _clash(
+def _conflict_finding(
     ban: Colocation,
     other: Constraint | None,
-    dependent: Member,
-    primary: Member,
+    dependent: ConstraintMember,
+    primary: ConstraintMember,
     *,
     never_runs: bool,
 ) -> Finding:
@@ -171,7 +188,7 @@ def _clash(
     )
 
 
-def _role(member: Member, kind: str) -> str:
+def _normalize_role(member: ConstraintMember, kind: str) -> str:
     """Returns the role or action of a member in a comparable form. `kind` is "role" for a colocation and
     "action" for an order."""
     role = (member.role or "").lower()
@@ -180,11 +197,18 @@ def _role(member: Member, kind: str) -> str:
     return role or "start"
 
 
-def _key(dependent: Member, primary: Member) -> tuple[str, str, str, str]:
-    return dependent.name, _role(dependent, "role"), primary.name, _role(primary, "role")
+def _pair_key(dependent: ConstraintMember, primary: ConstraintMember) -> tuple[str, str, str, str]:
+    return (
+        dependent.name,
+        _normalize_role(dependent, "role"),
+        primary.name,
+        _normalize_role(primary, "role"),
+    )
 
 
-def _is_later(pacemaker: Pacemaker, dependent: Member, primary: Member) -> bool | None:
+def _is_later_in_group(
+    pacemaker: Pacemaker, dependent: ConstraintMember, primary: ConstraintMember
+) -> bool | None:
     """Returns whether `dependent` comes after `primary` in a group that keeps its members together, or None
     if they are not in such a group. A later member of a group depends on the earlier ones."""
     first, second = pacemaker.resources.get(dependent.name), pacemaker.resources.get(primary.name)

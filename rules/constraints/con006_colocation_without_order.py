@@ -44,8 +44,14 @@ property stonith-enabled=true
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import Graphs, before, depends, is_promoted, pairs
-from hadoctor.model.pacemaker.services import Stack, resources
+from hadoctor.model.pacemaker.relations import (
+    ConstraintGraphs,
+    constraint_pairs,
+    is_colocated_with,
+    is_promoted,
+    starts_before,
+)
+from hadoctor.model.pacemaker.services import StorageStack, member_resources
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 
@@ -54,23 +60,23 @@ from hadoctor.rule import Findings, rule
 def colocation_without_order(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
-    stack, graphs = Stack(pacemaker), pacemaker.once(Graphs)
+    stack, graphs = StorageStack(pacemaker), pacemaker.once(ConstraintGraphs)
     checked: set[tuple[str, str]] = set()
     for colocation in pacemaker.colocations:
         if colocation.score != INFINITY:
             continue
-        for dependent, primary in pairs(colocation):
-            for upper in resources(pacemaker, dependent):
-                for lower in resources(pacemaker, primary):
-                    user_and_disk = stack.stands_on(
+        for dependent, primary in constraint_pairs(colocation):
+            for upper in member_resources(pacemaker, dependent):
+                for lower in member_resources(pacemaker, primary):
+                    user_and_disk = stack.disk_dependency(
                         upper, lower, promoted=is_promoted(primary.role)
                     )
                     if user_and_disk is None or (upper.id, lower.id) in checked:
                         continue
                     checked.add((upper.id, lower.id))
                     user, disk = user_and_disk
-                    unordered = before(graphs.in_time, disk, user) is False
-                    if unordered and before(graphs.in_time, user, disk) is False:
+                    unordered = starts_before(graphs.all_orders, disk, user) is False
+                    if unordered and starts_before(graphs.all_orders, user, disk) is False:
                         yield Finding(
                             f"'{user.id}' is colocated with '{lower.id}' but not ordered after it",
                             colocation.span,
@@ -80,11 +86,11 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
     for order in pacemaker.orders:
         if order.mode != "Mandatory":
             continue
-        for first, second in pairs(order):
+        for first, second in constraint_pairs(order):
             promoted = (first.role or "").lower() == "promote"
-            for lower in resources(pacemaker, first):
-                for upper in resources(pacemaker, second):
-                    user_and_disk = stack.stands_on(upper, lower, promoted=promoted)
+            for lower in member_resources(pacemaker, first):
+                for upper in member_resources(pacemaker, second):
+                    user_and_disk = stack.disk_dependency(upper, lower, promoted=promoted)
                     if user_and_disk is None or (upper.id, lower.id) in checked:
                         continue
                     checked.add((upper.id, lower.id))
@@ -92,8 +98,12 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
                     runs_on_many = upper.clone is not None or (
                         lower.clone is not None and not promoted
                     )
-                    apart = depends(graphs.near, user, disk) is False
-                    if not runs_on_many and apart and depends(graphs.near, disk, user) is False:
+                    apart = is_colocated_with(graphs.near, user, disk) is False
+                    if (
+                        not runs_on_many
+                        and apart
+                        and is_colocated_with(graphs.near, disk, user) is False
+                    ):
                         yield Finding(
                             f"'{user.id}' is ordered after '{lower.id}' but not colocated with it",
                             order.span,

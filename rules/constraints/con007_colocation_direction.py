@@ -42,36 +42,46 @@ from hadoctor.finding import Finding, Fix, Severity
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import Graphs, before, depends, is_promoted
-from hadoctor.model.pacemaker.services import Stack, resources
+from hadoctor.model.pacemaker.relations import (
+    ConstraintGraphs,
+    is_colocated_with,
+    is_promoted,
+    starts_before,
+)
+from hadoctor.model.pacemaker.services import StorageStack, member_resources
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 
 
 @rule("CON007", severity=Severity.WARNING)
 def colocation_direction(pacemaker: Pacemaker) -> Findings:
-    stack, graphs = Stack(pacemaker), pacemaker.once(Graphs)
+    stack, graphs = StorageStack(pacemaker), pacemaker.once(ConstraintGraphs)
     for colocation in pacemaker.colocations:
         dependent, primary = colocation.dependent, colocation.primary
         if colocation.score != INFINITY or dependent is None or primary is None:
             continue
-        for lower in resources(pacemaker, dependent):
-            for upper in resources(pacemaker, primary):
-                user_and_disk = stack.stands_on(upper, lower, promoted=is_promoted(dependent.role))
-                if user_and_disk is None or depends(graphs.together, upper, lower) is not False:
+        for lower in member_resources(pacemaker, dependent):
+            for upper in member_resources(pacemaker, primary):
+                user_and_disk = stack.disk_dependency(
+                    upper, lower, promoted=is_promoted(dependent.role)
+                )
+                if (
+                    user_and_disk is None
+                    or is_colocated_with(graphs.together, upper, lower) is not False
+                ):
                     continue
                 user, disk = user_and_disk
-                if before(graphs.mandatory, disk, user) is True:
+                if starts_before(graphs.mandatory, disk, user) is True:
                     yield Finding(
                         f"reversed colocation: '{lower.id}' follows '{upper.id}', which needs it",
                         colocation.span,
                         why=f"'{lower.id}' stops where '{upper.id}' cannot run: the first resource"
                         " follows the second",
-                        fix=_turned(colocation),
+                        fix=_swap_fix(colocation),
                     )
 
 
-def _turned(colocation: Colocation) -> Fix:
+def _swap_fix(colocation: Colocation) -> Fix:
     """Returns a fix that swaps the two resources and their roles."""
     element = colocation.element
     title = "swap the two resources"

@@ -37,7 +37,7 @@ colocation vip-with-web inf: vip webs
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.constraints import Colocation, Constraint, Member
+from hadoctor.model.pacemaker.constraints import Colocation, Constraint, ConstraintMember
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -61,14 +61,14 @@ def constraint_on_member(pacemaker: Pacemaker) -> Findings:
                         f"use '{clone.id}'", set_value(member.element, member.attribute, clone.id)
                     ),
                 )
-            elif isinstance(constraint, Colocation) and _in_other_group(
+            elif isinstance(constraint, Colocation) and _is_member_of_outside_group(
                 constraint, resource, pacemaker
             ):
                 group = resource.top
                 yield Finding(
                     f"colocation with '{resource.id}' instead of its group '{group.id}'",
                     member.at,
-                    why=_why(member),
+                    why=_describe_effect(member),
                     severity=Severity.INFO,
                     fix=fix(
                         f"use '{group.id}'", set_value(member.element, member.attribute, group.id)
@@ -76,7 +76,9 @@ def constraint_on_member(pacemaker: Pacemaker) -> Findings:
                 )
 
 
-def _in_other_group(constraint: Constraint, resource: Resource, pacemaker: Pacemaker) -> bool:
+def _is_member_of_outside_group(
+    constraint: Constraint, resource: Resource, pacemaker: Pacemaker
+) -> bool:
     """Returns whether the resource is a member of a group, and the other resources of the constraint are
     outside that group."""
     group = resource.parent
@@ -88,7 +90,7 @@ def _in_other_group(constraint: Constraint, resource: Resource, pacemaker: Pacem
     )
 
 
-def _why(member: Member) -> str:
+def _describe_effect(member: ConstraintMember) -> str:
     if member.attribute == "with-rsc":
         return "it does not cover the group members that come later"
     return "if it cannot run, the group members before it run without it"

@@ -37,7 +37,7 @@ order implicit db web
 """
 
 from hadoctor.finding import Applicability, Edit, Finding, Severity
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.edits import fix, rename_attribute, set_value
@@ -46,7 +46,7 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
-WHY = {
+WHY_BY_KIND = {
     "Optional": "the order applies only if both resources start or stop at the same moment",
     "Mandatory": "the sign is ignored: any score except 0 means Mandatory",
     "": "Pacemaker warns about scores from 2.1.10 on",
@@ -57,24 +57,24 @@ WHY = {
 def order_attributes(pacemaker: Pacemaker) -> Findings:
     by_kind: dict[str, list[tuple[Order, Span]]] = {}
     for order in pacemaker.orders:
-        score, at = _number(order)
+        score, at = _written_score(order)
         if score is not None and at is not None:
             is_zero, is_negative = order.mode == "Optional", score.startswith("-")
             if (is_zero and order.symmetrical) or (is_negative and not is_zero):
                 by_kind.setdefault(order.mode, []).append((order, at))
             elif pacemaker.notation != "crm":  # In crm syntax, a score is a way to write the kind.
                 by_kind.setdefault("", []).append((order, at))
-        if order.mode == "Serialize" and _true(order.element.get("symmetrical")):
+        if order.mode == "Serialize" and _is_true(order.element.get("symmetrical")):
             yield Finding(
                 f"symmetrical has no effect on order '{order.id}' of kind Serialize",
                 order.element.place("symmetrical"),
                 why="Serialize has no direction",
             )
     for mode, orders in by_kind.items():
-        yield _finding(mode, orders)
+        yield _score_finding(mode, orders)
 
 
-def _finding(mode: str, orders: list[tuple[Order, Span]]) -> Finding:
+def _score_finding(mode: str, orders: list[tuple[Order, Span]]) -> Finding:
     """Returns one finding for orders that have a score. `mode` is the unexpected kind that the score
     results in, or empty if the kind is the expected one."""
     names, places = quoted([order.id for order, _ in orders]), [at for _, at in orders]
@@ -87,18 +87,18 @@ def _finding(mode: str, orders: list[tuple[Order, Span]]) -> Finding:
     return Finding(
         message,
         places[0],
-        also(places, "this one, too"),
-        why=WHY[mode],
+        repetition_notes(places, "this one, too"),
+        why=WHY_BY_KIND[mode],
         severity=None if mode else Severity.INFO,
         fix=fix(
             "write the kind that it means" if mode == "" else f"write {mode}, which means the same",
-            *(edit for order, _ in orders for edit in _written(order)),
+            *(edit for order, _ in orders for edit in _edits_to_kind(order)),
             applicability=Applicability.SAFE,
         ),
     )
 
 
-def _number(order: Order) -> tuple[str | None, Span | None]:
+def _written_score(order: Order) -> tuple[str | None, Span | None]:
     """Returns the score of an order and its span, or None twice. In crm syntax the parser has turned the
     score into a kind."""
     element = order.element
@@ -111,7 +111,7 @@ def _number(order: Order) -> tuple[str | None, Span | None]:
     return (at.text, at) if at.text.lower() != kind.text.lower() else (None, None)
 
 
-def _written(order: Order) -> list[Edit | None]:
+def _edits_to_kind(order: Order) -> list[Edit | None]:
     """Returns the edits that replace the score of an order with the kind that it means."""
     element = order.element
     if element.get("kind") is not None:
@@ -119,5 +119,5 @@ def _written(order: Order) -> list[Edit | None]:
     return [rename_attribute(element, "score", "kind"), set_value(element, "score", order.mode)]
 
 
-def _true(text: str | None) -> bool:
+def _is_true(text: str | None) -> bool:
     return text is not None and values.boolean(text) is True

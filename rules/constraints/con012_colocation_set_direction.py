@@ -42,8 +42,13 @@ from hadoctor.finding import Finding, Fix, Note, Severity
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import Graphs, before, depends, pairs
-from hadoctor.model.pacemaker.services import resources
+from hadoctor.model.pacemaker.relations import (
+    ConstraintGraphs,
+    constraint_pairs,
+    is_colocated_with,
+    starts_before,
+)
+from hadoctor.model.pacemaker.services import member_resources
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 
@@ -58,17 +63,20 @@ def colocation_set_direction(pacemaker: Pacemaker) -> Findings:
     if not with_sets or not pacemaker.orders:
         return
     order_graph, colocation_graph = (
-        pacemaker.once(Graphs).mandatory,
-        pacemaker.once(Graphs).together,
+        pacemaker.once(ConstraintGraphs).mandatory,
+        pacemaker.once(ConstraintGraphs).together,
     )
     for colocation in with_sets:
-        for dependent, primary in pairs(colocation):
-            dependents, primaries = resources(pacemaker, dependent), resources(pacemaker, primary)
+        for dependent, primary in constraint_pairs(colocation):
+            dependents, primaries = (
+                member_resources(pacemaker, dependent),
+                member_resources(pacemaker, primary),
+            )
             if len(dependents) != 1 or len(primaries) != 1 or dependents[0] is primaries[0]:
                 continue
-            if before(order_graph, dependents[0], primaries[0]) is not True:
+            if starts_before(order_graph, dependents[0], primaries[0]) is not True:
                 continue
-            if depends(colocation_graph, primaries[0], dependents[0]) is not False:
+            if is_colocated_with(colocation_graph, primaries[0], dependents[0]) is not False:
                 continue
             yield Finding(
                 f"reversed colocation set: '{dependent.name}' follows '{primary.name}' but starts first",
@@ -76,12 +84,12 @@ def colocation_set_direction(pacemaker: Pacemaker) -> Findings:
                 (Note(primary.at, f"'{dependent.name}' follows this one"),),
                 why=f"'{dependent.name}' stops where '{primary.name}' cannot run: in a set, the later"
                 " resource follows the earlier one",
-                fix=_turned(colocation),
+                fix=_reverse_fix(colocation),
             )
             break
 
 
-def _turned(colocation: Colocation) -> Fix:
+def _reverse_fix(colocation: Colocation) -> Fix:
     """Returns a fix that reverses the resources of the set. With several sets, the fix has no edits."""
     title = "reverse the set"
     if len(colocation.sets) != 1:

@@ -45,8 +45,8 @@ from hadoctor.model.pacemaker.constraints import (
     INFINITY,
     Colocation,
     Constraint,
+    ConstraintMember,
     Location,
-    Member,
     Order,
 )
 from hadoctor.model.pacemaker.edits import add_attribute, fix
@@ -60,7 +60,7 @@ from hadoctor.thing import resources
 @rule("CON013", severity=Severity.ERROR, causes=Condition.RESOURCE_STOPPED)
 def role_without_promotion(pacemaker: Pacemaker) -> Findings:
     for constraint in pacemaker.constraints:
-        for member, role, at in _roles(constraint):
+        for member, role, at in _expected_roles(constraint):
             promoted = role in ("promote", "demote") or is_promoted(role)
             resource = pacemaker.resources.get(member.name)
             if not promoted or resource is None or resource.promotable is not False:
@@ -71,18 +71,20 @@ def role_without_promotion(pacemaker: Pacemaker) -> Findings:
                 continue  # Pacemaker ignores the role of a clone that other resources follow.
             implied = isinstance(constraint, Order) and member.role is None
             yield Finding(
-                f"the {_kind(constraint)} expects '{member.name}' to be"
+                f"the {_short_kind(constraint)} expects '{member.name}' to be"
                 f" {'demoted' if role == 'demote' else 'promoted'}, but it is not promotable"
                 + (" (the action defaults to that of the first resource)" if implied else ""),
                 at,
-                why=_why(constraint, member, role),
+                why=_describe_effect(constraint, member, role),
                 severity=None if _is_mandatory(constraint) else Severity.WARNING,
-                fix=_start(constraint, member) if implied and role == "promote" else None,
+                fix=_start_action_fix(constraint, member)
+                if implied and role == "promote"
+                else None,
                 about=resources(*(affected.name for affected in constraint.members())),
             )
 
 
-def _roles(constraint: Constraint) -> Iterator[tuple[Member, str, Span]]:
+def _expected_roles(constraint: Constraint) -> Iterator[tuple[ConstraintMember, str, Span]]:
     """Yields each member with the role or action that the constraint expects of it, and where that is
     written."""
     first = constraint.first if isinstance(constraint, Order) else None
@@ -105,13 +107,13 @@ def _is_mandatory(constraint: Constraint) -> bool:
     return isinstance(constraint, Order)
 
 
-def _kind(constraint: Constraint) -> str:
+def _short_kind(constraint: Constraint) -> str:
     return constraint.kind.removeprefix("rsc_")
 
 
-def _why(constraint: Constraint, member: Member, action: str) -> str:
+def _describe_effect(constraint: Constraint, member: ConstraintMember, action: str) -> str:
     if not isinstance(constraint, Order):
-        return f"the {_kind(constraint)} has no effect"
+        return f"the {_short_kind(constraint)} has no effect"
     if action == "promote" and (member.attribute == "first"):
         return "the resources after it never start"
     return (
@@ -119,7 +121,7 @@ def _why(constraint: Constraint, member: Member, action: str) -> str:
     )
 
 
-def _start(constraint: Constraint, member: Member) -> Fix:
+def _start_action_fix(constraint: Constraint, member: ConstraintMember) -> Fix:
     title = f"use the action start for '{member.name}'"
     source = constraint.element.source
     if source.text.startswith("<", max(constraint.element.start, 0)):

@@ -44,7 +44,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import colocated, stickiness
+from hadoctor.model.pacemaker.placement import colocation_pairs, stickiness
 from hadoctor.rule import Findings, rule
 
 
@@ -52,7 +52,7 @@ from hadoctor.rule import Findings, rule
 def stickiness_outweighs_colocation(pacemaker: Pacemaker) -> Findings:
     if all(abs(colocation.score or 0) in (0, INFINITY) for colocation in pacemaker.colocations):
         return
-    ties = pacemaker.once(colocated)
+    ties = pacemaker.once(colocation_pairs)
     totals = {top: min(sum(stickiness(top)), INFINITY) for top in pacemaker.top}
     mandatory_followers = {tie.follower.top for tie in ties if tie.score == INFINITY}
     seen = set()

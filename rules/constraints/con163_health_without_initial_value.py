@@ -44,11 +44,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
+from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule
-
-from ._attributes import transient
+from rules.constraints._attributes import transient_attribute_names
 
 SET_AT_START = ("#health-cpu", "#health-iowait", "#health-smart", "#health_disk")
 """The attributes that Pacemaker's own health agents set."""
@@ -67,9 +66,9 @@ def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unk
                 continue
             guarded = any(expression.get("attribute") == name for expression in rule_element.walk())
             nodes = [node.name for node in pacemaker.members if name not in node.attributes]
-            if guarded or not nodes or name in transient(file):
+            if guarded or not nodes or name in transient_attribute_names(file):
                 continue
-            if Hidden.NODE_ATTRIBUTES in pacemaker.hidden:
+            if HiddenParts.NODE_ATTRIBUTES in pacemaker.hidden:
                 why = f"the output does not show whether a node has '{name}'"
                 yield Unchecked(why, rule_element.place("score-attribute"))
                 continue

@@ -38,20 +38,26 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import Address, addresses, is_address, is_agent, plain
+from hadoctor.model.pacemaker.agent_info import (
+    FloatingAddress,
+    floating_addresses,
+    is_address,
+    is_agent,
+    setting_text,
+)
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import Graphs, before
+from hadoctor.model.pacemaker.relations import ConstraintGraphs, starts_before
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
-LISTENS = r"(?i)bind|listen|statusurl|pghost|ldaps?://"
+LISTEN_PATTERN = r"(?i)bind|listen|statusurl|pghost|ldaps?://"
 """Matches the name or value of a parameter that holds the address on which the service listens."""
-IN_CLOUD = ("ocf:heartbeat:aws-vpc-move-ip", "ocf:heartbeat:aliyun-vpc-move-ip")
+CLOUD_ADDRESS_AGENTS = ("ocf:heartbeat:aws-vpc-move-ip", "ocf:heartbeat:aliyun-vpc-move-ip")
 """Agents that also add their address to an interface."""
-SAP = ("SAPInstance", "SAPStartSrv")
-SERVERS = frozenset(
+SAP_AGENTS = ("SAPInstance", "SAPStartSrv")
+SERVER_AGENTS = frozenset(
     "apache apache2 haproxy httpd mariadb mysql named nginx oralsnr pgsql postgresql"
     " SAPDatabase".split()
 )
@@ -59,37 +65,47 @@ SERVERS = frozenset(
 
 @rule("CON164", severity=Severity.WARNING)
 def address_after_service(pacemaker: Pacemaker) -> Findings:
-    by_ip = {address.text: address.resource for address in addresses(pacemaker) if not address.lvs}
+    by_ip = {
+        address.text: address.resource
+        for address in floating_addresses(pacemaker)
+        if not address.is_lvs_real_server
+    }
     reported = set()
-    for service, address in _named(pacemaker, by_ip) if by_ip else ():
+    for service, address in _services_with_addresses(pacemaker, by_ip) if by_ip else ():
         if _starts_first(pacemaker, service, address):
             reported.add(address)
-            yield _finding(service, address, certain=True)
+            yield _late_address_finding(service, address, certain=True)
     for group in pacemaker.resources.values():
-        first_address = next(filter(_is_floating, group.children), None)
+        first_address = next(filter(_is_floating_ip, group.children), None)
         if first_address is None or first_address in reported:
             continue
         earlier = group.children[: group.children.index(first_address)]
-        sap = next((member for member in earlier if _kind(member) in SAP), None)
-        server = sap or next((member for member in earlier if _kind(member) in SERVERS), None)
+        sap = next((member for member in earlier if _agent_type(member) in SAP_AGENTS), None)
+        server = sap or next(
+            (member for member in earlier if _agent_type(member) in SERVER_AGENTS), None
+        )
         if server is not None:
-            yield _finding(server, first_address, certain=server is sap)
+            yield _late_address_finding(server, first_address, certain=server is sap)
 
 
-def _is_floating(resource: Resource) -> bool:
-    return (is_address(resource) and not Address(resource).lvs) or is_agent(resource, *IN_CLOUD)
+def _is_floating_ip(resource: Resource) -> bool:
+    return (is_address(resource) and not FloatingAddress(resource).is_lvs_real_server) or is_agent(
+        resource, *CLOUD_ADDRESS_AGENTS
+    )
 
 
-def _kind(service: Resource) -> str:
+def _agent_type(service: Resource) -> str:
     return service.agent.type.removesuffix(".service") if service.agent else ""
 
 
-def _named(pacemaker: Pacemaker, by_ip: dict[str, Resource]) -> Iterator[tuple[Resource, Resource]]:
+def _services_with_addresses(
+    pacemaker: Pacemaker, by_ip: dict[str, Resource]
+) -> Iterator[tuple[Resource, Resource]]:
     """Yields each service with every IP address resource that its parameters say it listens on."""
     for service in pacemaker.services:
         for setting in () if is_address(service) else service.own_params.all:
-            text = plain(setting)
-            if text.count(".") >= 3 and re.search(LISTENS, f"{setting.name} {text}"):
+            text = setting_text(setting)
+            if text.count(".") >= 3 and re.search(LISTEN_PATTERN, f"{setting.name} {text}"):
                 yield from (
                     (service, by_ip[word]) for word in re.findall(r"[0-9.]+", text) if word in by_ip
                 )
@@ -99,10 +115,10 @@ def _starts_first(pacemaker: Pacemaker, service: Resource, address: Resource) ->
     group = service.parent
     if group is not None and group is address.parent:
         return group.children.index(service) < group.children.index(address)
-    return before(pacemaker.once(Graphs).in_time, service, address) is True
+    return starts_before(pacemaker.once(ConstraintGraphs).all_orders, service, address) is True
 
 
-def _finding(service: Resource, address: Resource, *, certain: bool) -> Finding:
+def _late_address_finding(service: Resource, address: Resource, *, certain: bool) -> Finding:
     return Finding(
         f"'{address.id}' starts after '{service.id}', which {'listens' if certain else 'may listen'} on it",
         address.id_at,

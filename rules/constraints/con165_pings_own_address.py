@@ -35,22 +35,26 @@ clone pings ping
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import addresses, plain
+from hadoctor.model.pacemaker.agent_info import floating_addresses, setting_text
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import writers
+from hadoctor.model.pacemaker.placement import ping_resources
 from hadoctor.rule import Findings, rule
 
 
 @rule("CON165", severity=Severity.WARNING, covers=("CON017",))
 def pings_own_address(pacemaker: Pacemaker) -> Findings:
-    pings = writers(pacemaker).values()
+    pings = ping_resources(pacemaker).values()
     cluster_addresses = (
-        {address.text: address.resource for address in addresses(pacemaker)} if pings else {}
+        {address.text: address.resource for address in floating_addresses(pacemaker)}
+        if pings
+        else {}
     )
     for ping in pings:
         hosts = ping.param("host_list")
-        host = next((word for word in plain(hosts).split() if word in cluster_addresses), None)
+        host = next(
+            (word for word in setting_text(hosts).split() if word in cluster_addresses), None
+        )
         if hosts is not None and host is not None:
             yield Finding(
                 f"'{ping.id}' pings {host}, the cluster's own address '{cluster_addresses[host].id}'",

@@ -47,31 +47,40 @@ from fnmatch import fnmatchcase
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
-from hadoctor.model.pacemaker.agent_info import plain
-from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
+from hadoctor.model.pacemaker.agent_info import setting_text
+from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import did_you_mean
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
+from rules.constraints._attributes import transient_attribute_names
 
-from ._attributes import transient
-
-ELSEWHERE = ("#", "ping", "master-", "fail-count-", "last-failure-", "standby", "maintenance")
+SKIPPED_PREFIXES = (
+    "#",
+    "ping",
+    "master-",
+    "fail-count-",
+    "last-failure-",
+    "standby",
+    "maintenance",
+)
 """Prefixes of the attributes that Pacemaker sets, or that other hadoctor rules check."""
 
 
 @rule("CON166", severity=Severity.WARNING)
 def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> Findings:
-    used = dict(_used(pacemaker)) if pacemaker.whole and pacemaker.nodes else {}
+    used = dict(_used_attributes(pacemaker)) if pacemaker.whole and pacemaker.nodes else {}
     if not used:
         return
-    patterns = {pattern for service in pacemaker.services for pattern in _patterns(service)}
-    defined = transient(file) | {
+    patterns = {
+        pattern for service in pacemaker.services for pattern in _patterns_set_by_agent(service)
+    }
+    defined = transient_attribute_names(file) | {
         name for node in pacemaker.nodes for name in node.attributes.names()
     }
-    named = {name for service in pacemaker.services for name in _named(service)}
-    unknown_service = next(filter(_is_unknown, pacemaker.services), None)
+    named = {name for service in pacemaker.services for name in _attributes_in_parameters(service)}
+    unknown_service = next(filter(_has_unknown_agent, pacemaker.services), None)
     for name, (rule_element, expression) in used.items():
         if (
             name in defined
@@ -80,7 +89,7 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
         ):
             continue
         at = expression.place("attribute")
-        if Hidden.NODE_ATTRIBUTES in pacemaker.hidden:
+        if HiddenParts.NODE_ATTRIBUTES in pacemaker.hidden:
             yield Unchecked(f"the output does not show whether a node has '{name}'", at)
             continue
         if unknown_service is not None:
@@ -101,31 +110,31 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
         )
 
 
-def _used(pacemaker: Pacemaker) -> Iterator[tuple[str, tuple[Element, Element]]]:
+def _used_attributes(pacemaker: Pacemaker) -> Iterator[tuple[str, tuple[Element, Element]]]:
     """Yields the name of each node attribute that a location constraint uses, with the rule and the
     expression."""
     for location in pacemaker.locations:
         for rule_element in location.rules:
             for expression in rule_element.walk():
                 name = expression.get("attribute")
-                if name and not name.startswith(ELSEWHERE) and "%" not in name:
+                if name and not name.startswith(SKIPPED_PREFIXES) and "%" not in name:
                     yield name, (rule_element, expression)
 
 
-def _patterns(resource: Resource) -> Iterator[str]:
+def _patterns_set_by_agent(resource: Resource) -> Iterator[str]:
     """Yields shell patterns for the node attributes that the agent of the resource sets."""
     for pattern in resource.traits.sets:
-        params = {param.name: plain(param) for param in resource.own_params}
+        params = {param.name: setting_text(param) for param in resource.own_params}
         yield pattern.format_map(defaultdict(lambda: "*", params, id=resource.id))
 
 
-def _named(resource: Resource) -> Iterator[str]:
+def _attributes_in_parameters(resource: Resource) -> Iterator[str]:
     """Yields the values of the parameters that name a node attribute."""
     for parameter in resource.facts.parameters.values() if resource.facts else ():
         if parameter.name == "name" or "attr" in parameter.name:
-            yield plain(resource.param(parameter.name)) or parameter.default or ""
+            yield setting_text(resource.param(parameter.name)) or parameter.default or ""
 
 
-def _is_unknown(resource: Resource) -> bool:
+def _has_unknown_agent(resource: Resource) -> bool:
     agent, facts = resource.agent, resource.facts
-    return agent is None or (agent.class_ == "ocf" and (facts is None or facts.presumed))
+    return agent is None or (agent.class_ == "ocf" and (facts is None or facts.is_presumed_copy))

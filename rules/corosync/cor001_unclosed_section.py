@@ -52,17 +52,21 @@ nodelist {
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.invalid_text import secret, template
+from hadoctor.model.invalid_text import find_template_tag, is_secret_key
 from hadoctor.model.outline import outline
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from hadoctor.syntax.tree import Kind, Pair, Problem, Section
+from hadoctor.syntax.tree import Pair, Problem, Section, SyntaxProblemKind
 
 
 @rule("COR001", severity=Severity.ERROR)
 def unclosed_section(corosync: CorosyncFile) -> Findings:
-    problems = [problem for problem in corosync.document.problems if problem.kind is Kind.UNCLOSED]
+    problems = [
+        problem
+        for problem in corosync.document.problems
+        if problem.kind is SyntaxProblemKind.UNCLOSED
+    ]
     if not problems:
         return
     sections = {
@@ -71,12 +75,12 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
         if isinstance(place.node, Section)
     }
     # For corosync, a name of invisible characters is still a name.
-    kind = Kind.NO_SECTION_NAME
+    kind = SyntaxProblemKind.NO_SECTION_NAME
     nameless = {problem.at.line for problem in corosync.document.problems if problem.kind is kind}
-    if template(corosync.source.text):
+    if find_template_tag(corosync.source.text):
         del problems[1:]  # One finding is enough; COR002 reports the tags of the template.
     for problem in problems:
-        swallowed = _swallowed(sections.get(problem.at.start))
+        swallowed = _braces_in_values(sections.get(problem.at.start))
         head = problem.at.text.partition("{")[0].strip()
         name, colon, _ = head.partition(":")
         if not head:
@@ -84,24 +88,24 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
                 continue  # COR036 reports the missing name, which has to be fixed first.
             message = "a section without a name is not closed"
         elif colon and name != head.rstrip(":"):
-            shown = name if secret(name) else problem.at.text
+            shown = name if is_secret_key(name) else problem.at.text
             message = f"the '{{' in '{shown}' opens a section that is not closed"
         else:
             message = f"section '{name}' is not closed"
         notes = [Note(brace, "corosync reads this '}' as part of the value") for brace in swallowed]
         if problem.other:
-            notes.append(_shows(problem.other))
+            notes.append(_indentation_note(problem.other))
         yield Finding(
             message,
             at=problem.at,
             notes=tuple(notes),
             why=REJECTED,
             blocks=Blocks.LOAD,
-            fix=None if swallowed else _close(problem),
+            fix=None if swallowed else _closing_fix(problem),
         )
 
 
-def _shows(line: Span) -> Note:
+def _indentation_note(line: Span) -> Note:
     """Returns a note for the line whose indentation shows that a brace is missing."""
     text = line.source.text[line.start : line.end]
     at = line._replace(start=line.end - len(text.lstrip()))
@@ -114,7 +118,7 @@ def _shows(line: Span) -> Note:
     )
 
 
-def _swallowed(section: Section | None) -> list[Span]:
+def _braces_in_values(section: Section | None) -> list[Span]:
     """Returns the closing braces at the end of values in this section."""
     pairs = [child for child in section.children if isinstance(child, Pair)] if section else []
     return [
@@ -124,7 +128,7 @@ def _swallowed(section: Section | None) -> list[Span]:
     ]
 
 
-def _close(problem: Problem) -> Fix:
+def _closing_fix(problem: Problem) -> Fix:
     """Returns a fix that adds the brace before the line that shows it is missing, or at the end of the
     file."""
     source = problem.at.source

@@ -53,12 +53,17 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import AlteredConf
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.invalid_text import plain, secret, swallowed_brace, template
-from hadoctor.model.outline import also, pairs
+from hadoctor.model.invalid_text import (
+    ends_with_brace,
+    find_template_tag,
+    is_secret_key,
+    replace_look_alikes,
+)
+from hadoctor.model.outline import pairs, repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from hadoctor.syntax.tree import Kind, Pair, Problem
+from hadoctor.syntax.tree import Pair, Problem, SyntaxProblemKind
 
 _KEY = re.compile(r"[\w.-]+[ \t]*:")
 
@@ -69,51 +74,53 @@ def text_beside_brace(corosync: CorosyncFile | Unknown, altered: AlteredConf | U
         yield altered.finding
     if isinstance(corosync, Unknown):
         return
-    kinds = (Kind.TEXT_AFTER_OPEN, Kind.TEXT_AROUND_CLOSE)
+    kinds = (SyntaxProblemKind.TEXT_AFTER_OPEN, SyntaxProblemKind.TEXT_AROUND_CLOSE)
     problems = [problem for problem in corosync.document.problems if problem.kind in kinds]
     tagged: list[Problem] = []
     others: list[Problem] = []
     for problem in problems:
-        (tagged if template(_line(problem.at)) else others).append(problem)
+        (tagged if find_template_tag(_line_text(problem.at)) else others).append(problem)
     if tagged:
-        tags = [_tag(problem.at) for problem in tagged]
-        first_tag = "" if _hidden(tagged[0].at) else f": '{tags[0].text}'"
+        tags = [_template_tag(problem.at) for problem in tagged]
+        first_tag = "" if _has_secret(tagged[0].at) else f": '{tags[0].text}'"
         yield Finding(
             f"template placeholder left in the file{first_tag}",
             at=tags[0],
-            notes=also(tags, "another one"),
+            notes=repetition_notes(tags, "another one"),
             why="corosync reads the '{' as the start of a section",
             blocks=Blocks.LOAD if any(problem.refused for problem in tagged) else None,
         )
     for problem in others:
-        yield from _beside(problem)
+        yield from _check_text_beside_brace(problem)
     nesting_sure = corosync.document.nesting_sure
     for _, pair in pairs(corosync.document):
         # Without a space before it, the brace may belong to the value, unless a brace is missing.
-        if swallowed_brace(pair.value) or (not nesting_sure and pair.value.endswith("}")):
-            yield _swallowed(pair, nesting_sure)
+        if ends_with_brace(pair.value) or (not nesting_sure and pair.value.endswith("}")):
+            yield _brace_in_value_finding(pair, nesting_sure)
 
 
-def _tag(at: Span) -> Span:
+def _template_tag(at: Span) -> Span:
     start = at.source.line_starts[at.line - 1]
-    line = _line(at)
-    tag = template(line) or ""
+    line = _line_text(at)
+    tag = find_template_tag(line) or ""
     return at.source.span(start + line.index(tag), start + line.index(tag) + len(tag))
 
 
-def _beside(problem: Problem) -> Iterator[Finding]:
-    opens = problem.kind is Kind.TEXT_AFTER_OPEN
+def _check_text_beside_brace(problem: Problem) -> Iterator[Finding]:
+    opens = problem.kind is SyntaxProblemKind.TEXT_AFTER_OPEN
     text = problem.at.source.text[problem.at.start : problem.at.end]
-    if plain(text).strip() in ("", "}") or plain(_line(problem.at)).lstrip().startswith("#"):
+    if replace_look_alikes(text).strip() in ("", "}") or replace_look_alikes(
+        _line_text(problem.at)
+    ).lstrip().startswith("#"):
         return  # COR019 reports unusual spaces, and comments after unusual characters.
     if not problem.refused and not text.strip("{ \t"):
         return  # corosync 2 accepts `totem {{`.
-    shown = "'key: …'" if _hidden(problem.at) else f"'{problem.at.text}'"
+    shown = "'key: …'" if _has_secret(problem.at) else f"'{problem.at.text}'"
     message = "unexpected text after '{'" if opens else "'}' must be on a line of its own"
     effect = (
         "reads a wrong section name, so the section is lost" if opens else "closes only one section"
     )
-    edits = _after_open(problem) if opens else _around_close(problem)
+    edits = _split_after_opening(problem) if opens else _split_around_closing(problem)
     applicability = Applicability.SAFE if problem.refused else Applicability.UNSAFE
     yield Finding(
         f"{message}: {shown}",
@@ -125,12 +132,12 @@ def _beside(problem: Problem) -> Iterator[Finding]:
     )
 
 
-def _hidden(at: Span) -> bool:
+def _has_secret(at: Span) -> bool:
     """Returns whether the line sets a secret, such as `totem.key`."""
-    return secret(_line(at).partition(":")[0].rpartition("{")[2].strip())
+    return is_secret_key(_line_text(at).partition(":")[0].rpartition("{")[2].strip())
 
 
-def _swallowed(pair: Pair, nesting_sure: bool) -> Finding:
+def _brace_in_value_finding(pair: Pair, nesting_sure: bool) -> Finding:
     source, end = pair.source, pair.value_end
     brace = source.span(end - 1, end)
     value = pair.value[:-1].rstrip(" \t")
@@ -151,12 +158,12 @@ def _outer_indent(pair: Pair) -> str:
     return indent[:-1] if indent.endswith("\t") else indent[:-4]
 
 
-def _after_open(problem: Problem) -> tuple[Edit, ...]:
+def _split_after_opening(problem: Problem) -> tuple[Edit, ...]:
     """Returns edits that move the comment, or the only key and the closing brace, to lines of their own.
     The edits do not contain the text itself, which may be a secret."""
     source, end = problem.at.source, problem.at.end
     text = source.text[problem.at.start : end]
-    outer, name = _indent(problem.at), _line(problem.at).partition("{")[0]
+    outer, name = _indent_of(problem.at), _line_text(problem.at).partition("{")[0]
     body = text.strip("{ \t") if text.startswith("{") else text.rstrip(" \t")
     is_comment = body.startswith("#")
     closes = not is_comment and body.endswith("}")
@@ -176,7 +183,7 @@ def _after_open(problem: Problem) -> tuple[Edit, ...]:
     return (first, last) if after or last.span.text else (first,)
 
 
-def _around_close(problem: Problem) -> tuple[Edit, ...]:
+def _split_around_closing(problem: Problem) -> tuple[Edit, ...]:
     """Returns edits that put each closing brace, and a comment after them, on a line of its own."""
     source = problem.at.source
     text = source.text[problem.at.start : problem.at.end]
@@ -187,15 +194,15 @@ def _around_close(problem: Problem) -> tuple[Edit, ...]:
     if not braces or (trailing and not trailing.startswith("#")):
         return ()
     lines = ["}"] * braces + ([trailing] if trailing else [])
-    return (Edit(problem.at, (newline(source) + _indent(problem.at)).join(lines)),)
+    return (Edit(problem.at, (newline(source) + _indent_of(problem.at)).join(lines)),)
 
 
-def _indent(at: Span) -> str:
-    line = _line(at)
+def _indent_of(at: Span) -> str:
+    line = _line_text(at)
     return line[: len(line) - len(line.lstrip(" \t"))]
 
 
-def _line(at: Span) -> str:
+def _line_text(at: Span) -> str:
     """Returns as much of the line as corosync could read. A line of a hostile file can be a megabyte
     long."""
     start = at.source.line_starts[at.line - 1]

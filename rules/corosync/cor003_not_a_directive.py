@@ -52,35 +52,35 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import AlteredConf
 from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.invalid_text import is_junk, secret, takes, template
-from hadoctor.model.outline import LineFault, Place, findings, junk
+from hadoctor.model.invalid_text import accepts_value, find_template_tag, is_junk, is_secret_key
+from hadoctor.model.outline import LineFault, TreePosition, junk_lines, merge_faults
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Junk, Kind, Section
+from hadoctor.syntax.tree import Junk, Section, SyntaxProblemKind
 
-_EQUALS = r"([\w.-]+)([ \t]*=>?[ \t]*)(.*)"
-_WORDS = r"([\w.-]+)([ \t]+)(.+)"
+_KEY_EQUALS_VALUE = r"([\w.-]+)([ \t]*=>?[ \t]*)(.*)"
+_KEY_SPACE_VALUE = r"([\w.-]+)([ \t]+)(.+)"
 _PROMPT = r"\[?[\w.-]+@[\w.-]+[^$#%]*[$#%]|[$%>] |(sudo|cat|vim?|nano|systemctl|corosync\S*|EOF)\b"
-_MARKERS = ("<<<<<<<", "|||||||", "=======", ">>>>>>>")
+_CONFLICT_MARKERS = ("<<<<<<<", "|||||||", "=======", ">>>>>>>")
 
 
 @rule("COR003", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def not_a_directive(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
     if isinstance(altered, AlteredConf) and altered.cause == "lines":
         yield altered.finding
-    yield from findings(_faults(corosync))
+    yield from merge_faults(_find_faults(corosync))
 
 
-def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
+def _find_faults(corosync: CorosyncFile) -> Iterator[LineFault]:
     starts = {
         problem.at.start
         for problem in corosync.document.problems
-        if problem.kind is Kind.NOT_A_DIRECTIVE
+        if problem.kind is SyntaxProblemKind.NOT_A_DIRECTIVE
     }
     strict = corosync.target.since("3.0")
-    for place, line in junk(corosync.document) if starts else ():
-        if line.span.start in starts and _own(line):
-            fault = _cause(corosync, place, line)
+    for place, line in junk_lines(corosync.document) if starts else ():
+        if line.span.start in starts and _is_reported_here(line):
+            fault = _classify_line(corosync, place, line)
             # corosync 2 ignores the line, so turning it into a comment changes nothing there.
             safe = strict or fault.kind == "comment"
             yield fault._replace(
@@ -92,20 +92,20 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
             )
 
 
-def _own(line: Junk) -> bool:
+def _is_reported_here(line: Junk) -> bool:
     """Returns whether this rule reports the line. COR019 reports the tail of a line that was too long, and
     a line that is invalid only because of unusual characters."""
     at_line_start = line.start == 0 or line.source.data[line.start - 1 : line.start] == b"\n"
     return at_line_start and is_junk(line.text)
 
 
-def _cause(corosync: CorosyncFile, place: Place, line: Junk) -> LineFault:
+def _classify_line(corosync: CorosyncFile, place: TreePosition, line: Junk) -> LineFault:
     text, at, source = line.text, line.span, line.source
     below = place.after
     edit: Edit | None
-    if text.startswith(_MARKERS):
+    if text.startswith(_CONFLICT_MARKERS):
         return LineFault("merge", "unresolved merge conflict", at)
-    if tag := template(text):
+    if tag := find_template_tag(text):
         return LineFault("template", f"template placeholder left in the file: '{tag}'", at)
     if sign := next(
         (prefix for prefix in (";", "//", "-- ") if text.startswith(prefix)), ""
@@ -117,26 +117,26 @@ def _cause(corosync: CorosyncFile, place: Place, line: Junk) -> LineFault:
         edit = Edit(source.span(at.end, brace), " ")
         message = f"the '{{' of section '{at.text}' must be on the same line"
         return LineFault("brace", message, at, edit, "move the '{' up")
-    if match := re.fullmatch(_EQUALS, text):
+    if match := re.fullmatch(_KEY_EQUALS_VALUE, text):
         key, sign, value = match.groups()
         option = corosync.schema.option(place.path, key)
         gap = source.span(at.start + len(key), at.start + len(key) + len(sign))
-        edit = Edit(gap, ": ") if option and takes(option, value) else None
+        edit = Edit(gap, ": ") if option and accepts_value(option, value) else None
         return LineFault("equals", f"'=' instead of ':' after {key}", at, edit, "change to ':'")
-    match = re.fullmatch(_WORDS, text)
+    match = re.fullmatch(_KEY_SPACE_VALUE, text)
     if match and (option := corosync.schema.option(place.path, match[1])):
         gap = source.span(at.start + len(match[1]), at.start + len(match[1]) + len(match[2]))
-        edit = Edit(gap, ": ") if takes(option, match[3]) else None
+        edit = Edit(gap, ": ") if accepts_value(option, match[3]) else None
         return LineFault("colon", f"missing ':' after {match[1]}", at, edit, "add ':'")
     if re.match(_PROMPT, text):
         return LineFault("prompt", "shell command or prompt in the file", at)
     if text in ("]", ")", ">"):
         return LineFault("bracket", f"'{text}' does not close a section; use '}}'", at)
     # A long text without spaces may be part of the secret key.
-    hidden = secret(re.split(r"[^\w.-]", text)[0]) or (len(text) > 24 and " " not in text)
-    shown = "" if hidden else f": '{_short(at.text)}'"
+    hidden = is_secret_key(re.split(r"[^\w.-]", text)[0]) or (len(text) > 24 and " " not in text)
+    shown = "" if hidden else f": '{_shorten(at.text)}'"
     return LineFault("other", f"neither a section nor a 'key: value' line{shown}", at)
 
 
-def _short(text: str) -> str:
+def _shorten(text: str) -> str:
     return text if len(text) <= 40 else f"{text[:40]}…"

@@ -56,11 +56,11 @@ nodelist {
 from hadoctor.edit import insert_above
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.address import parse
-from hadoctor.model.addresses import uses
+from hadoctor.model.addresses import address_uses
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.invalid_text import comment, refusals, secret
+from hadoctor.model.invalid_text import comment_start, is_secret_key, rejected_values
 from hadoctor.model.option import Kind, Option
-from hadoctor.model.outline import is_section, pairs
+from hadoctor.model.outline import is_known_section, pairs
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair
 
@@ -76,17 +76,17 @@ def trailing_comment(corosync: CorosyncFile) -> Findings:
     data = corosync.source.data
     if b"#" not in data and b"//" not in data:
         return
-    refused = _refused(corosync) if isinstance(corosync, Corosync) else {}
+    refused = _rejected_lines(corosync) if isinstance(corosync, Corosync) else {}
     for place, pair in pairs(corosync.document):
-        start = comment(pair.value)
+        start = comment_start(pair.value)
         # In a section that nothing reads, the value does not matter.
-        if start is None or (place.path and not is_section(corosync.schema, place.path)):
+        if start is None or (place.path and not is_known_section(corosync.schema, place.path)):
             continue
         blocks = refused.get(pair.start)
         at = pair.value_span._replace(
             start=pair.value_start + len(pair.value) - len(pair.value[start:].lstrip(" \t"))
         )
-        shown = "a comment" if secret(pair.key) else f"the comment '{at.text}'"
+        shown = "a comment" if is_secret_key(pair.key) else f"the comment '{at.text}'"
         option = corosync.schema.option(place.path, pair.key)
         unused = (
             option and isinstance(corosync, Corosync) and not option.works_with(corosync.transport)
@@ -97,19 +97,19 @@ def trailing_comment(corosync: CorosyncFile) -> Findings:
             why=_WHY[blocks],
             blocks=blocks,
             severity=None if blocks else Severity.INFO if unused else _severity(option),
-            fix=_fix(pair, start, blocks),
+            fix=_move_comment_fix(pair, start, blocks),
         )
 
 
-def _refused(corosync: Corosync) -> dict[int, Blocks]:
+def _rejected_lines(corosync: Corosync) -> dict[int, Blocks]:
     """Returns, by the offset of each rejected line, whether it keeps corosync from loading the file or from
     starting."""
     addresses = {
         use.entry.pair.start: use.blocks
-        for use in uses(corosync)
+        for use in address_uses(corosync)
         if use.blocks and parse(use.entry.text) is None
     }
-    return addresses | refusals(corosync)
+    return addresses | rejected_values(corosync)
 
 
 def _severity(option: Option | None) -> Severity:
@@ -117,8 +117,8 @@ def _severity(option: Option | None) -> Severity:
     return Severity.WARNING if is_free_text else Severity.ERROR
 
 
-def _fix(pair: Pair, start: int, blocks: Blocks | None) -> Fix | None:
-    if start == 0 or secret(pair.key):
+def _move_comment_fix(pair: Pair, start: int, blocks: Blocks | None) -> Fix | None:
+    if start == 0 or is_secret_key(pair.key):
         return None  # The value is only a comment, or the comment may be part of a secret.
     cut = Edit(pair.value_span._replace(start=pair.value_start + start), "")
     text = pair.value[start:].strip(" \t").lstrip("#/").strip(" \t")

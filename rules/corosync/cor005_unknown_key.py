@@ -61,18 +61,18 @@ from hadoctor.edit import rename
 from hadoctor.finding import Applicability, Reach, Severity
 from hadoctor.model.cmap import PATH_MAX
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import dotted, illegal
-from hadoctor.model.outline import LineFault, Place, findings, pairs
-from hadoctor.model.schema import elsewhen, near_key
+from hadoctor.model.invalid_text import illegal_characters, option_of_dotted_key
+from hadoctor.model.outline import LineFault, TreePosition, merge_faults, pairs
+from hadoctor.model.schema import describe_supporting_releases, suggest_key
 from hadoctor.phrase import IGNORED, did_you_mean, either
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair
 from hadoctor.thing import option
 
 # Sections in which other programs may keep keys of their own.
-_FREE = ("nodelist.node", "logging.logger_subsys", "logging.logging_daemon")
+_FREE_FORM_SECTIONS = ("nodelist.node", "logging.logger_subsys", "logging.logging_daemon")
 # Wrong keys whose correct key is spelt too differently to be found by similarity.
-_MEANT = {
+_COMMON_MISTAKES = {
     "nodelist.node.id": "nodeid",
     "nodelist.node.vote": "quorum_votes",
     "nodelist.node.votes": "quorum_votes",
@@ -86,24 +86,24 @@ _MEANT = {
 
 @rule("COR005", severity=Severity.WARNING, covers=("QUO001", "COR024"), reach=Reach.WORD)
 def unknown_key(corosync: Corosync) -> Findings:
-    yield from findings(_faults(corosync))
+    yield from merge_faults(_find_faults(corosync))
 
 
-def _faults(corosync: Corosync) -> Iterator[LineFault]:
+def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
     diagnoses: dict[tuple[str, str], tuple[str, str | None] | None] = {}
     siblings: dict[int, set[str]] = {}
     for place, pair in pairs(corosync.document):
         section, key = place.path, pair.key
         if not section or section not in corosync.schema.sections:
             continue  # COR017 and COR014 report these.
-        if corosync.schema.option(section, key) or illegal(key) or not key.strip(":"):
+        if corosync.schema.option(section, key) or illegal_characters(key) or not key.strip(":"):
             continue  # The key is known, or COR038 reports it.
         if section == "totem.interface.member" or section.startswith("uidgid"):
             continue  # COR039 and COR033 report these.
         if len(section) + len(key) + 1 >= PATH_MAX:
             continue  # COR037 reports it.
         if (section, key) not in diagnoses:
-            diagnoses[section, key] = _judge(corosync, section, key)
+            diagnoses[section, key] = _diagnose_key(corosync, section, key)
         diagnosis = diagnoses[section, key]
         if diagnosis:
             if id(place.around) not in siblings:
@@ -112,7 +112,7 @@ def _faults(corosync: Corosync) -> Iterator[LineFault]:
                     child.key for child in children if isinstance(child, Pair)
                 }
             meant_is_set = diagnosis[1] in siblings[id(place.around)]
-            fault = _cause(place, pair, *diagnosis, meant_is_set)
+            fault = _make_fault(place, pair, *diagnosis, meant_is_set)
             if fault and diagnosis[1] == "bindnetaddr" and corosync.nodes:
                 # The correct key would have no effect either; see NET002.
                 fault = fault._replace(severity=Severity.INFO)
@@ -120,35 +120,37 @@ def _faults(corosync: Corosync) -> Iterator[LineFault]:
                 yield fault
 
 
-def _judge(corosync: Corosync, section: str, key: str) -> tuple[str, str | None] | None:
+def _diagnose_key(corosync: Corosync, section: str, key: str) -> tuple[str, str | None] | None:
     """Returns a message about the key and the key that was probably meant, or None if nothing is known to
     be wrong."""
-    dotted_option = dotted(corosync.schema, f"{section}.{key}") if "." in key else None
+    dotted_option = (
+        option_of_dotted_key(corosync.schema, f"{section}.{key}") if "." in key else None
+    )
     if dotted_option:
         message = f"{key} has no effect: a number must be set inside its section"
         # corosync does read a text value that is written with a dotted key.
         return (message, None) if dotted_option.kind.bounds else None
-    if release_remark := elsewhen(f"{section}.{key}", corosync.target):
+    if release_remark := describe_supporting_releases(f"{section}.{key}", corosync.target):
         return f"{key} {release_remark}", None
-    meant = _MEANT.get(f"{section}.{key}")
-    homes = [home for home in corosync.schema.elsewhere(key) if _plausible(section, home)]
+    meant = _COMMON_MISTAKES.get(f"{section}.{key}")
+    homes = [home for home in corosync.schema.elsewhere(key) if _is_likely_misplaced(section, home)]
     if homes and not meant:
         return (
             f"misplaced key '{key}' in section {section}; it belongs in {either(homes[:3])}",
             None,
         )
-    meant = meant or near_key(corosync.schema, section, key)
-    if section in _FREE and not meant:
+    meant = meant or suggest_key(corosync.schema, section, key)
+    if section in _FREE_FORM_SECTIONS and not meant:
         return None
     return f"unknown key '{key}' in section {section}{did_you_mean(meant)}", meant
 
 
-def _cause(
-    place: Place, pair: Pair, message: str, meant: str | None, meant_is_set: bool
+def _make_fault(
+    place: TreePosition, pair: Pair, message: str, meant: str | None, meant_is_set: bool
 ) -> LineFault | None:
     """Returns the fault for an unknown key. `meant_is_set` says that the section also has the key that was
     meant."""
-    if meant_is_set and place.path in _FREE:
+    if meant_is_set and place.path in _FREE_FORM_SECTIONS:
         return None  # The key is probably intended.
     return LineFault(
         f"{place.path}.{pair.key}",
@@ -157,21 +159,21 @@ def _cause(
         rename(pair, meant) if meant and not meant_is_set else None,
         f"change to {meant}",
         Applicability.UNSAFE,
-        severity=Severity.ERROR if meant and _decides(place.path, meant) else None,
+        severity=Severity.ERROR if meant and _is_critical_key(place.path, meant) else None,
         why=IGNORED,
         about=(option(f"{place.path}.{meant or pair.key}"),),
     )
 
 
-def _plausible(section: str, home: str) -> bool:
+def _is_likely_misplaced(section: str, home: str) -> bool:
     """Returns whether a key in `section` was probably meant for the section `home`.
 
     In a section that allows any keys, that is certain only for a key of totem or quorum itself."""
     if section.startswith("logging."):
         return home == "logging"
-    return section not in _FREE or home in ("totem", "totem.interface", "quorum")
+    return section not in _FREE_FORM_SECTIONS or home in ("totem", "totem.interface", "quorum")
 
 
-def _decides(section: str, meant: str) -> bool:
+def _is_critical_key(section: str, meant: str) -> bool:
     """Returns whether the key that was meant affects quorum or the identity of a node or cluster."""
     return section in ("quorum", "nodelist.node") or meant in ("version", "cluster_name")

@@ -50,12 +50,20 @@ from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Reach, Severity
 from hadoctor.model.cmap import CmapFault, FaultKind
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.invalid_text import comment
+from hadoctor.model.invalid_text import comment_start
 from hadoctor.phrase import REJECTED, must_be
 from hadoctor.rule import Findings, rule
 
-WORDS = {"yes": "1", "on": "1", "true": "1", "no": "0", "off": "0", "false": "0"}
-UNITS = {"ms": 1, "msec": 1, "s": 1000, "sec": 1000, "seconds": 1000, "m": 60000, "min": 60000}
+BOOLEAN_WORDS = {"yes": "1", "on": "1", "true": "1", "no": "0", "off": "0", "false": "0"}
+MILLISECONDS_PER_UNIT = {
+    "ms": 1,
+    "msec": 1,
+    "s": 1000,
+    "sec": 1000,
+    "seconds": 1000,
+    "m": 60000,
+    "min": 60000,
+}
 
 
 @rule("COR006", severity=Severity.ERROR, reach=Reach.WORD)
@@ -63,7 +71,7 @@ def not_an_integer(corosync: CorosyncFile) -> Findings:
     for fault in corosync.cmap.faults:
         if fault.pair is None or fault.kind not in (FaultKind.NOT_A_NUMBER, FaultKind.OUT_OF_RANGE):
             continue
-        if isinstance(corosync, Corosync) and comment(fault.pair.value) is not None:
+        if isinstance(corosync, Corosync) and comment_start(fault.pair.value) is not None:
             continue  # COR004 reports the comment.
         low, high = (
             fault.option.kind.bounds if fault.option and fault.option.kind.bounds else (0, 0)
@@ -74,11 +82,11 @@ def not_an_integer(corosync: CorosyncFile) -> Findings:
             at=fault.at if shown else fault.pair.span,
             why=REJECTED,
             blocks=Blocks.LOAD,
-            fix=_fix(fault),
+            fix=_number_fix(fault),
         )
 
 
-def _fix(fault: CmapFault) -> Fix | None:
+def _number_fix(fault: CmapFault) -> Fix | None:
     """Returns a fix that writes the number that was meant. Only the removal of quotes or of the option's
     own unit is safe."""
     assert fault.pair is not None
@@ -86,17 +94,17 @@ def _fix(fault: CmapFault) -> Fix | None:
     bare = text.strip("\"'").strip()
     unit = fault.option.unit if fault.option else ""
     number = bare.removesuffix(unit).strip() if unit else bare
-    if number.isascii() and number.isdigit() and _fits(number, fault):
+    if number.isascii() and number.isdigit() and _is_in_range(number, fault):
         return Fix(f"change to {number}", (set_value(fault.pair, number),))
-    meant = WORDS.get(bare.lower()) or (_milliseconds(bare) if unit == "ms" else None)
+    meant = BOOLEAN_WORDS.get(bare.lower()) or (_milliseconds(bare) if unit == "ms" else None)
     if not meant and (digits := bare.rstrip(";,").strip()).isascii() and digits.isdigit():
         meant = digits  # The line ends with `;` or `,`, as in other languages.
-    if meant and _fits(meant, fault):
+    if meant and _is_in_range(meant, fault):
         return Fix(f"change to {meant}", (set_value(fault.pair, meant),), Applicability.UNSAFE)
     return None
 
 
-def _fits(number: str, fault: CmapFault) -> bool:
+def _is_in_range(number: str, fault: CmapFault) -> bool:
     bounds = fault.option.kind.bounds if fault.option else None
     return bounds is not None and bounds[0] <= int(number[:20]) <= bounds[1]
 
@@ -104,6 +112,6 @@ def _fits(number: str, fault: CmapFault) -> bool:
 def _milliseconds(text: str) -> str | None:
     """Converts a time with a unit to milliseconds: `5s` is `5000`. Returns None for any other text."""
     match = re.fullmatch(r"([0-9]{1,9})\s*([a-z]+)", text.strip().lower())
-    if match is None or match[2] not in UNITS:
+    if match is None or match[2] not in MILLISECONDS_PER_UNIT:
         return None
-    return str(int(match[1]) * UNITS[match[2]])
+    return str(int(match[1]) * MILLISECONDS_PER_UNIT[match[2]])

@@ -44,8 +44,8 @@ logging {
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import Word, wrong_words
-from hadoctor.model.outline import LineFault, findings
+from hadoctor.model.invalid_text import InvalidWord, invalid_words
+from hadoctor.model.outline import LineFault, merge_faults
 from hadoctor.phrase import REJECTED, either, must_be
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
@@ -56,17 +56,17 @@ _OFF = ("off", "no", "false", "0", "n", "disable", "disabled")
 
 @rule("COR007", severity=Severity.WARNING, reach=Reach.WORD)
 def boolean_misspelt(corosync: Corosync) -> Findings:
-    yield from findings(
-        _cause(word)
-        for word in wrong_words(corosync)
+    yield from merge_faults(
+        _make_fault(word)
+        for word in invalid_words(corosync)
         # SEC009 reports how secauth reads other words.
-        if word.switch and word.option.key != "secauth" and not word.blemished
+        if word.switch and word.option.key != "secauth" and not word.is_valid_when_cleaned
     )
 
 
-def _cause(word: Word) -> LineFault:
+def _make_fault(word: InvalidWord) -> LineFault:
     option, entry = word.option, word.entry
-    meant = _meant(word)
+    meant = _suggest_word(word)
     return LineFault(
         f"{option.path} {entry.text}",
         must_be(option.key, either(option.words), entry.span.text if entry.text else ""),
@@ -80,7 +80,7 @@ def _cause(word: Word) -> LineFault:
     )
 
 
-def _meant(word: Word) -> str | None:
+def _suggest_word(word: InvalidWord) -> str | None:
     text = word.entry.text.lower()
     for synonyms in (_ON, _OFF):
         if text in synonyms:

@@ -50,13 +50,13 @@ from hadoctor.source import Span
 
 @rule("COR008", severity=Severity.ERROR, covers=("TOT007",))
 def missing_nodelist(corosync: Corosync) -> Findings:
-    if any(node.nameable for node in corosync.nodes) or not corosync.absent(
+    if any(node.is_identifiable for node in corosync.nodes) or not corosync.absent(
         "nodelist.node.ring0_addr"
     ):
         return
     interfaces = [keys for _, keys in sorted(corosync.interfaces.items())]
     bind = next((keys["bindnetaddr"] for keys in interfaces if "bindnetaddr" in keys), None)
-    message, at = _since_3(corosync)
+    message, at = _describe_missing_nodes(corosync)
     blocks, why = Blocks.LOAD, "corosync cannot find its own address and rejects the whole file"
     if corosync.target.before("3.0"):
         has_members = any(key.startswith("member.") for keys in interfaces for key in keys)
@@ -83,7 +83,7 @@ def missing_nodelist(corosync: Corosync) -> Findings:
     )
 
 
-def _since_3(corosync: Corosync) -> tuple[str, Span]:
+def _describe_missing_nodes(corosync: Corosync) -> tuple[str, Span]:
     """Returns the message and the span of the finding for corosync 3."""
     if not corosync.source.data.strip():
         return "the file is empty: missing nodelist", corosync.place("totem")

@@ -46,8 +46,8 @@ from hadoctor.edit import append
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, Unchecked
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
-from hadoctor.model.outline import also
+from hadoctor.model.links import NodelistNode
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Section
 
@@ -56,7 +56,9 @@ from hadoctor.syntax.tree import Section
 def missing_nodeid(corosync: Corosync) -> Findings:
     knet = corosync.transport == "knet"
     missing = [
-        node for node in corosync.nodes if node.nodeid_entry is None and (knet or not _ipv6(node))
+        node
+        for node in corosync.nodes
+        if node.nodeid_entry is None and (knet or not _has_ipv6_address(node))
     ]
     missing = sorted((node for node in missing if node.addresses), key=lambda node: node.position)
     if not missing or not corosync.absent("nodelist.node.nodeid"):
@@ -64,7 +66,7 @@ def missing_nodeid(corosync: Corosync) -> Findings:
     names = ", ".join(f"'{node.label}'" for node in missing[:3]) + (
         ", …" if len(missing) > 3 else ""
     )
-    blocks = Blocks.LOAD if knet and _refused(corosync, missing) else None
+    blocks = Blocks.LOAD if knet and _is_file_rejected(corosync, missing) else None
     if knet and not blocks and corosync.local is None and set(missing) & set(corosync.candidates):
         yield Unchecked(
             "needs the node: corosync 3.0 requires only the nodeid of the local node",
@@ -87,7 +89,7 @@ def missing_nodeid(corosync: Corosync) -> Findings:
     yield Finding(
         f"no nodeid for {names}",
         at=missing[0].span,
-        notes=also([node.span for node in missing], "here too"),
+        notes=repetition_notes([node.span for node in missing], "here too"),
         why=why,
         blocks=blocks,
         severity=None if knet else Severity.WARNING,
@@ -97,8 +99,8 @@ def missing_nodeid(corosync: Corosync) -> Findings:
     )
 
 
-def _refused(corosync: Corosync, missing: list[Node]) -> bool:
-    if not corosync.nodelist_read:
+def _is_file_rejected(corosync: Corosync, missing: list[NodelistNode]) -> bool:
+    if not corosync.reads_nodelist:
         return False
     if corosync.target.since("3.1"):
         return True
@@ -109,7 +111,7 @@ def _refused(corosync: Corosync, missing: list[Node]) -> bool:
     )
 
 
-def _ipv6(node: Node) -> bool:
+def _has_ipv6_address(node: NodelistNode) -> bool:
     """Returns whether the ring0_addr of the node is an IPv6 address. corosync cannot derive an id from such
     an address; TOT029 reports that."""
     parsed = address.parse(node.addresses[0].text) if 0 in node.addresses else None

@@ -58,16 +58,16 @@ from hadoctor.finding import Finding, Note, Reach, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.rule import Findings, rule
 
 
 @rule("COR010", severity=Severity.ERROR, reach=Reach.PLACES)
 def duplicate_node(corosync: Corosync) -> Findings:
-    first_use: dict[tuple[str, str], tuple[Node, Entry]] = {}
+    first_use: dict[tuple[str, str], tuple[NodelistNode, Entry]] = {}
     for node in sorted(corosync.nodes, key=lambda node: node.position):
         duplicates: list[tuple[str, Entry, Entry]] = []
-        for kind, value, entry in _identity(node):
+        for kind, value, entry in _identifiers(node):
             other, earlier = first_use.setdefault((kind, value), (node, entry))
             if other is not node:
                 duplicates.append((kind, entry, earlier))
@@ -84,7 +84,7 @@ def duplicate_node(corosync: Corosync) -> Findings:
             )
 
 
-def _identity(node: Node) -> Iterator[tuple[str, str, Entry]]:
+def _identifiers(node: NodelistNode) -> Iterator[tuple[str, str, Entry]]:
     """Yields the name and the addresses of a node, each as its kind, its normalized value and its entry."""
     if node.name and node.name.text:
         yield "name", node.name.text, node.name

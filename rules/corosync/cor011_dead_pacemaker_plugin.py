@@ -39,7 +39,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import ServiceFiles
 from hadoctor.finding import Finding, Fix, Reach, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section
 
@@ -51,9 +51,9 @@ def dead_pacemaker_plugin(corosync: Corosync, files: ServiceFiles | Unknown) -> 
     sections = corosync.sections("service")
     if sections:
         yield Finding(
-            f"section service{_plugin(sections[0])} has no effect since corosync 2",
+            f"section service{_plugin_phrase(sections[0])} has no effect since corosync 2",
             at=sections[0].head_span,
-            notes=also([section.head_span for section in sections], "here too"),
+            notes=repetition_notes([section.head_span for section in sections], "here too"),
             why=WHY,
             fix=Fix(
                 "remove the section, but keep its comments",
@@ -65,7 +65,7 @@ def dead_pacemaker_plugin(corosync: Corosync, files: ServiceFiles | Unknown) -> 
         for node in document.root.children:
             if isinstance(node, Section) and node.name == "service":
                 yield Finding(
-                    f"obsolete file: section service{_plugin(node)} has no effect since corosync 2",
+                    f"obsolete file: section service{_plugin_phrase(node)} has no effect since corosync 2",
                     at=node.head_span,
                     why=WHY,
                     fix=guided("remove the file"),
@@ -73,7 +73,7 @@ def dead_pacemaker_plugin(corosync: Corosync, files: ServiceFiles | Unknown) -> 
                 break
 
 
-def _plugin(section: Section) -> str:
+def _plugin_phrase(section: Section) -> str:
     names = [
         child.value for child in section.children if isinstance(child, Pair) and child.key == "name"
     ]

@@ -53,7 +53,7 @@ from hadoctor.defect import Obsolete
 from hadoctor.edit import delete, rename
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section
 
@@ -74,14 +74,15 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
         if "linknumber" not in keys:
             settings = link_0_settings if ring is None or ring.value == "0" else other_settings
             settings.update(
-                (key, pair.value) for key, pair in keys.items() if _works(corosync, key)
+                (key, pair.value) for key, pair in keys.items() if _is_used(corosync, key)
             )
     if not pairs:
         return
     # Settings that are meant for another link, but that corosync applies to link 0.
     misdirected = bool(other_settings.items() - link_0_settings.items())
     fix_keeps_links = all(
-        "linknumber" in _keys(section) or _keys(section).get("ringnumber", "0") == "0"
+        "linknumber" in _values_by_key(section)
+        or _values_by_key(section).get("ringnumber", "0") == "0"
         for section in sections
     )
     why = "a section without linknumber configures link 0"
@@ -90,7 +91,7 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
     yield Finding(
         "ringnumber is ignored since corosync 3; use linknumber",
         at=pairs[0].key_span,
-        notes=also([pair.key_span for pair in pairs], "here too"),
+        notes=repetition_notes([pair.key_span for pair in pairs], "here too"),
         why=why,
         severity=None if misdirected else Severity.INFO,
         fix=Fix(
@@ -104,11 +105,11 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
     )
 
 
-def _keys(section: Section) -> dict[str, str]:
+def _values_by_key(section: Section) -> dict[str, str]:
     return {child.key: child.value for child in section.children if isinstance(child, Pair)}
 
 
-def _works(corosync: Corosync, key: str) -> bool:
+def _is_used(corosync: Corosync, key: str) -> bool:
     """Returns whether corosync uses this key of an interface section."""
     option = corosync.schema.option("totem.interface", key)
     return option is not None and option.works_with(corosync.transport)

@@ -44,16 +44,18 @@ totem {
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Kind
+from hadoctor.syntax.tree import SyntaxProblemKind
 
 
 @rule("COR013", severity=Severity.ERROR)
 def unexpected_closing_brace(corosync: CorosyncFile) -> Findings:
     problems = [
-        problem for problem in corosync.document.problems if problem.kind is Kind.STRAY_CLOSE
+        problem
+        for problem in corosync.document.problems
+        if problem.kind is SyntaxProblemKind.STRAY_CLOSE
     ]
     if not problems:
         return
@@ -67,7 +69,7 @@ def unexpected_closing_brace(corosync: CorosyncFile) -> Findings:
     yield Finding(
         "unmatched '}'",
         at=first.at,
-        notes=notes + also([problem.at for problem in problems], "here too"),
+        notes=notes + repetition_notes([problem.at for problem in problems], "here too"),
         why=REJECTED,
         blocks=Blocks.LOAD,
         # Only a person can say whether this brace or one further up is wrong.

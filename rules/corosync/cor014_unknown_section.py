@@ -57,42 +57,44 @@ quorum {
 
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Note, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import illegal
-from hadoctor.model.outline import Place, broken_heads, is_section, outline
-from hadoctor.model.schema import elsewhen, near_section
+from hadoctor.model.invalid_text import illegal_characters
+from hadoctor.model.outline import TreePosition, broken_head_lines, is_known_section, outline
+from hadoctor.model.schema import describe_supporting_releases, suggest_section
 from hadoctor.phrase import did_you_mean, either
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section
 
 # COR011 and COR025 report these sections.
-_OLD = ("service", "aisexec", "amf")
-_VITAL = ("totem", "nodelist", "node", "quorum", "device", "interface")
+_COROSYNC_1_SECTIONS = ("service", "aisexec", "amf")
+_ESSENTIAL_SECTIONS = ("totem", "nodelist", "node", "quorum", "device", "interface")
 
 
 @rule("COR014", severity=Severity.WARNING, reach=Reach.WORD)
 def unknown_section(corosync: Corosync) -> Findings:
-    broken = broken_heads(corosync.document)
+    broken = broken_head_lines(corosync.document)
     for place in outline(corosync.document):
         node = place.node
-        if not isinstance(node, Section) or is_section(corosync.schema, place.own_path):
+        if not isinstance(node, Section) or is_known_section(corosync.schema, place.own_path):
             continue
-        if place.path and not is_section(corosync.schema, place.path):
+        if place.path and not is_known_section(corosync.schema, place.path):
             continue  # The enclosing section is already reported as unknown.
-        if not node.name or node.name_span.line in broken or place.own_path in _OLD:
+        if not node.name or node.name_span.line in broken or place.own_path in _COROSYNC_1_SECTIONS:
             continue  # COR036, COR002, COR011 and COR025 report these.
-        if illegal(node.name) and any(isinstance(child, Pair) for child in node.children):
+        if illegal_characters(node.name) and any(
+            isinstance(child, Pair) for child in node.children
+        ):
             continue  # COR038 and COR019 report these.
         if place.path == "nodelist.node":
             if corosync.target.before("3.1.10"):
-                yield _in_node(place, node)
+                yield _nested_in_node_finding(place, node)
         elif not place.path.startswith(("uidgid", "totem.interface.member")) and (
             # Before that release, COR040 reports a section inside a logger section.
             not place.path.startswith("logging.l") or corosync.target.since("3.1.10")
         ):
-            yield _unknown(corosync, place, node)
+            yield _unknown_section_finding(corosync, place, node)
 
 
-def _in_node(place: Place, node: Section) -> Finding:
+def _nested_in_node_finding(place: TreePosition, node: Section) -> Finding:
     later_keys = [
         child.key_span
         for child in place.around.children[place.place + 1 :]
@@ -107,7 +109,7 @@ def _in_node(place: Place, node: Section) -> Finding:
     )
 
 
-def _unknown(corosync: Corosync, place: Place, node: Section) -> Finding:
+def _unknown_section_finding(corosync: Corosync, place: TreePosition, node: Section) -> Finding:
     name = node.name_span.text
     where = f" in section {place.path}" if place.path else ""
     homes = sorted(
@@ -115,8 +117,8 @@ def _unknown(corosync: Corosync, place: Place, node: Section) -> Finding:
         for section in corosync.schema.sections
         if section.rpartition(".")[2] == node.name
     )
-    release_remark = elsewhen(place.own_path, corosync.target)
-    meant = near_section(corosync.schema, place.own_path)
+    release_remark = describe_supporting_releases(place.own_path, corosync.target)
+    meant = suggest_section(corosync.schema, place.own_path)
     fix = None
     message = f"unknown section '{name}'{where}"
     if release_remark:
@@ -130,7 +132,9 @@ def _unknown(corosync: Corosync, place: Place, node: Section) -> Finding:
         message += did_you_mean(meant)
         edits = (Edit(node.name_span, meant),)
         fix = Fix(f"change to {meant}", edits, Applicability.UNSAFE)
-    essential = not release_remark and (meant in _VITAL or node.name in _VITAL)
+    essential = not release_remark and (
+        meant in _ESSENTIAL_SECTIONS or node.name in _ESSENTIAL_SECTIONS
+    )
     return Finding(
         message,
         at=node.head_span,

@@ -42,13 +42,13 @@ totem {
 from hadoctor.edit import delete
 from hadoctor.finding import Applicability, Finding, Fix, Note, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import illegal, secret
-from hadoctor.model.outline import Place, is_section, outline
+from hadoctor.model.invalid_text import illegal_characters, is_secret_key
+from hadoctor.model.outline import TreePosition, is_known_section, outline
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Junk, Pair, Section
 
-_FIRST_COUNTS = ("logging.logger_subsys", "logging.logging_daemon")
-_REPEAT = ("totem.interface.member.memberaddr", "uidgid.uid", "uidgid.gid")
+_FIRST_WINS_SECTIONS = ("logging.logger_subsys", "logging.logging_daemon")
+_REPEATABLE_KEYS = ("totem.interface.member.memberaddr", "uidgid.uid", "uidgid.gid")
 
 
 @rule("COR015", severity=Severity.WARNING, reach=Reach.PLACES)
@@ -59,29 +59,29 @@ def duplicate_key(corosync: Corosync) -> Findings:
     paths: dict[int, str] = {}
     broken: dict[int, bool] = {}
     for place in outline(corosync.document):
-        if not is_section(corosync.schema, place.path) or not isinstance(place.node, Pair):
+        if not is_known_section(corosync.schema, place.path) or not isinstance(place.node, Pair):
             continue
         if id(place.around) not in broken:
-            broken[id(place.around)] = _is_no_section(place, nesting_ends_node)
+            broken[id(place.around)] = _is_broken_section(place, nesting_ends_node)
         if broken[id(place.around)]:
             continue
         key = place.node.key
         # Pasted log lines have colons too; other rules report them.
-        if illegal(key) or not (place.path or corosync.schema.option("", key)):
+        if illegal_characters(key) or not (place.path or corosync.schema.option("", key)):
             continue
-        if key.strip(":") and f"{place.path}.{key}" not in _REPEAT:
+        if key.strip(":") and f"{place.path}.{key}" not in _REPEATABLE_KEYS:
             occurrences.setdefault((id(place.around), key), []).append(place.node)
             paths[id(place.around)] = place.path
     for (section, key), duplicates in occurrences.items():
         if len(duplicates) > 1:
-            first_wins = paths[section] in _FIRST_COUNTS and key not in ("subsys", "name")
+            first_wins = paths[section] in _FIRST_WINS_SECTIONS and key not in ("subsys", "name")
             # Different values there probably mean two nodes or links that lost the braces between them.
             merged = paths[section] in ("nodelist.node", "totem.interface")
             known = corosync.schema.option(paths[section], key) is not None
-            yield _finding(duplicates, first_wins, safe_to_remove=known and not merged)
+            yield _duplicate_finding(duplicates, first_wins, safe_to_remove=known and not merged)
 
 
-def _is_no_section(place: Place, nesting_ends_node: bool) -> bool:
+def _is_broken_section(place: TreePosition, nesting_ends_node: bool) -> bool:
     """Returns whether the section really holds two: it has both sides of a merge conflict (see COR003), or
     a nested section ends the node."""
     children = place.around.children
@@ -94,7 +94,9 @@ def _is_no_section(place: Place, nesting_ends_node: bool) -> bool:
     )
 
 
-def _finding(duplicates: list[Pair], first_wins: bool, *, safe_to_remove: bool) -> Finding:
+def _duplicate_finding(
+    duplicates: list[Pair], first_wins: bool, *, safe_to_remove: bool
+) -> Finding:
     """Returns the finding for the lines of one key. `safe_to_remove` says that nothing is lost by removing
     an ignored line, even if its value differs."""
     effective = duplicates[0] if first_wins else duplicates[-1]
@@ -102,7 +104,7 @@ def _finding(duplicates: list[Pair], first_wins: bool, *, safe_to_remove: bool) 
     key = effective.key_span.text
     equal = all(pair.value == effective.value for pair in ignored)
     detail = " with the same value" if equal else f"; corosync uses '{effective.value_span.text}'"
-    if secret(key):
+    if is_secret_key(key):
         detail = ""
     return Finding(
         f"duplicate key {key}{detail}",

@@ -61,9 +61,9 @@ from hadoctor.syntax.tree import Section
 
 @rule("COR016", severity=Severity.ERROR)
 def second_nodelist(corosync: Corosync) -> Findings:
-    nodelists = [section for section in corosync.sections("nodelist") if _nodes(section)]
+    nodelists = [section for section in corosync.sections("nodelist") if _count_nodes(section)]
     for later in nodelists[1:]:
-        lost = min(_nodes(later), _nodes(nodelists[0]))
+        lost = min(_count_nodes(later), _count_nodes(nodelists[0]))
         overwritten = f"the first {lost} nodes" if lost > 1 else "the first node"
         yield Finding(
             f"the second nodelist overwrites {overwritten} of the first one",
@@ -74,5 +74,5 @@ def second_nodelist(corosync: Corosync) -> Findings:
         )
 
 
-def _nodes(section: Section) -> int:
+def _count_nodes(section: Section) -> int:
     return sum(isinstance(child, Section) and child.name == "node" for child in section.children)

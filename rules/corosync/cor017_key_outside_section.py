@@ -47,8 +47,8 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Blocks, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import bad_names, dotted, illegal
-from hadoctor.model.outline import LineFault, findings
+from hadoctor.model.invalid_text import bad_names, illegal_characters, option_of_dotted_key
+from hadoctor.model.outline import LineFault, merge_faults
 from hadoctor.phrase import IGNORED, either
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair
@@ -56,18 +56,18 @@ from hadoctor.syntax.tree import Pair
 
 @rule("COR017", severity=Severity.WARNING)
 def key_outside_section(corosync: Corosync) -> Findings:
-    yield from findings(_faults(corosync))
+    yield from merge_faults(_find_faults(corosync))
 
 
-def _faults(corosync: Corosync) -> Iterator[LineFault]:
+def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
     refused = {
         name.at.start for name in bad_names(corosync) if name.part == "short" and name.fault.refused
     }
     for pair in corosync.document.root.children:
-        if not isinstance(pair, Pair) or illegal(pair.key) or not pair.key.strip(":"):
+        if not isinstance(pair, Pair) or illegal_characters(pair.key) or not pair.key.strip(":"):
             continue  # COR038 reports illegal keys.
         key = pair.key
-        dotted_option = dotted(corosync.schema, key)
+        dotted_option = option_of_dotted_key(corosync.schema, key)
         if corosync.schema.option("", key) or (dotted_option and not dotted_option.kind.bounds):
             continue
         homes = [section for section in corosync.schema.elsewhere(key) if section]

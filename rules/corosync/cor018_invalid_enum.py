@@ -46,32 +46,32 @@ from hadoctor.edit import delete, set_value
 from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import LINK_MODE_MAX, Word, bare, wrong_words
-from hadoctor.model.option import dscp
-from hadoctor.model.outline import LineFault, findings
+from hadoctor.model.invalid_text import LINK_MODE_MAX, InvalidWord, clean_value, invalid_words
+from hadoctor.model.option import parse_dscp
+from hadoctor.model.outline import LineFault, merge_faults
 from hadoctor.phrase import NOT_STARTED, REJECTED, either, must_be, too_long
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 
-_MEANT = {"warn": "warning", "critical": "crit", "fatal": "crit", "trace": "debug", "no": "none"}
+_SYNONYMS = {"warn": "warning", "critical": "crit", "fatal": "crit", "trace": "debug", "no": "none"}
 
-_WEAK = ("md5", "sha1", "des", "3des")
+_WEAK_ALGORITHMS = ("md5", "sha1", "des", "3des")
 """Algorithms that are never suggested, however similar their name is."""
 
 
 @rule("COR018", severity=Severity.ERROR, reach=Reach.WORD)
 def invalid_enum(corosync: Corosync) -> Findings:
-    yield from findings(_faults(corosync))
+    yield from merge_faults(_find_faults(corosync))
 
 
-def _faults(corosync: Corosync) -> Iterator[LineFault]:
-    for word in wrong_words(corosync):
+def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
+    for word in invalid_words(corosync):
         # TOT001 reports the old transports on builds without udp.
         removed_transport = word.option.words == ("knet",) and word.entry.text in ("udp", "udpu")
-        if not word.switch and not removed_transport and not word.blemished:
-            yield _cause(word, corosync.target.name)
+        if not word.switch and not removed_transport and not word.is_valid_when_cleaned:
+            yield _make_fault(word, corosync.target.name)
     for fault in corosync.cmap.faults:
-        if fault.kind is FaultKind.BAD_DSCP and dscp(bare(fault.at.text)) is None:
+        if fault.kind is FaultKind.BAD_DSCP and parse_dscp(clean_value(fault.at.text)) is None:
             yield LineFault(
                 f"dscp {fault.at.text}",
                 must_be("ip_dscp", "0 to 63, cs0 to cs7, af11 to af43 or ef", fault.at.text),
@@ -81,7 +81,7 @@ def _faults(corosync: Corosync) -> Iterator[LineFault]:
             )
 
 
-def _cause(word: Word, version: str) -> LineFault:
+def _make_fault(word: InvalidWord, version: str) -> LineFault:
     option, entry = word.option, word.entry
     words = "max, min or a number" if option.path == "system.priority" else either(option.words)
     message = must_be(option.key, words, entry.span.text if entry.text else "")
@@ -95,7 +95,7 @@ def _cause(word: Word, version: str) -> LineFault:
         why = "corosync logs an error and does not compress"
     else:
         why = f"corosync {version} silently reads it as {option.default}"
-    edit, title, applicability = _edit(word)
+    edit, title, applicability = _suggest_edit(word)
     return LineFault(
         f"{option.path} {entry.text}",
         message,
@@ -108,13 +108,13 @@ def _cause(word: Word, version: str) -> LineFault:
     )
 
 
-def _edit(word: Word) -> tuple[Edit | None, str, Applicability]:
+def _suggest_edit(word: InvalidWord) -> tuple[Edit | None, str, Applicability]:
     option, entry = word.option, word.entry
     if option.key == "knet_compression_model" and entry.text in ("none", "off", "no"):
         # This is the default, so removing a rejected word changes nothing.
         return delete(entry.pair), "remove it: without it nothing is compressed", Applicability.SAFE
-    meant = _MEANT.get(entry.text.lower())
+    meant = _SYNONYMS.get(entry.text.lower())
     if meant not in option.words:
-        meant = suggest(entry.text, [word for word in option.words if word not in _WEAK])
+        meant = suggest(entry.text, [word for word in option.words if word not in _WEAK_ALGORITHMS])
     edit = set_value(entry.pair, meant) if meant else None
     return edit, f"change to {meant}", Applicability.GUIDED

@@ -58,23 +58,23 @@ from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.invalid_text import (
     bad_names,
-    characters,
+    decode_utf8,
+    has_unusual_characters,
     is_junk,
+    is_valid_without_look_alikes,
     look_alikes,
-    odd,
-    only_odd,
-    plain,
-    refusals,
+    rejected_values,
+    replace_look_alikes,
 )
-from hadoctor.model.outline import LineFault, findings, outline
+from hadoctor.model.outline import LineFault, merge_faults, outline
 from hadoctor.phrase import REJECTED, too_long
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from hadoctor.syntax.corosync import BUFFER
-from hadoctor.syntax.tree import Junk, Kind, Pair, Section
+from hadoctor.syntax.corosync import LINE_BUFFER_SIZE
+from hadoctor.syntax.tree import Junk, Pair, Section, SyntaxProblemKind
 
 
-class Part(NamedTuple):
+class OddText(NamedTuple):
     """A name, value or line with unusual characters.
 
     `where` describes it for the message. `blocks` is set if corosync rejects the file because of the
@@ -90,45 +90,53 @@ class Part(NamedTuple):
 def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
     if isinstance(altered, AlteredConf) and altered.cause == "bytes":
         yield altered.finding
-    yield from findings(_lines(corosync))
-    if odd(corosync.source.text):
-        yield from findings(fault for part in _parts(corosync) for fault in _characters(part))
+    yield from merge_faults(_check_lines(corosync))
+    if has_unusual_characters(corosync.source.text):
+        yield from merge_faults(
+            fault for part in _find_odd_texts(corosync) for fault in _check_characters(part)
+        )
 
 
-def _lines(corosync: CorosyncFile) -> Iterator[LineFault]:
+def _check_lines(corosync: CorosyncFile) -> Iterator[LineFault]:
     seen = set()
     # The file on a node is checked as it is: it has not been converted from UTF-16.
     is_utf16 = corosync.source.data.startswith((b"\xff\xfe", b"\xfe\xff"))
     nul_message = "the file is saved as UTF-16" if is_utf16 else "NUL byte in the line"
     for problem in corosync.document.problems:
-        if problem.kind in (Kind.LINE_TOO_LONG, Kind.NUL) and problem.at.start not in seen:
+        if (
+            problem.kind in (SyntaxProblemKind.LINE_TOO_LONG, SyntaxProblemKind.NUL)
+            and problem.at.start not in seen
+        ):
             seen.add(problem.at.start)
             length = problem.at.end - problem.at.start
-            is_long = problem.kind is Kind.LINE_TOO_LONG
+            is_long = problem.kind is SyntaxProblemKind.LINE_TOO_LONG
             yield LineFault(
                 problem.kind.value,
-                too_long("line", length, "bytes", BUFFER - 1) if is_long else nul_message,
+                too_long("line", length, "bytes", LINE_BUFFER_SIZE - 1) if is_long else nul_message,
                 problem.at,
                 severity=Severity.ERROR,
                 blocks=Blocks.LOAD if problem.refused else None,
-                why=_effect(corosync, problem.refused, is_long),
+                why=_describe_effect(corosync, problem.refused, is_long),
             )
 
 
-def _effect(corosync: CorosyncFile, refused: bool, is_long: bool) -> str:
+def _describe_effect(corosync: CorosyncFile, refused: bool, is_long: bool) -> str:
     if refused:
         return REJECTED
     version = corosync.target.name
-    split_effect = f"corosync {version} reads every {BUFFER} bytes as a separate line"
+    split_effect = f"corosync {version} reads every {LINE_BUFFER_SIZE} bytes as a separate line"
     return split_effect if is_long else f"corosync {version} ignores the rest of the line"
 
 
-def _characters(part: Part) -> Iterator[LineFault]:
+def _check_characters(part: OddText) -> Iterator[LineFault]:
     replacements, raw = look_alikes(), part.at.source.text[part.at.start : part.at.end]
-    chars, start, letter_reported = characters(raw), part.at.start, False
+    chars, start, letter_reported = decode_utf8(raw), part.at.start, False
     # Typographic quotes around a whole value are not a part of it.
     is_quoted = (
-        part.is_value and len(chars) > 1 and plain(raw)[:1] in "\"'" and not raw[0].isascii()
+        part.is_value
+        and len(chars) > 1
+        and replace_look_alikes(raw)[:1] in "\"'"
+        and not raw[0].isascii()
     )
     for position, char in enumerate(chars):
         end = start + len(char.encode("utf-8", "surrogateescape"))
@@ -136,7 +144,7 @@ def _characters(part: Part) -> Iterator[LineFault]:
         if char in replacements:
             meant, name = replacements[char]
             is_outer_quote = is_quoted and position in (0, len(chars) - 1) and meant in ("'", '"')
-            yield _look_alike(part, at, name, "" if is_outer_quote else meant)
+            yield _look_alike_fault(part, at, name, "" if is_outer_quote else meant)
         elif not char.isascii() and part.is_value and not letter_reported:
             letter_reported = True
             yield LineFault(
@@ -148,7 +156,7 @@ def _characters(part: Part) -> Iterator[LineFault]:
             )
 
 
-def _look_alike(part: Part, at: Span, name: str, meant: str) -> LineFault:
+def _look_alike_fault(part: OddText, at: Span, name: str, meant: str) -> LineFault:
     in_name = part.where.startswith(("section", "key"))
     return LineFault(
         name,
@@ -164,54 +172,62 @@ def _look_alike(part: Part, at: Span, name: str, meant: str) -> LineFault:
     )
 
 
-def _parts(corosync: CorosyncFile) -> Iterator[Part]:
+def _find_odd_texts(corosync: CorosyncFile) -> Iterator[OddText]:
     """Yields the parts of the file that have unusual characters. Spaces between these parts are skipped, as
     corosync skips them too."""
     rejected_names = {
         (bad_name.at.start, bad_name.at.end)
         for bad_name in bad_names(corosync)
-        if bad_name.fault.refused and only_odd(bad_name.text)
+        if bad_name.fault.refused and is_valid_without_look_alikes(bad_name.text)
     }
-    refused = refusals(corosync) if isinstance(corosync, Corosync) else {}
+    refused = rejected_values(corosync) if isinstance(corosync, Corosync) else {}
     problems = {problem.at.start: problem for problem in corosync.document.problems}
     rejected_head_lines = {
         problem.at.line
         for problem in problems.values()
-        if problem.kind is Kind.TEXT_AFTER_OPEN and problem.refused
+        if problem.kind is SyntaxProblemKind.TEXT_AFTER_OPEN and problem.refused
     }
 
-    def make_part(at: Span, where: str) -> Part:
-        is_comment = plain(at.source.text[at.start : at.end]).strip().startswith("#")
+    def make_part(at: Span, where: str) -> OddText:
+        is_comment = replace_look_alikes(at.source.text[at.start : at.end]).strip().startswith("#")
         refused = (at.start, at.end) in rejected_names or (
             is_comment and at.line in rejected_head_lines
         )
-        return Part(at, where, Blocks.LOAD if refused else None)
+        return OddText(at, where, Blocks.LOAD if refused else None)
 
     for place in outline(corosync.document):
         node = place.node
-        if isinstance(node, Section) and odd(node.source.text[node.name_start : node.name_end]):
-            yield make_part(node.name_span, f"section name '{plain(node.name)}'")
+        if isinstance(node, Section) and has_unusual_characters(
+            node.source.text[node.name_start : node.name_end]
+        ):
+            yield make_part(node.name_span, f"section name '{replace_look_alikes(node.name)}'")
         elif isinstance(node, Pair):
-            if odd(node.key):
-                yield make_part(node.key_span, f"key '{plain(node.key)}'")
-            if odd(node.value):
+            if has_unusual_characters(node.key):
+                yield make_part(node.key_span, f"key '{replace_look_alikes(node.key)}'")
+            if has_unusual_characters(node.value):
                 where = f"the value of {node.key_span.text}"
                 value = make_part(node.value_span, where)._replace(is_value=True)
                 yield value._replace(blocks=value.blocks or refused.get(node.start))
         elif isinstance(node, Junk) and not is_junk(node.text):
             problem = problems.get(node.span.start)
-            if problem and problem.kind is Kind.NOT_A_DIRECTIVE:
+            if problem and problem.kind is SyntaxProblemKind.NOT_A_DIRECTIVE:
                 blocks = Blocks.LOAD if problem.refused else None
-                yield Part(_content(node.span), "this line", blocks)
+                yield OddText(_line_span(node.span), "this line", blocks)
     for problem in corosync.document.problems:
-        if problem.kind in (Kind.TEXT_AFTER_OPEN, Kind.TEXT_AROUND_CLOSE):
+        if problem.kind in (SyntaxProblemKind.TEXT_AFTER_OPEN, SyntaxProblemKind.TEXT_AROUND_CLOSE):
             text = problem.at.source.text[problem.at.start : problem.at.end]
-            if plain(text).strip() in ("", "}"):
-                at = problem.at if problem.kind is Kind.TEXT_AFTER_OPEN else _content(problem.at)
-                yield Part(at, "the line of this brace", Blocks.LOAD if problem.refused else None)
+            if replace_look_alikes(text).strip() in ("", "}"):
+                at = (
+                    problem.at
+                    if problem.kind is SyntaxProblemKind.TEXT_AFTER_OPEN
+                    else _line_span(problem.at)
+                )
+                yield OddText(
+                    at, "the line of this brace", Blocks.LOAD if problem.refused else None
+                )
 
 
-def _content(at: Span) -> Span:
+def _line_span(at: Span) -> Span:
     """Returns the span of the whole line without its line end (`\\n` or `\\r\\n`)."""
     start = at.source.line_starts[at.line - 1]
     end = at.source.text.find("\n", start)

@@ -45,9 +45,9 @@ totem {
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.invalid_text import quoted, refusals
+from hadoctor.model.invalid_text import rejected_values, text_in_quotes
 from hadoctor.model.option import Kind, Option
-from hadoctor.model.outline import is_section, pairs
+from hadoctor.model.outline import is_known_section, pairs
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair
 
@@ -63,10 +63,10 @@ def quoted_value(corosync: CorosyncFile) -> Findings:
     data = corosync.source.data
     if b'"' not in data and b"'" not in data:
         return
-    refused = refusals(corosync) if isinstance(corosync, Corosync) else {}
+    refused = rejected_values(corosync) if isinstance(corosync, Corosync) else {}
     for place, pair in pairs(corosync.document):
-        if quoted(pair.value) is None or (
-            place.path and not is_section(corosync.schema, place.path)
+        if text_in_quotes(pair.value) is None or (
+            place.path and not is_known_section(corosync.schema, place.path)
         ):
             continue
         option = corosync.schema.option(place.path, pair.key)
@@ -78,21 +78,21 @@ def quoted_value(corosync: CorosyncFile) -> Findings:
             at=pair.value_span,
             why=_WHY[blocks],
             blocks=blocks,
-            severity=None if blocks or _matters(option) else Severity.WARNING,
+            severity=None if blocks or _is_interpreted(option) else Severity.WARNING,
             fix=Fix(
                 "remove the quotes",
-                _bare(pair),
+                _unquote_edits(pair),
                 Applicability.SAFE if blocks else Applicability.UNSAFE,
             ),
         )
 
 
-def _bare(pair: Pair) -> tuple[Edit, ...]:
+def _unquote_edits(pair: Pair) -> tuple[Edit, ...]:
     """Returns edits that remove the quotes. They do not contain the value, which may be a secret."""
     source, start, end = pair.source, pair.value_start, pair.value_end
     return (Edit(source.span(start, start + 1), ""), Edit(source.span(end - 1, end), ""))
 
 
-def _matters(option: Option | None) -> bool:
+def _is_interpreted(option: Option | None) -> bool:
     """Returns whether corosync interprets the value of the option, which it does not for free text."""
     return option is not None and option.kind is not Kind.TEXT

@@ -40,12 +40,12 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
 
-PATH = "totem.version"
+VERSION_PATH = "totem.version"
 
 
 @rule("COR021", severity=Severity.ERROR)
 def missing_totem_version(corosync: Corosync) -> Findings:
-    entry = corosync.entry(PATH)
+    entry = corosync.entry(VERSION_PATH)
     why = "corosync accepts only version: 2"
     if entry and entry.number != 2:
         yield Finding(
@@ -59,10 +59,10 @@ def missing_totem_version(corosync: Corosync) -> Findings:
             if entry.number is not None
             else None,
         )
-    if entry or PATH in corosync.cmap.spoiled:
+    if entry or VERSION_PATH in corosync.cmap.spoiled:
         return
     # Since 3.0, a line without a colon is an error of its own.
-    if corosync.target.since("3.0") and not corosync.absent(PATH):
+    if corosync.target.since("3.0") and not corosync.absent(VERSION_PATH):
         return
     totem_sections = corosync.sections("totem")
     yield Finding(

@@ -46,11 +46,11 @@ totem {
 from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 
-FIX = guided("add the missing addresses")
+ADD_ADDRESSES = guided("add the missing addresses")
 
 
 @rule("COR022", severity=Severity.ERROR)
@@ -61,28 +61,28 @@ def node_without_address(corosync: Corosync) -> Findings:
             yield Finding(
                 "node without ring0_addr",
                 at=spans[0],
-                notes=also(spans, "here too"),
+                notes=repetition_notes(spans, "here too"),
                 why=REJECTED,
                 blocks=Blocks.LOAD,
-                fix=FIX,
+                fix=ADD_ADDRESSES,
             )
         return
     if not corosync.candidates:
         return  # COR008 reports this.
-    if not corosync.nodelist_read:
+    if not corosync.reads_nodelist:
         yield Finding(
             "the first node has neither ring0_addr nor name",
             at=corosync.sections("nodelist.node")[0].head_span,
             why="corosync then ignores all nodes and aborts on startup",
             blocks=Blocks.START,
-            fix=FIX,
+            fix=ADD_ADDRESSES,
         )
     knet = corosync.transport == "knet"
     lacking = [
         node
         for node in sorted(corosync.nodes, key=lambda node: node.position)
         if not (node.addresses if knet else 0 in node.addresses)
-        and (node.position or node.nameable)
+        and (node.position or node.is_identifiable)
     ]
     if not lacking:
         return
@@ -90,14 +90,14 @@ def node_without_address(corosync: Corosync) -> Findings:
     yield Finding(
         f"node '{lacking[0].label}' has no {key}",
         at=lacking[0].span,
-        notes=also([node.span for node in lacking], "here too"),
+        notes=repetition_notes([node.span for node in lacking], "here too"),
         why="it counts towards quorum but is never contacted, and corosync does not start on it",
-        blocks=_blocks(corosync) if set(corosync.candidates) <= set(lacking) else None,
-        fix=FIX,
+        blocks=_failure_stage(corosync) if set(corosync.candidates) <= set(lacking) else None,
+        fix=ADD_ADDRESSES,
     )
 
 
-def _blocks(corosync: Corosync) -> Blocks:
+def _failure_stage(corosync: Corosync) -> Blocks:
     """Returns whether corosync fails on loading or on starting, on a node without an address.
 
     It loads the file if an interface section provides a port for the link, and if it does not have to

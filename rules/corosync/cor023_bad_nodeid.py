@@ -52,14 +52,14 @@ from itertools import count
 from hadoctor.finding import Blocks, Finding, Note, Reach, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
-from hadoctor.model.outline import NOTES_MAX, also
+from hadoctor.model.links import NodelistNode
+from hadoctor.model.outline import NOTES_MAX, repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
-MAX = 65535
-FIX = guided("number the nodes 1, 2, 3, … identically on all nodes")
+MAX_KNET_NODEID = 65535
+RENUMBER = guided("number the nodes 1, 2, 3, … identically on all nodes")
 
 
 @rule(
@@ -71,17 +71,17 @@ FIX = guided("number the nodes 1, 2, 3, … identically on all nodes")
 )
 def bad_nodeid(corosync: Corosync) -> Findings:
     if corosync.transport == "knet":
-        yield from _out_of_range(corosync)
-    yield from _duplicates(corosync)
+        yield from _check_range(corosync)
+    yield from _check_duplicates(corosync)
 
 
-def _out_of_range(corosync: Corosync) -> Iterator[Finding]:
+def _check_range(corosync: Corosync) -> Iterator[Finding]:
     strict = corosync.target.since("3.1.5")
     for invalid, message in (
         ([node for node in corosync.nodes if node.nodeid == 0], "nodeid 0 is invalid"),
         (
-            [node for node in corosync.nodes if (node.nodeid or 0) > MAX],
-            f"with knet, nodeid must be at most {MAX}",
+            [node for node in corosync.nodes if (node.nodeid or 0) > MAX_KNET_NODEID],
+            f"with knet, nodeid must be at most {MAX_KNET_NODEID}",
         ),
     ):
         if not invalid:
@@ -94,20 +94,20 @@ def _out_of_range(corosync: Corosync) -> Iterator[Finding]:
         ]
         yield Finding(
             message if is_zero else f"{message}, not {invalid[0].nodeid}",
-            at=_place(invalid[0]),
-            notes=also([_place(node) for node in invalid], "here too"),
+            at=_nodeid_span(invalid[0]),
+            notes=repetition_notes([_nodeid_span(node) for node in invalid], "here too"),
             why=REJECTED if refused else "the node never gets a link",
-            blocks=Blocks.LOAD if refused and corosync.nodelist_read else None,
-            fix=FIX,
+            blocks=Blocks.LOAD if refused and corosync.reads_nodelist else None,
+            fix=RENUMBER,
         )
 
 
-def _duplicates(corosync: Corosync) -> Iterator[Finding]:
-    ids = {node.position: _nodeid(corosync, node) for node in corosync.nodes}
-    detected = set(_detected(corosync, ids))
+def _check_duplicates(corosync: Corosync) -> Iterator[Finding]:
+    ids = {node.position: _effective_nodeid(corosync, node) for node in corosync.nodes}
+    detected = set(_detected_duplicates(corosync, ids))
     taken = set(ids.values())
     free_ids = (number for number in count(1) if number not in taken)
-    by_nodeid: dict[int, list[Node]] = {}
+    by_nodeid: dict[int, list[NodelistNode]] = {}
     for node in sorted(corosync.nodes, key=lambda node: node.position):
         number = ids[node.position]
         if number or (number is not None and number in detected):
@@ -119,10 +119,10 @@ def _duplicates(corosync: Corosync) -> Iterator[Finding]:
         labels = " and ".join(f"'{node.label}'" for node in nodes[:2])
         yield Finding(
             f"nodes {labels} have the same nodeid {number}",
-            at=_place(last),
+            at=_nodeid_span(last),
             notes=tuple(
                 Note(
-                    _place(node),
+                    _nodeid_span(node),
                     "the other one" if node.nodeid_entry else "generated from the address",
                 )
                 for node in others[:NOTES_MAX]
@@ -131,15 +131,15 @@ def _duplicates(corosync: Corosync) -> Iterator[Finding]:
             if number in detected
             else "corosync does not notice it, but the nodes cannot tell each other apart",
             blocks=Blocks.LOAD if number in detected else None,
-            fix=FIX
+            fix=RENUMBER
             if others[1:]
-            else FIX._replace(
+            else RENUMBER._replace(
                 title=f"give '{last.label}' the nodeid {next(free_ids)}, on all nodes"
             ),
         )
 
 
-def _nodeid(corosync: Corosync, node: Node) -> int | None:
+def _effective_nodeid(corosync: Corosync, node: NodelistNode) -> int | None:
     """Returns the node id that corosync uses, or None if there is none or only the node itself can
     determine it."""
     generates = corosync.transport != "knet"
@@ -149,10 +149,10 @@ def _nodeid(corosync: Corosync, node: Node) -> int | None:
         configured == 0 and generates and corosync.target.since("3.1")
     ):
         return configured
-    return _generated(corosync, node) if generates else None
+    return _generated_nodeid(corosync, node) if generates else None
 
 
-def _generated(corosync: Corosync, node: Node) -> int | None:
+def _generated_nodeid(corosync: Corosync, node: NodelistNode) -> int | None:
     """Returns the node id that corosync derives from an IPv4 address."""
     entry = node.addresses.get(0)
     literal = address.parse(entry.text) if entry and entry.path.endswith(".ring0_addr") else None
@@ -163,7 +163,7 @@ def _generated(corosync: Corosync, node: Node) -> int | None:
     return number if number != 0xFFFFFFFF else None
 
 
-def _detected(corosync: Corosync, ids: dict[int, int | None]) -> Iterator[int]:
+def _detected_duplicates(corosync: Corosync, ids: dict[int, int | None]) -> Iterator[int]:
     """Yields the duplicate ids that corosync detects.
 
     It walks the nodes in text order (0, 1, 10, 11, 2), compares each with those before it, and stops at the
@@ -175,7 +175,7 @@ def _detected(corosync: Corosync, ids: dict[int, int | None]) -> Iterator[int]:
     for step, node in enumerate(corosync.nodes):
         number = ids[node.position]
         highest.append(max(node.position, highest[-1] if highest else 0))
-        if number is not None and _compared(corosync, node):
+        if number is not None and _is_compared(corosync, node):
             first_step.setdefault(number, step)
     for node in corosync.nodes:
         number = ids[node.position]
@@ -185,7 +185,7 @@ def _detected(corosync: Corosync, ids: dict[int, int | None]) -> Iterator[int]:
             yield number
 
 
-def _compared(corosync: Corosync, other: Node) -> bool:
+def _is_compared(corosync: Corosync, other: NodelistNode) -> bool:
     """Returns whether corosync compares the ids of later nodes with the id of `other`."""
     if corosync.target.before("3.0"):
         return 0 in other.addresses
@@ -193,5 +193,5 @@ def _compared(corosync: Corosync, other: Node) -> bool:
     return other.nodeid_entry is not None or corosync.target.since("3.1")
 
 
-def _place(node: Node) -> Span:
+def _nodeid_span(node: NodelistNode) -> Span:
     return node.nodeid_entry.span if node.nodeid_entry else node.span

@@ -64,7 +64,7 @@ from hadoctor.facts.node.files import Proxmox
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
 
@@ -111,7 +111,7 @@ def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unkn
     yield Finding(
         f"no name for {names}",
         at=nameless[0].span if nameless else corosync.place("nodelist"),
-        notes=also([node.span for node in nameless], "here too"),
+        notes=repetition_notes([node.span for node in nameless], "here too"),
         why="corosync requires names if there are several links, and rejects the whole file"
         if refused
         else f"{manager} uses {fallback} instead",

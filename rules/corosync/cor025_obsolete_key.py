@@ -42,15 +42,15 @@ from collections.abc import Iterator, Sequence
 from hadoctor.defect import Obsolete
 from hadoctor.edit import delete
 from hadoctor.finding import Finding, Fix, Reach, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section
 
-SINCE = {"totem.threads": "2", "totem.vsftype": "2", "compatibility": "2"}
+OBSOLETE_SINCE = {"totem.threads": "2", "totem.vsftype": "2", "compatibility": "2"}
 """The first release in which an option of corosync 1 has no effect. For rrp_* it is 3."""
-ELSEWHERE = ("totem.rrp_mode", "totem.interface.ringnumber")
+REPORTED_ELSEWHERE = ("totem.rrp_mode", "totem.interface.ringnumber")
 """COR026 and COR012 report these keys. TOT002 and TOT011 report the keys of another transport."""
 
 
@@ -58,21 +58,26 @@ ELSEWHERE = ("totem.rrp_mode", "totem.interface.ringnumber")
 def obsolete_key(corosync: Corosync) -> Findings:
     for entry in corosync.cmap.entries.values():
         option = entry.option
-        if option and option.dead and not option.transports and option.path not in ELSEWHERE:
-            since = "3" if option.key.startswith("rrp_") else SINCE.get(option.path)
+        if (
+            option
+            and option.dead
+            and not option.transports
+            and option.path not in REPORTED_ELSEWHERE
+        ):
+            since = "3" if option.key.startswith("rrp_") else OBSOLETE_SINCE.get(option.path)
             yield Finding(
                 f"{entry.pair.key} has no effect" + (f" since corosync {since}" if since else ""),
                 at=entry.pair.span,
                 why=option.dead,
                 severity=Severity.INFO if since else None,
                 data=Obsolete(entry.pair.key, since) if since else None,
-                fix=Fix(f"remove {entry.pair.key}", without(corosync, entry.path)),
+                fix=Fix(f"remove {entry.pair.key}", remove_keys(corosync, entry.path)),
             )
     for name in ("aisexec", "amf"):
-        yield from _sections(
+        yield from _report_sections(
             name, corosync.sections(name), "it belongs to OpenAIS and corosync 1", "2"
         )
-    if corosync.nodelist_read and any("ring0_addr" in node.keys for node in corosync.nodes):
+    if corosync.reads_nodelist and any("ring0_addr" in node.keys for node in corosync.nodes):
         members = [
             section for section in corosync.sections("totem.interface.member") if section.children
         ]
@@ -83,17 +88,17 @@ def obsolete_key(corosync: Corosync) -> Findings:
             for child in member.children
         )
         why = "corosync uses the nodelist instead, and logs a warning"
-        yield from _sections("member", members, why, "2" if all_listed else "")
+        yield from _report_sections("member", members, why, "2" if all_listed else "")
 
 
-def _sections(
+def _report_sections(
     name: str, sections: Sequence[Section], why: str, since: str = ""
 ) -> Iterator[Finding]:
     if sections:
         yield Finding(
             f"section {name} has no effect" + (f" since corosync {since}" if since else ""),
             at=sections[0].head_span,
-            notes=also([section.head_span for section in sections], "here too"),
+            notes=repetition_notes([section.head_span for section in sections], "here too"),
             why=why,
             severity=Severity.INFO if since else None,
             data=Obsolete(name, since) if since else None,

@@ -38,7 +38,7 @@ totem {
 from hadoctor.defect import Obsolete
 from hadoctor.edit import rename
 from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -48,7 +48,7 @@ def rrp_mode_on_corosync3(corosync: Corosync) -> Findings:
     entry = corosync.entry("totem.rrp_mode")
     if entry is None or corosync.target.before("3.0"):
         return
-    fix = Fix("remove rrp_mode", without(corosync, entry.path))
+    fix = Fix("remove rrp_mode", remove_keys(corosync, entry.path))
     if entry.text == "active" and corosync.absent("totem.link_mode"):
         title = "change to link_mode: active, which uses all links at once"
         fix = Fix(title, (rename(entry.pair, "link_mode"),), Applicability.UNSAFE)

@@ -45,12 +45,22 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync, logfiles
-from hadoctor.model.invalid_text import bare
+from hadoctor.model.invalid_text import clean_value
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import file
 
 # Directories of every system on which corosync runs.
-_DIRECTORIES = ("/", "/var", "/var/log", "/tmp", "/etc", "/dev", "/run", "/usr", "/var/lib")
+_STANDARD_DIRECTORIES = (
+    "/",
+    "/var",
+    "/var/log",
+    "/tmp",
+    "/etc",
+    "/dev",
+    "/run",
+    "/usr",
+    "/var/lib",
+)
 
 
 @rule("COR029", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
@@ -58,9 +68,9 @@ def logfile_dir_missing(corosync: Corosync, files: ClusterFiles | Unknown) -> Fi
     for entry in logfiles(corosync):
         path = entry.text
         folder = path.rpartition("/")[0]
-        if not path or (bare(path).startswith("/") and not path.startswith("/")):
+        if not path or (clean_value(path).startswith("/") and not path.startswith("/")):
             continue  # COR041 reports an empty path; COR020 and COR019 report stray characters.
-        if path.endswith(("/", "/.", "/..")) or path in (*_DIRECTORIES, ".", ".."):
+        if path.endswith(("/", "/.", "/..")) or path in (*_STANDARD_DIRECTORIES, ".", ".."):
             yield Finding(
                 f"logfile is a directory: '{entry.span.text}'",
                 at=entry.span,

@@ -37,7 +37,7 @@ logging {
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 
 
@@ -54,7 +54,7 @@ def debug_left_on(corosync: Corosync) -> Findings:
         yield Finding(
             f"debug is {enabled[0].text}",
             at=enabled[0].span,
-            notes=also([entry.span for entry in enabled], "here too"),
+            notes=repetition_notes([entry.span for entry in enabled], "here too"),
             why="it fills the log; you can turn it off while the cluster is running",
             fix=Fix(
                 "set debug: off",

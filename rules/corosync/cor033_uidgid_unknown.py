@@ -55,9 +55,19 @@ from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Pair, Section
 
-_ALLOWED = ("uidgid.uid", "uidgid.gid")
-_BACKUPS = ("~", ".swp", ".bak", ".old", ".orig", ".save", ".rpmsave", ".rpmnew", ".rpmorig")
-_BACKUPS_2 = (".dpkg-old", ".dpkg-new", ".dpkg-dist", ".ucf-old", ".ucf-dist")
+_ALLOWED_KEYS = ("uidgid.uid", "uidgid.gid")
+_BACKUP_SUFFIXES = (
+    "~",
+    ".swp",
+    ".bak",
+    ".old",
+    ".orig",
+    ".save",
+    ".rpmsave",
+    ".rpmnew",
+    ".rpmorig",
+)
+_DEBIAN_BACKUP_SUFFIXES = (".dpkg-old", ".dpkg-new", ".dpkg-dist", ".ucf-old", ".ucf-dist")
 
 
 @rule("COR033", severity=Severity.ERROR)
@@ -66,15 +76,15 @@ def uidgid_unknown(corosync: CorosyncFile | Unknown, uidgid_file: UidgidFile | U
         for fault in corosync.cmap.faults:
             is_subsection = fault.kind is FaultKind.SUBSECTION and fault.path.startswith("uidgid.")
             if is_subsection or fault.kind is FaultKind.FOREIGN_IN_UIDGID:
-                yield _foreign(fault.at, "section" if is_subsection else "key")
+                yield _unknown_name_finding(fault.at, "section" if is_subsection else "key")
         for place, pair in pairs(corosync.document):
             if place.path.split(".")[0] == "uidgid" and pair.key in ("uid", "gid"):
-                yield from _account(pair)
+                yield from _check_account(pair)
     if isinstance(uidgid_file, UidgidFile):
-        yield from _file(uidgid_file.document)
+        yield from _check_uidgid_file(uidgid_file.document)
 
 
-def _foreign(at: Span, kind: str) -> Finding:
+def _unknown_name_finding(at: Span, kind: str) -> Finding:
     return Finding(
         f"unknown {kind} '{at.text}' in section uidgid; only uid and gid are allowed",
         at=at,
@@ -83,7 +93,7 @@ def _foreign(at: Span, kind: str) -> Finding:
     )
 
 
-def _account(pair: Pair) -> Iterator[Finding | Unchecked]:
+def _check_account(pair: Pair) -> Iterator[Finding | Unchecked]:
     kind = "user" if pair.key == "uid" else "group"
     number = strtol(pair.value)
     if pair.value == "root" or (number is not None and 0 <= number < 4294967295):
@@ -100,10 +110,10 @@ def _account(pair: Pair) -> Iterator[Finding | Unchecked]:
         yield Unchecked(f"needs the node: whether {kind} {name} exists", pair.value_span)
 
 
-def _file(document: Document) -> Iterator[Finding | Unchecked]:
+def _check_uidgid_file(document: Document) -> Iterator[Finding | Unchecked]:
     """Checks a file in uidgid.d."""
     name = document.source.name.rpartition("/")[2]
-    if name.startswith(".") or name.endswith(_BACKUPS + _BACKUPS_2):
+    if name.startswith(".") or name.endswith(_BACKUP_SUFFIXES + _DEBIAN_BACKUP_SUFFIXES):
         yield Finding(
             f"'{name}' looks like a backup, but corosync reads it too",
             at=Span(document.source, 0, 0),
@@ -120,9 +130,9 @@ def _file(document: Document) -> Iterator[Finding | Unchecked]:
     for place in outline(document):
         node = place.node
         if isinstance(node, Section) and place.own_path != "uidgid":
-            yield _foreign(node.name_span, "section")
+            yield _unknown_name_finding(node.name_span, "section")
         elif isinstance(node, Pair):
-            if f"{place.path}.{node.key}".lstrip(".") in _ALLOWED:
-                yield from _account(node)
+            if f"{place.path}.{node.key}".lstrip(".") in _ALLOWED_KEYS:
+                yield from _check_account(node)
             else:
-                yield _foreign(node.key_span, "key")
+                yield _unknown_name_finding(node.key_span, "key")

@@ -40,7 +40,7 @@ from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-USUAL = {
+USUAL_VALUES = {
     "system.sched_rr": ("yes", "corosync runs without realtime priority"),
     "system.move_to_root_cgroup": ("auto yes", "corosync may run without realtime priority"),
     "system.allow_knet_handle_fallback": ("no", "knet may run with less privileged sockets"),
@@ -56,7 +56,7 @@ def state_and_rt_overrides(corosync: Corosync) -> Findings:
         yield Unchecked(
             f"needs the node: the directory '{state_dir.span.text}' must exist", at=state_dir.span
         )
-    for path, (usual, effect) in USUAL.items():
+    for path, (usual, effect) in USUAL_VALUES.items():
         entry = corosync.entry(path)
         # corosync rejects an invalid word, which another rule reports.
         valid = entry is not None and entry.option and entry.value in entry.option.words

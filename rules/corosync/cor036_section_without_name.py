@@ -46,7 +46,7 @@ from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.outline import outline
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Junk, Kind, Section
+from hadoctor.syntax.tree import Junk, Section, SyntaxProblemKind
 
 
 @rule("COR036", severity=Severity.ERROR)
@@ -55,7 +55,7 @@ def section_without_name(corosync: CorosyncFile) -> Findings:
     lines_with_text = {
         problem.at.line
         for problem in corosync.document.problems
-        if problem.kind is Kind.TEXT_AFTER_OPEN
+        if problem.kind is SyntaxProblemKind.TEXT_AFTER_OPEN
     }
     for place in outline(corosync.document):
         node = place.node

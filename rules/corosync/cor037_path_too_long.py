@@ -38,7 +38,7 @@ totem {
 from hadoctor.finding import Blocks, Finding, Severity
 from hadoctor.model.cmap import PATH_MAX, FaultKind
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED, too_long
 from hadoctor.rule import Findings, rule
 
@@ -51,7 +51,7 @@ def path_too_long(corosync: CorosyncFile) -> Findings:
         yield Finding(
             too_long(f"{kind} path", len(faults[0].path), "characters", PATH_MAX - 1),
             at=faults[0].at,
-            notes=also([fault.at for fault in faults], "here too"),
+            notes=repetition_notes([fault.at for fault in faults], "here too"),
             why=REJECTED,
             blocks=Blocks.LOAD,
         )

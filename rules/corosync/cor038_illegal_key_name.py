@@ -44,36 +44,42 @@ from collections.abc import Iterator
 from hadoctor.edit import rename
 from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.invalid_text import BadName, bad_names, illegal, only_odd, plain
-from hadoctor.model.outline import LineFault, broken_heads, findings, pairs
+from hadoctor.model.invalid_text import (
+    BadName,
+    bad_names,
+    illegal_characters,
+    is_valid_without_look_alikes,
+    replace_look_alikes,
+)
+from hadoctor.model.outline import LineFault, broken_head_lines, merge_faults, pairs
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 from hadoctor.source import shown
-from hadoctor.syntax.tree import Kind, Pair
+from hadoctor.syntax.tree import Pair, SyntaxProblemKind
 
-_EQUALS = r"([\w.-]+)([ \t]*=[ \t]*)[^=]*"
+_KEY_EQUALS_VALUE = r"([\w.-]+)([ \t]*=[ \t]*)[^=]*"
 _PROMPT = r"\[?[\w.-]+@[\w.-]+|[$%>] "
-_MARKERS = ("<<<<<<<", "|||||||", ">>>>>>>")
+_CONFLICT_MARKERS = ("<<<<<<<", "|||||||", ">>>>>>>")
 
 
 @rule("COR038", severity=Severity.ERROR, reach=Reach.WORD)
 def illegal_key_name(corosync: CorosyncFile) -> Findings:
-    yield from findings(_faults(corosync))
+    yield from merge_faults(_find_faults(corosync))
 
 
-def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
+def _find_faults(corosync: CorosyncFile) -> Iterator[LineFault]:
     version = corosync.target.name
     reported: set[int] = set()
-    broken = broken_heads(corosync.document)
+    broken = broken_head_lines(corosync.document)
     for bad_name in bad_names(corosync):
         pair, refused = bad_name.fault.pair, bad_name.fault.refused
         assert pair is not None
         reported.add(pair.start)
-        if bad_name.part == "short" or only_odd(bad_name.text):
+        if bad_name.part == "short" or is_valid_without_look_alikes(bad_name.text):
             continue  # COR017 and COR019 report these.
         # COR002 reports a broken section header.
         if bad_name.part != "section" or bad_name.at.line not in broken:
-            fault = _cause(corosync, bad_name, pair)
+            fault = _classify_name(corosync, bad_name, pair)
             if fault:
                 yield fault._replace(
                     blocks=Blocks.LOAD if refused else None,
@@ -81,7 +87,9 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
                     why=REJECTED if refused else f"corosync {version} silently ignores it",
                 )
     empty_keys = {
-        problem.at.start for problem in corosync.document.problems if problem.kind is Kind.EMPTY_KEY
+        problem.at.start
+        for problem in corosync.document.problems
+        if problem.kind is SyntaxProblemKind.EMPTY_KEY
     }
     for _, pair in pairs(corosync.document):
         if not pair.key.strip(":") and (
@@ -98,10 +106,12 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
             )
 
 
-def _cause(corosync: CorosyncFile, bad_name: BadName, pair: Pair) -> LineFault | None:
+def _classify_name(corosync: CorosyncFile, bad_name: BadName, pair: Pair) -> LineFault | None:
     edit: Edit | None
     text, at, source = bad_name.text, bad_name.at, bad_name.at.source
-    chars = " and ".join(f"'{char}'" for char in illegal(shown(text.encode("latin-1")))[:3])
+    chars = " and ".join(
+        f"'{char}'" for char in illegal_characters(shown(text.encode("latin-1")))[:3]
+    )
     chars = chars.replace("' '", "a space")
     invalid = f"invalid character{'s' if ' and ' in chars else ''} {chars}"
     if bad_name.part == "section":
@@ -111,21 +121,21 @@ def _cause(corosync: CorosyncFile, bad_name: BadName, pair: Pair) -> LineFault |
         return LineFault(f"value{at.start}", f"{invalid} in {key} '{at.text}'", at)
     if not text.strip(":"):
         return LineFault("empty", "missing key before ':'", at)
-    if text.startswith(_MARKERS):
+    if text.startswith(_CONFLICT_MARKERS):
         return None  # COR003 reports a merge conflict.
     if sign := next((prefix for prefix in (";", "//", "--") if text.startswith(prefix)), ""):
         edit = Edit(source.span(at.start, at.start + len(sign)), "#")
         return LineFault("comment", f"comments start with #, not {sign}", at, edit, "change to #")
     if re.match(r"\+|-[ \t]", text):
         return LineFault("diff", f"leftover line of a diff: it starts with '{text[0]}'", at)
-    match = re.fullmatch(_EQUALS, source.text[at.start : pair.value_start].rstrip(" \t:"))
+    match = re.fullmatch(_KEY_EQUALS_VALUE, source.text[at.start : pair.value_start].rstrip(" \t:"))
     if match and corosync.schema.option(bad_name.path, match[1]):
         gap = source.span(at.start + match.end(1), at.start + match.end(2))
         message = f"'=' instead of ':' after {match[1]}"
         return LineFault("equals", message, at, Edit(gap, ": "), "change to ':'")
     if re.match(_PROMPT, text):
         return LineFault("prompt", "shell command or prompt in the file", at)
-    meant = "".join(char for char in plain(text) if not illegal(char))
+    meant = "".join(char for char in replace_look_alikes(text) if not illegal_characters(char))
     edit = rename(pair, meant) if corosync.schema.option(bad_name.path, meant) else None
     # Other languages start a comment with such a character, so the line may be meant to have no effect.
     applicability = Applicability.UNSAFE if text[0] in "!%*/<>" else Applicability.SAFE

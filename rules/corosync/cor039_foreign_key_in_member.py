@@ -44,7 +44,7 @@ totem {
 from hadoctor.finding import Blocks, Finding, Severity
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 
@@ -62,7 +62,7 @@ def foreign_key_in_member(corosync: CorosyncFile) -> Findings:
         yield Finding(
             f"unknown {kind} '{faults[0].at.text}' in section member; only memberaddr is allowed",
             at=faults[0].at,
-            notes=also([fault.at for fault in faults], "here too"),
+            notes=repetition_notes([fault.at for fault in faults], "here too"),
             why=REJECTED,
             blocks=Blocks.LOAD,
         )

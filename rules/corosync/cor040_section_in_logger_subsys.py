@@ -56,7 +56,7 @@ from hadoctor.model.outline import outline
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Node, Pair, Section
 
-_SPECIAL = ("logging.logger_subsys", "logging.logging_daemon")
+_LOGGER_SECTIONS = ("logging.logger_subsys", "logging.logging_daemon")
 
 
 @rule("COR040", severity=Severity.ERROR)
@@ -64,7 +64,7 @@ def section_in_logger_subsys(corosync: Corosync) -> Findings:
     if corosync.target.since("3.1.10"):
         return  # These releases treat it as an unknown section, which COR014 reports.
     for place in outline(corosync.document):
-        if place.path in _SPECIAL and isinstance(place.node, Section):
+        if place.path in _LOGGER_SECTIONS and isinstance(place.node, Section):
             outer_head = place.around.head_span
             crashes = _crashes(place.around)
             yield Finding(

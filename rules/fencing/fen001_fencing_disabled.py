@@ -46,12 +46,17 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
 
-SHARED = ("ocf:pacemaker:controld", "ocf:heartbeat:lvmlockd", "ocf:lvm2:clvmd", "ocf:ocfs2:o2cb")
+SHARED_STORAGE_AGENTS = (
+    "ocf:pacemaker:controld",
+    "ocf:heartbeat:lvmlockd",
+    "ocf:lvm2:clvmd",
+    "ocf:ocfs2:o2cb",
+)
 
 
 @rule("FEN001", severity=Severity.ERROR, deliberate=True)
 def fencing_disabled(pacemaker: Pacemaker) -> Findings:
-    switch = pacemaker.fencing_switch
+    switch = pacemaker.fencing_enabled_setting
     if switch is None or pacemaker.fencing is not False:
         return
     with_data = next((service for service in pacemaker.services if _keeps_data(service)), None)
@@ -75,4 +80,4 @@ def fencing_disabled(pacemaker: Pacemaker) -> Findings:
 
 
 def _keeps_data(resource: Resource) -> bool:
-    return has_data(resource) or is_agent(resource, *SHARED)
+    return has_data(resource) or is_agent(resource, *SHARED_STORAGE_AGENTS)

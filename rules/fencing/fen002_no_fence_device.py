@@ -54,7 +54,7 @@ def no_fence_device(pacemaker: Pacemaker) -> Findings:
         return
     if watchdog_timeout(pacemaker) is not None:
         return
-    switch = pacemaker.fencing_switch
+    switch = pacemaker.fencing_enabled_setting
     name = pacemaker.spellings("fencing-enabled")[0]
     have_watchdog = pacemaker.property("have-watchdog")
     sbd_runs = have_watchdog is not None and values.boolean(have_watchdog.value or "") is True

@@ -39,10 +39,10 @@ from hadoctor.model.pacemaker.edits import fix, rename, set_value
 from hadoctor.model.pacemaker.fencing import (
     LINE_BREAK,
     FenceDevice,
-    delays,
+    commas_between_pairs,
     fence_devices,
-    host_map,
-    misjoined,
+    parse_delay_base,
+    parse_host_map,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
@@ -53,7 +53,7 @@ from hadoctor.thing import resources
 @rule("FEN003", severity=Severity.ERROR, causes=Condition.FENCING_BROKEN, reach=Reach.PLACES)
 def host_map_syntax(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
-        yield from _map(device)
+        yield from _check_host_map(device)
         host_list = device.param("pcmk_host_list")
         if host_list is not None and any(char in (host_list.value or "") for char in ":="):
             yield Finding(
@@ -66,7 +66,7 @@ def host_map_syntax(pacemaker: Pacemaker) -> Findings:
                 about=resources(device.id),
             )
         delay_base = device.param("pcmk_delay_base")
-        broken = delays(delay_base.value or "").broken if delay_base is not None else ()
+        broken = parse_delay_base(delay_base.value or "").broken if delay_base is not None else ()
         if delay_base is not None and broken:
             yield Finding(
                 f"pcmk_delay_base of '{device.id}' contains '{broken[0]}', which is neither a time nor"
@@ -77,12 +77,12 @@ def host_map_syntax(pacemaker: Pacemaker) -> Findings:
             )
 
 
-def _map(device: FenceDevice) -> Findings:
+def _check_host_map(device: FenceDevice) -> Findings:
     setting = device.param("pcmk_host_map")
     if setting is None:
         return
     text = setting.value or ""
-    commas = list(misjoined(text))
+    commas = list(commas_between_pairs(text))
     if commas:
         meant = text
         for start, end in reversed(commas):
@@ -98,8 +98,10 @@ def _map(device: FenceDevice) -> Findings:
         )
         return
     meant = ";".join(filter(None, (line.strip("; \t") for line in LINE_BREAK.split(text))))
-    if LINE_BREAK.search(text) and _ports(device, text) != _ports(device, meant):
-        yield _line_break(device, setting, meant)
+    if LINE_BREAK.search(text) and _effective_ports(device, text) != _effective_ports(
+        device, meant
+    ):
+        yield _line_break_finding(device, setting, meant)
         return
     empty = [entry.node for entry in device.map.entries if not entry.port]
     ignored = [word for word in device.map.lost if not LINE_BREAK.fullmatch(word)]
@@ -126,7 +128,7 @@ def _map(device: FenceDevice) -> Findings:
             ports[node.lower()] = port
 
 
-def _line_break(device: FenceDevice, setting: Setting, meant: str) -> Finding:
+def _line_break_finding(device: FenceDevice, setting: Setting, meant: str) -> Finding:
     inside = any(LINE_BREAK.split((setting.value or "").strip("; \t"))[1:])
     return Finding(
         f"pcmk_host_map of '{device.id}' {'contains' if inside else 'ends with'} a line break",
@@ -140,8 +142,8 @@ def _line_break(device: FenceDevice, setting: Setting, meant: str) -> Finding:
     )
 
 
-def _ports(device: FenceDevice, text: str) -> dict[str, str]:
+def _effective_ports(device: FenceDevice, text: str) -> dict[str, str]:
     """Returns the port that the agent reads for each node, once Pacemaker has stored the map."""
     if device.target.before("2.1.8"):
         text = text.replace("\r", "\\r").replace("\n", "\\n")
-    return {node: port.rstrip("\r\n") for node, port in host_map(text).ports.items()}
+    return {node: port.rstrip("\r\n") for node, port in parse_host_map(text).ports.items()}

@@ -41,7 +41,12 @@ from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import add_pair, fix
-from hadoctor.model.pacemaker.fencing import FenceDevice, priority_delay, racing, two_nodes
+from hadoctor.model.pacemaker.fencing import (
+    FenceDevice,
+    has_two_nodes,
+    priority_delay,
+    racing_devices,
+)
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
@@ -49,9 +54,9 @@ from hadoctor.rule import Findings, rule
 @rule("FEN004", severity=Severity.WARNING)
 def two_node_fence_race(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
-    if not pacemaker.whole or pacemaker.fencing is not True or not two_nodes(pacemaker, conf):
+    if not pacemaker.whole or pacemaker.fencing is not True or not has_two_nodes(pacemaker, conf):
         return
-    devices = racing(pacemaker)
+    devices = racing_devices(pacemaker)
     if not devices or any(device.may_delay for device in devices) or priority_delay(pacemaker):
         return
     if conf is not None and conf.votes.device:
@@ -64,11 +69,11 @@ def two_node_fence_race(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
         why="after a network split the nodes fence each other, and both can go down"
         + ("" if certain else ", unless a quorum device decides"),
         severity=None if certain else Severity.INFO,
-        fix=_fix(devices),
+        fix=_delay_fix(devices),
     )
 
 
-def _fix(devices: list[FenceDevice]) -> Fix:
+def _delay_fix(devices: list[FenceDevice]) -> Fix:
     if len(devices) > 1:
         title = "add pcmk_delay_base=10s to the device that fences the more important node"
         return guided(title)

@@ -65,7 +65,7 @@ def watchdog_timeout_mismatch(
     if setting is None or pacemaker.properties.depends(setting.name):
         return
     have_watchdog = pacemaker.property("have-watchdog")
-    if have_watchdog is not None and fencing.runs(pacemaker) is False:
+    if have_watchdog is not None and fencing.is_sbd_running(pacemaker) is False:
         yield Finding(
             f"{setting.name} is '{setting.value}', but have-watchdog is '{have_watchdog.value}'",
             setting.at,

@@ -79,14 +79,14 @@ def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             why=f"no device can fence {', '.join(sorted(device.targets))}"
             if device.targets and len(device.targets) < 5
             else "it cannot fence any node",
-            fix=_start(device.resource, role) if role else None,
+            fix=_start_fix(device.resource, role) if role else None,
             about=(*resources(device.id), *map(node, device.targets or ())),
             data=KeptFromRunning(),
             intents=(Intent(role.pair.id, f"'{device.id}' stopped"),) if role else (),
         )
 
 
-def _start(device: Resource, role: Setting) -> Fix:
+def _start_fix(device: Resource, role: Setting) -> Fix:
     """Returns a fix that starts the device.
 
     It does not remove a target-role that also applies to other resources, such as that of a group or of

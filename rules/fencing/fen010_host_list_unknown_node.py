@@ -40,7 +40,7 @@ from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.fencing import fence_devices, misjoined
+from hadoctor.model.pacemaker.fencing import commas_between_pairs, fence_devices
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
@@ -63,7 +63,7 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             if setting is None:
                 continue
             text = setting.value or ""
-            if parameter == "pcmk_host_map" and any(misjoined(text)):
+            if parameter == "pcmk_host_map" and any(commas_between_pairs(text)):
                 continue  # FEN003 reports the syntax error.
             listed = (
                 [entry.node for entry in device.map.entries] if "map" in parameter else device.list
@@ -86,14 +86,14 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
                 if uncovered
                 else "this entry has no effect",
                 severity=Severity.ERROR if uncovered else Severity.INFO,
-                fix=_renamed(setting, {name: nodes.near(name) for name in unknown})
+                fix=_rename_fix(setting, {name: nodes.near(name) for name in unknown})
                 if uncovered
                 else None,
                 about=(*resources(device.id), *((node(near),) if near else ())),
             )
 
 
-def _renamed(setting: Setting, meant: dict[str, str | None]) -> Fix | None:
+def _rename_fix(setting: Setting, meant: dict[str, str | None]) -> Fix | None:
     """Returns a fix that replaces each unknown name with the most similar node name, or None if one of them
     has no similar name."""
     text = setting.value or ""

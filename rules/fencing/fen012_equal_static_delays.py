@@ -43,12 +43,12 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.fencing import (
-    DELAYS,
+    DELAY_PARAMETERS,
     FenceDevice,
-    delays,
+    has_two_nodes,
+    parse_delay_base,
     priority_delay,
-    racing,
-    two_nodes,
+    racing_devices,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
@@ -57,12 +57,12 @@ from hadoctor.rule import Findings, rule
 @rule("FEN012", severity=Severity.WARNING)
 def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
-    if not pacemaker.whole or pacemaker.fencing is not True or not two_nodes(pacemaker, conf):
+    if not pacemaker.whole or pacemaker.fencing is not True or not has_two_nodes(pacemaker, conf):
         return
     if priority_delay(pacemaker) or (conf is not None and conf.votes.device):
         return
-    devices = racing(pacemaker)
-    delays_ms = {_fixed(device) for device in devices}
+    devices = racing_devices(pacemaker)
+    delays_ms = {_fixed_delay(device) for device in devices}
     if len(delays_ms) != 1 or not devices or len(devices) > 2:
         return
     delay_ms = delays_ms.pop()
@@ -92,14 +92,14 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
     )
 
 
-def _fixed(device: FenceDevice) -> int | None:
+def _fixed_delay(device: FenceDevice) -> int | None:
     """Returns the delay of the device in milliseconds, or None unless it is fixed and the same for all
     nodes."""
-    if any(map(device.depends, DELAYS)):
+    if any(map(device.depends, DELAY_PARAMETERS)):
         return None
     if values.interval(device.text("pcmk_delay_max") or "0", device.target):
         return None
-    times = delays(device.text("pcmk_delay_base") or "0").times
+    times = parse_delay_base(device.text("pcmk_delay_base") or "0").times
     if len(times) != 1 or times[0][0]:
         return None
     fencer_ms = values.interval(times[0][1], device.target)

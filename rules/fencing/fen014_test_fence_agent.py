@@ -31,11 +31,11 @@ fencing_topology a: dump fence b: dump fence
 """
 
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.pacemaker.fencing import KDUMP, fence_devices, watchdog_timeout
+from hadoctor.model.pacemaker.fencing import KDUMP_AGENT, fence_devices, watchdog_timeout
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
-PRETENDERS = {
+UNRELIABLE_AGENTS = {
     "null": "reports success without fencing",
     "external/null": "reports success without fencing",
     "fence_null": "reports success without fencing",
@@ -52,16 +52,16 @@ PRETENDERS = {
 def test_fence_agent(pacemaker: Pacemaker) -> Findings:
     devices = fence_devices(pacemaker)
     for device in devices:
-        if device.type in PRETENDERS:
+        if device.type in UNRELIABLE_AGENTS:
             yield Finding(
-                f"'{device.id}' uses stonith:{device.type}, which {PRETENDERS[device.type]}",
+                f"'{device.id}' uses stonith:{device.type}, which {UNRELIABLE_AGENTS[device.type]}",
                 device.resource.agent_at,
                 why="a lost node is not reliably fenced",
             )
-    others = [device for device in devices if device.type != KDUMP]
+    others = [device for device in devices if device.type != KDUMP_AGENT]
     if devices and pacemaker.whole and not others and watchdog_timeout(pacemaker) is None:
         yield Finding(
-            f"'{devices[0].id}' is the only fence device, but {KDUMP} cannot switch off a node",
+            f"'{devices[0].id}' is the only fence device, but {KDUMP_AGENT} cannot switch off a node",
             devices[0].resource.agent_at,
             why="a node that does not write a crash dump is never fenced",
         )

@@ -42,7 +42,7 @@ property stonith-enabled=true
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.fencing import KDUMP, fence_devices
+from hadoctor.model.pacemaker.fencing import KDUMP_AGENT, fence_devices
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -52,7 +52,7 @@ from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
 from hadoctor.thing import node
 
-HIGHEST = 9
+MAX_LEVEL = 9
 
 
 @rule("FEN015", severity=Severity.ERROR, causes=Condition.FENCING_FAILED)
@@ -61,7 +61,7 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
     reported: set[tuple[str, str]] = set()
     used_devices: dict[str, set[str]] = {}
     for level in pacemaker.fencing_levels:
-        yield from _devices(pacemaker, level, reported, used_devices)
+        yield from _check_devices(pacemaker, level, reported, used_devices)
         target = level.get("target")
         if (
             target
@@ -79,14 +79,14 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
                 severity=Severity.WARNING if near else Severity.INFO,
             )
         index = level.get("index") or ""
-        if index.isascii() and index.isdigit() and int(index[:9]) > HIGHEST:
+        if index.isascii() and index.isdigit() and int(index[:9]) > MAX_LEVEL:
             yield Finding(
-                f"fencing level {index} is above the maximum of {HIGHEST}",
+                f"fencing level {index} is above the maximum of {MAX_LEVEL}",
                 level.place("index"),
                 why=NOT_USED,
-                fix=guided(f"number the levels of each node from 1 to {HIGHEST}"),
+                fix=guided(f"number the levels of each node from 1 to {MAX_LEVEL}"),
             )
-    yield from _for_other_nodes(pacemaker, nodes)
+    yield from _check_device_targets(pacemaker, nodes)
     for topology in pacemaker.configuration.all("fencing-topology"):
         written = topology.source.text[topology.start : topology.end].split()
         if pacemaker.notation == "crm" and not topology.children and len(written) > 1:
@@ -99,7 +99,7 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
             )
 
 
-def _devices(
+def _check_devices(
     pacemaker: Pacemaker,
     level: Element,
     reported: set[tuple[str, str]],
@@ -114,7 +114,7 @@ def _devices(
     )
     target_key += level.get("target-pattern") or ""
     earlier = used_devices.setdefault(target_key, set())
-    for name in _names(level):
+    for name in _device_names(level):
         resource = pacemaker.resources.get(name)
         if not name or ("device", name) in reported:
             continue
@@ -135,7 +135,7 @@ def _devices(
                 why="the level always fails",
                 fix=guided("replace it in the level with a fence device of that node"),
             )
-        elif name in earlier and resource is not None and not _is_kdump(resource):
+        elif name in earlier and resource is not None and not _may_be_kdump(resource):
             reported.add(("device", name))
             yield Finding(
                 f"'{name}' is in two fencing levels for the same target",
@@ -147,7 +147,7 @@ def _devices(
         earlier.add(name)
 
 
-def _for_other_nodes(pacemaker: Pacemaker, nodes: NodeNames) -> Findings:
+def _check_device_targets(pacemaker: Pacemaker, nodes: NodeNames) -> Findings:
     """Reports levels with a device that cannot fence the target of the level.
 
     That is an error only if the node has no other usable level, since the fencer continues with the next
@@ -164,7 +164,7 @@ def _for_other_nodes(pacemaker: Pacemaker, nodes: NodeNames) -> Findings:
         target = level.get("target") or ""
         wrong = [
             device_id
-            for device_id in _names(level)
+            for device_id in _device_names(level)
             if device_id in targets_of and target.lower() not in targets_of[device_id]
         ]
         if wrong and nodes.has(target):
@@ -182,9 +182,9 @@ def _for_other_nodes(pacemaker: Pacemaker, nodes: NodeNames) -> Findings:
         )
 
 
-def _names(level: Element) -> list[str]:
+def _device_names(level: Element) -> list[str]:
     return [word.strip() for word in (level.get("devices") or "").split(",")]
 
 
-def _is_kdump(resource: Resource) -> bool:
-    return resource.agent is None or resource.agent.type == KDUMP
+def _may_be_kdump(resource: Resource) -> bool:
+    return resource.agent is None or resource.agent.type == KDUMP_AGENT

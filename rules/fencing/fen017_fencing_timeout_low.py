@@ -45,14 +45,14 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.fencing import (
     FenceDevice,
-    delays,
     effective_timeout,
     fence_devices,
     fencing_timeout,
+    parse_delay_base,
     watchdog_timeout,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.timing import seconds
+from hadoctor.model.pacemaker.timing import format_milliseconds
 from hadoctor.rule import Findings, rule
 
 
@@ -66,7 +66,7 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
         return
     first_disk = None if isinstance(disks, Unknown) else disks.first
     if first_disk is not None and first_disk.msgwait:
-        yield from _messages(pacemaker, first_disk)
+        yield from _check_msgwait(pacemaker, first_disk)
     timeout = fencing_timeout(pacemaker)
     if timeout is None:
         return
@@ -84,13 +84,13 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
             (Note(watchdog.at, "the cluster waits that long"),) if setting is not None else (),
             why="watchdog fencing counts as failed before the node has reset itself"
             if 6 * timeout_ms <= 5 * wait_ms
-            else _margin(wait_ms),
+            else _describe_margin(wait_ms),
             severity=Severity.ERROR if 6 * timeout_ms <= 5 * wait_ms else None,
         )
     if pacemaker.target.since("3.0"):
         return
     for device in fence_devices(pacemaker):
-        delay = None if effective_timeout(pacemaker, device).own else _longest(device)
+        delay = None if effective_timeout(pacemaker, device).own else _longest_delay(device)
         if delay is not None and delay[1] >= timeout_ms:
             yield Finding(
                 f"{state}, but '{device.id}' waits up to {delay[1] // 1000}s before it fences",
@@ -100,7 +100,7 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
             )
 
 
-def _messages(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
+def _check_msgwait(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
     """Reports SBD fence devices whose timeout is not at least 20% longer than the msgwait of the disk.
 
     A finding about a device's own timeout has the device's ID as its data."""
@@ -118,24 +118,24 @@ def _messages(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
             continue
         state = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
         if per_device:
-            state = f"{name} gives '{device.id}' {seconds(timeout_ms)}"
+            state = f"{name} gives '{device.id}' {format_milliseconds(timeout_ms)}"
         yield Finding(
             f"{state}, but msgwait of '{disk.path}' is {disk.msgwait}s",
             setting.at if setting is not None else device.resource.id_at,
             (Note(device.resource.id_at, "the device waits that long"),),
             why="fencing by disk counts as failed before it is complete"
             if timeout_ms <= wait_ms
-            else _margin(wait_ms),
+            else _describe_margin(wait_ms),
             severity=Severity.ERROR if timeout_ms <= wait_ms else None,
             data=device.id if per_device else None,
         )
 
 
-def _margin(wait_ms: int) -> str:
+def _describe_margin(wait_ms: int) -> str:
     return f"too little margin: it should be at least 20% longer ({-(-6 * wait_ms // 5000)}s)"
 
 
-def _longest(device: FenceDevice) -> tuple[str, int] | None:
+def _longest_delay(device: FenceDevice) -> tuple[str, int] | None:
     """Returns the parameter that sets the longest delay of a device, and that delay in milliseconds."""
     if device.disabled:
         return None
@@ -143,6 +143,6 @@ def _longest(device: FenceDevice) -> tuple[str, int] | None:
     if delay_max is not None:
         max_ms = values.interval(delay_max.value or "", device.target)
         return ("pcmk_delay_max", max_ms) if max_ms else None
-    times = delays(delay_base.value or "").times if delay_base is not None else ()
+    times = parse_delay_base(delay_base.value or "").times if delay_base is not None else ()
     delays_ms = [values.interval(time, device.target) or 0 for _, time in times]
     return ("pcmk_delay_base", max(delays_ms)) if any(delays_ms) else None

@@ -31,12 +31,12 @@ primitive sbd stonith:external/sbd
 
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.fencing import KDUMP, fence_devices
+from hadoctor.model.pacemaker.fencing import KDUMP_AGENT, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 
-LEAST = 10_000
+MIN_INTERVAL_MS = 10_000
 """No fence device needs to be monitored more often than this."""
 
 
@@ -46,7 +46,12 @@ def fence_monitor(pacemaker: Pacemaker) -> Findings:
         return
     unmonitored = []
     for device in fence_devices(pacemaker):
-        if device.is_sbd or device.type == KDUMP or device.disabled or _open(pacemaker, device.id):
+        if (
+            device.is_sbd
+            or device.type == KDUMP_AGENT
+            or device.disabled
+            or _has_unseen_operations(pacemaker, device.id)
+        ):
             continue
         monitors = [
             (op, values.interval(op.interval, pacemaker.target))
@@ -56,7 +61,7 @@ def fence_monitor(pacemaker: Pacemaker) -> Findings:
         if not any(interval_ms for op, interval_ms in monitors if op.enabled):
             unmonitored.append(device)
         for op, interval_ms in monitors:
-            if interval_ms and interval_ms < LEAST:
+            if interval_ms and interval_ms < MIN_INTERVAL_MS:
                 yield Finding(
                     f"'{device.id}': monitor interval '{op.interval}' is very short for a fence device",
                     op.place("interval"),
@@ -76,7 +81,7 @@ def fence_monitor(pacemaker: Pacemaker) -> Findings:
         )
 
 
-def _open(pacemaker: Pacemaker, name: str) -> bool:
+def _has_unseen_operations(pacemaker: Pacemaker, name: str) -> bool:
     """Returns whether the resource takes operations from a reference or template that is not in the
     input."""
     element = pacemaker.resources[name].element

@@ -38,7 +38,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("FEN027", severity=Severity.ERROR, covers=("FEN001", "PCM010", "QUO005"))
 def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
-    switch, policy = pacemaker.fencing_switch, pacemaker.property("no-quorum-policy")
+    switch, policy = pacemaker.fencing_enabled_setting, pacemaker.property("no-quorum-policy")
     if switch is None or policy is None or pacemaker.fencing is not False:
         return
     if (policy.value or "").lower() != "ignore":

@@ -55,7 +55,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
 
-DEADTIME = 20  # seconds
+DEFAULT_DEADTIME = 20  # seconds
 USUAL_MSGWAIT = 30  # seconds
 
 
@@ -70,13 +70,13 @@ def sbd_delay_exceeds_deadtime(
     if isinstance(sbd, Unknown) or not pacemaker.whole or len(pacemaker.members) != 2:
         return
     delay, startup = sbd.sbd.get("SBD_DELAY_START"), pacemaker.property("startup-fencing")
-    if delay is None or not pacemaker.fencing or fencing.runs(pacemaker) is False:
+    if delay is None or not pacemaker.fencing or fencing.is_sbd_running(pacemaker) is False:
         return
     if startup is not None and values.boolean(startup.value or "") is False:
         return
     setting = pacemaker.property("dc-deadtime")
     deadtime_ms = values.milliseconds(setting.value or "", pacemaker.target) if setting else None
-    deadtime = deadtime_ms // 1000 if deadtime_ms else DEADTIME
+    deadtime = deadtime_ms // 1000 if deadtime_ms else DEFAULT_DEADTIME
     disk = None if isinstance(disks, Unknown) else disks.first
     wait = sbd.sbd.delay(disk.msgwait if disk else None)
     if (USUAL_MSGWAIT if wait is None else wait) > deadtime:

@@ -13,53 +13,64 @@ from typing import NamedTuple
 
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.evaluate import DISCOVERY
-from hadoctor.model.firewall.obstacles import Standing, judge
-from hadoctor.model.firewall.packets import Cast, Direction, End, Host, Packet, ends, pair, port
-from hadoctor.model.firewall.ruleset import Rule, RuleSet
+from hadoctor.model.firewall.evaluate import NEIGHBOUR_DISCOVERY
+from hadoctor.model.firewall.obstacles import Passage, judge
+from hadoctor.model.firewall.packets import (
+    DestinationKind,
+    Direction,
+    Host,
+    Packet,
+    PeerConnection,
+    link_connections,
+    packet_pair,
+    single_port,
+)
+from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
 
-_ASK, _ANSWER = port(135), port(136)
-_SOLICITED = 0xFF0200000000000000000001FF000000
+_SOLICITATION, _ADVERTISEMENT = single_port(135), single_port(136)
+_SOLICITED_NODE_PREFIX = 0xFF0200000000000000000001FF000000
 
 
-class Deaf(NamedTuple):
+class BlockedDiscovery(NamedTuple):
     """A rule that drops all neighbour discovery messages to or from some peers."""
 
     direction: Direction
-    rule: Rule
+    rule: FirewallRule
     peers: tuple[str, ...]
 
 
-def deaf(
+def find_blocked_discovery(
     ruleset: RuleSet,
     corosync: Corosync,
     host: Host,
     same_network: Callable[[Literal, Literal], bool],
-) -> Iterator[Deaf]:
+) -> Iterator[BlockedDiscovery]:
     """Yields each direction in which the firewall drops all discovery messages of a peer.
 
     `same_network` says whether its second argument is in the network of the first, an address of this
     host."""
-    blocked: dict[Direction, list[tuple[Rule, str]]] = {}
+    blocked: dict[Direction, list[tuple[FirewallRule, str]]] = {}
     for link in corosync.links:
-        for end in ends(link, host):
+        for end in link_connections(link, host):
             if end.own.family != 6 or not same_network(end.own, end.peer):
                 continue
-            packets = tuple(_messages(end))
+            packets = tuple(_discovery_packets(end))
             for direction in Direction:
                 results = [
                     judge(ruleset, packet) for packet in packets if packet.direction is direction
                 ]
                 rule = results[0].verdict.rule
-                if rule and all(result.standing is Standing.SHUT for result in results):
+                if rule and all(result.standing is Passage.BLOCKED for result in results):
                     blocked.setdefault(direction, []).append((rule, end.label))
     for direction, blocks in blocked.items():
-        yield Deaf(direction, blocks[0][0], tuple(dict.fromkeys(peer for _, peer in blocks)))
+        yield BlockedDiscovery(
+            direction, blocks[0][0], tuple(dict.fromkeys(peer for _, peer in blocks))
+        )
 
 
-def _messages(end: End) -> Iterator[Packet]:
+def _discovery_packets(end: PeerConnection) -> Iterator[Packet]:
     """Yields the solicitations and advertisements between this host and one peer, in both directions."""
-    for packet in pair(end, DISCOVERY, _ASK, _ASK, ""):
-        group = Literal(6, _SOLICITED | packet.destination.value & 0xFFFFFF)
-        yield packet._replace(destination=group, cast=Cast.MULTICAST)
-    yield from pair(end, DISCOVERY, _ANSWER, _ANSWER, "")
+    for packet in packet_pair(end, NEIGHBOUR_DISCOVERY, _SOLICITATION, _SOLICITATION, ""):
+        group = Literal(6, _SOLICITED_NODE_PREFIX | packet.destination.value & 0xFFFFFF)
+        yield packet._replace(destination=group, cast=DestinationKind.MULTICAST)
+    yield from packet_pair(end, NEIGHBOUR_DISCOVERY, _ADVERTISEMENT, _ADVERTISEMENT, "")

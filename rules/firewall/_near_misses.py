@@ -9,46 +9,62 @@ from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.evaluate import Allowed, verdict
-from hadoctor.model.firewall.obstacles import Standing, judge
-from hadoctor.model.firewall.packets import Cast, Direction, Host, Packet, State, packets, port
-from hadoctor.model.firewall.ruleset import Condition, Field, Numbers, Rule, RuleSet
+from hadoctor.model.firewall.obstacles import Passage, judge
+from hadoctor.model.firewall.packets import (
+    ConnectionState,
+    DestinationKind,
+    Direction,
+    Host,
+    Packet,
+    packets,
+    single_port,
+)
+from hadoctor.model.firewall.ruleset import (
+    FieldCondition,
+    FirewallRule,
+    NumberSet,
+    PacketField,
+    RuleSet,
+)
 
-USUAL = (5404, 5405, 5406)
+USUAL_PORTS = (5404, 5405, 5406)
 """The ports that guides recommend to open."""
-WIDE = 64
+MAX_PORT_RANGE = 64
 """A rule that opens more ports than this was not written just for the cluster."""
 
 
-class Miss(NamedTuple):
+class NearMiss(NamedTuple):
     """A rule that accepts another protocol or port than the cluster uses."""
 
-    standing: Standing
+    standing: Passage
     """What happens to the cluster's packets: they are blocked, or allowed only as replies."""
     wanted: str
     """The protocol and port that the cluster uses, such as `udp/5407`."""
     opened: str
     """The protocol and port that the rule accepts, such as `udp/5405`."""
     same_protocol: bool
-    rule: Rule
+    rule: FirewallRule
 
 
-def misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[Miss]:
+def find_near_misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[NearMiss]:
     """Yields one near miss for each rule and missed port."""
     incoming = [
         packet
         for packet in packets(corosync, host)
-        if packet.direction is Direction.IN and packet.cast is Cast.UNICAST
+        if packet.direction is Direction.IN and packet.cast is DestinationKind.UNICAST
     ]
     port_numbers = tuple(
-        dict.fromkeys((*(packet.destination_port.low for packet in incoming), *USUAL))
+        dict.fromkeys((*(packet.destination_port.low for packet in incoming), *USUAL_PORTS))
     )
     seen: set[tuple[str, str, int]] = set()
     for packet in incoming:
         result = judge(ruleset, packet)
         standing = result.standing
-        if standing not in (Standing.SHUT, Standing.LUCK) or _meant(result.verdict.rule):
+        if standing not in (Passage.BLOCKED, Passage.ONLY_AS_REPLY) or _blocks_on_purpose(
+            result.verdict.rule
+        ):
             continue
-        accepted = _near(ruleset, packet, port_numbers)
+        accepted = _find_similar_accepted(ruleset, packet, port_numbers)
         if accepted is None:
             continue
         similar, rule = accepted
@@ -56,22 +72,22 @@ def misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[Miss]:
         if key not in seen:
             seen.add(key)
             same_protocol = similar.protocol == packet.protocol
-            yield Miss(
+            yield NearMiss(
                 standing, packet.protocol_and_port, similar.protocol_and_port, same_protocol, rule
             )
 
 
-def _near(
+def _find_similar_accepted(
     ruleset: RuleSet, packet: Packet, port_numbers: tuple[int, ...]
-) -> tuple[Packet, Rule] | None:
+) -> tuple[Packet, FirewallRule] | None:
     """Returns an accepted packet that differs only in its protocol or port, and the rule that accepts
     it."""
-    fresh = packet._replace(state=State.NEW, replies=False)
+    fresh = packet._replace(state=ConnectionState.NEW, replies=False)
     variants = [fresh._replace(protocol="udp" if packet.protocol != "udp" else "tcp")]
     variants += [
         fresh._replace(
-            source_port=port(number) if packet.replies else packet.source_port,
-            destination_port=port(number),
+            source_port=single_port(number) if packet.replies else packet.source_port,
+            destination_port=single_port(number),
         )
         for number in port_numbers
         if number != packet.destination_port.low
@@ -83,23 +99,27 @@ def _near(
     return None
 
 
-def _meant(rule: Rule | None) -> bool:
+def _blocks_on_purpose(rule: FirewallRule | None) -> bool:
     """Returns whether a rule blocks exactly this port or peer, so that no other rule was meant to accept
     it."""
-    specific = {Field.DPORT, Field.SADDR}
+    specific = {PacketField.DPORT, PacketField.SADDR}
     tests = rule.tests if rule else ()
     return any(
-        isinstance(test, Condition) and not specific.isdisjoint(test.fields) for test in tests
+        isinstance(test, FieldCondition) and not specific.isdisjoint(test.fields) for test in tests
     )
 
 
-def _names_port(rule: Rule, packet: Packet) -> bool:
+def _names_port(rule: FirewallRule, packet: Packet) -> bool:
     """Returns whether the rule is for this port and few others."""
     wanted = packet.destination_port.low
     for test in rule.tests:
-        if not isinstance(test, Condition) or test.negated or test.fields != (Field.DPORT,):
+        if (
+            not isinstance(test, FieldCondition)
+            or test.negated
+            or test.fields != (PacketField.DPORT,)
+        ):
             continue
-        if isinstance(test.pool, Numbers):
+        if isinstance(test.pool, NumberSet):
             spans = zip(test.pool.lows, test.pool.highs, strict=True)
-            return any(low <= wanted <= high < low + WIDE for low, high in spans)
+            return any(low <= wanted <= high < low + MAX_PORT_RANGE for low, high in spans)
     return False

@@ -5,30 +5,29 @@ from collections.abc import Iterator
 
 from hadoctor.facts.node.wording import evidence
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.managers import Keeper, keeper, table_of
-from hadoctor.model.firewall.obstacles import Obstacle, Standing
+from hadoctor.model.firewall.managers import Manager, manager_of, table_of
+from hadoctor.model.firewall.obstacles import FirewallObstacle, Passage
 from hadoctor.model.firewall.packets import Direction
 from hadoctor.model.firewall.ruleset import RuleSet, Verb
 from hadoctor.source import Span
 from hadoctor.thing import Thing, links, node, port
+from rules.firewall._near_misses import NearMiss
 
-from ._near_misses import Miss
 
-
-def message(obstacle: Obstacle) -> str:
-    if obstacle.standing is Standing.LUCK:
+def obstacle_message(obstacle: FirewallObstacle) -> str:
+    if obstacle.standing is Passage.ONLY_AS_REPLY:
         return f"no rule accepts {obstacle.what}, except as replies"
     return f"the firewall blocks {obstacle.what}"
 
 
-def seen(obstacle: Obstacle, rules: RuleSet) -> Span:
+def obstacle_evidence(obstacle: FirewallObstacle, rules: RuleSet) -> Span:
     """Returns the decisive rule as evidence, with the name of the tool that manages it."""
-    managed_by = manager(obstacle, rules)
+    managed_by = obstacle_manager(obstacle, rules)
     place = f"{managed_by.tool}, {obstacle.place}" if managed_by else obstacle.place
     return evidence(place or "nft list ruleset", obstacle.text)
 
 
-def manager(obstacle: Obstacle, rules: RuleSet) -> Keeper | None:
+def obstacle_manager(obstacle: FirewallObstacle, rules: RuleSet) -> Manager | None:
     """Returns the tool that manages the decisive rule, such as ufw or firewalld, if there is one."""
     rule = obstacle.rule
     if rule is None:
@@ -44,15 +43,15 @@ def manager(obstacle: Obstacle, rules: RuleSet) -> Keeper | None:
         ),
         None,
     )
-    return keeper(table, rule) if table else None
+    return manager_of(table, rule) if table else None
 
 
-def concerned(obstacle: Obstacle) -> tuple[Thing, ...]:
+def affected_things(obstacle: FirewallObstacle) -> tuple[Thing, ...]:
     """Returns the ports, links and nodes that the blocked packets are for."""
-    return tuple(dict.fromkeys(_concerned(obstacle)))
+    return tuple(dict.fromkeys(_iter_affected_things(obstacle)))
 
 
-def _concerned(obstacle: Obstacle) -> Iterator[Thing]:
+def _iter_affected_things(obstacle: FirewallObstacle) -> Iterator[Thing]:
     for packet in obstacle.packets:
         outgoing = packet.direction is Direction.OUT
         yield port(packet.protocol, packet.destination_port.low, out=outgoing)
@@ -63,7 +62,7 @@ def _concerned(obstacle: Obstacle) -> Iterator[Thing]:
             yield node(packet.peer)
 
 
-def missed(miss: Miss, corosync: Corosync) -> tuple[Thing, ...]:
+def near_miss_things(miss: NearMiss, corosync: Corosync) -> tuple[Thing, ...]:
     """Returns the port and the links whose packets the rule should have accepted."""
     protocol, _, number = miss.wanted.partition("/")
     link_numbers = (link.number for link in corosync.links if str(link.port) == number)

@@ -58,18 +58,22 @@ from hadoctor.facts.node.firewall import Crossing, nameless
 from hadoctor.facts.node.links import KnetLinks, flapping
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import absent
-from hadoctor.facts.node.packet_paths import REPEATED, Trails
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trails
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import Obstacle, Standing, obstacles
+from hadoctor.model.firewall.obstacles import FirewallObstacle, Passage, obstacles
 from hadoctor.model.firewall.packets import Direction
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.firewall._packets import (
+    affected_things,
+    obstacle_evidence,
+    obstacle_manager,
+    obstacle_message,
+)
 
-from ._packets import concerned, manager, message, seen
-
-DROPPED = "these packets arrive at the interface, but do not get through the firewall"
+WHY_DROPPED = "these packets arrive at the interface, but do not get through the firewall"
 
 
 @rule(
@@ -98,45 +102,53 @@ def cluster_port_blocked(
         why = f"whether the firewall blocks '{name}': its address is unknown"
         yield Unchecked(why, corosync.place("nodelist"))
     for obstacle in obstacles(rules, corosync, host):
-        at = seen(obstacle, rules)
-        if obstacle.standing is Standing.UNKNOWN:
-            outage = "" if isinstance(running, Unknown) else _lost(obstacle, running, knet, log)
+        at = obstacle_evidence(obstacle, rules)
+        if obstacle.standing is Passage.UNKNOWN:
+            outage = (
+                ""
+                if isinstance(running, Unknown)
+                else _describe_outage(obstacle, running, knet, log)
+            )
             if obstacle.text and outage:
-                dropped = _dropped(obstacle, packet_paths)
-                confirmed = dropped or _unheard(obstacle, running, knet)
+                dropped = _is_seen_dropped(obstacle, packet_paths)
+                confirmed = dropped or _is_lost_one_way(obstacle, running, knet)
                 yield Finding(
                     f"a rule may block {obstacle.what}: {obstacle.why}",
                     at,
-                    why=f"{outage}: " + (DROPPED if dropped else "this may be the cause"),
+                    why=f"{outage}: " + (WHY_DROPPED if dropped else "this may be the cause"),
                     fix=guided("exempt these packets from the rule") if dropped else None,
                     severity=Severity.ERROR if confirmed else Severity.WARNING,
-                    about=concerned(obstacle),
+                    about=affected_things(obstacle),
                     data=obstacle,
                 )
             else:
                 yield Unchecked(f"whether a rule blocks {obstacle.what}: {obstacle.why}", at)
-        elif obstacle.standing is Standing.LUCK:
+        elif obstacle.standing is Passage.ONLY_AS_REPLY:
             yield Finding(
-                message(obstacle),
+                obstacle_message(obstacle),
                 at,
                 why="this works only while connection tracking remembers the connection",
                 severity=Severity.WARNING,
-                about=concerned(obstacle),
+                about=affected_things(obstacle),
                 data=obstacle,
             )
         else:
-            managed_by = manager(obstacle, rules)
-            remark = f"; {managed_by.hopeless}" if managed_by and managed_by.hopeless else ""
+            managed_by = obstacle_manager(obstacle, rules)
+            remark = (
+                f"; {managed_by.why_impossible}" if managed_by and managed_by.why_impossible else ""
+            )
             yield Finding(
-                message(obstacle),
+                obstacle_message(obstacle),
                 at,
                 why=f"this node and its peers cannot reach each other on this port{remark}",
-                about=concerned(obstacle),
+                about=affected_things(obstacle),
                 data=obstacle,
             )
 
 
-def _unheard(obstacle: Obstacle, running: RunningMap | Unknown, knet: KnetLinks | Unknown) -> bool:
+def _is_lost_one_way(
+    obstacle: FirewallObstacle, running: RunningMap | Unknown, knet: KnetLinks | Unknown
+) -> bool:
     """Returns whether exactly these packets are lost: those to a node whose own packets still arrive."""
     if isinstance(running, Unknown) or isinstance(knet, Unknown):
         return False
@@ -147,18 +159,18 @@ def _unheard(obstacle: Obstacle, running: RunningMap | Unknown, knet: KnetLinks 
     )
 
 
-def _dropped(obstacle: Obstacle, packet_paths: Trails | Unknown) -> bool:
+def _is_seen_dropped(obstacle: FirewallObstacle, packet_paths: Trails | Unknown) -> bool:
     """Returns whether exactly these packets arrive at the interface, but none gets through the firewall."""
     paths = () if isinstance(packet_paths, Unknown) else packet_paths.trails
     dropped_from = {
-        (path.name, path.port) for path in paths if path.dropped >= REPEATED and not path.passed
+        (path.name, path.port) for path in paths if path.dropped >= MIN_PACKETS and not path.passed
     }
     incoming = (packet for packet in obstacle.packets if packet.direction is not Direction.OUT)
     return any((packet.peer, packet.destination_port.low) in dropped_from for packet in incoming)
 
 
-def _lost(
-    obstacle: Obstacle, running: RunningMap, knet: KnetLinks | Unknown, log: Log | Unknown
+def _describe_outage(
+    obstacle: FirewallObstacle, running: RunningMap, knet: KnetLinks | Unknown, log: Log | Unknown
 ) -> str:
     """Returns a phrase about the missing nodes, or about a link that needs these packets and is down or
     keeps going down. It is empty if all is well."""

@@ -52,7 +52,7 @@ from hadoctor.facts.node.firewall import Crossing
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import doors
+from hadoctor.model.firewall.obstacles import exposed_ports
 from hadoctor.rule import Findings, rule
 
 
@@ -66,7 +66,7 @@ def cluster_port_open_to_world(corosync: Corosync, crossing: Crossing) -> Findin
     host = crossing.host
     if isinstance(host, Unknown):
         return  # FW001 reports that.
-    for opening in () if corosync.crypto.on else doors(crossing.rules, corosync, host):
+    for opening in () if corosync.crypto.on else exposed_ports(crossing.rules, corosync, host):
         yield Finding(
             f"the firewall accepts {opening.what} from any address",
             evidence(opening.rule.place, opening.rule.text),

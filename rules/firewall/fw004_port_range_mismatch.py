@@ -54,11 +54,10 @@ from hadoctor.facts.node.firewall import Crossing
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import Standing
+from hadoctor.model.firewall.obstacles import Passage
 from hadoctor.rule import Condition, Findings, When, rule
-
-from ._near_misses import misses
-from ._packets import missed
+from rules.firewall._near_misses import find_near_misses
+from rules.firewall._packets import near_miss_things
 
 
 @rule(
@@ -73,13 +72,13 @@ def port_range_mismatch(corosync: Corosync, crossing: Crossing) -> Findings:
     host = crossing.host
     if isinstance(host, Unknown):
         return  # FW001 reports that.
-    for miss in misses(crossing.rules, corosync, host):
+    for miss in find_near_misses(crossing.rules, corosync, host):
         if miss.same_protocol:
             yield Finding(
                 f"a rule accepts {miss.opened}, but the cluster uses {miss.wanted}",
                 evidence(miss.rule.place, miss.rule.text),
                 why="no rule accepts the packets of the other nodes",
-                severity=None if miss.standing is Standing.SHUT else Severity.WARNING,
-                about=missed(miss, corosync),
+                severity=None if miss.standing is Passage.BLOCKED else Severity.WARNING,
+                about=near_miss_things(miss, corosync),
                 data=miss,
             )

@@ -45,7 +45,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 
-KEEPERS = ("ufw", "firewalld")
+FIREWALL_MANAGERS = ("ufw", "firewalld")
 
 
 @rule("FW006", severity=Severity.WARNING, advice="keep one of them, and disable the other")
@@ -56,7 +56,7 @@ def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
             or f"{first.name}.service" in second.conflicts
         ):
             continue
-        why = _why(first, second)
+        why = _describe_collision(first, second)
         if why:
             names = (first.name, second.name)
             yield Finding(
@@ -66,14 +66,14 @@ def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
             )
 
 
-def _why(first: FirewallUnit, second: FirewallUnit) -> str:
+def _describe_collision(first: FirewallUnit, second: FirewallUnit) -> str:
     """Returns how the two units get in each other's way, or an empty string if they do not."""
     names = {first.name, second.name}
-    if names == set(KEEPERS):
+    if names == set(FIREWALL_MANAGERS):
         return "a packet passes only if both accept it"
     flusher = next(
         (unit for unit in (first, second) if unit.name == "nftables" and unit.flushes), None
     )
-    if flusher and names & set(KEEPERS):
+    if flusher and names & set(FIREWALL_MANAGERS):
         return "nftables deletes all other rules when it starts, and may start last"
     return ""

@@ -63,11 +63,10 @@ from hadoctor.facts.node.firewall import Crossing
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import Standing, met
-from hadoctor.model.firewall.packets import helpers
+from hadoctor.model.firewall.obstacles import Passage, obstacles_for
+from hadoctor.model.firewall.packets import other_service_packets
 from hadoctor.rule import Condition, Findings, When, rule
-
-from ._packets import concerned, seen
+from rules.firewall._packets import affected_things, obstacle_evidence
 
 
 @rule(
@@ -88,18 +87,18 @@ def helper_port_blocked(
         return  # FW001 reports that.
     pcsd = None if isinstance(services, Unknown) else services.get("pcsd")
     resources = () if isinstance(cluster, Unknown) else cluster.resources
-    packets = helpers(
+    packets = other_service_packets(
         corosync,
         host,
         pcsd=pcsd is not None and pcsd.active == "active",
         dlm=any(resource.agent == "ocf:pacemaker:controld" for resource in resources),
     )
-    for obstacle in met(crossing.rules, packets):
-        if obstacle.standing is Standing.SHUT:
+    for obstacle in obstacles_for(crossing.rules, packets):
+        if obstacle.standing is Passage.BLOCKED:
             yield Finding(
                 f"the firewall blocks {obstacle.what} ({obstacle.service})",
-                seen(obstacle, crossing.rules),
+                obstacle_evidence(obstacle, crossing.rules),
                 why=f"{obstacle.service} does not work on this node",
-                about=concerned(obstacle),
+                about=affected_things(obstacle),
                 data=obstacle,
             )

@@ -74,8 +74,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.packets import Direction
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
-
-from ._discovery import deaf
+from rules.firewall._discovery import find_blocked_discovery
 
 
 @rule("FW008", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
@@ -89,7 +88,7 @@ def neighbour_discovery_blocked(
         local = interfaces.own(address)
         return local is not None and local.network.holds(peer)
 
-    for blocked in deaf(crossing.rules, corosync, crossing.host, in_same_network):
+    for blocked in find_blocked_discovery(crossing.rules, corosync, crossing.host, in_same_network):
         preposition = "from" if blocked.direction is Direction.IN else "to"
         yield Finding(
             f"the firewall blocks IPv6 neighbour discovery {preposition} {listed(blocked.peers)}",

@@ -52,22 +52,21 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.firewall.evaluate import Blocked, verdict
-from hadoctor.model.firewall.obstacles import Standing, met
+from hadoctor.model.firewall.obstacles import Passage, obstacles_for
 from hadoctor.model.firewall.packets import (
     EPHEMERAL,
+    ConnectionState,
     Direction,
     Packet,
     Ports,
-    State,
-    port,
     reverse,
+    single_port,
 )
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
+from rules.firewall._packets import affected_things, obstacle_evidence
 
-from ._packets import concerned, seen
-
-NTP = port(123)
+NTP_PORT = single_port(123)
 WHY = "the clock drifts away from those of the other nodes"
 
 
@@ -80,26 +79,28 @@ WHY = "the clock drifts away from those of the other nodes"
 )
 def ntp_blocked(clock: Clock, crossing: Crossing, interfaces: Interfaces) -> Findings:
     servers = clock.state.servers if clock.state else ()
-    source_port = NTP if any(daemon.kind == "ntp" for daemon in clock.running) else EPHEMERAL
-    by_server = [_requests(server, source_port, interfaces) for server in servers]
+    source_port = NTP_PORT if any(daemon.kind == "ntp" for daemon in clock.running) else EPHEMERAL
+    by_server = [_ntp_requests(server, source_port, interfaces) for server in servers]
     if not by_server or not all(by_server):
         return  # A reference clock needs no network.
     requests = [packet for packets in by_server for packet in packets]
     blocked = [
-        obstacle for obstacle in met(crossing.rules, requests) if obstacle.standing is Standing.SHUT
+        obstacle
+        for obstacle in obstacles_for(crossing.rules, requests)
+        if obstacle.standing is Passage.BLOCKED
     ]
     if sum(len(obstacle.packets) for obstacle in blocked) == len(requests):
         for obstacle in blocked:
             yield Finding(
                 f"the firewall blocks {obstacle.what} (NTP)",
-                seen(obstacle, crossing.rules),
+                obstacle_evidence(obstacle, crossing.rules),
                 why=WHY,
-                about=concerned(obstacle),
+                about=affected_things(obstacle),
                 data=obstacle,
             )
         return
     replies = [
-        verdict(crossing.rules, reverse(request)._replace(state=State.ESTABLISHED))
+        verdict(crossing.rules, reverse(request)._replace(state=ConnectionState.ESTABLISHED))
         for request in requests
     ]
     if all(isinstance(reply, Blocked) for reply in replies) and (decisive := replies[0].rule):
@@ -111,7 +112,7 @@ def ntp_blocked(clock: Clock, crossing: Crossing, interfaces: Interfaces) -> Fin
         )
 
 
-def _requests(server: str, source_port: Ports, interfaces: Interfaces) -> list[Packet]:
+def _ntp_requests(server: str, source_port: Ports, interfaces: Interfaces) -> list[Packet]:
     """Returns the packets with which this host may query the server. If the server is behind a router, any
     address of this host may be the sender."""
     peer = parse(server)
@@ -124,7 +125,7 @@ def _requests(server: str, source_port: Ports, interfaces: Interfaces) -> list[P
             local.literal,
             peer,
             source_port,
-            NTP,
+            NTP_PORT,
             local.interface,
             service="NTP",
         )

@@ -8,18 +8,18 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Condition
 from hadoctor.thing import Thing, links, node
 
-BREAKS = Condition.CUT_OFF | Condition.RING_UNSTABLE
+BAD_PATH_EFFECTS = Condition.CUT_OFF | Condition.RING_UNSTABLE
 """The conditions that a bad path leads to."""
 
 
-def between(measured: Measured, bad: Sequence[Ping]) -> str:
+def describe_path(measured: Measured, bad: Sequence[Ping]) -> str:
     """Returns a phrase such as `between n1 and n2 on link 0`."""
     others = listed(ping.name for ping in bad)
     others = f"{len(bad)} nodes ({others})" if bad[1:] else others
     return f"between {measured.pings.name} and {others} on link {bad[0].link}"
 
 
-def suspects(measured: Measured, bad: Sequence[Ping], good: Sequence[Ping]) -> str:
+def describe_suspects(measured: Measured, bad: Sequence[Ping], good: Sequence[Ping]) -> str:
     """Returns the names of the nodes whose connection should be checked. If another path works, this node
     is not a suspect."""
     if good:
@@ -27,6 +27,6 @@ def suspects(measured: Measured, bad: Sequence[Ping], good: Sequence[Ping]) -> s
     return measured.pings.name if bad[1:] else f"{measured.pings.name} and {bad[0].name}"
 
 
-def ends(bad: Sequence[Ping]) -> tuple[Thing, ...]:
+def path_things(bad: Sequence[Ping]) -> tuple[Thing, ...]:
     """Returns the link and the peers that a finding about these pings concerns."""
     return (*links(bad[0].link), *(node(ping.name) for ping in bad))

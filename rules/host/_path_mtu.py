@@ -9,23 +9,23 @@ from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.network import Carriers, Routes
 from hadoctor.facts.node.running import RunningMap, number, own_interfaces
 
-LEAST = 560
+MIN_MEASURED_MTU = 560
 """A data MTU below this many bytes is not a measurement: until knet has one, it assumes packets of 576
 bytes."""
-SMALLEST = 1280
+MIN_USUAL_MTU = 1280
 """The MTU that IPv6 requires. Clouds and tunnels stay above it."""
-FRAME = 1500
+DEFAULT_NETMTU = 1500
 """The size in bytes of the largest packet that udp and udpu send if netmtu is not set."""
-RECENT = 600.0
+MAX_LOG_AGE = 600.0
 """The age in seconds up to which a log line counts."""
-_UDP, _KNET, _CIPHER = 8, 26, 16 + 16
+_UDP_HEADER, _KNET_HEADER, _CIPHER_OVERHEAD = 8, 26, 16 + 16
 """The bytes of a packet that are not data. A cipher adds at most a salt and the padding of the last block.
 Measured with corosync 3.1.7 and libknet 1.25, with and without ciphers and hashes."""
-_IP = {4: 20, 6: 40}
-_HASH = {"md5": 16, "sha1": 20, "sha256": 32, "sha384": 48, "sha512": 64}
+_IP_HEADER = {4: 20, 6: 40}
+_HASH_SIZES = {"md5": 16, "sha1": 20, "sha256": 32, "sha384": 48, "sha512": 64}
 
 
-class Narrow(NamedTuple):
+class NarrowLink(NamedTuple):
     """A link that loses packets which its interface can send."""
 
     nodeid: int
@@ -40,13 +40,13 @@ class Narrow(NamedTuple):
     symptom: Symptom | None = None
 
 
-def narrow(
+def find_narrow_links(
     running: RunningMap,
     interfaces: Interfaces,
     knet: KnetLinks,
     routes: Routes | None,
     log: Log | None,
-) -> Iterator[Narrow]:
+) -> Iterator[NarrowLink]:
     """Yields the links whose path MTU is smaller than the MTU of their interface.
 
     Only links to members in the same network are checked: behind a router the kernel may know a smaller
@@ -75,27 +75,27 @@ def narrow(
         if member.status != "joined" or (state.link, peer) in routed or not interface.mtu:
             continue
         max_size = state.mtu + _overhead(running, 6 if ":" in peer else 4)
-        symptom, lost_size = _written(log, state.nodeid, state.link)
+        symptom, lost_size = _logged_loss(log, state.nodeid, state.link)
         if (
             lost_size
             and lost_size <= interface.mtu
-            and (state.mtu < LEAST or max_size >= lost_size)
+            and (state.mtu < MIN_MEASURED_MTU or max_size >= lost_size)
         ):
-            yield Narrow(state.nodeid, state.link, interface, 0, lost_size, state.mtu, symptom)
-        elif state.mtu >= LEAST and max_size < interface.mtu:
-            yield Narrow(
+            yield NarrowLink(state.nodeid, state.link, interface, 0, lost_size, state.mtu, symptom)
+        elif state.mtu >= MIN_MEASURED_MTU and max_size < interface.mtu:
+            yield NarrowLink(
                 state.nodeid, state.link, interface, max_size, lost_size, state.mtu, symptom
             )
 
 
-def dropped(
+def find_small_interfaces(
     running: RunningMap, interfaces: Interfaces, carriers: Carriers
 ) -> Iterator[tuple[Interface, int, int]]:
     """Yields the interfaces whose MTU is too small for udp and udpu, if they drop packets or the MTU is
     unusual. Each comes with the size of corosync's largest packet and the number of dropped packets."""
     if running.keys.get("totem.transport") not in ("udp", "udpu"):
         return
-    longest = number(running.keys.get("totem.netmtu")) or FRAME
+    longest = number(running.keys.get("totem.netmtu")) or DEFAULT_NETMTU
     for interface in own_interfaces(running, interfaces).values():
         carrier = carriers.get(interface.name)
         increases = carrier.new if carrier is not None else {}
@@ -103,7 +103,7 @@ def dropped(
         count = sum(
             increases.get(kind, 0) for kind in ("rx_dropped", "rx_length_errors", "rx_over_errors")
         )
-        if 0 < interface.mtu < longest and (count or interface.mtu < SMALLEST):
+        if 0 < interface.mtu < longest and (count or interface.mtu < MIN_USUAL_MTU):
             yield interface, longest, count
 
 
@@ -113,13 +113,13 @@ def _overhead(running: RunningMap, family: int) -> int:
     secure = keys.get("totem.secauth", "off") in ("on", "yes")
     cipher = keys.get("totem.crypto_cipher", "aes256" if secure else "none")
     hash_name = keys.get("totem.crypto_hash", "sha256" if secure else "none")
-    crypto = (_CIPHER if cipher != "none" else 0) + (
-        _HASH.get(hash_name, 64) if hash_name != "none" else 0
+    crypto = (_CIPHER_OVERHEAD if cipher != "none" else 0) + (
+        _HASH_SIZES.get(hash_name, 64) if hash_name != "none" else 0
     )
-    return _IP[family] + _UDP + _KNET + crypto
+    return _IP_HEADER[family] + _UDP_HEADER + _KNET_HEADER + crypto
 
 
-def _written(log: Log | None, nodeid: int, link: int) -> tuple[Symptom | None, int]:
+def _logged_loss(log: Log | None, nodeid: int, link: int) -> tuple[Symptom | None, int]:
     """Returns a recent log line of knet about a packet that was not acknowledged, and the size of that
     packet."""
     for symptom in log.symptoms if log is not None else ():
@@ -128,7 +128,7 @@ def _written(log: Log | None, nodeid: int, link: int) -> tuple[Symptom | None, i
             (values.get("id"), values.get("link")) == (str(nodeid), str(link))
             and log is not None
             and symptom.last is not None
-            and log.now - symptom.last <= RECENT
+            and log.now - symptom.last <= MAX_LOG_AGE
         ):
             return symptom, int(values["size"])
     return None, 0

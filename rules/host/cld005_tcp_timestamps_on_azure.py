@@ -46,13 +46,13 @@ from hadoctor.facts.node.host import Sysctls
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
 
-NAME = "net.ipv4.tcp_timestamps"
+SYSCTL_NAME = "net.ipv4.tcp_timestamps"
 
 
 @rule("CLD005", severity=Severity.WARNING, layer="network")
@@ -64,22 +64,22 @@ def tcp_timestamps_on_azure(
     responder = next((service for service in services if _answers_probes(service, cloud)), None)
     if responder is None:
         return
-    value = None if isinstance(sysctls, Unknown) else sysctls.get(NAME)
+    value = None if isinstance(sysctls, Unknown) else sysctls.get(SYSCTL_NAME)
     if value is None:
-        yield Unchecked(f"the value of {NAME} is not known", responder.id_at)
+        yield Unchecked(f"the value of {SYSCTL_NAME} is not known", responder.id_at)
     elif value != "0":
         yield Finding(
             f"TCP timestamps are on, but '{responder.id}' answers the probes of an Azure load balancer",
-            at=evidence(sh("sysctl {}", NAME), f"{NAME} = {value}"),
+            at=evidence(sh("sysctl {}", SYSCTL_NAME), f"{SYSCTL_NAME} = {value}"),
             why="according to Microsoft the probes can then fail, and clients no longer reach the address",
             fix=guided(
                 sh(
                     "on all nodes, set it to 0 in /etc/sysctl.d and in saptune if you use it; for now:"
                     " sysctl -w {}=0",
-                    NAME,
+                    SYSCTL_NAME,
                 )
             ),
-            about=(option(NAME),),
+            about=(option(SYSCTL_NAME),),
         )
 
 
@@ -89,5 +89,7 @@ def _answers_probes(resource: Resource, cloud: str) -> bool:
     Older guides run socat or nc instead of azure-lb. So do the guides of other clouds, so those count only
     on Azure."""
     agent = resource.agent.type if resource.agent else ""
-    listens = agent == "anything" and plain(resource.param("binfile")).endswith(("/socat", "/nc"))
+    listens = agent == "anything" and setting_text(resource.param("binfile")).endswith(
+        ("/socat", "/nc")
+    )
     return (agent == "azure-lb" and cloud in ("azure", "")) or (listens and cloud == "azure")

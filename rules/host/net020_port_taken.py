@@ -44,7 +44,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
-ALL = ("0.0.0.0", "::", "*")
+WILDCARD_ADDRESSES = ("0.0.0.0", "::", "*")
 
 
 @rule(
@@ -58,7 +58,7 @@ def port_taken(corosync: Corosync, sockets: Sockets) -> Findings:
     for port in dict.fromkeys(link.port for link in corosync.links if link.port):
         affected = links(*(link.number for link in corosync.links if link.port == port))
         for socket in sockets.on(port):
-            overlaps = socket.address in ALL or socket.address in addresses
+            overlaps = socket.address in WILDCARD_ADDRESSES or socket.address in addresses
             if overlaps and socket.process not in ("corosync", ""):
                 yield Finding(
                     f"'{socket.process}' (pid {socket.pid}) uses corosync's UDP port {port}",

@@ -65,10 +65,9 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.host._path_mtu import NarrowLink, find_narrow_links, find_small_interfaces
 
-from ._path_mtu import Narrow, dropped, narrow
-
-FIX = "set the same MTU on all interfaces of the link and on the switch"
+ADVICE = "set the same MTU on all interfaces of the link and on the switch"
 
 
 @rule("NET022", severity=Severity.WARNING, when=When.NOW, shows=Condition.LARGE_PACKETS_LOST)
@@ -83,21 +82,21 @@ def path_mtu_small(
     if not isinstance(knet, Unknown):
         known_routes = None if isinstance(routes, Unknown) else routes
         known_log = None if isinstance(log, Unknown) else log
-        for link in narrow(running, interfaces, knet, known_routes, known_log):
-            yield _finding(link, running.name(link.nodeid))
+        for link in find_narrow_links(running, interfaces, knet, known_routes, known_log):
+            yield _narrow_link_finding(link, running.name(link.nodeid))
     elif not isinstance(carriers, Unknown):
-        for interface, longest, count in dropped(running, interfaces, carriers):
+        for interface, longest, count in find_small_interfaces(running, interfaces, carriers):
             yield Finding(
                 f"the MTU of {interface.name} is {interface.mtu}, but corosync sends packets of up to"
                 f" {longest} bytes"
                 + (f" ({count} dropped within {carriers.seconds:.1f} s)" if count else ""),
                 at=evidence("ip -s link", f"{interface.name}: mtu {interface.mtu}"),
                 why="packets from the other nodes are probably too large for this interface",
-                fix=guided(FIX),
+                fix=guided(ADVICE),
             )
 
 
-def _finding(link: Narrow, name: str) -> Finding:
+def _narrow_link_finding(link: NarrowLink, name: str) -> Finding:
     interface, size = (
         link.interface,
         f"more than {link.max_size}" if link.max_size else str(link.lost_size),
@@ -110,5 +109,5 @@ def _finding(link: Narrow, name: str) -> Finding:
         if link.symptom is not None
         else evidence("corosync-cmapctl -m stats", key),
         why=f"the interface of {name} or the switch has a smaller MTU and silently drops larger packets",
-        fix=guided(f"{FIX}; to test: " + sh("ping -M do -s {} -- {}", interface.mtu - 28, name)),
+        fix=guided(f"{ADVICE}; to test: " + sh("ping -M do -s {} -- {}", interface.mtu - 28, name)),
     )

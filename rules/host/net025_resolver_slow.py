@@ -37,14 +37,14 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 
-SLOW = 2.0
+SLOW_SECONDS = 2.0
 """A name server normally answers within a few hundredths of a second; the C library waits 5 s for an
 answer."""
 
 
 @rule("NET025", severity=Severity.WARNING, when=When.STATE, layer="names")
 def resolver_slow(names: Names) -> Findings:
-    slow = [answer for answer in names.answers if answer.timeout or answer.seconds > SLOW]
+    slow = [answer for answer in names.answers if answer.timeout or answer.seconds > SLOW_SECONDS]
     if slow:
         worst = max(slow, key=lambda answer: answer.seconds)
         slow_names = listed(f"'{answer.name}'" for answer in slow)

@@ -83,9 +83,9 @@ def arp_broken(
         if local is None or route.interface not in ("", local.interface):
             continue
         interface = by_name[local.interface]
-        if defect := _defect(
+        if defect := _find_interface_defect(
             route, interface, by_name.get(interface.master), settings
-        ) or _filtered(route, firewall):
+        ) or _find_arp_filter(route, firewall):
             yield Finding(
                 defect[0],
                 at=evidence(sh("ip address show {}", interface.name)),
@@ -96,7 +96,7 @@ def arp_broken(
             )
 
 
-def _defect(
+def _find_interface_defect(
     route: Route, interface: Interface, master: Interface | None, sysctls: Sysctls
 ) -> tuple[str, str] | None:
     """Returns the message and the advice if a setting of the interface breaks ARP."""
@@ -119,7 +119,7 @@ def _defect(
     return None
 
 
-def _filtered(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | None:
+def _find_arp_filter(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | None:
     """Returns the message and the advice if a table of nft's family arp drops the packets. arptables uses
     that family too."""
     if isinstance(firewall, Unknown) or ":" in route.own or route.neighbour == "PERMANENT":
@@ -129,7 +129,7 @@ def _filtered(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | N
     )
     for table in tables:
         for chain in table.chains.values():
-            if chain.hook and (cause := _dropping(chain, route)):
+            if chain.hook and (cause := _find_dropping_rule(chain, route)):
                 place = f"{table.label} {chain.name}"
                 return (
                     f"the firewall drops ARP packets in {place}: {cause}",
@@ -138,7 +138,7 @@ def _filtered(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | N
     return None
 
 
-def _dropping(chain: Chain, route: Route) -> str:
+def _find_dropping_rule(chain: Chain, route: Route) -> str:
     """Returns the rule or policy that drops all ARP packets, or those of one of the two hosts. The result
     is empty if an earlier rule may accept them."""
     for chain_rule in chain.rules:

@@ -39,7 +39,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.firewall.ruleset import cidr
+from hadoctor.model.firewall.ruleset import parse_cidr
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -83,12 +83,12 @@ def ipsec_drops_packets(
 
 def _applies(policy: Policy, route: Route) -> bool:
     ends = (route.own, route.peer) if policy.direction == "out" else (route.peer, route.own)
-    return all(map(_within, ends, (policy.source, policy.destination)))
+    return all(map(_is_in_network, ends, (policy.source, policy.destination)))
 
 
-def _within(address: str, network: str) -> bool:
+def _is_in_network(address: str, network: str) -> bool:
     literal = parse(address)
     if not isinstance(literal, Literal):
         return False
-    span = cidr(network, literal.family)
+    span = parse_cidr(network, literal.family)
     return span is not None and span[0] <= literal.value <= span[1]

@@ -46,32 +46,31 @@ from hadoctor.facts.node.pings import Ping
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.host._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_things
 
-from ._measured import BREAKS, between, ends, suspects
 
-
-@rule("NET340", severity=Severity.WARNING, when=When.NOW, may_cause=BREAKS)
+@rule("NET340", severity=Severity.WARNING, when=When.NOW, may_cause=BAD_PATH_EFFECTS)
 def path_slow(measured: Measured) -> Findings:
     for bad, good in measured.by_link(measured.slow):
         worst = max(bad, key=lambda ping: ping.round_trip)
-        limit, why = _limit(measured, worst)
+        limit, why = _describe_limit(measured, worst)
         fatal = measured.too_slow(worst)
         yield Finding(
-            f"the round trip {between(measured, bad)} takes {worst.round_trip:.0f} ms, {limit}",
+            f"the round trip {describe_path(measured, bad)} takes {worst.round_trip:.0f} ms, {limit}",
             evidence(sh("ping -- {}", worst.peer), f"time={worst.round_trip:.0f} ms"),
             why=why,
             severity=Severity.ERROR if fatal and measured.without_spare(worst) else None,
             fix=guided(
-                f"look for congestion or a detour at {suspects(measured, bad, good)};"
+                f"look for congestion or a detour at {describe_suspects(measured, bad, good)};"
                 " if the delay is normal, raise totem.token"
             ),
-            about=ends(bad),
+            about=path_things(bad),
             data=OnPath(),
-            causes=BREAKS if fatal else Condition.NONE,
+            causes=BAD_PATH_EFFECTS if fatal else Condition.NONE,
         )
 
 
-def _limit(measured: Measured, ping: Ping) -> tuple[str, str]:
+def _describe_limit(measured: Measured, ping: Ping) -> tuple[str, str]:
     """Returns a phrase that compares the round trip with the relevant timeout, and the consequence."""
     token, timeout = f"the token timeout of {measured.token} ms", measured.ping_timeout(ping.link)
     if ping.round_trip > measured.token:

@@ -46,15 +46,14 @@ from hadoctor.facts.node.packet_paths import Measured, OnPath
 from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, When, rule
-
-from ._measured import BREAKS, between, ends, suspects
+from rules.host._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_things
 
 
 @rule(
     "NET341",
     severity=Severity.WARNING,
     when=When.NOW,
-    may_cause=BREAKS,
+    may_cause=BAD_PATH_EFFECTS,
     # knet mistakes a lost packet for one that was too large.
     explains=("NET022",),
 )
@@ -67,7 +66,7 @@ def path_loses_packets(measured: Measured) -> Findings:
         sent, received = sum(ping.sent for ping in bad), sum(ping.received for ping in bad)
         fatal = [ping for ping in bad if measured.too_lossy(ping)]
         yield Finding(
-            f"packets are lost {between(measured, bad)}:"
+            f"packets are lost {describe_path(measured, bad)}:"
             f" {sent - received} of {sent} pings ({percent(sent - received, sent)}) got no answer",
             evidence(
                 sh("ping -- {}", bad[0].peer), f"{bad[0].sent} sent, {bad[0].received} received"
@@ -76,8 +75,10 @@ def path_loses_packets(measured: Measured) -> Findings:
             if fatal
             else "corosync has to repeat messages; with more loss, members drop out",
             severity=Severity.ERROR if any(map(measured.without_spare, fatal)) else None,
-            fix=guided(f"check the cable, switch port and load of {suspects(measured, bad, good)}"),
-            about=ends(bad),
+            fix=guided(
+                f"check the cable, switch port and load of {describe_suspects(measured, bad, good)}"
+            ),
+            about=path_things(bad),
             data=OnPath(),
-            causes=BREAKS if fatal else Condition.NONE,
+            causes=BAD_PATH_EFFECTS if fatal else Condition.NONE,
         )

@@ -45,8 +45,7 @@ from hadoctor.facts.node.packet_paths import Measured, OnPath
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-
-from ._measured import between, ends, suspects
+from rules.host._measured import describe_path, describe_suspects, path_things
 
 
 @rule("NET342", severity=Severity.WARNING, when=When.NOW, causes=Condition.LARGE_PACKETS_LOST)
@@ -54,14 +53,14 @@ def path_drops_large_packets(measured: Measured) -> Findings:
     for bad, good in measured.by_link(lambda ping: ping.large_lost):
         worst = min(bad, key=lambda ping: ping.largest)
         yield Finding(
-            f"packets of {worst.size} bytes are lost {between(measured, bad)}{worst.what_passes}",
+            f"packets of {worst.size} bytes are lost {describe_path(measured, bad)}{worst.what_passes}",
             evidence(sh("ping -M do -s {} -- {}", worst.payload, worst.peer), "100% packet loss"),
             why="the cluster can stall when it sends a large message, such as the CIB",
             fix=guided(
-                f"check the MTU of the interface and switch port of {suspects(measured, bad, good)},"
+                f"check the MTU of the interface and switch port of {describe_suspects(measured, bad, good)},"
                 " or lower it on all nodes"
             ),
-            about=ends(bad),
+            about=path_things(bad),
             data=OnPath(),
             causes=Condition.CUT_OFF
             if worst.stalls(measured.corosync.transport)

@@ -59,9 +59,9 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import address, links, node
+from rules.host._measured import BAD_PATH_EFFECTS
 
 from ._dead_routes import dead_routes
-from ._measured import BREAKS
 
 WHY = "packets for {} go to whichever host answered last"
 
@@ -71,7 +71,7 @@ WHY = "packets for {} go to whichever host answered last"
     severity=Severity.ERROR,
     when=When.NOW,
     noted=True,
-    causes=BREAKS,
+    causes=BAD_PATH_EFFECTS,
     explains=("NET341",),
 )
 def address_used_twice(
@@ -86,11 +86,11 @@ def address_used_twice(
         known_routes = Routes(()) if isinstance(routes, Unknown) else routes
         failing = {route.peer for route, _ in dead_routes(known_routes, running, knet, ring)}
         failing |= {ping.peer for ping in measured.pings.pings if ping.lossy}
-        yield from _own(measured.pings, failing)
-        yield from _others(measured.pings, failing)
+        yield from _check_own_addresses(measured.pings, failing)
+        yield from _check_peer_addresses(measured.pings, failing)
 
 
-def _own(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
+def _check_own_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
     for ip, interface, mac in pings.rivals:
         paths = [ping for ping in pings.pings if ping.own == ip]
         # A router answers for the other nodes too.
@@ -106,7 +106,7 @@ def _own(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
             )
 
 
-def _others(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
+def _check_peer_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
     routers = {rival.mac for rival in pings.rivals}
     for ping in (ping for ping in pings.pings if ping.contested):
         # If two links share a switch, both interfaces of a node answer for both of its addresses.

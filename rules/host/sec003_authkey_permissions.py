@@ -47,7 +47,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
     state = key.file
     at = evidence(sh("ls -l -- {}", state.path), state.listed)
     fix = guided(sh("chown root:root -- {0}; chmod 0400 -- {0}", state.path))
-    access = _who(state)
+    access = _describe_access(state)
     if access:
         yield Finding(
             f"{access} {state.path} ({state.permissions} {state.owner}:{state.group})",
@@ -75,7 +75,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
         )
 
 
-def _who(state: FileState) -> str:
+def _describe_access(state: FileState) -> str:
     """Returns a phrase that says who other than root can read or change the file, or an empty string."""
     if state.mode & 0o002:
         return "every user can change"

@@ -55,7 +55,7 @@ from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
-LEAST, MOST = 128, 4096
+MIN_KEY_BYTES, MAX_KEY_BYTES = 128, 4096
 
 
 @rule("SEC006", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
@@ -63,9 +63,9 @@ def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
     used = isinstance(corosync, Unknown) or corosync.crypto.on
     state = key.file
     at = evidence(sh("ls -l -- {}", state.path), state.listed)
-    if state.size < LEAST:
+    if state.size < MIN_KEY_BYTES:
         yield Finding(
-            f"{state.path} has only {state.size} bytes; corosync requires {LEAST}",
+            f"{state.path} has only {state.size} bytes; corosync requires {MIN_KEY_BYTES}",
             at=at,
             why="corosync does not start"
             if used
@@ -76,9 +76,9 @@ def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
                 "copy the key from another node, or create a new one for all with corosync-keygen"
             ),
         )
-    elif state.size > MOST:
+    elif state.size > MAX_KEY_BYTES:
         yield Finding(
-            f"{state.path} has {state.size} bytes; corosync uses only the first {MOST}",
+            f"{state.path} has {state.size} bytes; corosync uses only the first {MAX_KEY_BYTES}",
             at=at,
             severity=Severity.INFO,
         )

@@ -39,16 +39,18 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
-LEAST = 128
-BINARY = 64
+MIN_KEY_BYTES = 128
+MIN_DISTINCT_BYTES = 64
 """128 random bytes have at least this many different values; fewer occur once in 10^20 keys."""
-TEXT = 40
+MIN_DISTINCT_CHARACTERS = 40
 """128 random characters of base64 have at least this many different values; ordinary text has fewer."""
 
 
 @rule("SEC007", severity=Severity.WARNING)
 def authkey_low_entropy(key: Authkey) -> Findings:
-    if key.file.size < LEAST or key.distinct >= (TEXT if key.text else BINARY):
+    if key.file.size < MIN_KEY_BYTES or key.distinct >= (
+        MIN_DISTINCT_CHARACTERS if key.text else MIN_DISTINCT_BYTES
+    ):
         return
     if key.text and key.distinct >= 14 and key.file.size >= 512:
         return  # A long key of hexadecimal digits is random enough.

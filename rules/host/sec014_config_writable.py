@@ -38,37 +38,37 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
-CLUSTER = ("root", "hacluster", "haclient")
-OF_ROOT = "/etc/corosync/"
+CLUSTER_ACCOUNTS = ("root", "hacluster", "haclient")
+ROOT_ONLY_FOLDER = "/etc/corosync/"
 """Not even Pacemaker's user may change the files here, because corosync runs as root."""
-OF_CLUSTER = ("/var/lib/pacemaker", "/var/log/")
+SHARED_FOLDERS = ("/var/lib/pacemaker", "/var/log/")
 """Pacemaker's own user writes to /var/lib/pacemaker, and system groups may write to the log folders."""
 
 
 @rule("SEC014", severity=Severity.ERROR)
 def config_writable(files: ClusterFiles) -> Findings:
     for state in files.files:
-        writer = _who(state)
+        writer = _unwanted_writer(state)
         if writer and state.kind in ("file", "folder"):
             yield Finding(
                 f"{writer} can change {state.path} ({state.permissions} {state.owner}:{state.group})",
                 at=evidence(sh("ls -ld -- {}", state.path), state.listed),
                 why="the daemons that read it run as root",
                 fix=guided(sh("chown root:root -- {0}; chmod go-w -- {0}", state.path))
-                if not state.path.startswith(OF_CLUSTER)
+                if not state.path.startswith(SHARED_FOLDERS)
                 else guided(sh("chmod o-w -- {}", state.path)),
             )
 
 
-def _who(state: FileState) -> str:
+def _unwanted_writer(state: FileState) -> str:
     """Returns who can change the file but should not, or an empty string."""
     if state.mode & 0o002 and not state.mode & 0o1000:
         return "every user"
-    if state.path.startswith(OF_CLUSTER):
+    if state.path.startswith(SHARED_FOLDERS):
         return ""
-    trusted = ("root",) if f"{state.path}/".startswith(OF_ROOT) else CLUSTER
+    trusted = ("root",) if f"{state.path}/".startswith(ROOT_ONLY_FOLDER) else CLUSTER_ACCOUNTS
     if state.owner not in trusted and not state.owner.isdecimal():
         return f"user {state.owner}"
-    if state.mode & 0o020 and state.group not in CLUSTER:
+    if state.mode & 0o020 and state.group not in CLUSTER_ACCOUNTS:
         return f"group {state.group}"
     return ""

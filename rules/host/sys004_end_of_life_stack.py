@@ -37,8 +37,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
 
-PROGRAMS = (("corosync", "3"), ("pacemaker", "2"))
-ENDS = {
+OLDEST_MAINTAINED_SERIES = (("corosync", "3"), ("pacemaker", "2"))
+END_OF_SUPPORT = {
     ("debian", "8"): "2020-06-30",
     ("debian", "9"): "2022-06-30",
     ("debian", "10"): "2024-06-30",
@@ -55,7 +55,7 @@ listed."""
 def end_of_life_stack(identity: Identity) -> Findings:
     version = identity.os_version.partition(".")[0]
     maintained = identity.distribution.maintains if identity.distribution else ()
-    for program, series in PROGRAMS:
+    for program, series in OLDEST_MAINTAINED_SERIES:
         if (version, program) in maintained:
             continue
         release = getattr(identity, program)
@@ -66,8 +66,8 @@ def end_of_life_stack(identity: Identity) -> Findings:
                 at=evidence(sh("{} --version", program), release),
                 why=f"bugs are no longer fixed; upgrade to {program} {series} or later",
             )
-    end = identity.support_end or ENDS.get((identity.os_id, version))
-    if end and identity.taken and _over(end, identity.taken):
+    end = identity.support_end or END_OF_SUPPORT.get((identity.os_id, version))
+    if end and identity.taken and _has_passed(end, identity.taken):
         yield Finding(
             f"{identity.os_name or identity.os_id} has had no support since {end}",
             at=evidence("/etc/os-release", f'PRETTY_NAME="{identity.os_name}"'),
@@ -75,7 +75,7 @@ def end_of_life_stack(identity: Identity) -> Findings:
         )
 
 
-def _over(end: str, timestamp: float) -> bool:
+def _has_passed(end: str, timestamp: float) -> bool:
     """Returns whether the day `end` was over at the time `timestamp`."""
     from datetime import date, datetime
 

@@ -71,27 +71,41 @@ from itertools import islice
 
 from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
-from hadoctor.model.clusters import Answer, Cluster, Difference, differences, groups
+from hadoctor.model.clusters import (
+    Cluster,
+    EffectiveValue,
+    SettingDifference,
+    differences,
+    multicast_groups,
+)
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
 FIX = guided("copy the correct file to all nodes")
-SECRET = "totem.key"
-NAME = "totem.cluster_name"
-MOST = 1000
+SECRET_OPTION = "totem.key"
+CLUSTER_NAME_OPTION = "totem.cluster_name"
+MAX_DIFFERENCES = 1000
 """The maximum number of differences that are examined in one cluster."""
-FRAMED = 4
+MAX_SHOWN = 4
 """The maximum number of nodes, and of options, that one finding points to."""
-SPLITTING = (
+SPLITTING_OPTIONS = (
     "transport cluster_name ip_version mcastaddr secauth crypto_cipher crypto_hash key _addr nodeid"
     " nodelist"
 ).split()
 """Suffixes of the options that nodes must agree on to communicate, the most basic first."""
-WEIGHTY = (*SPLITTING, "mcastport", "broadcast", "provider", "votes", "two_node", "token")
-SPLIT = Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT
+OPTIONS_BY_PRIORITY = (
+    *SPLITTING_OPTIONS,
+    "mcastport",
+    "broadcast",
+    "provider",
+    "votes",
+    "two_node",
+    "token",
+)
+SPLIT_CONDITIONS = Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT
 
-Alike = list[Difference]
+DifferenceGroup = list[SettingDifference]
 """The differences in one option, for one or several nodes."""
 
 
@@ -103,25 +117,27 @@ Alike = list[Difference]
 )
 def config_differs(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:
-        by_files: dict[object, list[Alike]] = {}
-        for item in _by_key(cluster):
+        by_files: dict[object, list[DifferenceGroup]] = {}
+        for item in _group_differences(cluster):
             if isinstance(item, Unchecked):
                 yield item
             else:
                 by_files.setdefault((item[0].mine.file, item[0].other.file), []).append(item)
         for file_groups in by_files.values():
-            decisive, *minor = sorted(file_groups, key=_weight)
+            decisive, *minor = sorted(file_groups, key=_priority)
             # The text report shows only the first difference. The others remain findings so that each
             # can be suppressed separately.
             for group, others in ((decisive, minor), *((other, []) for other in minor)):
-                mirror = _finding(_turned(group), [_turned(other) for other in others])
-                causes = _causes(group) if group is decisive else Condition.NONE
-                yield _finding(group, others)._replace(
+                mirror = _difference_finding(
+                    _swap_files(group), [_swap_files(other) for other in others]
+                )
+                causes = _caused_conditions(group) if group is decisive else Condition.NONE
+                yield _difference_finding(group, others)._replace(
                     causes=causes, mirror=mirror._replace(causes=causes)
                 )
 
 
-def _turned(group: Alike) -> Alike:
+def _swap_files(group: DifferenceGroup) -> DifferenceGroup:
     """Returns the differences as seen from the other file."""
     return [
         diff._replace(mine=diff.other, other=diff.mine, at=diff.other_at, other_at=diff.at)
@@ -129,94 +145,101 @@ def _turned(group: Alike) -> Alike:
     ]
 
 
-def _name(group: Alike) -> str:
+def _option_name(group: DifferenceGroup) -> str:
     return group[0].option or "nodelist"
 
 
-def _causes(group: Alike) -> Condition:
-    if _groups(group[0]) or _name(group).endswith("mcastaddr"):
-        return SPLIT | Condition.CUT_OFF
-    if _name(group).endswith("_addr"):
-        return SPLIT | Condition.LINK_DOWN
-    return SPLIT if _weight(group) < len(SPLITTING) else Condition.NONE
+def _caused_conditions(group: DifferenceGroup) -> Condition:
+    if _derived_multicast_addresses(group[0]) or _option_name(group).endswith("mcastaddr"):
+        return SPLIT_CONDITIONS | Condition.CUT_OFF
+    if _option_name(group).endswith("_addr"):
+        return SPLIT_CONDITIONS | Condition.LINK_DOWN
+    return SPLIT_CONDITIONS if _priority(group) < len(SPLITTING_OPTIONS) else Condition.NONE
 
 
-def _weight(group: Alike) -> int:
+def _priority(group: DifferenceGroup) -> int:
     """Returns a sort key that puts the decisive difference first. The cluster name matters to corosync only
     if the multicast address is derived from it."""
-    if _name(group) == NAME and not _groups(group[0]):
-        return len(WEIGHTY)
+    if _option_name(group) == CLUSTER_NAME_OPTION and not _derived_multicast_addresses(group[0]):
+        return len(OPTIONS_BY_PRIORITY)
     return next(
-        (rank for rank, suffix in enumerate(WEIGHTY) if _name(group).endswith(suffix)), len(WEIGHTY)
+        (
+            rank
+            for rank, suffix in enumerate(OPTIONS_BY_PRIORITY)
+            if _option_name(group).endswith(suffix)
+        ),
+        len(OPTIONS_BY_PRIORITY),
     )
 
 
-def _groups(diff: Difference) -> list[str]:
+def _derived_multicast_addresses(diff: SettingDifference) -> list[str]:
     """Returns the multicast addresses of both files if they differ because the cluster names do."""
-    firsts = (next(groups(side.file), None) for side in (diff.mine, diff.other))
+    firsts = (next(multicast_groups(side.file), None) for side in (diff.mine, diff.other))
     derived = [str(first.what) for first in firsts if first and first.derived]
-    return derived if diff.option == NAME and len(set(derived)) == 2 else []
+    return derived if diff.option == CLUSTER_NAME_OPTION and len(set(derived)) == 2 else []
 
 
-def _finding(group: Alike, others: list[Alike]) -> Finding:
+def _difference_finding(group: DifferenceGroup, others: list[DifferenceGroup]) -> Finding:
     first, *more = group
     notes = [Note(first.other_at, "the other file")]
-    for diff in more[: FRAMED - 1]:
+    for diff in more[: MAX_SHOWN - 1]:
         notes += [Note(diff.at, "this differs too"), Note(diff.other_at, "the other file")]
-    for diff, *_ in others[: FRAMED - 1]:
-        notes.append(Note(diff.at, _in_short(diff)))
-    message = _message(first, len(more))
-    if addresses := _groups(first):
+    for diff, *_ in others[: MAX_SHOWN - 1]:
+        notes.append(Note(diff.at, _short_note(diff)))
+    message = _format_message(first, len(more))
+    if addresses := _derived_multicast_addresses(first):
         message += f", so the multicast addresses differ too: {listed(addresses)}"
     return Finding(
         message,
         at=first.at,
         notes=tuple(dict.fromkeys(notes)),
-        why=f"all nodes of a cluster need the same configuration{_also(others)}",
+        why=f"all nodes of a cluster need the same configuration{_list_other_options(others)}",
         fix=FIX,
-        about=tuple(dict.fromkeys(option(_name(related)) for related in (group, *others))),
+        about=tuple(dict.fromkeys(option(_option_name(related)) for related in (group, *others))),
     )
 
 
-def _in_short(diff: Difference) -> str:
-    if not diff.option or diff.option == SECRET:
+def _short_note(diff: SettingDifference) -> str:
+    if not diff.option or diff.option == SECRET_OPTION:
         return "this differs too"
-    return f"{diff.option.rpartition('.')[2]} {_is(diff, diff.other)} in the other file"
+    return f"{diff.option.rpartition('.')[2]} {_describe_value(diff, diff.other)} in the other file"
 
 
-def _also(others: list[Alike]) -> str:
-    names = dict.fromkeys(_name(group).rpartition(".")[2] for group in others)
+def _list_other_options(others: list[DifferenceGroup]) -> str:
+    names = dict.fromkeys(_option_name(group).rpartition(".")[2] for group in others)
     return f"; the files also differ in {listed(names)}" if names else ""
 
 
-def _by_key(cluster: Cluster) -> Iterator[list[Difference] | Unchecked]:
+def _group_differences(cluster: Cluster) -> Iterator[list[SettingDifference] | Unchecked]:
     """Yields the differences in groups: an option that differs in the same way for several nodes is one
     defect."""
-    grouped: dict[tuple[object, ...], list[Difference]] = {}
-    for number, diff in enumerate(islice(differences(cluster), MOST + 1)):
-        if number == MOST:
-            yield Unchecked(f"more than {MOST} differences; the others are not listed", diff.at)
+    grouped: dict[tuple[object, ...], list[SettingDifference]] = {}
+    for number, diff in enumerate(islice(differences(cluster), MAX_DIFFERENCES + 1)):
+        if number == MAX_DIFFERENCES:
+            yield Unchecked(
+                f"more than {MAX_DIFFERENCES} differences; the others are not listed", diff.at
+            )
             break
         kind = diff.option or bool(diff.mine.value)
         grouped.setdefault((kind, diff.mine.file, diff.other.file), []).append(diff)
     yield from grouped.values()
 
 
-def _message(diff: Difference, more: int) -> str:
+def _format_message(diff: SettingDifference, more: int) -> str:
     other = diff.other.file.source.name
-    if diff.option == SECRET and diff.mine.entry and diff.other.entry:
-        return f"{SECRET} differs from '{other}' of the same cluster"
+    if diff.option == SECRET_OPTION and diff.mine.entry and diff.other.entry:
+        return f"{SECRET_OPTION} differs from '{other}' of the same cluster"
     node = f"node '{diff.node}'" + (f" (and {more} more)" if more else "")
     if not diff.option:
         in_this = "is in the nodelist" if diff.mine.value else "is missing in the nodelist"
         in_other = "not in" if diff.mine.value else "is in"
         return f"{node} {in_this}, but {in_other} '{other}' of the same cluster"
     subject = f"{diff.option} of {node}" if diff.node else diff.option
-    in_this, in_other = _is(diff, diff.mine), _is(diff, diff.other)
+    in_this, in_other = _describe_value(diff, diff.mine), _describe_value(diff, diff.other)
     return f"{subject} {in_this}, but {in_other} in '{other}' of the same cluster"
 
 
-def _is(diff: Difference, answer: Answer) -> str:
+def _describe_value(diff: SettingDifference, answer: EffectiveValue) -> str:
     if answer.entry is None:
         return "is not set"
-    return "is set" if diff.option == SECRET else f"is '{answer.entry.span.text}'"
+    return "is set" if diff.option == SECRET_OPTION else f"is '{answer.entry.span.text}'"

@@ -78,10 +78,10 @@ nodelist {
 
 from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.clusters import Clash, Cluster, clashes, node_addresses, unique
+from hadoctor.model.clusters import Clash, Cluster, find_clashes, is_globally_unique, node_addresses
 from hadoctor.rule import Findings, rule
 
-MOST = 8
+MAX_SHOWN_ADDRESSES = 8
 """The maximum number of shared addresses that one finding points to."""
 
 
@@ -99,7 +99,7 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
         for claim in node_addresses(file)
     )
     pairs: dict[tuple[Cluster, Cluster], dict[object, Clash]] = {}
-    for clash in clashes(claims, by_port=False):
+    for clash in find_clashes(claims, by_port=False):
         pairs.setdefault((clash.cluster, clash.owner), {}).setdefault(clash.mine.what, clash)
     for (cluster, owner), by_address in pairs.items():
         first, *more = by_address.values()
@@ -107,7 +107,7 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
             clash for clash in by_address.values() if set(clash.mine.ports) & set(clash.other.ports)
         ]
         certain = cluster.hosts == owner.hosts or any(
-            unique(clash.mine.what) for clash in same_port
+            is_globally_unique(clash.mine.what) for clash in same_port
         )
         others = f" and {len(more)} more" if more else ""
         yield Finding(
@@ -115,7 +115,7 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
             at=first.mine.at,
             notes=tuple(
                 note
-                for clash in [first, *more][:MOST]
+                for clash in [first, *more][:MAX_SHOWN_ADDRESSES]
                 for note in (
                     Note(clash.other.at, owner.label),
                     *((Note(clash.mine.at, "the same here"),) if clash is not first else ()),

@@ -59,18 +59,18 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.clusters import differences
 from hadoctor.rule import Findings, rule
 
-PATH = "totem.config_version"
+VERSION_PATH = "totem.config_version"
 FIX = guided("set the same config_version on all nodes, and increase it with each change")
 
 
 @rule("COR034", severity=Severity.INFO)
 def no_config_version(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:
-        entries = [file.entry(PATH) for file in cluster.files]
+        entries = [file.entry(VERSION_PATH) for file in cluster.files]
         unversioned = [
             file
             for file, entry in zip(cluster.files, entries, strict=True)
-            if (entry.number == 0 if entry else file.absent(PATH))
+            if (entry.number == 0 if entry else file.absent(VERSION_PATH))
         ]
         if not unversioned or len(cluster.files) < 2:
             continue

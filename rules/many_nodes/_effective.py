@@ -3,9 +3,9 @@
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peer
-from hadoctor.model.corosync import effective
+from hadoctor.model.corosync import effective_crypto
 
-WRITTEN = {
+KEYS_BY_SETTING = {
     "transport": ("totem.transport",),
     "crypto_cipher": ("totem.secauth", "totem.crypto_cipher"),
     "crypto_hash": ("totem.secauth", "totem.crypto_hash"),
@@ -15,13 +15,13 @@ WRITTEN = {
 """The compared settings, each with the keys of corosync.conf that decide it."""
 
 
-def written(peer: Peer, keys: tuple[str, ...]) -> tuple[str | None, ...]:
+def written_values(peer: Peer, keys: tuple[str, ...]) -> tuple[str | None, ...]:
     """Returns the values of the keys in the node's file."""
     entries = map(peer.corosync.entry, keys)
     return tuple(None if entry is None else entry.text for entry in entries)
 
 
-def by_file(peer: Peer) -> dict[str, str]:
+def settings_from_file(peer: Peer) -> dict[str, str]:
     """Returns the settings that the node's release derives from its file. Times are in milliseconds."""
     corosync = peer.corosync
     return {
@@ -33,7 +33,7 @@ def by_file(peer: Peer) -> dict[str, str]:
     }
 
 
-def running(peer: Peer) -> dict[str, str] | None:
+def running_settings(peer: Peer) -> dict[str, str] | None:
     """Returns the settings of the running daemon, or None if it does not run."""
     cmap = peer.get(RunningMap)
     if isinstance(cmap, Unknown):
@@ -42,7 +42,7 @@ def running(peer: Peer) -> dict[str, str] | None:
     secauth, cipher, hash_ = (
         keys.get(f"totem.{key}") for key in ("secauth", "crypto_cipher", "crypto_hash")
     )
-    crypto = effective(secauth, cipher, hash_, target)
+    crypto = effective_crypto(secauth, cipher, hash_, target)
     settings = {
         "transport": keys.get("totem.transport") or ("knet" if target.since("3.0") else "udp"),
         "crypto_cipher": crypto.cipher,

@@ -14,12 +14,12 @@ from hadoctor.finding import Unchecked
 from hadoctor.phrase import listed
 
 Pair = tuple[Peer, Peer]
-RECENT = 10.0
+MAX_REJECTION_AGE = 10.0
 """The age in seconds up to which a logged rejection counts. A node with another key sends several packets a
 second."""
 
 
-class Break(NamedTuple):
+class PathFailure(NamedTuple):
     """Pairs of nodes that probably fail for the same reason."""
 
     pairs: tuple[Pair, ...]
@@ -40,23 +40,27 @@ class Break(NamedTuple):
     def between(self) -> str:
         """Returns a phrase such as `between n1 and n2` or `between n3 and 2 nodes (n1 and n2)`."""
         if self.center is None:
-            return f"between {names(self.ends)}"
-        return f"between {self.center.name} and {len(self.pairs)} nodes ({names(self.ends[1:])})"
+            return f"between {list_names(self.ends)}"
+        return (
+            f"between {self.center.name} and {len(self.pairs)} nodes ({list_names(self.ends[1:])})"
+        )
 
     def paths(self, apart: Iterable[Pair] = (), *, exact: bool = True) -> Paths:
         """Returns the failing paths as data for a finding. `apart` lists all pairs that are in different
         rings."""
         ends = set(self.ends)
         return Paths(
-            _files(self.pairs), exact, _files(pair for pair in apart if ends.intersection(pair))
+            _file_pairs(self.pairs),
+            exact,
+            _file_pairs(pair for pair in apart if ends.intersection(pair)),
         )
 
 
-def _files(pairs: Iterable[Pair]) -> frozenset[frozenset[str]]:
+def _file_pairs(pairs: Iterable[Pair]) -> frozenset[frozenset[str]]:
     return frozenset(frozenset((first.file, second.file)) for first, second in pairs)
 
 
-def breaks(pairs: Collection[Pair]) -> Iterator[Break]:
+def group_failures(pairs: Collection[Pair]) -> Iterator[PathFailure]:
     """Yields the failing pairs, grouped around as few nodes as possible."""
     remaining = list(pairs)
     while remaining:
@@ -64,29 +68,29 @@ def breaks(pairs: Collection[Pair]) -> Iterator[Break]:
         center, highest = counts.most_common(1)[0]
         if highest > 1 and set(counts.values()) == {highest}:
             # No node is worse off than another, so it is the network as a whole.
-            yield Break(tuple(remaining))
+            yield PathFailure(tuple(remaining))
             return
         centered = tuple(
             (center, second if first is center else first)
             for first, second in remaining
             if center in (first, second)
         )
-        yield Break(centered, center if highest > 1 else None)
+        yield PathFailure(centered, center if highest > 1 else None)
         remaining = [pair for pair in remaining if center not in pair]
 
 
-def names(peers: Iterable[Peer]) -> str:
+def list_names(peers: Iterable[Peer]) -> str:
     return listed(dict.fromkeys(peer.name for peer in peers))
 
 
-def not_simultaneous(peers: Peers) -> Unchecked:
+def unchecked_not_simultaneous(peers: Peers) -> Unchecked:
     first = peers.members[0]
     return Unchecked(
         "the facts of the nodes were saved at different times", first.evidence(first.name)
     )
 
 
-def pings(peers: Peers, link: int) -> dict[Pair, Ping]:
+def pings_by_pair(peers: Peers, link: int) -> dict[Pair, Ping]:
     """Returns the pings on a link, by sender and receiver."""
     owners = peers.owners(link)
     return {
@@ -109,7 +113,7 @@ def knet_states(peers: Peers, link: int) -> dict[Pair, LinkState]:
     }
 
 
-def separated(peers: Peers) -> list[Pair]:
+def separated_pairs(peers: Peers) -> list[Pair]:
     """Returns the pairs of nodes that both run corosync, but not in the same ring."""
     views = [
         (peer, cmap.own_id, cmap.joined) for peer, cmap in peers.each(RunningMap) if cmap.own_id
@@ -123,13 +127,13 @@ def separated(peers: Peers) -> list[Pair]:
     ]
 
 
-def connected(peers: Peers) -> set[Pair]:
+def connected_pairs(peers: Peers) -> set[Pair]:
     """Returns the pairs with at least one knet link that works."""
     states = (item for link in peers.links for item in knet_states(peers, link).items())
     return {pair for pair, state in states if state.connected}
 
 
-def rejections(peers: Peers) -> dict[Peer, Symptom]:
+def logged_rejections(peers: Peers) -> dict[Peer, Symptom]:
     """Returns the nodes that currently log packets that they cannot authenticate, each with its log
     message."""
     return {
@@ -138,17 +142,19 @@ def rejections(peers: Peers) -> dict[Peer, Symptom]:
         for symptom in log.symptoms
         if symptom.kind == "key-differs"
         and symptom.last is not None
-        and log.now - symptom.last < RECENT
+        and log.now - symptom.last < MAX_REJECTION_AGE
     }
 
 
-def rejecting(peers: Peers) -> list[Pair]:
+def rejecting_pairs(peers: Peers) -> list[Pair]:
     """Returns the separated pairs whose packets arrive, but are rejected at both ends."""
-    logged, working = set(rejections(peers)), connected(peers)
-    return [pair for pair in separated(peers) if logged.issuperset(pair) and pair not in working]
+    logged, working = set(logged_rejections(peers)), connected_pairs(peers)
+    return [
+        pair for pair in separated_pairs(peers) if logged.issuperset(pair) and pair not in working
+    ]
 
 
-def without_ring(peers: Peers) -> list[Peer]:
+def peers_without_ring(peers: Peers) -> list[Peer]:
     """Returns the nodes whose corosync keeps trying to form a ring."""
     return [
         peer

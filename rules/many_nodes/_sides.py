@@ -8,10 +8,10 @@ from hadoctor.finding import Note
 from hadoctor.source import Span
 from hadoctor.thing import Thing, node
 
-V = TypeVar("V", bound=Hashable)
+ValueT = TypeVar("ValueT", bound=Hashable)
 
 
-class Side(NamedTuple):
+class ValueGroup(NamedTuple):
     """Nodes with the same value."""
 
     value: Hashable
@@ -22,34 +22,36 @@ class Side(NamedTuple):
         return ", ".join(peer.name for peer in self.peers)
 
 
-def sides(answers: Iterable[tuple[Peer, V]]) -> tuple[Side, ...]:
+def group_by_value(answers: Iterable[tuple[Peer, ValueT]]) -> tuple[ValueGroup, ...]:
     """Returns the nodes grouped by value, the largest group first, or nothing if all values are equal."""
-    by_value: dict[V, list[Peer]] = {}
+    by_value: dict[ValueT, list[Peer]] = {}
     for peer, value in answers:
         by_value.setdefault(value, []).append(peer)
     if len(by_value) < 2:
         return ()
-    groups = [Side(value, tuple(peers)) for value, peers in by_value.items()]
+    groups = [ValueGroup(value, tuple(peers)) for value, peers in by_value.items()]
     return tuple(sorted(groups, key=lambda group: -len(group.peers)))
 
 
-def nodes(peers: Iterable[Peer]) -> tuple[Thing, ...]:
+def node_things(peers: Iterable[Peer]) -> tuple[Thing, ...]:
     """Returns the nodes in the form that a finding's `about` takes. A finding that compares nodes lists
     those that have the defect."""
     return tuple(node(peer.name) for peer in peers)
 
 
-def odd(groups: tuple[Side, ...]) -> tuple[Thing, ...]:
+def minority_nodes(groups: tuple[ValueGroup, ...]) -> tuple[Thing, ...]:
     """Returns the nodes outside the largest group, or all nodes if no group is the largest."""
-    return nodes(peer for group in (groups if tied(groups) else groups[1:]) for peer in group.peers)
+    return node_things(
+        peer for group in (groups if is_tied(groups) else groups[1:]) for peer in group.peers
+    )
 
 
-def tied(groups: tuple[Side, ...]) -> bool:
+def is_tied(groups: tuple[ValueGroup, ...]) -> bool:
     return len(groups[0].peers) == len(groups[1].peers)
 
 
-def places(
-    groups: tuple[Side, ...], locate: Callable[[Peer], Span]
+def group_locations(
+    groups: tuple[ValueGroup, ...], locate: Callable[[Peer], Span]
 ) -> tuple[Span, tuple[Note, ...]]:
     """Returns the location and the notes of a finding: a span in the smallest group, and a note with a span
     in each other group."""
@@ -59,6 +61,6 @@ def places(
     )
 
 
-def table(groups: Iterable[Side]) -> str:
+def format_groups(groups: Iterable[ValueGroup]) -> str:
     """Returns a text such as `n1, n2: 3.1.7; n3: 3.0.1`."""
     return "; ".join(f"{group.names}: {group.value}" for group in groups)

@@ -68,9 +68,15 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
-
-from ._paths import names
-from ._sides import Side, nodes, odd, places, sides, tied
+from rules.many_nodes._paths import list_names
+from rules.many_nodes._sides import (
+    ValueGroup,
+    group_by_value,
+    group_locations,
+    is_tied,
+    minority_nodes,
+    node_things,
+)
 
 FIX = guided("copy the key of the nodes that work to the others, while those are stopped")
 
@@ -92,11 +98,13 @@ def authkey_differs(peers: Peers) -> Findings:
     encrypted = any(peer.corosync.crypto.on for peer in peers.members)
     keys = [(peer, key.file) for peer, key in peers.each(Authkey)]
     comparable = all(file.digest for _, file in keys)
-    groups = sides((peer, (file.size, file.digest if comparable else "")) for peer, file in keys)
+    groups = group_by_value(
+        (peer, (file.size, file.digest if comparable else "")) for peer, file in keys
+    )
     if groups:
-        at, notes = places(groups, _place)
+        at, notes = group_locations(groups, _key_evidence)
         yield Finding(
-            _message(groups),
+            _format_message(groups),
             at,
             notes,
             why="each side forms its own ring"
@@ -104,12 +112,12 @@ def authkey_differs(peers: Peers) -> Findings:
             else "turning encryption on would split the cluster",
             severity=None if encrypted else Severity.WARNING,
             fix=FIX,
-            about=odd(groups),
+            about=minority_nodes(groups),
         )
     elif not comparable and len(keys) > 1:
         yield Unchecked(
             "a key cannot be compared: it is too short for a hash, or was not readable",
-            _place(keys[0][0]),
+            _key_evidence(keys[0][0]),
         )
     for peer in peers.members:
         fact = peer.get(Authkey)
@@ -122,22 +130,22 @@ def authkey_differs(peers: Peers) -> Findings:
                 else "turning encryption on would cut that node off",
                 severity=None if encrypted else Severity.WARNING,
                 fix=FIX,
-                about=nodes((peer,)),
+                about=node_things((peer,)),
             )
         elif isinstance(fact, Unknown):
             yield Unchecked(f"{peer.name}: {fact.why}", peer.evidence("authkey", fact.why))
 
 
-def _message(groups: tuple[Side, ...]) -> str:
-    if tied(groups):
+def _format_message(groups: tuple[ValueGroup, ...]) -> str:
+    if is_tied(groups):
         others = "".join(f", {group.names} another" for group in groups[1:])
         verb = "have" if len(groups[0].peers) > 1 else "has"
         return f"the nodes have different corosync keys: {groups[0].names} {verb} one{others}"
-    minority = names(peer for group in groups[1:] for peer in group.peers)
-    return f"the authkey on {minority} differs from the one on {names(groups[0].peers)}"
+    minority = list_names(peer for group in groups[1:] for peer in group.peers)
+    return f"the authkey on {minority} differs from the one on {list_names(groups[0].peers)}"
 
 
-def _place(peer: Peer) -> Span:
+def _key_evidence(peer: Peer) -> Span:
     key = peer.get(Authkey)
     assert not isinstance(key, Unknown)
     return peer.evidence(key.file.path, key.file.listed)

@@ -43,13 +43,17 @@ During an upgrade, if the file sets the transport and the cipher.
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, rule
+from rules.many_nodes._effective import (
+    KEYS_BY_SETTING,
+    running_settings,
+    settings_from_file,
+    written_values,
+)
+from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
 
-from ._effective import WRITTEN, by_file, running, written
-from ._sides import odd, places, sides, table
-
-APART = ("transport", "crypto_cipher", "crypto_hash")
+SPLITTING_SETTINGS = ("transport", "crypto_cipher", "crypto_hash")
 """Nodes that differ in one of these settings cannot communicate."""
-DEAF = "the nodes do not hear each other"
+WHY_SPLIT = "the nodes do not hear each other"
 
 
 @rule(
@@ -60,16 +64,19 @@ DEAF = "the nodes do not hear each other"
 )
 def crypto_or_timer_differs(peers: Peers) -> Findings:
     reported: set[str] = set()
-    for origin, read_settings in (("corosync-cmapctl", running), ("corosync.conf", by_file)):
+    for origin, read_settings in (
+        ("corosync-cmapctl", running_settings),
+        ("corosync.conf", settings_from_file),
+    ):
         by_peer = {
             peer: settings
             for peer in peers.members
             if (settings := read_settings(peer)) is not None
         }
-        for name, keys in WRITTEN.items():
+        for name, keys in KEYS_BY_SETTING.items():
             # CLU001 reports differences between the files themselves.
-            files_agree = len({written(peer, keys) for peer in by_peer}) < 2
-            groups = sides(
+            files_agree = len({written_values(peer, keys) for peer in by_peer}) < 2
+            groups = group_by_value(
                 (peer, settings[name]) for peer, settings in by_peer.items() if name in settings
             )
             if (
@@ -84,15 +91,15 @@ def crypto_or_timer_differs(peers: Peers) -> Findings:
                 peer: peer.evidence(origin, f"{name}: {settings.get(name, '')}")
                 for peer, settings in by_peer.items()
             }
-            at, notes = places(groups, spans.__getitem__)
+            at, notes = group_locations(groups, spans.__getitem__)
             yield Finding(
-                f"{name} differs between nodes with the same corosync.conf: {table(groups)}",
+                f"{name} differs between nodes with the same corosync.conf: {format_groups(groups)}",
                 at,
                 notes,
-                why=DEAF
-                if name in APART
+                why=WHY_SPLIT
+                if name in SPLITTING_SETTINGS
                 else "one node declares others lost while the rest still waits for them",
-                severity=None if name in APART else Severity.WARNING,
+                severity=None if name in SPLITTING_SETTINGS else Severity.WARNING,
                 fix=guided(f"set {name} in all files and reload them"),
-                about=odd(groups),
+                about=minority_nodes(groups),
             )

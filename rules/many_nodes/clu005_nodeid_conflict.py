@@ -43,8 +43,7 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
-
-from ._sides import nodes
+from rules.many_nodes._sides import node_things
 
 FIX = guided("give each host the name and the addresses of its own entry")
 
@@ -57,7 +56,7 @@ FIX = guided("give each host the name and the addresses of its own entry")
 def nodeid_conflict(peers: Peers) -> Findings:
     owners: dict[int, list[tuple[Peer, Span]]] = {}
     for peer in peers.members:
-        nodeid, at = _nodeid(peer)
+        nodeid, at = _effective_nodeid(peer)
         if nodeid:
             owners.setdefault(nodeid, []).append((peer, at))
     for nodeid, hosts in owners.items():
@@ -70,11 +69,11 @@ def nodeid_conflict(peers: Peers) -> Findings:
                 (Note(first, hosts[0][0].name), *(Note(at, peer.name) for peer, at in others[:-1])),
                 why="both send with this ID, and the ring breaks again and again",
                 fix=FIX,
-                about=nodes(peer for peer, _ in hosts),
+                about=node_things(peer for peer, _ in hosts),
             )
 
 
-def _nodeid(peer: Peer) -> tuple[int, Span]:
+def _effective_nodeid(peer: Peer) -> tuple[int, Span]:
     """Returns the id that the daemon has, or else the id that it would find, with the evidence for it."""
     running = peer.get(RunningMap)
     if not isinstance(running, Unknown) and running.own_id:

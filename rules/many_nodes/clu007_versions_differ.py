@@ -44,8 +44,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, rule
-
-from ._sides import odd, places, sides, table
+from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 DAEMONS = ("corosync", "pacemaker")
 
@@ -61,10 +60,10 @@ DAEMONS = ("corosync", "pacemaker")
 def versions_differ(peers: Peers) -> Findings:
     yield from peers.silent(Identity)
     hosts = peers.each(Identity)
-    releases = {peer: _releases(host) for peer, host in hosts}
+    releases = {peer: _installed_releases(host) for peer, host in hosts}
     for name in dict.fromkeys(name for installed in releases.values() for name in installed):
         # A package that a node lacks is not reported: the node may have it under another name.
-        groups = sides(
+        groups = group_by_value(
             (peer, installed[name]) for peer, installed in releases.items() if name in installed
         )
         if not groups:
@@ -76,19 +75,19 @@ def versions_differ(peers: Peers) -> Findings:
             peer: peer.evidence(origin, installed.get(name, ""))
             for peer, installed in releases.items()
         }
-        at, notes = places(groups, spans.__getitem__)
+        at, notes = group_locations(groups, spans.__getitem__)
         yield Finding(
-            f"the nodes have different releases of {name}: {table(groups)}",
+            f"the nodes have different releases of {name}: {format_groups(groups)}",
             at,
             notes,
             why="they cannot communicate, and form separate clusters"
             if incompatible
             else "this is supported only during an upgrade",
             severity=Severity.ERROR if incompatible else None if name in DAEMONS else Severity.INFO,
-            about=odd(groups),
+            about=minority_nodes(groups),
         )
 
 
-def _releases(host: Identity) -> dict[str, str]:
+def _installed_releases(host: Identity) -> dict[str, str]:
     releases = {"corosync": host.corosync, "pacemaker": host.pacemaker, **host.packages}
     return {name: release for name, release in releases.items() if release}

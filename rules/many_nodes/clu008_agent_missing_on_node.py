@@ -42,12 +42,11 @@ If the resource cannot run on that node for a reason that is not in a location c
 from hadoctor.facts.node.services import UnitFiles
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.pacemaker.placement import kept_from
-from hadoctor.model.pacemaker.services import units
+from hadoctor.model.pacemaker.placement import make_exclusion_test
+from hadoctor.model.pacemaker.services import service_units
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
-
-from ._sides import nodes
+from rules.many_nodes._sides import node_things
 
 
 @rule("CLU008", severity=Severity.ERROR, layer="resources", causes=Condition.RESOURCE_DOWN)
@@ -63,9 +62,9 @@ def agent_missing_on_node(peers: Peers) -> Findings:
     if services:
         yield from peers.silent(UnitFiles)
     known = [(peer, files.states) for peer, files in peers.each(UnitFiles) if files.states]
-    is_banned = {peer: kept_from(configuration, peer.names) for peer, _ in known}
+    is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer, _ in known}
     for resource in services:
-        (unit,) = units(resource)
+        (unit,) = service_units(resource)
         if "@" in unit:
             continue
         candidates = [(peer, states) for peer, states in known if not is_banned[peer](resource)]
@@ -82,5 +81,5 @@ def agent_missing_on_node(peers: Peers) -> Findings:
                 tuple(Note(at, "not installed") for at in spans),
                 why="the resource cannot run there if the other nodes fail",
                 fix=guided("install it on all nodes, or ban the resource from the others"),
-                about=(*nodes(missing_on), *resources(resource.id)),
+                about=(*node_things(missing_on), *resources(resource.id)),
             )

@@ -49,10 +49,9 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
+from rules.many_nodes._sides import node_things
 
-from ._sides import nodes
-
-MACHINE = "machine-id"
+MACHINE_ID = "machine-id"
 FIX = guided("give each host its own")
 
 
@@ -65,7 +64,7 @@ FIX = guided("give each host its own")
 def cloned_identity(peers: Peers) -> Findings:
     owners: dict[tuple[str, str], dict[Peer, Span]] = {}
     for peer in peers.members:
-        for kind, value, at in _own(peer):
+        for kind, value, at in _identifiers(peer):
             owners.setdefault((kind, value), {})[peer] = at
     # A copied host shares many identifiers, which is one defect.
     copies: dict[tuple[Peer, ...], list[tuple[str, str]]] = {}
@@ -73,7 +72,7 @@ def cloned_identity(peers: Peers) -> Findings:
         if len(hosts) > 1:
             copies.setdefault(tuple(hosts), []).append(identifier)
     for copied, shared in copies.items():
-        shown = [kind if kind == MACHINE else f"{kind} '{value}'" for kind, value in shared]
+        shown = [kind if kind == MACHINE_ID else f"{kind} '{value}'" for kind, value in shared]
         *others, last = copied
         notes = tuple(Note(owners[shared[0]][peer], peer.name) for peer in others)
         notes += tuple(Note(owners[identifier][last], "this, too") for identifier in shared[1:])
@@ -82,13 +81,13 @@ def cloned_identity(peers: Peers) -> Findings:
             owners[shared[0]][last],
             notes,
             why="one host is probably a copy of the other",
-            severity=Severity.WARNING if {kind for kind, _ in shared} == {MACHINE} else None,
+            severity=Severity.WARNING if {kind for kind, _ in shared} == {MACHINE_ID} else None,
             fix=FIX,
-            about=nodes(copied),
+            about=node_things(copied),
         )
 
 
-def _own(peer: Peer) -> Iterator[tuple[str, str, Span]]:
+def _identifiers(peer: Peer) -> Iterator[tuple[str, str, Span]]:
     """Yields the kind, value and evidence of everything that must be unique to this host.
 
     Each is yielded once, although an interface can carry several links."""
@@ -96,7 +95,7 @@ def _own(peer: Peer) -> Iterator[tuple[str, str, Span]]:
     if isinstance(identity, Identity):
         yield "host name", identity.hostname, peer.evidence("hostname", identity.hostname)
         if identity.machine and not identity.container:
-            yield MACHINE, identity.machine, peer.evidence("/etc/machine-id", "")
+            yield MACHINE_ID, identity.machine, peer.evidence("/etc/machine-id", "")
         for kind, name, path in (
             ("iSCSI initiator name", identity.initiator, "/etc/iscsi/initiatorname.iscsi"),
             ("NVMe host name", identity.host_nqn, "/etc/nvme/hostnqn"),

@@ -73,8 +73,7 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.rule import Condition, Findings, rule
-
-from ._sides import odd, places, sides, table
+from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 FIX = guided("write the same lines into the hosts file of all nodes")
 
@@ -99,21 +98,24 @@ def hosts_differ(peers: Peers) -> Findings:
     ]
     for name in dict.fromkeys((*used, *node_names)):
         resolved = [
-            (peer, tuple(_addresses(by_name.get(name.lower())))) for peer, by_name in lookups
+            (peer, tuple(_resolved_addresses(by_name.get(name.lower()))))
+            for peer, by_name in lookups
         ]
         answers = [(peer, literals) for peer, literals in resolved if literals]
         # For a name that corosync does not use, one address in common is enough.
         shared = set.intersection(*(set(literals) for _, literals in answers)) if answers else None
-        groups = sides((peer, _taken(peer, literals)) for peer, literals in answers)
+        groups = group_by_value(
+            (peer, _chosen_address(peer, literals)) for peer, literals in answers
+        )
         if not groups or (shared and name not in used):
             continue
         spans = {
             peer: peer.evidence(sh("getent ahosts -- {}", name), str(literals[0]))
             for peer, literals in answers
         }
-        at, notes = places(groups, spans.__getitem__)
+        at, notes = group_locations(groups, spans.__getitem__)
         yield Finding(
-            f"'{name}' resolves to different addresses: {table(groups)}",
+            f"'{name}' resolves to different addresses: {format_groups(groups)}",
             at,
             notes,
             why="a node sends to an address that its peer does not listen on"
@@ -121,11 +123,11 @@ def hosts_differ(peers: Peers) -> Findings:
             else "ssh, pcs and crmsh connect to the wrong host",
             severity=None if name in used else Severity.WARNING,
             fix=FIX,
-            about=odd(groups),
+            about=minority_nodes(groups),
         )
 
 
-def _addresses(answer: Answer | None) -> Iterator[Literal]:
+def _resolved_addresses(answer: Answer | None) -> Iterator[Literal]:
     """Yields the addresses that a node's resolver returns, except loopback addresses, which only mean that
     the name is the node's own."""
     for text in answer.addresses if answer is not None and not answer.timeout else ():
@@ -134,7 +136,7 @@ def _addresses(answer: Answer | None) -> Iterator[Literal]:
             yield literal
 
 
-def _taken(peer: Peer, literals: tuple[Literal, ...]) -> str:
+def _chosen_address(peer: Peer, literals: tuple[Literal, ...]) -> str:
     """Returns the address that corosync on this node chooses."""
     for family in peer.corosync.families:
         for literal in literals:

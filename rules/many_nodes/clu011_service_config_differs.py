@@ -42,11 +42,10 @@ If the file must differ in more than the host's own names and addresses, or if t
 from hadoctor.facts.node.applications import ServiceConfigs
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.pacemaker.placement import kept_from
+from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.model.pacemaker.services import service_files
 from hadoctor.rule import Findings, rule
-
-from ._sides import odd, places, sides
+from rules.many_nodes._sides import group_by_value, group_locations, minority_nodes
 
 FIX = guided("copy the correct file to all nodes that can run the service")
 
@@ -60,7 +59,7 @@ def service_config_differs(peers: Peers) -> Findings:
         peer: {file.path: file.digest for file in configs.files}
         for peer, configs in peers.each(ServiceConfigs)
     }
-    is_banned = {peer: kept_from(configuration, peer.names) for peer in digests}
+    is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer in digests}
     reported: set[str] = set()
     compared: set[tuple[frozenset[str], frozenset[Peer]]] = set()
     for resource in configuration.services:
@@ -75,7 +74,9 @@ def service_config_differs(peers: Peers) -> Findings:
         paths = sorted({path for files in candidates.values() for path in files})
         for path in paths:
             folder = path.rpartition("/")[0] + "/"
-            groups = sides((peer, files.get(path, "")) for peer, files in candidates.items())
+            groups = group_by_value(
+                (peer, files.get(path, "")) for peer, files in candidates.items()
+            )
             if path in reported or not groups or not {path, folder} & wanted:
                 continue
             reported.add(path)
@@ -88,12 +89,12 @@ def service_config_differs(peers: Peers) -> Findings:
                 peer: peer.evidence(path, files.get(path, "missing"))
                 for peer, files in candidates.items()
             }
-            at, notes = places(groups, spans.__getitem__)
+            at, notes = group_locations(groups, spans.__getitem__)
             yield Finding(
                 f"'{path}' {' and '.join(phrases)}",
                 at,
                 (*notes, Note(owner.place(resource.id_at), "the resource that reads it")),
                 why="after a failover the service runs with other settings, or not at all",
                 fix=FIX,
-                about=odd(groups),
+                about=minority_nodes(groups),
             )

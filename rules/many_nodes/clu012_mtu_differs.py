@@ -43,8 +43,14 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import links
-
-from ._sides import nodes, odd, places, sides, table, tied
+from rules.many_nodes._sides import (
+    format_groups,
+    group_by_value,
+    group_locations,
+    is_tied,
+    minority_nodes,
+    node_things,
+)
 
 FIX = guided("give the interfaces and the switch between them one MTU")
 
@@ -58,22 +64,24 @@ def mtu_differs(peers: Peers) -> Findings:
             if interface.mtu:
                 by_link.setdefault(link, {})[peer] = interface
     for link, by_peer in sorted(by_link.items()):
-        groups = sides((peer, interface.mtu) for peer, interface in by_peer.items())
+        groups = group_by_value((peer, interface.mtu) for peer, interface in by_peer.items())
         if not groups:
             continue
         spans = {
             peer: peer.evidence("ip addr", f"{interface.name}: mtu {interface.mtu}")
             for peer, interface in by_peer.items()
         }
-        at, notes = places(groups, spans.__getitem__)
+        at, notes = group_locations(groups, spans.__getitem__)
         # Without a majority, blame the nodes that drop the packets.
         min_mtu = min(interface.mtu for interface in by_peer.values())
-        smallest = nodes(peer for peer, interface in by_peer.items() if interface.mtu == min_mtu)
+        smallest = node_things(
+            peer for peer, interface in by_peer.items() if interface.mtu == min_mtu
+        )
         yield Finding(
-            f"link {link} has different MTUs: {table(groups)}",
+            f"link {link} has different MTUs: {format_groups(groups)}",
             at,
             notes,
             why="larger packets are silently dropped",
             fix=FIX,
-            about=(*(smallest if tied(groups) else odd(groups)), *links(link)),
+            about=(*(smallest if is_tied(groups) else minority_nodes(groups)), *links(link)),
         )

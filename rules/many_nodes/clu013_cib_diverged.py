@@ -45,7 +45,7 @@ from hadoctor.model.cib.text import canonical
 from hadoctor.rule import Findings, When, rule
 from hadoctor.syntax.element import Element
 
-NUMBERS = ("admin_epoch", "epoch")
+VERSION_ATTRIBUTES = ("admin_epoch", "epoch")
 FIX = guided("choose one of them, and load it while the other nodes are stopped")
 
 
@@ -61,7 +61,7 @@ def cib_diverged(peers: Peers) -> Findings:
         if cib is None or configuration is None:
             continue
         # Pacemaker rewrites a configuration for a newer schema without raising the epoch.
-        numbers = tuple(cib.get(name) or "" for name in (*NUMBERS, "validate-with"))
+        numbers = tuple(cib.get(name) or "" for name in (*VERSION_ATTRIBUTES, "validate-with"))
         if all(numbers[:2]):
             by_content = versions.setdefault(numbers, {})
             by_content.setdefault(canonical(configuration), (peer, cib))

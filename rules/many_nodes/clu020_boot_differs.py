@@ -43,55 +43,58 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import daemon
+from rules.many_nodes._sides import ValueGroup, group_by_value, group_locations, node_things
 
-from ._sides import Side, nodes, places, sides
-
-WITHOUT = {
+EFFECT_IF_NOT_STARTED = {
     "corosync": "stays out of the cluster",
     "pacemaker": "runs no resources",
     "sbd": "cannot fence itself",
     "corosync-qdevice": "gets no vote from the quorum device",
 }
-OPTIONAL = ("sbd", "corosync-qdevice")
+OPTIONAL_SERVICES = ("sbd", "corosync-qdevice")
 """Services that are often installed but not used."""
 
 
 @rule("CLU020", severity=Severity.WARNING, layer="host", clues=("SYS023", "SYS024"))
 def boot_differs(peers: Peers) -> Findings:
     known = peers.each(Services)
-    differing: dict[tuple[Side, ...], list[str]] = {}
-    for name in WITHOUT:
+    differing: dict[tuple[ValueGroup, ...], list[str]] = {}
+    for name in EFFECT_IF_NOT_STARTED:
         units = (services.get(name) for _, services in known)
-        if name in OPTIONAL and not any(unit and unit.active == "active" for unit in units):
+        if name in OPTIONAL_SERVICES and not any(
+            unit and unit.active == "active" for unit in units
+        ):
             continue
-        answers = ((peer, _starts(services, name)) for peer, services in known)
-        if groups := sides((peer, starts) for peer, starts in answers if starts is not None):
+        answers = ((peer, _starts_at_boot(services, name)) for peer, services in known)
+        if groups := group_by_value(
+            (peer, starts) for peer, starts in answers if starts is not None
+        ):
             differing.setdefault(groups, []).append(name)
     for groups, names in differing.items():
-        yield _finding(groups, names)
+        yield _boot_finding(groups, names)
 
 
-def _finding(groups: tuple[Side, ...], names: list[str]) -> Finding:
+def _boot_finding(groups: tuple[ValueGroup, ...], names: list[str]) -> Finding:
     disabled, enabled = sorted(groups, key=lambda group: bool(group.value))
     command = sh("systemctl is-enabled -- {}", names[0])
     return Finding(
         f"{listed(names)} start{'s' if len(names) == 1 else ''} at boot on {enabled.names},"
         f" but not on {disabled.names}",
-        *places(
+        *group_locations(
             groups,
             lambda peer: peer.evidence(command, "enabled" if peer in enabled.peers else "disabled"),
         ),
-        why=f"after a reboot the node {WITHOUT[names[0]]} until somebody starts {listed(names)}",
+        why=f"after a reboot the node {EFFECT_IF_NOT_STARTED[names[0]]} until somebody starts {listed(names)}",
         fix=guided(f"on {disabled.names}: " + sh("systemctl enable -- {}", names)),
-        about=(*nodes(disabled.peers), *map(daemon, names)),
+        about=(*node_things(disabled.peers), *map(daemon, names)),
     )
 
 
-def _starts(services: Services, name: str) -> bool | None:
+def _starts_at_boot(services: Services, name: str) -> bool | None:
     """Returns whether the service starts at boot, or None if that is unknown. Pacemaker's unit also starts
     corosync."""
     service = services.get(name)
     if service is None or service.enabled is None:
         return None
-    pulled_in = name == "corosync" and services.systemd and _starts(services, "pacemaker")
+    pulled_in = name == "corosync" and services.systemd and _starts_at_boot(services, "pacemaker")
     return service.enabled or bool(pulled_in)

@@ -42,12 +42,11 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.source import Span
+from rules.many_nodes._paths import list_names
+from rules.many_nodes._sides import node_things
 
-from ._paths import names
-from ._sides import nodes
-
-TOLERATED = 0.5
-FAR = 5.0
+TOLERATED_SECONDS = 0.5
+ERROR_SECONDS = 5.0
 FIX = guided("let all nodes follow the same time sources")
 
 
@@ -59,36 +58,44 @@ def clocks_differ(peers: Peers) -> Findings:
     if len(clocks) < 2:
         return
     agreeing = {
-        peer: [other for other in clocks if _gap(clocks[peer], clocks[other]) <= TOLERATED]
+        peer: [
+            other
+            for other in clocks
+            if _certain_difference(clocks[peer], clocks[other]) <= TOLERATED_SECONDS
+        ]
         for peer in clocks
     }
     # An imprecise reading agrees with every other, so it is a poor reference.
-    base = max(clocks, key=lambda peer: (clocks[peer].error <= TOLERATED, len(agreeing[peer])))
+    base = max(
+        clocks, key=lambda peer: (clocks[peer].error <= TOLERATED_SECONDS, len(agreeing[peer]))
+    )
     majority = 2 * len(agreeing[base]) > len(clocks)
     for peer, clock in clocks.items():
         ahead, error = clock.seconds - clocks[base].seconds, clock.error + clocks[base].error
-        at = _place(peer, clock)
+        at = _clock_evidence(peer, clock)
         if clock.reference != clocks[base].reference:
-            yield Unchecked(f"the clocks of {names((base, peer))} were not read together", at)
+            yield Unchecked(f"the clocks of {list_names((base, peer))} were not read together", at)
         elif peer not in agreeing[base]:
             yield Finding(
                 f"the clock of {peer.name} is {abs(ahead):.1f} s (±{max(error, 0.001):.3f} s)"
-                f" {'ahead of' if ahead > 0 else 'behind'} {names(agreeing[base])}",
+                f" {'ahead of' if ahead > 0 else 'behind'} {list_names(agreeing[base])}",
                 at,
-                (Note(_place(base, clocks[base]), ""),),
+                (Note(_clock_evidence(base, clocks[base]), ""),),
                 why="logs, failure timeouts and time-based rules disagree between the nodes",
-                severity=Severity.ERROR if _gap(clock, clocks[base]) > FAR else None,
+                severity=Severity.ERROR
+                if _certain_difference(clock, clocks[base]) > ERROR_SECONDS
+                else None,
                 fix=FIX,
-                about=nodes((peer,) if majority else clocks),
+                about=node_things((peer,) if majority else clocks),
             )
-        elif clock.error > TOLERATED:
+        elif clock.error > TOLERATED_SECONDS:
             yield Unchecked(f"the clock of {peer.name} is only known to ±{clock.error:.1f} s", at)
 
 
-def _gap(clock: ClockOffset, other: ClockOffset) -> float:
+def _certain_difference(clock: ClockOffset, other: ClockOffset) -> float:
     """Returns the part of the difference that measurement errors cannot explain."""
     return abs(clock.seconds - other.seconds) - clock.error - other.error
 
 
-def _place(peer: Peer, clock: ClockOffset) -> Span:
+def _clock_evidence(peer: Peer, clock: ClockOffset) -> Span:
     return peer.evidence("clock", f"{clock.seconds:+.3f} s from the computer that ran hadoctor")

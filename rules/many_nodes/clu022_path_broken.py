@@ -54,21 +54,20 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
-
-from ._paths import (
-    Break,
+from rules.many_nodes._paths import (
     Pair,
-    breaks,
-    connected,
+    PathFailure,
+    connected_pairs,
+    group_failures,
     knet_states,
-    names,
-    not_simultaneous,
-    pings,
-    rejecting,
-    separated,
-    without_ring,
+    list_names,
+    peers_without_ring,
+    pings_by_pair,
+    rejecting_pairs,
+    separated_pairs,
+    unchecked_not_simultaneous,
 )
-from ._sides import nodes
+from rules.many_nodes._sides import node_things
 
 
 class Clue(NamedTuple):
@@ -78,9 +77,9 @@ class Clue(NamedTuple):
     line: str
 
 
-KNET = Clue("corosync-cmapctl -m stats", "connected = 0")
-PING = Clue("ping", "no answer, although both nodes answer others")
-MEMBERS = Clue("corosync-cmapctl", "the nodes list different members")
+KNET_CLUE = Clue("corosync-cmapctl -m stats", "connected = 0")
+PING_CLUE = Clue("ping", "no answer, although both nodes answer others")
+MEMBERS_CLUE = Clue("corosync-cmapctl", "the nodes list different members")
 
 
 @rule(
@@ -94,34 +93,34 @@ MEMBERS = Clue("corosync-cmapctl", "the nodes list different members")
 )
 def path_broken(peers: Peers) -> Findings:
     if not peers.simultaneous:
-        yield not_simultaneous(peers)
+        yield unchecked_not_simultaneous(peers)
         return
-    apart, rejected = separated(peers), set(rejecting(peers))
-    links_by_failure: dict[tuple[Break, Clue, tuple[Pair, ...]], list[int]] = {}
+    apart, rejected = separated_pairs(peers), set(rejecting_pairs(peers))
+    links_by_failure: dict[tuple[PathFailure, Clue, tuple[Pair, ...]], list[int]] = {}
     for link in peers.links:
-        pairs, clue = _broken(peers, link, apart)
-        for failure in breaks([pair for pair in pairs if pair not in rejected]):
-            links_by_failure.setdefault((failure, clue, _one_way(peers, link, failure)), []).append(
-                link
-            )
-    split = {peer for pair in apart for peer in pair} | set(without_ring(peers))
+        pairs, clue = _broken_pairs(peers, link, apart)
+        for failure in group_failures([pair for pair in pairs if pair not in rejected]):
+            links_by_failure.setdefault(
+                (failure, clue, _one_way_pairs(peers, link, failure)), []
+            ).append(link)
+    split = {peer for pair in apart for peer in pair} | set(peers_without_ring(peers))
     for (failure, clue, lost), link_numbers in links_by_failure.items():
-        serious = not split.isdisjoint(failure.ends) and not connected(peers).issuperset(
+        serious = not split.isdisjoint(failure.ends) and not connected_pairs(peers).issuperset(
             failure.pairs
         )
-        why, fix = _advice(peers, failure, link_numbers[0])
+        why, fix = _reason_and_advice(peers, failure, link_numbers[0])
         yield Finding(
-            _message(failure, lost, link_numbers),
+            _format_message(failure, lost, link_numbers),
             failure.ends[0].evidence(*clue),
             why=why,
             severity=None if serious else Severity.WARNING,
             fix=guided(fix),
-            about=(*nodes(failure.blamed), *links(*link_numbers)),
-            data=failure.paths(apart, exact=clue is not MEMBERS),
+            about=(*node_things(failure.blamed), *links(*link_numbers)),
+            data=failure.paths(apart, exact=clue is not MEMBERS_CLUE),
         )
 
 
-def _broken(peers: Peers, link: int, apart: list[Pair]) -> tuple[list[Pair], Clue]:
+def _broken_pairs(peers: Peers, link: int, apart: list[Pair]) -> tuple[list[Pair], Clue]:
     """Returns the pairs of nodes that cannot reach each other on a link, and the clue that shows it."""
     pairs = list(combinations((peer for peer, _ in peers.each(RunningMap)), 2))
     states = knet_states(peers, link)
@@ -129,15 +128,17 @@ def _broken(peers: Peers, link: int, apart: list[Pair]) -> tuple[list[Pair], Clu
         down = {pair for pair, state in states.items() if not state.connected}
         return [
             (first, second) for first, second in pairs if {(first, second), (second, first)} <= down
-        ], KNET
-    silent = list(_silent(peers, link, pairs)) if apart or without_ring(peers) else []
-    return (silent, PING) if silent else (apart, MEMBERS)
+        ], KNET_CLUE
+    silent = (
+        list(_pairs_without_ping(peers, link, pairs)) if apart or peers_without_ring(peers) else []
+    )
+    return (silent, PING_CLUE) if silent else (apart, MEMBERS_CLUE)
 
 
-def _silent(peers: Peers, link: int, pairs: list[Pair]) -> Iterator[Pair]:
+def _pairs_without_ping(peers: Peers, link: int, pairs: list[Pair]) -> Iterator[Pair]:
     """Returns the pairs whose pings are lost in both directions. A lost ping counts only if its receiver
     answers other pings."""
-    sent = pings(peers, link)
+    sent = pings_by_pair(peers, link)
     answering = {receiver for (_, receiver), ping in sent.items() if ping.answered}
     lost = {pair for pair, ping in sent.items() if not ping.answered and pair[1] in answering}
     return (
@@ -145,7 +146,7 @@ def _silent(peers: Peers, link: int, pairs: list[Pair]) -> Iterator[Pair]:
     )
 
 
-def _one_way(peers: Peers, link: int, failure: Break) -> tuple[Pair, ...]:
+def _one_way_pairs(peers: Peers, link: int, failure: PathFailure) -> tuple[Pair, ...]:
     """Returns the senders and receivers of the lost packets, if the opposite direction works."""
     one_way = {pair for pair, state in knet_states(peers, link).items() if state.one_way}
     reverse = tuple((second, first) for first, second in failure.pairs)
@@ -155,22 +156,22 @@ def _one_way(peers: Peers, link: int, failure: Break) -> tuple[Pair, ...]:
     return ()
 
 
-def _message(failure: Break, lost: tuple[Pair, ...], link_numbers: list[int]) -> str:
+def _format_message(failure: PathFailure, lost: tuple[Pair, ...], link_numbers: list[int]) -> str:
     where = f"on link{'s' if len(link_numbers) > 1 else ''} {listed(map(str, link_numbers))}"
     if lost:
         senders, receivers = (
-            names(sender for sender, _ in lost),
-            names(receiver for _, receiver in lost),
+            list_names(sender for sender, _ in lost),
+            list_names(receiver for _, receiver in lost),
         )
         return f"packets from {senders} do not reach {receivers} {where}; the other direction works"
     if failure.center:
-        return f"{failure.center.name} is cut off from {names(failure.ends[1:])} {where}"
+        return f"{failure.center.name} is cut off from {list_names(failure.ends[1:])} {where}"
     return f"corosync's packets are lost {failure.between} {where}"
 
 
-def _advice(peers: Peers, failure: Break, link: int) -> tuple[str, str]:
+def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[str, str]:
     """Returns the likely reason for the failure, and what to do."""
-    sent = pings(peers, link)
+    sent = pings_by_pair(peers, link)
     if all(pair in sent and sent[pair].answered for pair in failure.pairs):
         return (
             "ping gets through, so something probably filters corosync's port",
@@ -178,5 +179,5 @@ def _advice(peers: Peers, failure: Break, link: int) -> tuple[str, str]:
         )
     return (
         "corosync runs on both ends, so the packets are lost on the way",
-        f"check the cable, switch port and VLAN of {names(failure.blamed)}, and any firewall in between",
+        f"check the cable, switch port and VLAN of {list_names(failure.blamed)}, and any firewall in between",
     )

@@ -46,9 +46,8 @@ from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
-
-from ._paths import breaks, names, pings
-from ._sides import nodes
+from rules.many_nodes._paths import group_failures, list_names, pings_by_pair
+from rules.many_nodes._sides import node_things
 
 
 @rule(
@@ -66,17 +65,17 @@ def large_packets_lost(peers: Peers) -> Findings:
         if isinstance(fact, Unknown) and fact.kind is not Missing.NOT_GIVEN:
             yield Unchecked(f"{peer.name}: {fact.why}", peer.evidence("ping"))
     for link in peers.links:
-        sent = pings(peers, link)
+        sent = pings_by_pair(peers, link)
         silent = [receiver for (_, receiver), ping in sent.items() if not ping.answered]
         if silent:
-            why = f"pings to {names(silent)} get no answer on link {link}"
+            why = f"pings to {list_names(silent)} get no answer on link {link}"
             yield Unchecked(why, silent[0].evidence("ping"))
         lost = {frozenset(pair): (pair[0], ping) for pair, ping in sent.items() if ping.large_lost}
-        for failure in breaks(
+        for failure in group_failures(
             [pair for pair in combinations(peers.members, 2) if frozenset(pair) in lost]
         ):
             sender, ping = lost[frozenset(failure.pairs[0])]
-            fix = f"raise the MTU of the switch ports of {names(failure.blamed)}, or lower it on all nodes"
+            fix = f"raise the MTU of the switch ports of {list_names(failure.blamed)}, or lower it on all nodes"
             yield Finding(
                 f"packets of {ping.size} bytes are lost {failure.between} on link {link}{ping.what_passes}",
                 sender.evidence(
@@ -84,7 +83,7 @@ def large_packets_lost(peers: Peers) -> Findings:
                 ),
                 why="the cluster can stall when it sends a large message, such as the CIB",
                 fix=guided(fix),
-                about=(*nodes(failure.blamed), *links(link)),
+                about=(*node_things(failure.blamed), *links(link)),
                 data=failure.paths(),
                 causes=Condition.CUT_OFF
                 if ping.stalls(sender.corosync.transport)

@@ -64,9 +64,14 @@ from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
-
-from ._paths import breaks, not_simultaneous, pings, separated, without_ring
-from ._sides import nodes
+from rules.many_nodes._paths import (
+    group_failures,
+    peers_without_ring,
+    pings_by_pair,
+    separated_pairs,
+    unchecked_not_simultaneous,
+)
+from rules.many_nodes._sides import node_things
 
 FIX = guided("enable an IGMP querier on the switch, or change to a unicast transport (knet, udpu)")
 
@@ -93,27 +98,29 @@ def multicast_lost(peers: Peers) -> Findings:
     if any(paths.strangers for paths in packet_paths.values()):
         return
     if not peers.simultaneous:
-        yield not_simultaneous(peers)
+        yield unchecked_not_simultaneous(peers)
         return
-    answered = {pair for pair, ping in pings(peers, 0).items() if ping.answered}
+    answered = {pair for pair, ping in pings_by_pair(peers, 0).items() if ping.answered}
     if not answered.issuperset(combinations(running, 2)):
         return
     hearing = {
-        peer for peer, paths in packet_paths.items() if any(_heard(path) for path in paths.trails)
+        peer
+        for peer, paths in packet_paths.items()
+        if any(_is_outside_multicast(path) for path in paths.trails)
     }
-    apart = separated(peers) or list(combinations(without_ring(peers), 2))
-    for failure in breaks([pair for pair in apart if not hearing.issuperset(pair)]):
+    apart = separated_pairs(peers) or list(combinations(peers_without_ring(peers), 2))
+    for failure in group_failures([pair for pair in apart if not hearing.issuperset(pair)]):
         group = running[failure.ends[0]].keys.get("totem.interface.0.mcastaddr")
         yield Finding(
             f"multicast{f' to {group}' if group else ''} is probably filtered {failure.between}",
             failure.ends[0].evidence("ping", "the other nodes answer"),
             why="corosync runs on these nodes and unicast gets through, but they do not form one ring",
             fix=FIX,
-            about=(*nodes(failure.blamed), *links(*peers.links)),
+            about=(*node_things(failure.blamed), *links(*peers.links)),
             data=failure.paths(exact=False),
         )
 
 
-def _heard(path: Trail) -> bool:
+def _is_outside_multicast(path: Trail) -> bool:
     """Returns whether multicast crosses the switch from a node outside the ring."""
     return path.multicast and not path.member

@@ -41,8 +41,7 @@ from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, option
-
-from ._sides import odd, places, sides, table
+from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 FIX = guided(
     "set the same mcastport on all nodes, and restart the cluster services where it changes"
@@ -61,36 +60,36 @@ def port_differs(peers: Peers) -> Findings:
     for link in peers.links:
         key = f"totem.interface.{link}.mcastport"
         ports = {
-            peer: number(running.keys.get(key)) or _default(peer, link)
+            peer: number(running.keys.get(key)) or _default_port(peer, link)
             for peer, running in peers.each(RunningMap)
             if key in running.keys or link in running.links
         }
-        groups = sides(ports.items())
+        groups = group_by_value(ports.items())
         if groups:
             spans = {
                 peer: peer.evidence("corosync-cmapctl", f"mcastport {port}")
                 for peer, port in ports.items()
             }
-            configured = {peer: _in_file(peer, link) for peer in ports}
+            configured = {peer: _configured_port(peer, link) for peer in ports}
             stale = listed(peer.name for peer in ports if ports[peer] != configured[peer])
             files_agree = len(set(configured.values())) == 1 and all(configured.values())
             restart = (
                 f"the files have the same port already: restart the cluster services on {stale}"
             )
             yield Finding(
-                f"corosync uses different ports on link {link}: {table(groups)}",
-                *places(groups, spans.__getitem__),
+                f"corosync uses different ports on link {link}: {format_groups(groups)}",
+                *group_locations(groups, spans.__getitem__),
                 why="each node sends to its own port number, where the other side does not listen",
                 fix=guided(restart) if files_agree else FIX,
-                about=(*odd(groups), *links(link), option(key)),
+                about=(*minority_nodes(groups), *links(link), option(key)),
             )
 
 
-def _in_file(peer: Peer, link: int) -> int:
+def _configured_port(peer: Peer, link: int) -> int:
     return next(
         (candidate.port for candidate in peer.corosync.links if candidate.number == link), 0
     )
 
 
-def _default(peer: Peer, link: int) -> int:
+def _default_port(peer: Peer, link: int) -> int:
     return DEFAULT_PORT + (link if peer.corosync.target.since("3.0") else 0)

@@ -54,9 +54,14 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import address, links
-
-from ._paths import knet_states, names, not_simultaneous, separated, without_ring
-from ._sides import nodes
+from rules.many_nodes._paths import (
+    knet_states,
+    list_names,
+    peers_without_ring,
+    separated_pairs,
+    unchecked_not_simultaneous,
+)
+from rules.many_nodes._sides import node_things
 
 
 @rule(
@@ -70,7 +75,7 @@ from ._sides import nodes
 )
 def address_taken(peers: Peers) -> Findings:
     if not peers.simultaneous:
-        yield not_simultaneous(peers)
+        yield unchecked_not_simultaneous(peers)
         return
     # Linux answers for its addresses on any of its interfaces.
     macs = {
@@ -78,12 +83,12 @@ def address_taken(peers: Peers) -> Findings:
         for peer, interfaces in peers.each(Interfaces)
     }
     for link in peers.links:
-        entries = list(_neighbours(peers, link))
+        entries = list(_learned_neighbours(peers, link))
         if not any(route.mac in macs[owner] for _, owner, route in entries):
             continue
         misled: dict[tuple[Peer, str, str], list[Peer]] = {}
         for peer, owner, route in entries:
-            if route.mac not in macs[owner] and _fails(peers, link, peer, owner):
+            if route.mac not in macs[owner] and _is_link_failing(peers, link, peer, owner):
                 misled.setdefault((owner, route.peer, route.mac), []).append(peer)
         for (owner, ip, mac), senders in misled.items():
             interface = dict(owner.interfaces())[link]
@@ -93,13 +98,13 @@ def address_taken(peers: Peers) -> Findings:
                 f" the address of {owner.name}",
                 senders[0].evidence("ip neigh", f"{ip} lladdr {mac}"),
                 (Note(owner.evidence("ip addr", f"{interface.name}: {interface.mac}"), ""),),
-                why=f"packets from {names(senders)} go there instead of to {owner.name}",
+                why=f"packets from {list_names(senders)} go there instead of to {owner.name}",
                 fix=guided(f"remove {ip} from the host with {mac}"),
-                about=(*nodes((other or owner,)), *links(link), address(ip)),
+                about=(*node_things((other or owner,)), *links(link), address(ip)),
             )
 
 
-def _neighbours(peers: Peers, link: int) -> Iterator[tuple[Peer, Peer, Route]]:
+def _learned_neighbours(peers: Peers, link: int) -> Iterator[tuple[Peer, Peer, Route]]:
     """Yields each neighbour entry that a node has learned for a peer on Ethernet, as the node, the peer and
     the route. NET024 checks the entries that were set by hand."""
     owners = peers.owners(link)
@@ -115,6 +120,8 @@ def _neighbours(peers: Peers, link: int) -> Iterator[tuple[Peer, Peer, Route]]:
                 yield peer, owners[route.peer], route
 
 
-def _fails(peers: Peers, link: int, peer: Peer, owner: Peer) -> bool:
+def _is_link_failing(peers: Peers, link: int, peer: Peer, owner: Peer) -> bool:
     state = knet_states(peers, link).get((peer, owner))
-    return not state.connected if state else bool(separated(peers) or without_ring(peers))
+    return (
+        not state.connected if state else bool(separated_pairs(peers) or peers_without_ring(peers))
+    )

@@ -47,9 +47,8 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
-
-from ._paths import breaks, knet_states, names
-from ._sides import nodes
+from rules.many_nodes._paths import group_failures, knet_states, list_names
+from rules.many_nodes._sides import node_things
 
 
 @rule(
@@ -63,8 +62,8 @@ from ._sides import nodes
 def path_unreliable(peers: Peers) -> Findings:
     running = dict(peers.each(RunningMap))
     links_by_defect = {
-        "keeps going down": {peer: _flapping(peer, cmap) for peer, cmap in running.items()},
-        "is slow": {peer: _slow(peer, cmap) for peer, cmap in running.items()},
+        "keeps going down": {peer: _flapping_links(peer, cmap) for peer, cmap in running.items()},
+        "is slow": {peer: _slow_links_of(peer, cmap) for peer, cmap in running.items()},
     }
     for link in peers.links:
         states = knet_states(peers, link)
@@ -74,7 +73,7 @@ def path_unreliable(peers: Peers) -> Findings:
             for pair, state in states.items()
             if state in by_peer.get(pair[0], ())
         }
-        for failure in breaks(
+        for failure in group_failures(
             [pair for pair in combinations(running, 2) if frozenset(pair) in defect_by_pair]
         ):
             if not any(states[pair].connected for pair in failure.pairs if pair in states):
@@ -82,24 +81,24 @@ def path_unreliable(peers: Peers) -> Findings:
             defects = " or ".join(
                 sorted({defect_by_pair[frozenset(pair)] for pair in failure.pairs})
             )
-            fix = f"check the load, cable and switch port of {names(failure.blamed)}"
+            fix = f"check the load, cable and switch port of {list_names(failure.blamed)}"
             yield Finding(
                 f"link {link} {defects} {failure.between}",
                 failure.ends[0].evidence("corosync-cmapctl -m stats"),
                 why="if it gets worse while the cluster depends on this link, nodes drop out",
                 fix=guided(fix),
-                about=(*nodes(failure.blamed), *links(link)),
+                about=(*node_things(failure.blamed), *links(link)),
                 data=failure.paths(),
             )
 
 
-def _flapping(peer: Peer, running: RunningMap) -> list[LinkState]:
+def _flapping_links(peer: Peer, running: RunningMap) -> list[LinkState]:
     knet, log = peer.get(KnetLinks), peer.get(Log)
     if isinstance(knet, KnetLinks) and isinstance(log, Log):
         return [flap.state for flap in flapping(running, knet, log)]
     return []
 
 
-def _slow(peer: Peer, running: RunningMap) -> list[LinkState]:
+def _slow_links_of(peer: Peer, running: RunningMap) -> list[LinkState]:
     knet = peer.get(KnetLinks)
     return slow_links(running, knet) if isinstance(knet, KnetLinks) else []

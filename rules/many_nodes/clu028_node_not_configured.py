@@ -39,9 +39,8 @@ from hadoctor.facts.node.services import CONF, Stack
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-
-from ._paths import names
-from ._sides import nodes
+from rules.many_nodes._paths import list_names
+from rules.many_nodes._sides import node_things
 
 
 @rule(
@@ -58,9 +57,9 @@ def node_not_configured(peers: Peers) -> Findings:
             continue  # RUN027 reports this.
         fix = f"copy corosync.conf and the authkey to {peer.name}, or remove it from the nodelist"
         yield Finding(
-            f"{peer.name} has no corosync.conf, but is in the nodelist of {names(peers.members)}",
+            f"{peer.name} has no corosync.conf, but is in the nodelist of {list_names(peers.members)}",
             peer.evidence(CONF, "does not exist"),
             why="it cannot join, and its vote is missing",
             fix=guided(fix),
-            about=nodes((peer,)),
+            about=node_things((peer,)),
         )

@@ -53,9 +53,15 @@ No packet has been rejected for a while:
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-
-from ._paths import breaks, names, not_simultaneous, rejecting, rejections, separated
-from ._sides import nodes
+from rules.many_nodes._paths import (
+    group_failures,
+    list_names,
+    logged_rejections,
+    rejecting_pairs,
+    separated_pairs,
+    unchecked_not_simultaneous,
+)
+from rules.many_nodes._sides import node_things
 
 
 @rule(
@@ -68,19 +74,19 @@ from ._sides import nodes
 )
 def running_key_differs(peers: Peers) -> Findings:
     if not peers.simultaneous:
-        yield not_simultaneous(peers)
+        yield unchecked_not_simultaneous(peers)
         return
-    for failure in breaks(rejecting(peers)):
-        logged = rejections(peers)[failure.ends[0]]
+    for failure in group_failures(rejecting_pairs(peers)):
+        logged = logged_rejections(peers)[failure.ends[0]]
         culprit = failure.center.name if failure.center else "the node that runs with the old ones"
         fix = f"give all nodes the same key and settings, then restart the cluster services on {culprit}"
         yield Finding(
-            f"corosync on {culprit} runs with another key or cipher than on {names(failure.ends[1:])}"
+            f"corosync on {culprit} runs with another key or cipher than on {list_names(failure.ends[1:])}"
             if failure.center
-            else f"corosync runs with different keys or ciphers on {names(failure.ends)}",
+            else f"corosync runs with different keys or ciphers on {list_names(failure.ends)}",
             failure.ends[0].evidence(logged.origin, logged.line),
             why="the packets arrive but are rejected; copying a key does not change a running daemon",
             fix=guided(fix),
-            about=nodes(failure.blamed),
-            data=failure.paths(separated(peers)),
+            about=node_things(failure.blamed),
+            data=failure.paths(separated_pairs(peers)),
         )

@@ -46,11 +46,10 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.pings import ArpAnswers
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
-from hadoctor.model.pacemaker.agent_info import addresses
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
-
-from ._sides import nodes
+from rules.many_nodes._sides import node_things
 
 
 @rule("CLU030", severity=Severity.ERROR, layer="network", when=When.NOW)
@@ -59,8 +58,8 @@ def floating_address_taken(peers: Peers) -> Findings:
         return
     floating = {
         str(vip.literal): vip.resource.id
-        for vip in addresses(peers.configuration[1])
-        if not (vip.lvs or vip.resource.clone)
+        for vip in floating_addresses(peers.configuration[1])
+        if not (vip.is_lvs_real_server or vip.resource.clone)
     }
     # RUN007 reports an address that is on two nodes.
     cluster_macs = {
@@ -82,5 +81,5 @@ def floating_address_taken(peers: Peers) -> Findings:
                     peer.evidence(sh("arping -D -I {} -- {}", interface, ip), mac),
                     why=f"some clients reach that host instead of {peer.name}",
                     fix=guided(f"remove {ip} from the host with {mac}"),
-                    about=(*nodes((peer,)), *resources(floating[ip])),
+                    about=(*node_things((peer,)), *resources(floating[ip])),
                 )

@@ -64,8 +64,7 @@ from hadoctor.model.addresses import overridden
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import links
-
-from ._sides import odd, places, sides, table
+from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 
 @rule("NET354", severity=Severity.WARNING, clues=("NET006",))
@@ -78,7 +77,7 @@ def bindnetaddr_differs(peers: Peers) -> Findings:
             entry = peer.corosync.interfaces.get(link, {}).get("bindnetaddr")
             if entry and isinstance(bind := parse(entry.text), Literal):
                 networks[peer], spans[peer] = str(interfaces.connected(bind) or bind), entry.span
-        groups = sides(networks.items())
+        groups = group_by_value(networks.items())
         local_networks = (
             set(map(str, (address.network for address in by_peer[peer].addresses)))
             for peer in networks
@@ -88,13 +87,13 @@ def bindnetaddr_differs(peers: Peers) -> Findings:
             continue
         ignored = all(overridden(peer.corosync, link) for peer in networks)
         yield Finding(
-            f"bindnetaddr names different networks: {table(groups)}",
-            *places(groups, spans.__getitem__),
+            f"bindnetaddr names different networks: {format_groups(groups)}",
+            *group_locations(groups, spans.__getitem__),
             why="corosync uses the nodelist instead, so this has no effect"
             if ignored
             else "the nodes look for each other in different networks",
             severity=Severity.INFO if ignored else None,
             fix=guided("remove it" if ignored else "use the same network on all nodes"),
-            about=(*odd(groups), *links(link)),
+            about=(*minority_nodes(groups), *links(link)),
             causes=Condition.NONE if ignored else Condition.CUT_OFF,
         )

@@ -55,7 +55,7 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.addresses import Network, network, overridden
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -73,9 +73,13 @@ def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknow
         if isinstance(interfaces, Interfaces) and interfaces.near(bind):
             local = interfaces.broadcast_of(bind)
             subnet, remark = (local.network, f" ({local.interface})") if local else (None, "")
-            fix = _fix(corosync, entry, subnet, interfaces, unused) if subnet else None
+            fix = (
+                _network_address_fix(corosync, entry, subnet, interfaces, unused)
+                if subnet
+                else None
+            )
         else:
-            subnet, remark = _guess(bind, addresses), ""
+            subnet, remark = _probable_network(bind, addresses), ""
             fix = guided("use the network address, or a nodelist instead")
         if subnet:
             yield Finding(
@@ -89,7 +93,7 @@ def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknow
             )
 
 
-def _guess(bind: Literal, addresses: set[Literal | Name | None]) -> Network | None:
+def _probable_network(bind: Literal, addresses: set[Literal | Name | None]) -> Network | None:
     """Returns the network of which `bind` is probably the broadcast address: one that contains a node, or
     else a /24.
 
@@ -103,11 +107,11 @@ def _guess(bind: Literal, addresses: set[Literal | Name | None]) -> Network | No
     return network(bind, 24)
 
 
-def _fix(
+def _network_address_fix(
     corosync: Corosync, entry: Entry, subnet: Network, interfaces: Interfaces, unused: bool
 ) -> Fix:
     if unused:
-        return Fix("remove bindnetaddr", without(corosync, entry.path))
+        return Fix("remove bindnetaddr", remove_keys(corosync, entry.path))
     # If the same addresses match in the same order, corosync chooses the same one after the change.
     broadcast = subnet.broadcast
     same = broadcast is not None and interfaces.near(broadcast) == interfaces.near(subnet.first)

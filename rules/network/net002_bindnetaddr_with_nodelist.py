@@ -44,7 +44,7 @@ totem {
 
 from hadoctor.defect import Obsolete
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -68,7 +68,7 @@ def bindnetaddr_with_nodelist(corosync: Corosync) -> Findings:
             data=None if is_version_2 else Obsolete("bindnetaddr", "3"),
             fix=Fix(
                 "remove bindnetaddr",
-                without(corosync, bind.path),
+                remove_keys(corosync, bind.path),
                 Applicability.UNSAFE
                 if is_version_2 and corosync.local is None
                 else Applicability.SAFE,

@@ -53,9 +53,9 @@ nodelist {
 
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import uses
+from hadoctor.model.addresses import address_uses
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
 
 
@@ -65,21 +65,21 @@ def loopback_address(corosync: Corosync) -> Findings:
         return
     unreachable = [
         (use.entry, kind)
-        for use in uses(corosync)
-        if use.key != "mcastaddr" and (kind := _kind(parse(use.entry.text)))
+        for use in address_uses(corosync)
+        if use.key != "mcastaddr" and (kind := _describe_unreachable(parse(use.entry.text)))
     ]
     if unreachable:
         entry, kind = unreachable[0]
         yield Finding(
             f"{entry.pair.key} '{entry.text}' is {kind}",
             at=entry.span,
-            notes=also([other.span for other, _ in unreachable], "here too"),
+            notes=repetition_notes([other.span for other, _ in unreachable], "here too"),
             why="other nodes cannot reach it",
             fix=guided("use the address in the cluster network"),
         )
 
 
-def _kind(literal: object) -> str:
+def _describe_unreachable(literal: object) -> str:
     """Returns why other nodes cannot reach the address, as a phrase for the message, or an empty string."""
     if not isinstance(literal, Literal):
         return ""
@@ -87,5 +87,5 @@ def _kind(literal: object) -> str:
         return "a loopback address"
     if literal.unspecified:
         return "not a host address"
-    link_local = literal.family == 6 and literal.value >> 118 == 0xFE80 >> 6
+    link_local = literal.link_local
     return "a link-local address" if link_local else ""

@@ -74,10 +74,10 @@ from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
-from hadoctor.model.addresses import uses
+from hadoctor.model.addresses import address_uses
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
 
 
@@ -89,26 +89,31 @@ def name_resolves_to_loopback(
 ) -> Findings:
     if len(corosync.nodes) == 1:
         return
-    entries = [use.entry for use in uses(corosync) if use.key != "mcastaddr"]
+    entries = [use.entry for use in address_uses(corosync) if use.key != "mcastaddr"]
     looped = [
         (entry, line)
-        for entry, line in _looped(entries, corosync, hosts)
-        if _live(entry, corosync, resolver) is not False
+        for entry, line in _loopback_lines(entries, corosync, hosts)
+        if _resolves_to_loopback(entry, corosync, resolver) is not False
     ]
     if looped:
         entry, line = looped[0]
         yield Finding(
             f"{entry.pair.key} '{entry.text}' resolves to the loopback address {line.literal} (hosts file)",
             at=entry.span,
-            notes=(_note(line), *also([other.span for other, _ in looped], "here too")),
+            notes=(
+                _hosts_line_note(line),
+                *repetition_notes([other.span for other, _ in looped], "here too"),
+            ),
             why="other nodes cannot reach it"
             if corosync.target.since("3.0")
             else "corosync does not find itself, and other nodes cannot reach it",
-            fix=_fix([other for other, _ in looped], corosync, hosts),
+            fix=_address_fix([other for other, _ in looped], corosync, hosts),
             data=WrongHosts(tuple(other.text for other, _ in looped)),
         )
         return
-    resolved = next((entry for entry in entries if _live(entry, corosync, resolver)), None)
+    resolved = next(
+        (entry for entry in entries if _resolves_to_loopback(entry, corosync, resolver)), None
+    )
     if resolved is not None:
         yield Finding(
             f"{resolved.pair.key} '{resolved.text}' resolves to a loopback address on this host",
@@ -121,20 +126,25 @@ def name_resolves_to_loopback(
             data=WrongHosts((resolved.text,)),
         )
         return
-    names = _looped([node.name for node in corosync.nodes if node.name], corosync, hosts)
+    names = _loopback_lines([node.name for node in corosync.nodes if node.name], corosync, hosts)
     if names:
         entry, line = names[0]
         yield Finding(
             f"node name '{entry.text}' resolves to the loopback address {line.literal} (hosts file)",
             at=entry.span,
-            notes=(_note(line), *also([other.span for other, _ in names], "here too")),
+            notes=(
+                _hosts_line_note(line),
+                *repetition_notes([other.span for other, _ in names], "here too"),
+            ),
             why="corosync uses the addresses in the nodelist, but other programs use the name",
             severity=Severity.INFO,
             data=WrongHosts(tuple(other.text for other, _ in names)),
         )
 
 
-def _looped(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> list[tuple[Entry, Mapping]]:
+def _loopback_lines(
+    entries: list[Entry], corosync: Corosync, hosts: Hosts
+) -> list[tuple[Entry, Mapping]]:
     """Returns each name that the hosts file maps to a loopback address, with that line."""
     looped = []
     for entry in entries:
@@ -145,7 +155,9 @@ def _looped(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> list[tupl
     return looped
 
 
-def _live(entry: Entry, corosync: Corosync, resolver: Names | Unknown) -> bool | None:
+def _resolves_to_loopback(
+    entry: Entry, corosync: Corosync, resolver: Names | Unknown
+) -> bool | None:
     """Returns whether the host's resolver gives a loopback address, or None if it gave no usable answer."""
     answer = resolver.of(entry.text) if isinstance(resolver, Names) else None
     if answer is None or not answer.addresses:
@@ -158,11 +170,11 @@ def _live(entry: Entry, corosync: Corosync, resolver: Names | Unknown) -> bool |
     return None
 
 
-def _note(line: Mapping) -> Note:
+def _hosts_line_note(line: Mapping) -> Note:
     return Note(line.name, f"this line sets {line.address.text}")
 
 
-def _fix(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> Fix:
+def _address_fix(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> Fix:
     """Returns a fix that uses the addresses from other lines of the hosts file, if it has one for each
     name."""
     edits = []

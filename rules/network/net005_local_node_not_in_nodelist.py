@@ -44,7 +44,7 @@ nodelist {
 * the daemon, `corosync -t`, and its search for itself
 """
 
-from hadoctor.defect import Strange
+from hadoctor.defect import NotInNodelist
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Here, Identity
@@ -52,7 +52,7 @@ from hadoctor.facts.node.network import Names
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
 
 
@@ -83,15 +83,15 @@ def local_node_not_in_nodelist(
         and corosync.nodes
         and corosync.target.since("3.0")
     ):
-        yield from _on_the_node(corosync, Here(interfaces, identity, names))
+        yield from _check_on_host(corosync, Here(interfaces, identity, names))
         return
     if isinstance(interfaces, Unknown):
         if interfaces.kind is not Missing.NOT_GIVEN:  # The input exists, but is of no use.
             yield Unchecked(interfaces.why, corosync.place("nodelist"))
     elif corosync.nodes:
-        if _found(corosync, interfaces):
+        if _has_local_address(corosync, interfaces):
             return
-        finding = _stranger(corosync, interfaces)
+        finding = _no_local_address_finding(corosync, interfaces)
         if finding:
             yield finding
             return
@@ -104,7 +104,7 @@ def local_node_not_in_nodelist(
         yield Unchecked(why, corosync.nodes[0].span)
 
 
-def _on_the_node(corosync: Corosync, host: Here) -> Findings:
+def _check_on_host(corosync: Corosync, host: Here) -> Findings:
     """Repeats corosync's search for its own node, with the facts of the host itself."""
     node = host.node(corosync)
     place = corosync.nodes[0].span
@@ -127,11 +127,11 @@ def _on_the_node(corosync: Corosync, host: Here) -> Findings:
             why="corosync does not find itself in the nodelist and does not start",
             blocks=Blocks.LOAD,
             fix=guided("correct the name and address of this host in the nodelist"),
-            data=Strange(),
+            data=NotInNodelist(),
         )
 
 
-def _found(corosync: Corosync, interfaces: Interfaces) -> bool:
+def _has_local_address(corosync: Corosync, interfaces: Interfaces) -> bool:
     keys = ("ring0_addr",) if corosync.target.before("3.0") else ("name", "ring0_addr")
     entries = [node.keys[key] for node in corosync.nodes for key in keys if key in node.keys]
     is_version_2 = corosync.target.before("3.0")
@@ -141,14 +141,14 @@ def _found(corosync: Corosync, interfaces: Interfaces) -> bool:
     )
 
 
-def _stranger(corosync: Corosync, interfaces: Interfaces) -> Finding | None:
+def _no_local_address_finding(corosync: Corosync, interfaces: Interfaces) -> Finding | None:
     """Returns a finding if the nodelist has only IP addresses, and none of them belongs to this host."""
     entries = [entry for node in corosync.nodes for entry in node.addresses.values()]
     parsed = [parse(entry.text) for entry in entries]
     local_addresses = [
         str(address)
         for address in interfaces.addresses
-        if interfaces.own(address.literal) and address.literal.value >> 118 != 0xFE80 >> 6
+        if interfaces.own(address.literal) and not address.literal.link_local
     ]
     if not local_addresses or not parsed or interfaces.bound(corosync) != {}:
         return None  # corosync 2 may still find itself by a bindnetaddr.
@@ -160,10 +160,12 @@ def _stranger(corosync: Corosync, interfaces: Interfaces) -> Finding | None:
     return Finding(
         f"no node has an address of this host: {', '.join(local_addresses[:3])}",
         at=entries[0].span,
-        notes=also([entry.span for entry in entries], "not an address of this host either"),
+        notes=repetition_notes(
+            [entry.span for entry in entries], "not an address of this host either"
+        ),
         why="corosync does not start here, or finds itself by its host name but gets no link"
         if corosync.target.since("3.0")
         else "corosync does not start here",
         fix=guided("use the current addresses"),
-        data=Strange(),
+        data=NotInNodelist(),
     )

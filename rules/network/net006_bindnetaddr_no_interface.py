@@ -91,7 +91,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                     str(local.network) for local in same_family if not local.literal.loopback
                 )
             )
-            yield _ignored(
+            yield _mark_ignored(
                 corosync,
                 Finding(
                     f"bindnetaddr '{bind}' is not in any network of this host"
@@ -113,7 +113,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 network(bind, mask).holds(address) for address in parsed for mask in masks
             ):
                 continue
-            yield _ignored(
+            yield _mark_ignored(
                 corosync,
                 Finding(
                     f"bindnetaddr '{bind}' does not match the network of any node",
@@ -125,7 +125,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
             yield Unchecked(f"needs the node: whether {bind} is in one of its networks", entry.span)
 
 
-def _ignored(corosync: Corosync, finding: Finding) -> Finding:
+def _mark_ignored(corosync: Corosync, finding: Finding) -> Finding:
     """Returns the finding with the reason and the severity for a bindnetaddr that the nodelist
     overrides."""
     is_version_2 = corosync.target.before("3.0")

@@ -46,10 +46,10 @@ from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Name, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 
-SLOW = 1.0
+SLOW_SECONDS = 1.0
 
 
 @rule("NET008", severity=Severity.INFO, layer="names")
@@ -60,10 +60,10 @@ def hostname_ring_address(corosync: Corosync, resolver: Names | Unknown) -> Find
         for entry in node.addresses.values()
         if isinstance(parse(entry.text), Name) and "%" not in entry.text
     ]
-    slow = [entry for entry in names if _seconds(entry.text, resolver) > SLOW]
+    slow = [entry for entry in names if _lookup_seconds(entry.text, resolver) > SLOW_SECONDS]
     if slow:
         yield Finding(
-            f"resolving '{slow[0].text}' took {_seconds(slow[0].text, resolver):.1f} s",
+            f"resolving '{slow[0].text}' took {_lookup_seconds(slow[0].text, resolver):.1f} s",
             at=slow[0].span,
             why="corosync waits for it on startup, when the name server may not be reachable",
             severity=Severity.WARNING,
@@ -73,13 +73,13 @@ def hostname_ring_address(corosync: Corosync, resolver: Names | Unknown) -> Find
         yield Finding(
             f"{names[0].pair.key} is a host name: '{names[0].text}'",
             at=names[0].span,
-            notes=also([entry.span for entry in names], "here too"),
+            notes=repetition_notes([entry.span for entry in names], "here too"),
             why="corosync can start only if the name resolves",
             fix=guided("use IP addresses"),
         )
 
 
-def _seconds(name: str, resolver: Names | Unknown) -> float:
+def _lookup_seconds(name: str, resolver: Names | Unknown) -> float:
     """Returns how long the host's resolver took for the name, or 0 if it was not asked."""
     answer = resolver.of(name) if isinstance(resolver, Names) else None
     return answer.seconds if answer is not None else 0.0

@@ -50,11 +50,11 @@ from hadoctor.facts.interfaces import Hosts
 from hadoctor.facts.node.network import Answer, Names
 from hadoctor.finding import Finding, Fix, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, Name, parse
-from hadoctor.model.addresses import uses
+from hadoctor.model.addresses import address_uses
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
-RESERVED = ("invalid", "example")
+RESERVED_DOMAINS = ("invalid", "example")
 USE_FILES = guided("put 'files' first in the line 'hosts:' of /etc/nsswitch.conf")
 
 
@@ -68,7 +68,7 @@ def unresolvable_address(
     corosync: Corosync, hosts: Hosts | Unknown, resolver: Names | Unknown
 ) -> Findings:
     seen = set()
-    for use in uses(corosync):
+    for use in address_uses(corosync):
         name, text = parse(use.entry.text), use.entry.text
         if not isinstance(name, Name) or text.lower() in seen:
             continue
@@ -76,29 +76,29 @@ def unresolvable_address(
         answer = resolver.of(text) if isinstance(resolver, Names) else None
         in_hosts = isinstance(hosts, Hosts) and hosts.resolve(text, corosync.families) is not None
         if answer is not None and not answer.timeout:
-            if not _fits(answer, corosync.families):
+            if not _has_usable_address(answer, corosync.families):
                 yield Finding(
                     f"{use.key} '{text}' does not resolve on this host"
                     + (
                         ", although the hosts file has it"
                         if in_hosts
-                        else _other_family(answer, corosync.families)
+                        else _other_family_remark(answer, corosync.families)
                     ),
                     at=use.entry.span,
                     why="corosync does not start, or has no such link",
                     blocks=use.blocks,
-                    fix=USE_FILES if in_hosts else _fix(text),
+                    fix=USE_FILES if in_hosts else _hosts_advice(text),
                     data=None if in_hosts else WrongHosts((text,)),
                 )
             continue
         if in_hosts:
             continue
-        if text.lower().rstrip(".").rpartition(".")[2] in RESERVED:
+        if text.lower().rstrip(".").rpartition(".")[2] in RESERVED_DOMAINS:
             yield Finding(
                 f"{use.key} '{text}' is reserved for examples and does not resolve",
                 at=use.entry.span,
                 why="corosync can start only if the name resolves",
-                fix=_fix(text),
+                fix=_hosts_advice(text),
                 data=WrongHosts((text,)),
             )
         if "%" in text:
@@ -107,16 +107,16 @@ def unresolvable_address(
             yield Unchecked(f"needs the node: whether {text} resolves there", use.entry.span)
 
 
-def _fix(name: str) -> Fix:
+def _hosts_advice(name: str) -> Fix:
     return guided(f"use the IP address, or add {name} to /etc/hosts on all nodes")
 
 
-def _fits(answer: Answer, families: tuple[int, ...]) -> bool:
+def _has_usable_address(answer: Answer, families: tuple[int, ...]) -> bool:
     parsed = [parse(text.partition("%")[0]) for text in answer.addresses]
     return any(isinstance(address, Literal) and address.family in families for address in parsed)
 
 
-def _other_family(answer: Answer, families: tuple[int, ...]) -> str:
+def _other_family_remark(answer: Answer, families: tuple[int, ...]) -> str:
     """Returns the end of the message for a name that only has an address that ip_version excludes."""
     return (
         f" to an IPv{families[0]} address, only to {answer.addresses[0]}"

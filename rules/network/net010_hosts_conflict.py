@@ -62,7 +62,7 @@ from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.addresses import BITS
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.rule import Findings, rule
 
 
@@ -79,9 +79,9 @@ def hosts_conflict(
         local = (
             None if isinstance(names, Unknown) else Here(interfaces, identity, names).node(corosync)
         )
-    owners: dict[Literal, tuple[Node, Entry]] = {}
+    owners: dict[Literal, tuple[NodelistNode, Entry]] = {}
     for node in corosync.nodes:
-        for literal, entry in _listed(node, interfaces, local).items():
+        for literal, entry in _nodelist_addresses(node, interfaces, local).items():
             owners.setdefault(literal, (node, entry))
     advice = guided("correct the hosts file on every node")
     seen: set[str] = set()
@@ -97,7 +97,7 @@ def hosts_conflict(
             family = first.literal.family
             lines = [line for line in hosts.mappings(text) if line.literal.family == family]
             other = next((line for line in lines if line.literal != first.literal), None)
-            addresses = _listed(node, interfaces, local)
+            addresses = _nodelist_addresses(node, interfaces, local)
             owner, place = owners.setdefault(first.literal, (node, entry))
             if other and entry is not node.name:
                 yield Finding(
@@ -119,7 +119,7 @@ def hosts_conflict(
                     data=WrongHosts((text,)),
                 )
             elif isinstance(interfaces, Interfaces) and entry is node.name:
-                near = _beside(first.literal, addresses, interfaces)
+                near = _address_in_same_network(first.literal, addresses, interfaces)
                 if near is not None:
                     yield Finding(
                         f"'{text}' is {first.literal} in the hosts file, but {near} in corosync.conf",
@@ -138,8 +138,8 @@ def hosts_conflict(
                     )
 
 
-def _listed(
-    node: Node, interfaces: Interfaces | Unknown, local: Node | Unknown | None
+def _nodelist_addresses(
+    node: NodelistNode, interfaces: Interfaces | Unknown, local: NodelistNode | Unknown | None
 ) -> dict[Literal, Entry]:
     """Returns the addresses that the nodelist gives a node.
 
@@ -154,7 +154,7 @@ def _listed(
     }
 
 
-def _beside(
+def _address_in_same_network(
     resolved: Literal, addresses: Iterable[Literal], interfaces: Interfaces
 ) -> Literal | None:
     """Returns another address of the node that is in the same network of this host as `resolved`, the

@@ -69,7 +69,7 @@ from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Name, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 
 
@@ -77,23 +77,23 @@ from hadoctor.rule import Findings, rule
 def hosts_missing_nodes(
     corosync: Corosync, hosts: Hosts | Unknown, resolver: Names | Unknown, proxmox: Proxmox
 ) -> Findings:
-    yield from _of_addresses(corosync, hosts) if isinstance(hosts, Hosts) else ()
+    yield from _check_ring_addresses(corosync, hosts) if isinstance(hosts, Hosts) else ()
     # Proxmox VE learns the addresses of its other nodes from pmxcfs.
     if isinstance(resolver, Names) and not proxmox.present:
         names = [node.name for node in corosync.nodes if node.name is not None]
-        unresolved = [entry for entry in names if _unknown(entry.text, corosync, resolver)]
+        unresolved = [entry for entry in names if _is_unresolvable(entry.text, corosync, resolver)]
         if unresolved:
             yield Finding(
                 f"node name '{unresolved[0].text}' does not resolve on this host",
                 at=unresolved[0].span,
-                notes=also([entry.span for entry in unresolved], "here too"),
+                notes=repetition_notes([entry.span for entry in unresolved], "here too"),
                 why="corosync uses the addresses, but crm, pcs and ssh use the names",
                 severity=Severity.INFO,
                 fix=guided("add the names to the hosts file"),
             )
 
 
-def _unknown(name: str, corosync: Corosync, resolver: Names) -> bool:
+def _is_unresolvable(name: str, corosync: Corosync, resolver: Names) -> bool:
     """Returns whether the resolver does not know the node name. NET009 checks the names that are also used
     as addresses."""
     used = {entry.text.lower() for node in corosync.nodes for entry in node.addresses.values()}
@@ -102,7 +102,7 @@ def _unknown(name: str, corosync: Corosync, resolver: Names) -> bool:
     return not known and name.lower() not in used
 
 
-def _of_addresses(corosync: Corosync, hosts: Hosts) -> Findings:
+def _check_ring_addresses(corosync: Corosync, hosts: Hosts) -> Findings:
     present, missing = [], []
     for node in corosync.nodes:
         for entry in node.addresses.values():
@@ -120,7 +120,7 @@ def _of_addresses(corosync: Corosync, hosts: Hosts) -> Findings:
             at=missing[0].span,
             notes=(
                 Note(line.name, "another node"),
-                *also([other.span for other in missing], "here too"),
+                *repetition_notes([other.span for other in missing], "here too"),
             ),
             why="corosync can start only if a name server answers",
             fix=guided("add the names to the hosts file"),

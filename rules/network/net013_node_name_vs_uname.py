@@ -61,7 +61,7 @@ from hadoctor.facts.node.identity import Here, Identity
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.rule import Findings, rule
 
 
@@ -72,7 +72,7 @@ def node_name_vs_uname(
     if corosync.target.before("3.0"):
         return
     node = Here(interfaces, identity, names).node(corosync)
-    if not isinstance(node, Node) or node.name is None:
+    if not isinstance(node, NodelistNode) or node.name is None:
         return
     hostname = identity.hostname
     if hostname.partition(".")[0].lower() != node.name.text.partition(".")[0].lower():

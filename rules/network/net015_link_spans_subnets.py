@@ -73,7 +73,7 @@ from hadoctor.model.address import Literal, parse
 from hadoctor.model.addresses import BITS
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 
 
@@ -104,14 +104,14 @@ def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
         if outside:
             unroutable = corosync.transport == "udp" and (link.ttl == 1 or link.broadcast)
             # If this host is in those networks too, two links are mixed up, and no router is involved.
-            swapped = all(interfaces.connected(_literal(other)) for other in outside)
+            swapped = all(interfaces.connected(_parse_literal(other)) for other in outside)
             yield Finding(
                 f"{outside[0].pair.key} '{outside[0].text}' is not in {local.network},"
                 f" the network of '{entry.text}'",
                 at=outside[0].span,
                 notes=(
                     Note(entry.span, f"{local} on this host"),
-                    *also([other.span for other in outside], "here too"),
+                    *repetition_notes([other.span for other in outside], "here too"),
                 ),
                 why="routers do not forward multicast and broadcast, so the nodes never see each other"
                 if unroutable
@@ -122,7 +122,7 @@ def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
             )
 
 
-def _literal(entry: Entry) -> Literal:
+def _parse_literal(entry: Entry) -> Literal:
     literal = parse(entry.text)
     assert isinstance(literal, Literal)
     return literal

@@ -42,19 +42,19 @@ totem {
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Reach, Severity
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import uses
+from hadoctor.model.addresses import address_uses
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import comment
+from hadoctor.model.invalid_text import comment_start
 from hadoctor.phrase import REJECTED, must_be
 from hadoctor.rule import Findings, rule
 
 
 @rule("NET018", severity=Severity.ERROR, reach=Reach.PLACES)
 def unparsable_address(corosync: Corosync) -> Findings:
-    for use in uses(corosync):
+    for use in address_uses(corosync):
         entry, text = use.entry, use.entry.span.text
-        if parse(entry.text) is not None or comment(entry.text) is not None:
+        if parse(entry.text) is not None or comment_start(entry.text) is not None:
             continue  # A comment in the value: COR004.
         why = "corosync silently ignores it and never contacts that node"
         if use.blocks is Blocks.LOAD:
@@ -70,11 +70,11 @@ def unparsable_address(corosync: Corosync) -> Findings:
             at=entry.span if text else entry.pair.span,
             why=why,
             blocks=use.blocks,
-            fix=_fix(entry),
+            fix=_strip_fix(entry),
         )
 
 
-def _fix(entry: Entry) -> Fix | None:
+def _strip_fix(entry: Entry) -> Fix | None:
     """Returns a fix that strips brackets, quotes and the prefix length, if an IP address remains."""
     bare, slash, length = entry.text.strip("\"'[]").partition("/")
     if isinstance(parse(bare), Literal) and (not slash or length.isdigit()):

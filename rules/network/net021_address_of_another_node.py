@@ -45,7 +45,7 @@ from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -56,7 +56,7 @@ def address_of_another_node(
 ) -> Findings:
     host = Here(interfaces, identity, names)
     own_node = host.node(corosync)
-    if not isinstance(own_node, Node):
+    if not isinstance(own_node, NodelistNode):
         return
     own_addresses = {
         host.address(entry, corosync.families) for entry in own_node.addresses.values()

@@ -50,7 +50,7 @@ from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
-BLOCK = 16
+CIPHER_BLOCK = 16
 """The block size of the ciphers in bytes. A cipher pads its last block, so packets can be up to this much
 smaller than knet_mtu."""
 
@@ -78,7 +78,7 @@ def knet_mtu_too_large(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
         key=lambda interface: interface.mtu,
         default=None,
     )
-    if smallest is None or entry.number <= smallest.mtu + BLOCK:
+    if smallest is None or entry.number <= smallest.mtu + CIPHER_BLOCK:
         return
     yield Finding(
         f"knet_mtu is {entry.number}, but {smallest.name} on this node supports only {smallest.mtu}",

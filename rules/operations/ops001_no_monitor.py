@@ -32,17 +32,17 @@ clone state-clone state meta promotable=true
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import known, plain
-from hadoctor.model.pacemaker.edits import New, add_operations, fix
+from hadoctor.model.pacemaker.agent_info import agent_metadata, setting_text
+from hadoctor.model.pacemaker.edits import NewOperation, add_operations, fix
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
-from hadoctor.model.pacemaker.resources import PROMOTED, Resource
-from hadoctor.model.pacemaker.settings import Operation
-from hadoctor.model.pacemaker.timing import interval, recurring
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.settings import ConfiguredOperation
+from hadoctor.model.pacemaker.timing import cached_interval, recurring_monitors
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option, resources
 
-SYSTEMD = ("60s", "100s")
+SYSTEMD_MONITOR = ("60s", "100s")
 """Interval and timeout that the crm shell and pcs advise for the monitor of a systemd unit."""
 
 
@@ -50,13 +50,13 @@ SYSTEMD = ("60s", "100s")
 def no_monitor(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return  # A part that could not be parsed may define the monitor.
-    unmonitored = [service for service in pacemaker.services if _unmonitored(pacemaker, service)]
+    unmonitored = [service for service in pacemaker.services if _is_unmonitored(pacemaker, service)]
     if unmonitored:
         first, *others = unmonitored
-        advice = [(service, _advised(service)) for service in unmonitored]
+        advice = [(service, _advised_monitor(service)) for service in unmonitored]
 
         edits = [
-            times and add_operations(service.element, New("monitor", *times))
+            times and add_operations(service.element, NewOperation("monitor", *times))
             for service, times in advice
         ]
         yield Finding(
@@ -68,7 +68,7 @@ def no_monitor(pacemaker: EachResource) -> Findings:
             about=(*resources(*(service.id for service in unmonitored)), option("op.monitor")),
         )
     for service in pacemaker.services:
-        if _unmonitored_when_promoted(pacemaker, service):
+        if _lacks_promoted_monitor(pacemaker, service):
             yield Finding(
                 f"'{service.id}' has no monitor for the role Promoted",
                 service.id_at,
@@ -78,42 +78,42 @@ def no_monitor(pacemaker: EachResource) -> Findings:
             )
 
 
-def _unmonitored(pacemaker: Pacemaker, resource: Resource) -> bool:
+def _is_unmonitored(pacemaker: Pacemaker, resource: Resource) -> bool:
     return (
         resource.agent is not None
         and not any(_may_recur(pacemaker, operation) for operation in resource.operations)
-        and values.boolean(plain(resource.meta("is-managed")) or "true") is True
+        and values.boolean(setting_text(resource.meta("is-managed")) or "true") is True
         and resource.traits.monitor == "needed"
     )
 
 
-def _may_recur(pacemaker: Pacemaker, operation: Operation) -> bool:
+def _may_recur(pacemaker: Pacemaker, operation: ConfiguredOperation) -> bool:
     """Returns whether an operation is meant as a recurring monitor. Other rules report monitors that are
     disabled or have an unreadable interval."""
     if operation.name.lower() != "monitor":
         return False
-    return interval(operation.interval, pacemaker.target) != 0
+    return cached_interval(operation.interval, pacemaker.target) != 0
 
 
-def _unmonitored_when_promoted(pacemaker: Pacemaker, resource: Resource) -> bool:
+def _lacks_promoted_monitor(pacemaker: Pacemaker, resource: Resource) -> bool:
     """Returns whether a promotable resource has monitors, but none for the role Promoted.
 
     Tested with crm_simulate of 2.1.5: a monitor without a role does not run for promoted instances, and a
     monitor with a role runs in that role only."""
-    agent = known(resource)
+    agent = agent_metadata(resource)
     if resource.promotable is not True or (agent is not None and not agent.promotable):
         return False
-    monitors = recurring(pacemaker, resource)
+    monitors = recurring_monitors(pacemaker, resource)
     roles = {(operation.role or "").lower() for operation, _ in monitors}
-    return bool(monitors) and not roles & set(PROMOTED)
+    return bool(monitors) and not roles & set(PROMOTED_ROLES)
 
 
-def _advised(resource: Resource) -> tuple[str, str] | None:
+def _advised_monitor(resource: Resource) -> tuple[str, str] | None:
     """Returns the interval and timeout that the agent advises for its monitor, or None if they are
     unknown."""
     if resource.agent is not None and resource.agent.class_ == "systemd":
-        return SYSTEMD
-    agent = known(resource)
+        return SYSTEMD_MONITOR
+    agent = agent_metadata(resource)
     advice = agent.advice("monitor") if agent is not None else None
     if advice is None or not advice.interval or advice.role or resource.promotable is not False:
         return None

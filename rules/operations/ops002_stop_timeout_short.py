@@ -35,32 +35,30 @@ primitive web systemd:nginx op monitor interval=60s op stop interval=0 timeout=1
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Reach, Severity
-from hadoctor.model.pacemaker.edits import fix, give_timeouts
+from hadoctor.model.pacemaker.edits import fix, set_timeouts
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
-from hadoctor.model.pacemaker.placement import complete
+from hadoctor.model.pacemaker.placement import is_complete_configuration
 from hadoctor.model.pacemaker.timing import (
-    SYSTEMD,
-    Allowed,
-    Short,
-    Times,
-    by_place,
-    seconds,
-    too_short,
-    without,
+    SYSTEMD_TIMEOUT,
+    ActionTimeout,
+    ShortTimeout,
+    TimeoutCache,
+    describe_missing_timeout,
+    describe_short_timeouts,
+    format_milliseconds,
+    group_by_origin,
 )
 from hadoctor.rule import Findings, rule
 
-UNITS = ("systemd", "upstart")
-FAILED = (
-    "a slow stop counts as failed: the node is fenced, or without fencing the resource is blocked"
-)
+UNIT_CLASSES = ("systemd", "upstart")
+WHY = "a slow stop counts as failed: the node is fenced, or without fencing the resource is blocked"
 
 
 @rule("OPS002", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def stop_timeout_short(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return
-    for shorts in by_place(_short(pacemaker)):
+    for shorts in group_by_origin(_short_timeouts(pacemaker)):
         worst = max(shorts, key=lambda short: short.need / max(short.allowed.milliseconds, 1))
         timeout, needed = worst.allowed, worst.need
 
@@ -69,64 +67,69 @@ def stop_timeout_short(pacemaker: EachResource) -> Findings:
         )
         # A fragment of a configuration does not show the op_defaults of its cluster.
         lower_severity = (
-            Severity.WARNING if timeout.written or complete(pacemaker) else Severity.INFO
+            Severity.WARNING
+            if timeout.written or is_complete_configuration(pacemaker)
+            else Severity.INFO
         )
-        if timeout.resource.facts is not None and timeout.resource.facts.presumed:
+        if timeout.resource.facts is not None and timeout.resource.facts.is_presumed_copy:
             far_too_short = False  # The agent is only presumed to be a copy of a known one.
-        edits = give_timeouts((short.allowed, seconds(short.need)) for short in shorts)
+        edits = set_timeouts((short.allowed, format_milliseconds(short.need)) for short in shorts)
         yield Finding(
-            too_short(shorts, worst, pacemaker),
+            describe_short_timeouts(shorts, worst, pacemaker),
             timeout.at,
             tuple(
-                Note(short.allowed.at, f"'{short.allowed.resource.id}': {seconds(short.need)}")
+                Note(
+                    short.allowed.at,
+                    f"'{short.allowed.resource.id}': {format_milliseconds(short.need)}",
+                )
                 for short in shorts
                 if short is not worst and short.allowed.at != timeout.at
             ),
-            why=FAILED,
+            why=WHY,
             severity=None if far_too_short and pacemaker.fencing else lower_severity,
             fix=fix("set the recommended timeout", *edits),
         )
-    unadvised = _unknown(pacemaker)
+    unadvised = _stops_without_advice(pacemaker)
     if unadvised:
         first, *others = unadvised
         yield Finding(
-            without([stop.resource.id for stop in unadvised], "stop", pacemaker),
+            describe_missing_timeout([stop.resource.id for stop in unadvised], "stop", pacemaker),
             first.at,
             tuple(Note(stop.at, f"'{stop.resource.id}'") for stop in others),
-            why=FAILED,
+            why=WHY,
             severity=Severity.INFO,
         )
 
 
-def _stops(pacemaker: Pacemaker) -> Iterator[Allowed]:
+def _stop_timeouts(pacemaker: Pacemaker) -> Iterator[ActionTimeout]:
     """Yields the stop timeouts of the services.
 
     Skips default timeouts if the old `default-action-timeout` is set, because an upgrade turns that
     property into the missing operation default."""
     has_old_default = "default-action-timeout" in pacemaker.properties
-    for timeout in pacemaker.once(Times).of_services:
+    for timeout in pacemaker.once(TimeoutCache).of_services:
         if timeout.action == "stop" and not (has_old_default and timeout.source == "default"):
             yield timeout
 
 
-def _short(pacemaker: Pacemaker) -> Iterator[Short]:
-    for timeout in _stops(pacemaker):
+def _short_timeouts(pacemaker: Pacemaker) -> Iterator[ShortTimeout]:
+    for timeout in _stop_timeouts(pacemaker):
         agent = timeout.resource.agent
         if agent is None:
             continue
-        is_unit = agent.class_ in UNITS
-        needed = SYSTEMD if is_unit else timeout.advised
+        is_unit = agent.class_ in UNIT_CLASSES
+        needed = SYSTEMD_TIMEOUT if is_unit else timeout.advised
         if needed is not None and timeout.milliseconds < needed:
-            yield Short(timeout, needed, is_unit)
+            yield ShortTimeout(timeout, needed, is_unit)
 
 
-def _unknown(pacemaker: Pacemaker) -> list[Allowed]:
+def _stops_without_advice(pacemaker: Pacemaker) -> list[ActionTimeout]:
     """Returns the stops that have no configured timeout and whose agents do not advise one."""
     return [
         timeout
-        for timeout in _stops(pacemaker)
+        for timeout in _stop_timeouts(pacemaker)
         if timeout.source == "default"
         and timeout.advised is None
         and timeout.resource.agent is not None
-        and timeout.resource.agent.class_ not in UNITS
+        and timeout.resource.agent.class_ not in UNIT_CLASSES
     ]

@@ -35,30 +35,32 @@ property start-failure-is-fatal=false
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import EachResource
-from hadoctor.model.pacemaker.placement import complete
+from hadoctor.model.pacemaker.placement import is_complete_configuration
 from hadoctor.model.pacemaker.timing import thresholds
 from hadoctor.rule import Findings, rule
 
-NAME = "start-failure-is-fatal"
+PROPERTY = "start-failure-is-fatal"
 
 
 @rule("OPS003", severity=Severity.INFO)
 def threshold_vs_start_failure(pacemaker: EachResource) -> Findings:
-    setting = pacemaker.property(NAME)
-    if pacemaker.properties.depends(NAME) or (setting is None and not complete(pacemaker)):
+    setting = pacemaker.property(PROPERTY)
+    if pacemaker.properties.depends(PROPERTY) or (
+        setting is None and not is_complete_configuration(pacemaker)
+    ):
         return
-    if values.boolean(plain(setting)) is False:
+    if values.boolean(setting_text(setting)) is False:
         return
     above_one = [threshold for threshold in thresholds(pacemaker) if threshold.failures > 1]
     if above_one:
         first, *others = above_one
         notes = [Note(other.setting.at, f"'{other.setting.value}'") for other in others]
         if setting is not None:
-            notes.append(Note(setting.at, NAME))
+            notes.append(Note(setting.at, PROPERTY))
         yield Finding(
-            f"migration-threshold '{first.setting.value}' does not apply to failed starts: {NAME} is true",
+            f"migration-threshold '{first.setting.value}' does not apply to failed starts: {PROPERTY} is true",
             first.setting.at,
             tuple(notes),
             why="after one failed start the resource leaves the node",

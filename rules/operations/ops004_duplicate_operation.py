@@ -33,11 +33,11 @@ from hadoctor.finding import Finding, Note, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import Operation
-from hadoctor.model.pacemaker.timing import interval
+from hadoctor.model.pacemaker.settings import ConfiguredOperation
+from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.rule import Findings, rule
 
-SINGLE = ("start", "stop", "promote", "demote")
+ONE_TIME_ACTIONS = ("start", "stop", "promote", "demote")
 """Actions that a resource needs once, without an interval."""
 
 
@@ -45,19 +45,23 @@ SINGLE = ("start", "stop", "promote", "demote")
 def duplicate_operation(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     for resource in pacemaker.primitives:
-        first_seen: dict[tuple[str, int], Operation] = {}
+        first_seen: dict[tuple[str, int], ConfiguredOperation] = {}
         for operation in resource.operations:
-            interval_ms = interval(operation.interval, pacemaker.target) or 0
+            interval_ms = cached_interval(operation.interval, pacemaker.target) or 0
             first = first_seen.setdefault((operation.name, interval_ms), operation)
             if first is operation or id(operation.element) in seen:
                 continue
             seen.add(id(operation.element))
-            if interval_ms or operation.name in SINGLE:
-                yield _finding(pacemaker, resource, first, operation, interval_ms)
+            if interval_ms or operation.name in ONE_TIME_ACTIONS:
+                yield _duplicate_finding(pacemaker, resource, first, operation, interval_ms)
 
 
-def _finding(
-    pacemaker: Pacemaker, resource: Resource, first: Operation, second: Operation, interval_ms: int
+def _duplicate_finding(
+    pacemaker: Pacemaker,
+    resource: Resource,
+    first: ConfiguredOperation,
+    second: ConfiguredOperation,
+    interval_ms: int,
 ) -> Finding:
     """Returns the finding for two equal operations. `interval_ms` is the interval of both."""
     notes = (Note(first.place("interval"), "the first one"),)
@@ -82,7 +86,9 @@ def _finding(
 
 def _free_interval(pacemaker: Pacemaker, resource: Resource, interval_ms: int) -> str:
     """Returns the next longer interval that no operation of the resource has."""
-    used = {interval(operation.interval, pacemaker.target) for operation in resource.operations}
+    used = {
+        cached_interval(operation.interval, pacemaker.target) for operation in resource.operations
+    }
     while interval_ms in used:
         interval_ms += 1000
     return f"{interval_ms // 1000}s" if interval_ms % 1000 == 0 else f"{interval_ms}ms"

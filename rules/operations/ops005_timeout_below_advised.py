@@ -33,9 +33,15 @@ primitive vip IPaddr2 params ip=10.0.0.9 op monitor interval=10s
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Reach, Severity
-from hadoctor.model.pacemaker.edits import fix, give_timeouts
+from hadoctor.model.pacemaker.edits import fix, set_timeouts
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
-from hadoctor.model.pacemaker.timing import Short, Times, by_place, seconds, too_short
+from hadoctor.model.pacemaker.timing import (
+    ShortTimeout,
+    TimeoutCache,
+    describe_short_timeouts,
+    format_milliseconds,
+    group_by_origin,
+)
 from hadoctor.rule import Findings, rule
 
 
@@ -43,19 +49,19 @@ from hadoctor.rule import Findings, rule
 def timeout_below_advised(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return
-    for shorts in by_place(_short(pacemaker)):
+    for shorts in group_by_origin(_short_timeouts(pacemaker)):
         worst = max(shorts, key=lambda short: short.need / max(short.allowed.milliseconds, 1))
         timeout, needed = worst.allowed, worst.need
 
-        edits = give_timeouts((short.allowed, seconds(short.need)) for short in shorts)
+        edits = set_timeouts((short.allowed, format_milliseconds(short.need)) for short in shorts)
         far_too_short = timeout.written is not None and timeout.milliseconds * 2 < needed
         yield Finding(
-            too_short(shorts, worst, pacemaker),
+            describe_short_timeouts(shorts, worst, pacemaker),
             timeout.at,
             tuple(
                 Note(
                     short.allowed.at,
-                    f"{short.allowed.action} of '{short.allowed.resource.id}': {seconds(short.need)}",
+                    f"{short.allowed.action} of '{short.allowed.resource.id}': {format_milliseconds(short.need)}",
                 )
                 for short in shorts
                 if short is not worst and short.allowed.at != timeout.at
@@ -66,10 +72,10 @@ def timeout_below_advised(pacemaker: EachResource) -> Findings:
         )
 
 
-def _short(pacemaker: Pacemaker) -> Iterator[Short]:
+def _short_timeouts(pacemaker: Pacemaker) -> Iterator[ShortTimeout]:
     """Yields the timeouts that are shorter than the agent advises. Skips stop, which OPS002 checks."""
-    for timeout in pacemaker.once(Times).of_services:
+    for timeout in pacemaker.once(TimeoutCache).of_services:
         if timeout.action in ("stop", "meta-data", "validate-all", "status"):
             continue
         if timeout.advised is not None and timeout.milliseconds < timeout.advised:
-            yield Short(timeout, timeout.advised)
+            yield ShortTimeout(timeout, timeout.advised)

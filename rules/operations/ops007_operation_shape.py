@@ -35,15 +35,15 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import known
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.option import Type
+from hadoctor.model.pacemaker.option import OptionType
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import Operation
-from hadoctor.model.pacemaker.timing import interval
+from hadoctor.model.pacemaker.settings import ConfiguredOperation
+from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.phrase import did_you_mean, must_be, quoted
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
@@ -55,7 +55,7 @@ ACTIONS = (
 )
 NOT_RECURRING = ("start", "stop", "promote", "demote", "reload-agent", "migrate_to", "migrate_from")
 NUMBER = re.compile(r"[0-9]{1,12}", re.ASCII)
-LONG = 10_000
+SUSPICIOUS_SECONDS = 10_000
 """From this value on, a number without a unit (seconds) is probably meant as milliseconds."""
 
 
@@ -77,12 +77,12 @@ def operation_shape(pacemaker: EachResource) -> Findings:
 
     Tested on Pacemaker 2.1.5; 3.0.2 reads operations in the same way."""
     seen: set[int] = set()
-    by_mistake: dict[Mistake, list[tuple[Resource, Operation]]] = {}
+    by_mistake: dict[Mistake, list[tuple[Resource, ConfiguredOperation]]] = {}
     for resource in pacemaker.primitives:
         for operation in resource.operations:
             if id(operation.element) not in seen and not operation.added:
                 seen.add(id(operation.element))
-                for mistake in _mistakes(pacemaker, resource, operation):
+                for mistake in _find_mistakes(pacemaker, resource, operation):
                     by_mistake.setdefault(mistake, []).append((resource, operation))
     for mistake, places in by_mistake.items():
         name, replacement = mistake.attribute, mistake.replacement
@@ -92,25 +92,27 @@ def operation_shape(pacemaker: EachResource) -> Findings:
         yield Finding(
             f"{quoted([*dict.fromkeys(resource.id for resource, _ in places)])}: {mistake.message}",
             spans[0],
-            also(spans, "this one, too"),
+            repetition_notes(spans, "this one, too"),
             why=mistake.why,
             severity=mistake.severity,
             fix=fix(title, *edits) if replacement else None,
         )
 
 
-def _mistakes(pacemaker: Pacemaker, resource: Resource, operation: Operation) -> Iterator[Mistake]:
+def _find_mistakes(
+    pacemaker: Pacemaker, resource: Resource, operation: ConfiguredOperation
+) -> Iterator[Mistake]:
     if operation.name not in ACTIONS:
-        yield from _name(resource, operation)
+        yield from _check_name(resource, operation)
     timeout = operation.get("timeout")
-    if not _is_plain(operation.name, operation.interval, timeout, pacemaker.target):
-        yield from _times(pacemaker, operation)
+    if not _has_valid_times(operation.name, operation.interval, timeout, pacemaker.target):
+        yield from _check_times(pacemaker, operation)
 
 
 @lru_cache(maxsize=1000)
-def _is_plain(name: str, interval_text: str, timeout: str | None, target: Target) -> bool:
+def _has_valid_times(name: str, interval_text: str, timeout: str | None, target: Target) -> bool:
     """Returns whether Pacemaker reads the times of an operation as they are meant."""
-    interval_ms = interval(interval_text, target)
+    interval_ms = cached_interval(interval_text, target)
     if interval_ms is None or (
         interval_ms and (name in NOT_RECURRING or _looks_like_milliseconds(interval_text))
     ):
@@ -120,8 +122,8 @@ def _is_plain(name: str, interval_text: str, timeout: str | None, target: Target
     )
 
 
-def _name(resource: Resource, operation: Operation) -> Iterator[Mistake]:
-    name, agent = operation.name, known(resource)
+def _check_name(resource: Resource, operation: ConfiguredOperation) -> Iterator[Mistake]:
+    name, agent = operation.name, agent_metadata(resource)
     if agent is not None and agent.advice(name) is not None:
         return
     is_script = resource.agent is not None and resource.agent.class_ in ("lsb", "service")
@@ -132,7 +134,9 @@ def _name(resource: Resource, operation: Operation) -> Iterator[Mistake]:
     meant = meant or suggest(name, ACTIONS)
     if meant is None and normalized.startswith("monitor"):
         meant = "monitor"
-    if meant is None and (agent is None or agent.presumed or agent.name.startswith("stonith:")):
+    if meant is None and (
+        agent is None or agent.is_presumed_copy or agent.name.startswith("stonith:")
+    ):
         return
     yield Mistake(
         f"unknown operation '{name}'{did_you_mean(meant)}",
@@ -143,12 +147,12 @@ def _name(resource: Resource, operation: Operation) -> Iterator[Mistake]:
     )
 
 
-def _times(pacemaker: Pacemaker, operation: Operation) -> Iterator[Mistake]:
+def _check_times(pacemaker: Pacemaker, operation: ConfiguredOperation) -> Iterator[Mistake]:
     target, name = pacemaker.target, operation.name
     interval_text, timeout = operation.interval, operation.get("timeout")
-    interval_ms = interval(interval_text, target)
+    interval_ms = cached_interval(interval_text, target)
     if interval_ms is None and name == "monitor":
-        message = must_be(f"{name} interval", Type.INTERVAL.value, interval_text)
+        message = must_be(f"{name} interval", OptionType.INTERVAL.value, interval_text)
         yield Mistake(message, "the monitor never runs", Severity.ERROR, "interval")
     elif interval_ms and name in NOT_RECURRING:
         yield Mistake(
@@ -159,14 +163,16 @@ def _times(pacemaker: Pacemaker, operation: Operation) -> Iterator[Mistake]:
             "0",
         )
     elif interval_ms and _looks_like_milliseconds(interval_text):
-        yield _milliseconds(name, "interval", interval_text, "failures are noticed that much later")
+        yield _missing_unit_mistake(
+            name, "interval", interval_text, "failures are noticed that much later"
+        )
     if timeout is None:
         return
     if values.milliseconds(timeout, target) is None:
-        message = must_be(f"{name} timeout", Type.TIMEOUT.value, timeout)
+        message = must_be(f"{name} timeout", OptionType.TIMEOUT.value, timeout)
         yield Mistake(message, "Pacemaker uses 20s instead", Severity.WARNING, "timeout")
     elif _looks_like_milliseconds(timeout):
-        yield _milliseconds(
+        yield _missing_unit_mistake(
             name, "timeout", timeout, "the cluster waits that long before it gives up"
         )
 
@@ -175,9 +181,9 @@ def _looks_like_milliseconds(text: str) -> bool:
     if not NUMBER.fullmatch(text):
         return False
     number = int(text)
-    return number >= LONG and number % 1000 == 0 and number % 3600 != 0
+    return number >= SUSPICIOUS_SECONDS and number % 1000 == 0 and number % 3600 != 0
 
 
-def _milliseconds(operation: str, name: str, text: str, why: str) -> Mistake:
+def _missing_unit_mistake(operation: str, name: str, text: str, why: str) -> Mistake:
     message = f"{operation} {name} '{text}' means seconds: {int(text) / 3600:.1f} hours"
     return Mistake(message, why, Severity.WARNING, name, f"{text}ms")

@@ -29,13 +29,13 @@ primitive web apache op monitor interval=10s timeout=20s
 
 from hadoctor.finding import Finding, Note, Reach, Severity
 from hadoctor.model.pacemaker.pacemaker import EachResource
-from hadoctor.model.pacemaker.timing import recurring
+from hadoctor.model.pacemaker.timing import recurring_monitors
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 
-OFTEN = 5000
+SHORT_INTERVAL = 5000
 """The shortest interval that agents advise, in milliseconds."""
-VERY_OFTEN = 1000
+VERY_SHORT_INTERVAL = 1000
 """An interval below this many milliseconds is a warning. Guides for databases and addresses use 1 or 2
 seconds."""
 
@@ -45,8 +45,12 @@ def monitor_too_frequent(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     frequent = []
     for resource in pacemaker.services:
-        for operation, interval_ms in recurring(pacemaker, resource):
-            if interval_ms < OFTEN and not operation.added and id(operation.element) not in seen:
+        for operation, interval_ms in recurring_monitors(pacemaker, resource):
+            if (
+                interval_ms < SHORT_INTERVAL
+                and not operation.added
+                and id(operation.element) not in seen
+            ):
                 seen.add(id(operation.element))
                 frequent.append((interval_ms, resource, operation))
     if frequent:
@@ -62,5 +66,5 @@ def monitor_too_frequent(pacemaker: EachResource) -> Findings:
             operation.place("interval"),
             tuple(Note(monitor.place("interval"), f"'{owner.id}'") for owner, monitor in others),
             why="under load, monitors time out although the service works",
-            severity=None if interval_ms < VERY_OFTEN else Severity.INFO,
+            severity=None if interval_ms < VERY_SHORT_INTERVAL else Severity.INFO,
         )

@@ -31,7 +31,7 @@ primitive web apache op monitor interval=60s timeout=20s meta migration-threshol
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import EachResource
-from hadoctor.model.pacemaker.timing import expiries, recurring, thresholds
+from hadoctor.model.pacemaker.timing import expiries, recurring_monitors, thresholds
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
@@ -46,7 +46,7 @@ def threshold_never_reached(pacemaker: EachResource) -> Findings:
     }
     for expiry in expiries(pacemaker):
         for resource in expiry.resources:
-            monitors = recurring(pacemaker, resource)
+            monitors = recurring_monitors(pacemaker, resource)
             fastest = min(monitors, key=lambda monitor: monitor[1], default=None)
             threshold = by_resource.get(resource.id)
             if fastest is None or threshold is None or fastest[1] < expiry.milliseconds:

@@ -31,7 +31,7 @@ primitive app Dummy op monitor interval=20 timeout=40 on-fail=fence
 
 from hadoctor.finding import Finding, Note, Reach, Severity
 from hadoctor.model.pacemaker import options
-from hadoctor.model.pacemaker.agent_history import takes
+from hadoctor.model.pacemaker.agent_history import accepts_parameter
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
@@ -50,7 +50,7 @@ def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
     for resource in pacemaker.primitives:
         for operation in resource.operations:
             for setting in (*operation.params.all, *operation.meta.all):
-                meant = _meant(pacemaker, resource, setting.name)
+                meant = _suggest_attribute(pacemaker, resource, setting.name)
                 if meant is None:
                     continue
                 misspelt.setdefault((setting.name, meant), {}).setdefault(setting, resource)
@@ -75,9 +75,11 @@ def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
         )
 
 
-def _meant(pacemaker: Pacemaker, resource: Resource, name: str) -> str | None:
+def _suggest_attribute(pacemaker: Pacemaker, resource: Resource, name: str) -> str | None:
     """Returns the operation attribute that `name` is probably a misspelling of, or None."""
-    if options.rows(Place.OPERATION, name) or (resource.facts and takes(resource.facts, name)):
+    if options.rows_of_all_releases(Place.OPERATION, name) or (
+        resource.facts and accepts_parameter(resource.facts, name)
+    ):
         return None
     plain_name = name.lower().replace("_", "-")
     known = options.names(Place.OPERATION, pacemaker.target)

@@ -33,7 +33,7 @@ primitive service ocf:suse:SAPStartSrv params InstanceName=EN2_ASCS00_sapascs
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import add_attribute, fix, set_value
 from hadoctor.model.pacemaker.pacemaker import EachResource
-from hadoctor.model.pacemaker.timing import recurring
+from hadoctor.model.pacemaker.timing import recurring_monitors
 from hadoctor.rule import Findings, rule
 
 
@@ -42,7 +42,7 @@ def monitor_not_allowed(pacemaker: EachResource) -> Findings:
     for service in pacemaker.services:
         if service.facts is None or service.traits.monitor != "forbidden":
             continue
-        for operation, _ in recurring(pacemaker, service):
+        for operation, _ in recurring_monitors(pacemaker, service):
             if operation.get("on-fail") != "ignore":
                 yield Finding(
                     f"'{service.id}' has a recurring monitor, but {service.facts.label} must not have one",

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Hashable, Iterator
 
-from hadoctor.facts.node.packet_paths import ORIGIN, Trail, Trails
+from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, Trail, Trails
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
@@ -10,7 +10,7 @@ from hadoctor.source import Span
 from hadoctor.thing import Thing, links, node
 
 
-class Affected:
+class AffectedPaths:
     """A group of packet paths that fail in the same way, and are reported in one finding."""
 
     def __init__(self, paths: list[Trail], seconds: float) -> None:
@@ -19,7 +19,7 @@ class Affected:
 
     def capture_evidence(self, text: str) -> Span:
         """Returns `text` as evidence from the packet capture."""
-        return evidence(f"{ORIGIN}, {self._seconds:.1f} s", text)
+        return evidence(f"{CAPTURE_ORIGIN}, {self._seconds:.1f} s", text)
 
     @property
     def about(self) -> tuple[Thing, ...]:
@@ -33,11 +33,11 @@ class Affected:
         return Severity.WARNING if all(path.member for path in self.paths) else None
 
 
-def affected(paths: Trails, key_of: Callable[[Trail], Hashable]) -> Iterator[Affected]:
+def group_paths(paths: Trails, key_of: Callable[[Trail], Hashable]) -> Iterator[AffectedPaths]:
     """Yields the packet paths, grouped by the result of `key_of`. Skips paths for which that result is false or
     empty."""
     groups: dict[Hashable, list[Trail]] = {}
     for path in paths.trails:
         if key := key_of(path):
             groups.setdefault(key, []).append(path)
-    return (Affected(group, paths.seconds) for group in groups.values())
+    return (AffectedPaths(group, paths.seconds) for group in groups.values())

@@ -43,16 +43,15 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.packet_paths import REPEATED, Trail, Trails
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trail, Trails
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.packets._shared import AffectedPaths, group_paths
 
-from ._shared import Affected, affected
-
-CROSSED, FIREWALL, SOCKET = "on another interface", "before the socket", "at the socket"
-DAMAGED = "with wrong checksums"
+WRONG_INTERFACE, FIREWALL, SOCKET = "on another interface", "before the socket", "at the socket"
+BAD_CHECKSUM = "with wrong checksums"
 """The stages at which this node can drop a packet."""
-SHARE = 0.1
+MIN_DROPPED_SHARE = 0.1
 
 
 @rule(
@@ -63,16 +62,16 @@ SHARE = 0.1
     causes=Condition.CUT_OFF,
 )
 def packets_dropped_here(paths: Trails) -> Findings:
-    for group in affected(paths, lambda path: _stage(path, paths)):
+    for group in group_paths(paths, lambda path: _drop_stage(path, paths)):
         path = group.first
-        if _stage(path, paths) == CROSSED and path.incoming:
-            yield _crossed(group, path.incoming.interface, paths)
+        if _drop_stage(path, paths) == WRONG_INTERFACE and path.incoming:
+            yield _wrong_interface_finding(group, path.incoming.interface, paths)
             continue
-        if _stage(path, paths) == DAMAGED:
-            yield _damaged(group, paths)
+        if _drop_stage(path, paths) == BAD_CHECKSUM:
+            yield _checksum_finding(group, paths)
             continue
         interface = path.incoming.interface if path.incoming else path.route.interface
-        why, step = _reason(path, paths, interface)
+        why, step = _cause_and_remedy(path, paths, interface)
         prefix = "some of " if path.dropped and path.passed else ""
         yield Finding(
             f"{prefix}corosync's packets from {group.names} arrive on {interface}, but this node drops them",
@@ -88,27 +87,27 @@ def packets_dropped_here(paths: Trails) -> Findings:
         )
 
 
-def _stage(path: Trail, paths: Trails) -> str:
+def _drop_stage(path: Trail, paths: Trails) -> str:
     """Returns where this node drops the packets of a path, or an empty string if it drops none or too
     few."""
-    if path.dropped >= max(REPEATED + bool(path.passed), SHARE * path.arrived):
+    if path.dropped >= max(MIN_PACKETS + bool(path.passed), MIN_DROPPED_SHARE * path.arrived):
         elsewhere = path.incoming and path.route.interface not in (
             "",
             path.incoming.interface,
         )
-        filtered = paths.counters.get("TcpExtIPReversePathFilter", 0) >= REPEATED
-        return CROSSED if elsewhere and filtered else FIREWALL
+        filtered = paths.counters.get("TcpExtIPReversePathFilter", 0) >= MIN_PACKETS
+        return WRONG_INTERFACE if elsewhere and filtered else FIREWALL
     if not (path.rejected and paths.at_socket):
         return ""
-    return DAMAGED if _grew(paths, "UdpInCsumErrors", "Udp6InCsumErrors") else SOCKET
+    return BAD_CHECKSUM if _counter_grew(paths, "UdpInCsumErrors", "Udp6InCsumErrors") else SOCKET
 
 
-def _grew(paths: Trails, *counters: str) -> bool:
+def _counter_grew(paths: Trails, *counters: str) -> bool:
     """Returns whether one of these kernel counters grew repeatedly during the capture."""
-    return any(paths.counters.get(name, 0) >= REPEATED for name in counters)
+    return any(paths.counters.get(name, 0) >= MIN_PACKETS for name in counters)
 
 
-def _side(group: Affected, paths: Trails) -> tuple[str, Trail]:
+def _faulty_side(group: AffectedPaths, paths: Trails) -> tuple[str, Trail]:
     """Returns which end is probably at fault, as text and as the data of the finding.
 
     If the packets of other nodes pass on the same link, the senders are at fault."""
@@ -123,8 +122,8 @@ def _side(group: Affected, paths: Trails) -> tuple[str, Trail]:
     return "on this node" if len(names) > 1 else f"here or on {path.name}", path
 
 
-def _damaged(group: Affected, paths: Trails) -> Finding:
-    where, path = _side(group, paths)
+def _checksum_finding(group: AffectedPaths, paths: Trails) -> Finding:
+    where, path = _faulty_side(group, paths)
     return Finding(
         f"corosync's packets from {group.names} arrive with wrong checksums",
         group.capture_evidence(f"{path.arrived} from {path.route.peer} arrived, none was accepted"),
@@ -136,11 +135,11 @@ def _damaged(group: Affected, paths: Trails) -> Finding:
     )
 
 
-def _crossed(group: Affected, interface: str, paths: Trails) -> Finding:
+def _wrong_interface_finding(group: AffectedPaths, interface: str, paths: Trails) -> Finding:
     """Returns the finding for packets that arrive on the wrong interface.
 
     The reverse path filter drops them, but it is not the cause."""
-    where, path = _side(group, paths)
+    where, path = _faulty_side(group, paths)
     return Finding(
         f"corosync's packets from {group.names} arrive on {interface} instead of"
         f" {path.route.interface}: cables, addresses or routes are probably mixed up {where}",
@@ -157,21 +156,21 @@ def _crossed(group: Affected, interface: str, paths: Trails) -> Finding:
     )
 
 
-def _reason(path: Trail, paths: Trails, interface: str) -> tuple[str, str]:
+def _cause_and_remedy(path: Trail, paths: Trails, interface: str) -> tuple[str, str]:
     """Returns why the packets are dropped, and what to do about it."""
-    if path.dropped and _grew(paths, "TcpExtIPReversePathFilter"):
+    if path.dropped and _counter_grew(paths, "TcpExtIPReversePathFilter"):
         return (
             f"the reverse path filter drops them: the route to {path.route.peer} does not use {interface}",
             sh("correct the route or the cabling; check: ip route get {}", path.route.peer),
         )
-    if path.dropped and _grew(paths, "IpReasmFails", "Ip6ReasmFails"):
+    if path.dropped and _counter_grew(paths, "IpReasmFails", "Ip6ReasmFails"):
         return "their fragments cannot be put together", "compare the MTU of all nodes and switches"
     if path.dropped:
         return (
             "a firewall rule, tc filter or BPF program on this node drops or redirects them",
             sh("look for it: nft list ruleset; tc filter show dev {} ingress", interface),
         )
-    if _grew(paths, "UdpRcvbufErrors", "Udp6RcvbufErrors"):
+    if _counter_grew(paths, "UdpRcvbufErrors", "Udp6RcvbufErrors"):
         return "corosync's socket is full", "find out what floods the port, or slows corosync down"
     return (
         "corosync's socket drops them, as it does for IPAddressDeny= or another BPF filter",

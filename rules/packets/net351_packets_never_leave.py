@@ -44,8 +44,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.packet_paths import Trails
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-
-from ._shared import affected
+from rules.packets._shared import group_paths
 
 
 @rule(
@@ -56,7 +55,7 @@ from ._shared import affected
     causes=Condition.CUT_OFF,
 )
 def packets_never_leave(paths: Trails) -> Findings:
-    for group in affected(paths, lambda path: path.left == 0):
+    for group in group_paths(paths, lambda path: path.left == 0):
         route = group.first.route
         yield Finding(
             f"corosync's packets to {group.names} never leave this node",
@@ -71,7 +70,7 @@ def packets_never_leave(paths: Trails) -> Findings:
             about=group.about,
             data=group.first,
         )
-    for group in affected(paths, lambda path: not path.member and path.rewritten):
+    for group in group_paths(paths, lambda path: not path.member and path.rewritten):
         path = group.first
         yield Finding(
             f"corosync's packets to {group.names} leave this node with the source address {path.rewritten}",

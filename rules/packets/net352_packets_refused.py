@@ -39,14 +39,13 @@ Never.
 * the daemon, with a firewall on the other node that rejects its packets
 """
 
-from hadoctor.facts.node.packet_paths import REPEATED, Trail, Trails
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trail, Trails
 from hadoctor.facts.node.traffic import CLOSED, LOOP, PROHIBITED
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.packets._shared import group_paths
 
-from ._shared import affected
-
-WORDS = {CLOSED: "port unreachable", PROHIBITED: "prohibited", LOOP: "time exceeded"}
+ICMP_NAMES = {CLOSED: "port unreachable", PROHIBITED: "prohibited", LOOP: "time exceeded"}
 
 
 @rule(
@@ -58,9 +57,9 @@ WORDS = {CLOSED: "port unreachable", PROHIBITED: "prohibited", LOOP: "time excee
     explains=("RUN073",),
 )
 def packets_refused(paths: Trails) -> Findings:
-    for group in affected(paths, _refusal):
+    for group in group_paths(paths, _icmp_error):
         path = group.first
-        kind, sender = _refusal(path)
+        kind, sender = _icmp_error(path)
         host = sender or group.names
         yield Finding(
             f"corosync's packets to {group.names} are caught in a routing loop at {host}"
@@ -68,7 +67,7 @@ def packets_refused(paths: Trails) -> Findings:
             else f"a firewall on {host} rejects corosync's packets"
             + (f" to {group.names}" if sender else " from this node"),
             group.capture_evidence(
-                f"ICMP '{WORDS[kind]}' from {sender or path.route.peer} for port {path.port}"
+                f"ICMP '{ICMP_NAMES[kind]}' from {sender or path.route.peer} for port {path.port}"
             ),
             why="they never reach corosync there"
             + (", although its packets arrive here" if path.arrived else ""),
@@ -83,15 +82,19 @@ def packets_refused(paths: Trails) -> Findings:
         )
 
 
-def _refusal(path: Trail) -> tuple[str, ...]:
+def _icmp_error(path: Trail) -> tuple[str, ...]:
     """Returns the kind of the ICMP error and its sender, or () if there is no error to report.
 
     The sender is empty if it is the peer itself."""
     refusal = path.refusal
-    if refusal is None or refusal.kind not in WORDS:
+    if refusal is None or refusal.kind not in ICMP_NAMES:
         return ()
     sender = "" if refusal.sender == path.route.peer else refusal.sender
     # A corosync that is just starting or stopping also sends packets and has a closed port.
-    if refusal.kind == CLOSED and not sender and (path.arrived < REPEATED or not refusal.meanwhile):
+    if (
+        refusal.kind == CLOSED
+        and not sender
+        and (path.arrived < MIN_PACKETS or not refusal.meanwhile)
+    ):
         return ()
     return refusal.kind, sender

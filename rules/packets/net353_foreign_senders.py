@@ -46,7 +46,7 @@ While a node is being added or removed.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import Ring
-from hadoctor.facts.node.packet_paths import ORIGIN, REPEATED, Trails
+from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, MIN_PACKETS, Trails
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -74,7 +74,9 @@ def foreign_senders(running: RunningMap, paths: Trails, ring: Ring | Unknown) ->
         is_disrupted = bool(joined) or stuck or not running.joined >= ids - {0}
         yield Finding(
             f"another cluster uses the multicast address {running.group}: {listed(hosts)}",
-            evidence(ORIGIN, f"{flows[0].source} sends to {running.group} port {flows[0].port}")
+            evidence(
+                CAPTURE_ORIGIN, f"{flows[0].source} sends to {running.group} port {flows[0].port}"
+            )
             if flows
             else evidence("corosync-cmapctl", f"{joined[0]} is a member"),
             why="these hosts are not in the nodelist, but "
@@ -87,13 +89,13 @@ def foreign_senders(running: RunningMap, paths: Trails, ring: Ring | Unknown) ->
             causes=Condition.CUT_OFF | Condition.RING_UNSTABLE if is_disrupted else Condition.NONE,
         )
     other_flows = [
-        flow for flow in paths.strangers if flow.source not in hosts and flow.packets >= REPEATED
+        flow for flow in paths.strangers if flow.source not in hosts and flow.packets >= MIN_PACKETS
     ]
     if other_flows:
         yield Finding(
             f"hosts outside the nodelist send to corosync's port: {listed(sorted({flow.source for flow in other_flows}))}",
             evidence(
-                ORIGIN,
+                CAPTURE_ORIGIN,
                 f"{other_flows[0].source} sends to {other_flows[0].target} port {other_flows[0].port}",
             ),
             why="a removed or new node has this one in its nodelist, or a node sends from another address",

@@ -50,10 +50,9 @@ from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.packets._shared import group_paths
 
-from ._shared import affected
-
-COMPARE = guided("compare corosync.conf on the nodes: hadoctor diagnose --all")
+COMPARE_FIX = guided("compare corosync.conf on the nodes: hadoctor diagnose --all")
 
 
 @rule(
@@ -66,11 +65,11 @@ COMPARE = guided("compare corosync.conf on the nodes: hadoctor diagnose --all")
     explains=("RUN073",),
 )
 def peer_sends_elsewhere(paths: Trails, running: RunningMap, conf: Corosync | Unknown) -> Findings:
-    for group in affected(
+    for group in group_paths(
         paths, lambda path: path.astray and (path.astray.target, path.astray.port)
     ):
         if flow := group.first.astray:
-            destination, why = _difference(
+            destination, why = _describe_difference(
                 flow, group.first.route.own, group.first.port, running, conf
             )
             yield Finding(
@@ -80,11 +79,11 @@ def peer_sends_elsewhere(paths: Trails, running: RunningMap, conf: Corosync | Un
                 ),
                 why=why,
                 severity=group.severity,
-                fix=COMPARE,
+                fix=COMPARE_FIX,
                 about=group.about,
                 data=group.first,
             )
-    for group in affected(paths, lambda path: not path.member and path.alias):
+    for group in group_paths(paths, lambda path: not path.member and path.alias):
         path = group.first
         yield Finding(
             f"packets from {path.name} come from {path.alias}, but the nodelist has {path.route.peer}",
@@ -92,13 +91,13 @@ def peer_sends_elsewhere(paths: Trails, running: RunningMap, conf: Corosync | Un
                 f"{path.alias} has the hardware address of {path.name}, {path.route.mac}"
             ),
             why=f"the nodelist on {path.name} has another address for it, or NAT rewrites its packets",
-            fix=COMPARE,
+            fix=COMPARE_FIX,
             about=group.about,
             data=group.first,
         )
 
 
-def _difference(
+def _describe_difference(
     flow: Flow, own_address: str, port: int, running: RunningMap, conf: Corosync | Unknown
 ) -> tuple[str, str]:
     """Returns where the other node sends to, and which setting probably differs."""

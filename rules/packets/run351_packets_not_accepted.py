@@ -44,14 +44,13 @@ Never.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.packet_paths import REPEATED, Trail, Trails
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trail, Trails
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.packets._shared import group_paths
 
-from ._shared import affected
-
-RECENT = 60.0
+RECENT_SECONDS = 60.0
 """A log message counts as current for this many seconds, as in RUN010."""
 
 
@@ -68,10 +67,10 @@ def packets_not_accepted(
     paths: Trails, running: RunningMap, key: Authkey | Unknown, log: Log | Unknown
 ) -> Findings:
     logged = isinstance(log, Log) and any(
-        symptom.kind == "key-differs" and log.now - (symptom.last or 0) <= RECENT
+        symptom.kind == "key-differs" and log.now - (symptom.last or 0) <= RECENT_SECONDS
         for symptom in log.symptoms
     )
-    for group in affected(paths, _transport):
+    for group in group_paths(paths, _foreign_transport):
         path = group.first
         yield Finding(
             f"corosync on {group.names} seems to use the transport {path.transport},"
@@ -84,8 +83,9 @@ def packets_not_accepted(
         )
     if logged or paths.at_socket:
         return
-    for group in affected(
-        paths, lambda path: path.rejected and not path.transport and _reason(path, running, key)
+    for group in group_paths(
+        paths,
+        lambda path: path.rejected and not path.transport and _rejection_reason(path, running, key),
     ):
         path = group.first
         yield Finding(
@@ -93,7 +93,7 @@ def packets_not_accepted(
             group.capture_evidence(
                 f"{path.passed} from {path.route.peer} passed the firewall, knet counted none"
             ),
-            why=_reason(path, running, key),
+            why=_rejection_reason(path, running, key),
             severity=group.severity,
             fix=guided("compare the keys and corosync.conf of the nodes: hadoctor diagnose --all"),
             about=group.about,
@@ -101,15 +101,15 @@ def packets_not_accepted(
         )
 
 
-def _transport(path: Trail) -> str:
+def _foreign_transport(path: Trail) -> str:
     """Returns the transport that the other node seems to use, if corosync here does not accept its packets.
 
     udpu does not count the packets that it accepts, so knet packets that pass the firewall are enough."""
-    not_accepted = path.rejected or (path.transport == "knet" and (path.passed or 0) >= REPEATED)
+    not_accepted = path.rejected or (path.transport == "knet" and (path.passed or 0) >= MIN_PACKETS)
     return path.transport if not_accepted else ""
 
 
-def _reason(path: Trail, running: RunningMap, key: Authkey | Unknown) -> str:
+def _rejection_reason(path: Trail, running: RunningMap, key: Authkey | Unknown) -> str:
     if path.member:
         return f"the nodes have different settings or addresses for link {path.route.link}"
     if isinstance(key, Authkey) and not running.encrypts:

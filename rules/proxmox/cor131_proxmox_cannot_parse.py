@@ -41,12 +41,12 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
-REPEATABLE = (b"node", b"interface")
+REPEATABLE_SECTIONS = (b"node", b"interface")
 
 
 @rule("COR131", severity=Severity.ERROR)
 def proxmox_cannot_parse(corosync: Corosync, proxmox: Proxmox) -> Findings:
-    error = _refused(corosync.source.data) if proxmox.present else None
+    error = _find_parse_error(corosync.source.data) if proxmox.present else None
     if error:
         word, remedy = error
         yield Finding(
@@ -57,7 +57,7 @@ def proxmox_cannot_parse(corosync: Corosync, proxmox: Proxmox) -> Findings:
         )
 
 
-def _refused(data: bytes) -> tuple[re.Match[bytes], str] | None:
+def _find_parse_error(data: bytes) -> tuple[re.Match[bytes], str] | None:
     """Returns the word at which the parser of Proxmox VE gives up and what to do about it, or None."""
     words = [
         match for match in re.finditer(rb"#.*|[^\s#]+", data) if not match[0].startswith(b"#")
@@ -66,7 +66,7 @@ def _refused(data: bytes) -> tuple[re.Match[bytes], str] | None:
     while words:
         word = words.pop()
         if words and words[-1][0] == b"{":
-            if word[0] in sections[-1] and word[0] not in REPEATABLE:
+            if word[0] in sections[-1] and word[0] not in REPEATABLE_SECTIONS:
                 return word, "merge this section into the first one of its name"
             words.pop()
             sections[-1].add(word[0])

@@ -52,14 +52,14 @@ totem {
 
 from hadoctor.facts.node.files import Proxmox
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.corosync import TOKEN_COEFFICIENT, Corosync
+from hadoctor.model.corosync import DEFAULT_TOKEN_COEFFICIENT, Corosync
 from hadoctor.rule import Findings, rule
 
-WATCHDOG = 60_000
-LOOP = 10_000
+WATCHDOG_MS = 60_000
+UPDATE_MS = 10_000
 """The longest time between two updates of the watchdog, in milliseconds."""
-MARGIN = 5_000
-COEFFICIENT = 125
+MARGIN_MS = 5_000
+PROXMOX_COEFFICIENT = 125
 
 
 @rule("TOT130", severity=Severity.WARNING, covers=("TOT023",))
@@ -70,12 +70,12 @@ def slower_than_proxmox_watchdog(corosync: Corosync, proxmox: Proxmox) -> Findin
         corosync.timers.token + corosync.timers.consensus,
         corosync.entry("totem.token"),
     )
-    if membership_ms >= WATCHDOG - LOOP - MARGIN:
+    if membership_ms >= WATCHDOG_MS - UPDATE_MS - MARGIN_MS:
         yield Finding(
             f"a new membership takes {membership_ms // 1000} s, but the HA watchdog fires after"
-            f" {(WATCHDOG - LOOP) // 1000} to {WATCHDOG // 1000} s",
+            f" {(WATCHDOG_MS - UPDATE_MS) // 1000} to {WATCHDOG_MS // 1000} s",
             at=entry.span if entry else corosync.place("totem"),
-            why=f"if one node fails, Proxmox VE {'resets' if membership_ms >= WATCHDOG else 'may reset'}"
+            why=f"if one node fails, Proxmox VE {'resets' if membership_ms >= WATCHDOG_MS else 'may reset'}"
             " all nodes that have HA guests",
             fix=guided(_advice(corosync)),
         )
@@ -85,9 +85,9 @@ def _advice(corosync: Corosync) -> str:
     """Returns the advice to use the token_coefficient of Proxmox VE if that is enough, otherwise to lower
     the timers."""
     written = corosync.number("totem.token_coefficient")
-    reduction = (TOKEN_COEFFICIENT if written is None else written) - COEFFICIENT
+    reduction = (DEFAULT_TOKEN_COEFFICIENT if written is None else written) - PROXMOX_COEFFICIENT
     token = corosync.timers.token - reduction * (len(corosync.nodes) - 2)
     consensus = corosync.number("totem.consensus") or 1.2 * token
-    if token + consensus < WATCHDOG - LOOP - MARGIN:
-        return f"set token_coefficient: {COEFFICIENT}"
+    if token + consensus < WATCHDOG_MS - UPDATE_MS - MARGIN_MS:
+        return f"set token_coefficient: {PROXMOX_COEFFICIENT}"
     return "lower token, token_coefficient or consensus"

@@ -41,7 +41,7 @@ quorum {
 
 from hadoctor.facts.node.files import QDEVICE, WHY_QDEVICE, Proxmox
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
-from hadoctor.model.cmap_edits import with_value
+from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
@@ -67,15 +67,15 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
             at=two_node.span if two_node else corosync.place("quorum"),
             why="quorum needs both votes: if one node fails, the other loses quorum too",
             about=(option("quorum.two_node"),),
-            fix=_device() if proxmox.present else _two_node(corosync),
+            fix=_qdevice_fix() if proxmox.present else _two_node_fix(corosync),
         )
 
 
-def _device() -> Fix:
+def _qdevice_fix() -> Fix:
     return guided(f"{QDEVICE}; not two_node: 1, as {WHY_QDEVICE}")
 
 
-def _two_node(corosync: Corosync) -> Fix | None:
-    edits = with_value(corosync, "quorum.two_node", "1")
+def _two_node_fix(corosync: Corosync) -> Fix | None:
+    edits = set_key(corosync, "quorum.two_node", "1")
     waits_for_all = corosync.entry("quorum.wait_for_all") is None or corosync.votes.wait_for_all
     return Fix("set two_node: 1", edits, Applicability.UNSAFE) if edits and waits_for_all else None

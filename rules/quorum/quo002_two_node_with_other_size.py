@@ -37,7 +37,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -66,5 +66,7 @@ def two_node_with_other_size(corosync: Corosync) -> Findings:
             if size > 2
             else "two_node is only for clusters of two nodes",
             severity=None if size > 2 else Severity.WARNING,
-            fix=Fix("remove two_node", without(corosync, "quorum.two_node"), Applicability.UNSAFE),
+            fix=Fix(
+                "remove two_node", remove_keys(corosync, "quorum.two_node"), Applicability.UNSAFE
+            ),
         )

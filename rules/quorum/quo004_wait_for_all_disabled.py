@@ -39,7 +39,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -54,7 +54,7 @@ def wait_for_all_disabled(corosync: Corosync) -> Findings:
     if not votes.counted or not votes.two_node_in_force or votes.device:
         return
     if two_node and wait_for_all and not votes.wait_for_all:
-        edits = without(corosync, "quorum.wait_for_all")
+        edits = remove_keys(corosync, "quorum.wait_for_all")
         yield Finding(
             f"two_node is on, but wait_for_all is '{wait_for_all.text}'",
             at=wait_for_all.span,

@@ -35,21 +35,21 @@ quorum {
 * the daemon, started: `Service engine 'corosync_quorum' failed to load`
 """
 
-from hadoctor.defect import Dated
+from hadoctor.defect import ForOlderRelease
 from hadoctor.edit import newline, set_value
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Proxmox
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity, guided
-from hadoctor.model.cmap_edits import with_value
+from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import comment
+from hadoctor.model.invalid_text import comment_start
 from hadoctor.model.votes import PROVIDERS
 from hadoctor.phrase import NOT_STARTED, either, must_be
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
-USUAL = PROVIDERS[0]
+VOTEQUORUM = PROVIDERS[0]
 
 
 @rule("QUO006", severity=Severity.ERROR, causes=Condition.NOT_JOINED)
@@ -60,7 +60,9 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unkn
         elsewhere = any(entry.pair.key.endswith("provider") for entry in corosync.cmap.stored)
         if corosync.sections("totem") and corosync.absent("quorum.provider") and not elsewhere:
             # Without a nodelist, votequorum would have no votes to count (QUO020).
-            edits = _added(corosync) if corosync.nodes or corosync.votes.expected_votes else ()
+            edits = (
+                _add_provider(corosync) if corosync.nodes or corosync.votes.expected_votes else ()
+            )
             has_pacemaker = isinstance(stack, Stack) and (
                 stack.pacemaker_used or bool(stack.pacemaker)
             )
@@ -71,21 +73,23 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unkn
                 + ("/etc/pve depends on it" if proxmox.present else "Pacemaker does not start"),
                 severity=None if has_pacemaker else Severity.WARNING,
                 causes=Condition.NO_DC if has_pacemaker else Condition.NONE,
-                fix=Fix(f"set provider: {USUAL}", edits, Applicability.UNSAFE)
+                fix=Fix(f"set provider: {VOTEQUORUM}", edits, Applicability.UNSAFE)
                 if edits
-                else guided(_with_votes(corosync)),
-                data=Dated("corosync") if _is_for_corosync_1(corosync) else None,
+                else guided(_advice_without_votes(corosync)),
+                data=ForOlderRelease("corosync") if _is_for_corosync_1(corosync) else None,
             )
-    elif provider.value not in PROVIDERS and comment(provider.text) is None:  # COR004: comment
-        is_clearly_meant = [word.strip("\"'") for word in provider.text.split()[:1]] == [USUAL]
+    elif (
+        provider.value not in PROVIDERS and comment_start(provider.text) is None
+    ):  # COR004: comment
+        is_clearly_meant = [word.strip("\"'") for word in provider.text.split()[:1]] == [VOTEQUORUM]
         yield Finding(
             must_be("provider", either(PROVIDERS), provider.text),
             at=provider.span if provider.text else provider.pair.span,
             why=NOT_STARTED,
             blocks=Blocks.START,
             fix=Fix(
-                f"change to {USUAL}",
-                (set_value(provider.pair, USUAL),),
+                f"change to {VOTEQUORUM}",
+                (set_value(provider.pair, VOTEQUORUM),),
                 Applicability.SAFE if is_clearly_meant else Applicability.UNSAFE,
             ),
         )
@@ -97,17 +101,17 @@ def _is_for_corosync_1(corosync: Corosync) -> bool:
     return any(map(corosync.sections, ("service", "amf", "aisexec")))
 
 
-def _with_votes(corosync: Corosync) -> str:
+def _advice_without_votes(corosync: Corosync) -> str:
     vote_source = "expected_votes" if corosync.target.before("3.0") else "a nodelist"
-    return f"set provider: {USUAL}, and add {vote_source}"
+    return f"set provider: {VOTEQUORUM}, and add {vote_source}"
 
 
-def _added(corosync: Corosync) -> tuple[Edit, ...]:
+def _add_provider(corosync: Corosync) -> tuple[Edit, ...]:
     """Returns the edits that add the provider: a line in the quorum section, or a new section at the end of
     the file."""
     data = corosync.source.data
     end = Span(corosync.source, len(data), len(data))
     eol = newline(corosync.source)
     prefix = "" if not data or data.endswith(b"\n") else eol
-    section = f"{prefix}quorum {{{eol}    provider: {USUAL}{eol}}}{eol}"
-    return with_value(corosync, "quorum.provider", USUAL) or (Edit(end, section),)
+    section = f"{prefix}quorum {{{eol}    provider: {VOTEQUORUM}{eol}}}{eol}"
+    return set_key(corosync, "quorum.provider", VOTEQUORUM) or (Edit(end, section),)

@@ -39,7 +39,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -60,7 +60,7 @@ def two_node_with_tie_breaker(corosync: Corosync) -> Findings:
             why="corosync turns two_node off, and reports it only in its log",
             fix=Fix(
                 f"remove {keys[0]}",
-                without(corosync, *(f"quorum.{key}" for key in keys)),
+                remove_keys(corosync, *(f"quorum.{key}" for key in keys)),
                 Applicability.UNSAFE,
             ),
         )

@@ -37,7 +37,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
@@ -49,7 +49,7 @@ def expected_votes_mismatch(corosync: Corosync) -> Findings:
         return
     # expected_votes_tracking adds numbers from the disk. QUO022 reports a device that leaves the nodes too
     # few votes.
-    if not entry or not votes.expected_votes or votes.tracking or votes.nodes_starved:
+    if not entry or not votes.expected_votes or votes.tracking or votes.too_few_node_votes:
         return
     expected, node_votes = votes.expected_votes, votes.node_votes
     total = node_votes + (votes.device_votes or 0 if votes.device else 0)
@@ -71,7 +71,7 @@ def expected_votes_mismatch(corosync: Corosync) -> Findings:
         severity=severity,
         fix=Fix(
             "remove expected_votes",
-            without(corosync, "quorum.expected_votes"),
+            remove_keys(corosync, "quorum.expected_votes"),
             Applicability.UNSAFE,
         ),
     )

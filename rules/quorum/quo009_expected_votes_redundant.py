@@ -34,7 +34,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -56,7 +56,7 @@ def expected_votes_redundant(corosync: Corosync) -> Findings:
             why="it becomes wrong when a node is added or removed",
             fix=Fix(
                 "remove expected_votes",
-                without(corosync, "quorum.expected_votes"),
+                remove_keys(corosync, "quorum.expected_votes"),
                 Applicability.SAFE if is_safe else Applicability.UNSAFE,
             ),
         )

@@ -44,7 +44,7 @@ quorum {
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import with_value
+from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.votes import tie_breaker_ids
 from hadoctor.phrase import must_be
@@ -60,7 +60,7 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
         return
     if breaker and breaker.value and votes.tie_breaker_dropped:
         lms = corosync.entry("quorum.last_man_standing") if votes.last_man_standing else None
-        edits = with_value(corosync, "quorum.wait_for_all", "1")
+        edits = set_key(corosync, "quorum.wait_for_all", "1")
         # With a quorum device, the tie breaker must be removed, not repaired.
         fix = Fix("set wait_for_all: 1", edits, Applicability.UNSAFE) if edits else None
         yield Finding(
@@ -74,7 +74,7 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
             fix=None if votes.device else fix,
         )
     if breaker_node and breaker and breaker.value:
-        yield from _node(corosync, breaker_node)
+        yield from _check_tie_breaker_node(corosync, breaker_node)
     elif breaker_node and (breaker or corosync.absent("quorum.auto_tie_breaker")):
         yield Finding(
             "auto_tie_breaker_node is set, but auto_tie_breaker is off",
@@ -83,7 +83,7 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
         )
 
 
-def _node(corosync: Corosync, node: Entry) -> Findings:
+def _check_tie_breaker_node(corosync: Corosync, node: Entry) -> Findings:
     """Yields findings for an invalid value of auto_tie_breaker_node."""
     key = "auto_tie_breaker_node"
     if not corosync.votes.auto_tie_breaker:

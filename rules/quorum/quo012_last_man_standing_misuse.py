@@ -40,7 +40,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import with_value, without
+from hadoctor.model.cmap_edits import remove_keys, set_key
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -53,7 +53,7 @@ def last_man_standing_misuse(corosync: Corosync) -> Findings:
         return
     if window and not votes.last_man_standing:
         if lms or corosync.absent("quorum.last_man_standing"):
-            edits = without(corosync, "quorum.last_man_standing_window")
+            edits = remove_keys(corosync, "quorum.last_man_standing_window")
             yield Finding(
                 "last_man_standing_window is set, but last_man_standing is off",
                 at=window.span,
@@ -74,7 +74,7 @@ def last_man_standing_misuse(corosync: Corosync) -> Findings:
         )
     # With a tie breaker and an odd number of votes, this is worse. QUO011 reports it.
     if not votes.wait_for_all and not votes.tie_breaker_dropped and not multiple_votes:
-        edits = with_value(corosync, "quorum.wait_for_all", "1")
+        edits = set_key(corosync, "quorum.wait_for_all", "1")
         yield Finding(
             "last_man_standing without wait_for_all",
             at=lms.span,

@@ -51,11 +51,11 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-COMPANIONS = {
+INCOMPATIBLE_OPTIONS = {
     "last_man_standing": "last_man_standing_window",
     "auto_tie_breaker": "auto_tie_breaker_node",
     "allow_downscale": "",
@@ -74,10 +74,10 @@ def qdevice_incompatible_option(corosync: Corosync) -> Findings:
         "auto_tie_breaker": votes.tie_breaking,
         "allow_downscale": votes.allow_downscale,
     }
-    for key, related_key in COMPANIONS.items():
+    for key, related_key in INCOMPATIBLE_OPTIONS.items():
         entry = corosync.entry(f"quorum.{key}")
         if entry and enabled[key]:
-            edits = without(corosync, f"quorum.{key}", f"quorum.{related_key}")
+            edits = remove_keys(corosync, f"quorum.{key}", f"quorum.{related_key}")
             yield Finding(
                 f"{key} cannot be combined with a quorum device (model {model.text})",
                 at=entry.span,

@@ -51,13 +51,13 @@ quorum {
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.corosync import Corosync, off
+from hadoctor.model.corosync import Corosync, is_qdevice_switch_off
 from hadoctor.model.option import Kind, Option, strtol
 from hadoctor.phrase import either, must_be
 from hadoctor.rule import Condition, Findings, rule
 
 WHY = "corosync starts, but corosync-qdevice does not"
-ANY_CASE = ("tls", "mode", "keep_active_partition_tie_breaker")
+CASE_INSENSITIVE = ("tls", "mode", "keep_active_partition_tie_breaker")
 """The only keys whose values corosync-qdevice reads case-insensitively."""
 
 
@@ -91,7 +91,7 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
         option = entry.option
         if option is None or not entry.schema_path.startswith("quorum.device."):
             continue
-        expected, why = _expected(option, entry.text), WHY
+        expected, why = _expected_value(option, entry.text), WHY
         if option.key == "host" and not entry.text:
             expected, why = "the address of the server", "corosync-qdevice never finds its server"
         if expected:
@@ -108,8 +108,8 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
         mode
         and mode.option
         and not exec_keys
-        and not off(mode.text)
-        and not _expected(mode.option, mode.text)
+        and not is_qdevice_switch_off(mode.text)
+        and not _expected_value(mode.option, mode.text)
     ):
         yield Finding(
             f"heuristics.mode is '{mode.text}', but no exec_NAME is set",
@@ -119,7 +119,7 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
         )
 
 
-def _expected(option: Option, text: str) -> str:
+def _expected_value(option: Option, text: str) -> str:
     """Returns what corosync-qdevice expects instead of `text`, or an empty string if it accepts the value.
 
     Corosync itself stores nearly all of these values without checking them."""
@@ -132,8 +132,8 @@ def _expected(option: Option, text: str) -> str:
     if option.key == "algorithm" and text == "test":
         return "an algorithm for production ('test' is only for testing)"
     if option.kind is Kind.WORD:
-        word = text.lower() if option.key in ANY_CASE else text
-        return "" if word in option.words else _either(option)
+        word = text.lower() if option.key in CASE_INSENSITIVE else text
+        return "" if word in option.words else _list_choices(option)
     if option.kind is Kind.TEXT and option.low is not None and option.high is not None:
         number = strtol(text)
         if number is None or not option.low <= number <= option.high:
@@ -141,7 +141,7 @@ def _expected(option: Option, text: str) -> str:
     return ""
 
 
-def _either(option: Option) -> str:
+def _list_choices(option: Option) -> str:
     """Returns the allowed words of an option as a phrase, without the aliases and test algorithms."""
     words = [
         word for word in option.words if word not in ("2nodelms", "test", "yes", "no", "1", "0")

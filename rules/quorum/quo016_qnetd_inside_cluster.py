@@ -54,7 +54,7 @@ from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-OUTSIDE = guided("run corosync-qnetd on a host outside the cluster")
+MOVE_SERVER_FIX = guided("run corosync-qnetd on a host outside the cluster")
 
 
 @rule("QUO016", severity=Severity.ERROR)
@@ -69,7 +69,7 @@ def qnetd_inside_cluster(corosync: Corosync) -> Findings:
             f"the server of the quorum device is '{host.text}', so each node asks itself",
             at=host.span,
             why="after a split, every partition gets the vote of its own server",
-            fix=OUTSIDE,
+            fix=MOVE_SERVER_FIX,
         )
         return
     for node in corosync.nodes:
@@ -81,6 +81,6 @@ def qnetd_inside_cluster(corosync: Corosync) -> Findings:
                     at=host.span,
                     notes=(Note(entry.span, "the same host"),),
                     why="if that node fails, its vote and that of the quorum device are lost together",
-                    fix=OUTSIDE,
+                    fix=MOVE_SERVER_FIX,
                 )
                 return

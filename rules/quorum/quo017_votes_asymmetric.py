@@ -57,7 +57,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
-ONE_EACH = guided("give every node one vote")
+ONE_VOTE_FIX = guided("give every node one vote")
 
 
 @rule("QUO017", severity=Severity.WARNING, may_cause=Condition.NO_QUORUM)
@@ -81,7 +81,7 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
             at=zero_votes[0].span,
             notes=tuple(Note(entry.span, "") for entry in zero_votes[1:4]),
             why="the cluster never becomes quorate",
-            fix=ONE_EACH,
+            fix=ONE_VOTE_FIX,
             severity=Severity.ERROR,
         )
     elif zero_votes:
@@ -104,5 +104,5 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
                 why="it is quorate alone, and the other nodes never are without it"
                 if quorate_alone
                 else "the other nodes are never quorate without it",
-                fix=ONE_EACH,
+                fix=ONE_VOTE_FIX,
             )

@@ -68,12 +68,12 @@ quorum {
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.corosync import Corosync, off
+from hadoctor.model.corosync import Corosync, is_qdevice_switch_off
 from hadoctor.rule import Findings, rule
 
-TIMEOUT, SYNC_TIMEOUT = 10_000, 30_000
+DEFAULT_TIMEOUT, DEFAULT_SYNC_TIMEOUT = 10_000, 30_000
 """The defaults of timeout and sync_timeout, in milliseconds."""
-HEARTBEAT = 1000, 120_000
+HEARTBEAT_RANGE = 1000, 120_000
 """The shortest and longest heartbeat interval of corosync-qdevice, in milliseconds."""
 HEURISTICS = "quorum.device.heuristics"
 
@@ -84,10 +84,11 @@ def qdevice_timeouts(corosync: Corosync) -> Findings:
         return
     sync_entry = corosync.entry("quorum.device.sync_timeout")
     sync_timeout = corosync.number("quorum.device.sync_timeout")
-    sync_timeout = SYNC_TIMEOUT if sync_timeout is None else sync_timeout
+    sync_timeout = DEFAULT_SYNC_TIMEOUT if sync_timeout is None else sync_timeout
     timeout = corosync.number("quorum.device.timeout")
     heartbeat = min(
-        max((TIMEOUT if timeout is None else timeout) * 8 // 10, HEARTBEAT[0]), HEARTBEAT[1]
+        max((DEFAULT_TIMEOUT if timeout is None else timeout) * 8 // 10, HEARTBEAT_RANGE[0]),
+        HEARTBEAT_RANGE[1],
     )
     detection_ms, timers = heartbeat * 12 // 10, corosync.timers
     timeout_entry = corosync.entry("quorum.device.timeout")
@@ -107,7 +108,12 @@ def qdevice_timeouts(corosync: Corosync) -> Findings:
     heuristics_ms = (
         int(heuristics_entry.text) if heuristics_entry and heuristics_entry.text.isdecimal() else 0
     )
-    if heuristics_entry and mode and not off(mode.text) and heuristics_ms >= sync_timeout:
+    if (
+        heuristics_entry
+        and mode
+        and not is_qdevice_switch_off(mode.text)
+        and heuristics_ms >= sync_timeout
+    ):
         yield Finding(
             f"heuristics.sync_timeout is {heuristics_ms} ms, but sync_timeout is only {sync_timeout} ms"
             + ("" if sync_entry else " by default"),

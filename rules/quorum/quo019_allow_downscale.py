@@ -37,7 +37,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -57,7 +57,7 @@ def allow_downscale(corosync: Corosync) -> Findings:
     ):
         entry = corosync.entry(f"quorum.{key}")
         if entry and entry.value:
-            edits = without(corosync, f"quorum.{key}")
+            edits = remove_keys(corosync, f"quorum.{key}")
             yield Finding(
                 f"{key} is on",
                 at=entry.span,

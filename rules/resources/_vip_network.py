@@ -11,10 +11,10 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.network import NetworkRoutes
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.addresses import BITS, Network, network
-from hadoctor.model.pacemaker.agent_info import Address, plain
+from hadoctor.model.pacemaker.agent_info import FloatingAddress, setting_text
 
 
-class Fault(NamedTuple):
+class VipFault(NamedTuple):
     """The reason why IPaddr2 cannot start an address on this node."""
 
     message: str
@@ -22,10 +22,12 @@ class Fault(NamedTuple):
     """The command output that shows the fault."""
 
 
-def fault(vip: Address, interfaces: Interfaces, routes: NetworkRoutes) -> Fault | None:
+def find_vip_fault(
+    vip: FloatingAddress, interfaces: Interfaces, routes: NetworkRoutes
+) -> VipFault | None:
     """Returns what prevents the agent from starting the address here, or None if nothing does or that is
     unknown."""
-    literal, nic = vip.literal, plain(vip.nic).partition(":")[0]
+    literal, nic = vip.literal, setting_text(vip.nic).partition(":")[0]
     # An address that this node already has also has an interface.
     if literal is None or literal.loopback or interfaces.own(literal) is not None:
         return None
@@ -38,12 +40,12 @@ def fault(vip: Address, interfaces: Interfaces, routes: NetworkRoutes) -> Fault 
             for alias in interface.others
         }
     if nic and nic not in names:
-        return Fault(f"this node has no interface '{nic}'", ", ".join(names.values()))
-    has_mask = plain(vip.mask) != ""
+        return VipFault(f"this node has no interface '{nic}'", ", ".join(names.values()))
+    has_mask = setting_text(vip.mask) != ""
     if (nic and has_mask) or (has_mask and vip.length is None):
         return None
     max_length = vip.length if vip.length is not None else BITS[literal.family]
-    networks = _networks(routes, literal.family)
+    networks = _routed_networks(routes, literal.family)
     for subnet, device in networks:
         if (
             subnet.length <= max_length
@@ -54,11 +56,11 @@ def fault(vip: Address, interfaces: Interfaces, routes: NetworkRoutes) -> Fault 
     shown = f"{literal}/{vip.length}" if vip.length is not None else str(literal)
     on_nic = f" on '{nic}'" if nic else ""
     line = ", ".join(f"{subnet} ({device})" for subnet, device in networks) or "none"
-    return Fault(f"this node has no network{on_nic} that contains {shown}", line)
+    return VipFault(f"this node has no network{on_nic} that contains {shown}", line)
 
 
 @lru_cache(maxsize=64)
-def _networks(routes: NetworkRoutes, family: int) -> tuple[tuple[Network, str], ...]:
+def _routed_networks(routes: NetworkRoutes, family: int) -> tuple[tuple[Network, str], ...]:
     """Returns the routed networks of one address family, each with its interface."""
     networks = []
     for route in routes.routes:

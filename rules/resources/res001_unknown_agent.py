@@ -40,7 +40,7 @@ from hadoctor.facts.node.applications import InstalledAgents
 from hadoctor.finding import Finding, Reach, Severity, Unchecked
 from hadoctor.model.pacemaker import agent_history, agents
 from hadoctor.model.pacemaker.agent_history import RETIRED
-from hadoctor.model.pacemaker.agent_info import known
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.model.pacemaker.resources import Resource
@@ -66,8 +66,8 @@ def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown)
         # The agent of a bundled resource is in the container.
         if isinstance(installed, InstalledAgents) and resource.top.kind != "bundle":
             is_installed = installed.has(agent.class_, agent.provider or "", agent.type)
-        facts = known(resource)
-        is_copy = facts is not None and facts.presumed
+        facts = agent_metadata(resource)
+        is_copy = facts is not None and facts.is_presumed_copy
         is_standard = (facts is not None and not is_copy) or agent.name in RETIRED
         if (is_installed and not is_copy) or (is_standard and is_installed is None):
             continue
@@ -75,12 +75,12 @@ def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown)
         owner = resource.template or resource.element
         at = owner.place("type")
         if is_standard:
-            yield _not_here(resource.id, agent.name, at)
+            yield _not_installed_finding(resource.id, agent.name, at)
             continue
-        meant = agent_history.misspelt(agent.class_, agent.provider or "", agent.type)
-        meant = meant if meant is None or is_copy or _could_be(resource, meant) else None
+        meant = agent_history.correct_agent_name(agent.class_, agent.provider or "", agent.type)
+        meant = meant if meant is None or is_copy or _fits_agent(resource, meant) else None
         if meant is None and is_installed is False:
-            yield _not_here(resource.id, agent.name, at)
+            yield _not_installed_finding(resource.id, agent.name, at)
             continue
         if is_copy and (is_installed or meant is None):
             yield Unchecked(f"{agent.name} is assumed to be a copy of {agent.original}", at)
@@ -100,7 +100,7 @@ def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown)
         )
 
 
-def _could_be(resource: Resource, meant: str) -> bool:
+def _fits_agent(resource: Resource, meant: str) -> bool:
     """Returns whether the resource may have meant the agent `meant`.
 
     A similar name alone proves little if none of the parameters fits that agent."""
@@ -113,12 +113,12 @@ def _could_be(resource: Resource, meant: str) -> bool:
     ):
         return True
     return any(
-        agent_history.takes(agent, name) or agent_history.near_parameter(agent, name)
+        agent_history.accepts_parameter(agent, name) or agent_history.suggest_parameter(agent, name)
         for name in names
     )
 
 
-def _not_here(resource: str, agent: str, at: Span) -> Finding:
+def _not_installed_finding(resource: str, agent: str, at: Span) -> Finding:
     return Finding(
         f"'{resource}': agent {agent} is not installed on this node",
         at,

@@ -31,7 +31,7 @@ primitive fs @web params device=/dev/vg/data directory=/srv
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import agent_history
-from hadoctor.model.pacemaker.agent_info import dangling
+from hadoctor.model.pacemaker.agent_info import has_dangling_reference
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.model.pacemaker.resources import Resource
@@ -53,22 +53,22 @@ def missing_required_parameter(pacemaker: EachResource) -> Findings:
         agent = resource.agent
         if agent is None or resource.facts is None:
             continue
-        if agent_history.rewritten(resource.facts, resource.own_params.names()):
+        if agent_history.is_modified_copy(resource.facts, resource.own_params.names()):
             continue
-        needed = agent_history.required(agent.class_, agent.provider or "", agent.type)
-        missing = [name for name in needed if not _has(resource, agent.type, name)]
-        if missing and not any(dangling(holder) for holder in resource.lineage):
+        needed = agent_history.required_parameters(agent.class_, agent.provider or "", agent.type)
+        missing = [name for name in needed if not _has_parameter(resource, agent.type, name)]
+        if missing and not any(has_dangling_reference(holder) for holder in resource.lineage):
             yield Finding(
                 f"'{resource.id}': {resource.facts.label} requires {quoted(missing, len(missing))}",
                 resource.agent_at,
                 why=AGENT_ERROR,
-                severity=Severity.WARNING if resource.facts.presumed else None,
+                severity=Severity.WARNING if resource.facts.is_presumed_copy else None,
                 fix=fix("add " + " ".join(f"{name}=…" for name in missing)),
                 about=resources(resource.id),
             )
 
 
-def _has(resource: Resource, agent: str, name: str) -> bool:
+def _has_parameter(resource: Resource, agent: str, name: str) -> bool:
     former = agent_history.FORMER_NAMES.get((agent, name), name)
     return any(
         name in holder.own_params or former in holder.own_params for holder in resource.lineage

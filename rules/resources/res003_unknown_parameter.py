@@ -32,29 +32,33 @@ primitive own ocf:site:proxy params prefix=24
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import agent_history
-from hadoctor.model.pacemaker.agent_info import known, parameters
+from hadoctor.model.pacemaker.agent_info import agent_metadata, configured_parameters
 from hadoctor.model.pacemaker.edits import fix, rename
-from hadoctor.model.pacemaker.meta_attributes import meta_name
+from hadoctor.model.pacemaker.meta_attributes import as_meta_attribute
 from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.phrase import did_you_mean
 from hadoctor.rule import Findings, rule
 
-INTERNAL = ("CRM_meta_", "OCF_", "trace_", "$")
+INTERNAL_PREFIXES = ("CRM_meta_", "OCF_", "trace_", "$")
 
 
 @rule("RES003", severity=Severity.WARNING, reach=Reach.WORD)
 def unknown_parameter(pacemaker: EachResource) -> Findings:
-    for resource, setting in parameters(pacemaker.primitives):
-        agent = known(resource)
+    for resource, setting in configured_parameters(pacemaker.primitives):
+        agent = agent_metadata(resource)
         name = setting.name
-        if agent is None or agent_history.takes(agent, name) or name.startswith(INTERNAL):
+        if (
+            agent is None
+            or agent_history.accepts_parameter(agent, name)
+            or name.startswith(INTERNAL_PREFIXES)
+        ):
             continue
-        if meta_name(name, certain=agent_history.complete(agent)):
+        if as_meta_attribute(name, certain=agent_history.has_complete_history(agent)):
             continue  # RES012 says where it belongs.
-        meant = agent_history.near_parameter(agent, name)
-        if meant is None and not agent_history.complete(agent):
+        meant = agent_history.suggest_parameter(agent, name)
+        if meant is None and not agent_history.has_complete_history(agent):
             continue
-        if agent_history.rewritten(agent, resource.own_params.names()):
+        if agent_history.is_modified_copy(agent, resource.own_params.names()):
             continue
         already_set = meant is not None and meant in resource.own_params.names()
         yield Finding(

@@ -34,12 +34,16 @@ clone c web meta clone-max=2 allow-unhealthy-nodes=true priority=5
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.model.pacemaker import options, values
-from hadoctor.model.pacemaker.agent_history import takes
-from hadoctor.model.pacemaker.agent_info import known, plain
+from hadoctor.model.pacemaker.agent_history import accepts_parameter
+from hadoctor.model.pacemaker.agent_info import agent_metadata, setting_text
 from hadoctor.model.pacemaker.edits import fix, rename
-from hadoctor.model.pacemaker.meta_attributes import DEFAULTS, PLACES, belongs_to_operations
+from hadoctor.model.pacemaker.meta_attributes import (
+    PLACE_BY_KIND,
+    RSC_DEFAULTS_PLACES,
+    belongs_to_operations,
+)
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -47,64 +51,64 @@ from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import NOT_USED, did_you_mean, quoted
 from hadoctor.rule import Findings, rule
 
-IGNORED = ("CRM_meta_", "hawk", "sap", "pcs", "trace_", "OCF_", "#")
+IGNORED_PREFIXES = ("CRM_meta_", "hawk", "sap", "pcs", "trace_", "OCF_", "#")
 """Other programs store their own data under names with these prefixes."""
-HARMLESS = frozenset({"description", "comment", "interval-origin"})
+HARMLESS_NAMES = frozenset({"description", "comment", "interval-origin"})
 """Names that the shells write and that have no effect."""
-OUTERMOST = "allow-unhealthy-nodes"
+TOP_LEVEL_ONLY = "allow-unhealthy-nodes"
 """A meta attribute that the scheduler does not read from the members of a group or clone."""
 
 
-Owner = tuple[Resource | None, Setting]
+OwnedSetting = tuple[Resource | None, Setting]
 """A resource, or None for rsc_defaults, and its setting."""
 
 
 @rule("RES004", severity=Severity.WARNING, reach=Reach.WORD)
 def unknown_meta_attribute(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
-    unknown: dict[tuple[str, str, str | None], list[Owner]] = {}
-    for resource, setting in _metas(pacemaker):
+    unknown: dict[tuple[str, str, str | None], list[OwnedSetting]] = {}
+    for resource, setting in _meta_attributes(pacemaker):
         name = setting.name
-        if id(setting.pair) in seen or name.startswith(IGNORED) or name in HARMLESS:
+        if id(setting.pair) in seen or name.startswith(IGNORED_PREFIXES) or name in HARMLESS_NAMES:
             continue
         seen.add(id(setting.pair))
-        places = DEFAULTS if resource is None else (PLACES[resource.kind],)
-        if any(_known(pacemaker, place, name) for place in places):
+        places = RSC_DEFAULTS_PLACES if resource is None else (PLACE_BY_KIND[resource.kind],)
+        if any(_is_known(pacemaker, place, name) for place in places):
             continue
         if resource is not None and belongs_to_operations(name):
             continue  # RES012 reports it.
-        suggestions = (options.near(place, name, pacemaker.target) for place in places)
+        suggestions = (options.suggest_option(place, name, pacemaker.target) for place in places)
         meant = next((suggestion for suggestion in suggestions if suggestion is not None), None)
         kind = "" if resource is None else resource.kind
         unknown.setdefault((kind, name, meant), []).append((resource, setting))
     for (_, name, meant), owners in unknown.items():
-        yield _finding(name, meant, owners)
+        yield _attribute_finding(name, meant, owners)
     for resource in pacemaker.resources.values():
         own_setting, top = (
-            resource.own_meta.get(OUTERMOST) if resource.parent else None,
+            resource.own_meta.get(TOP_LEVEL_ONLY) if resource.parent else None,
             resource.top,
         )
         if (
             own_setting is None
-            or not values.boolean(plain(own_setting))
-            or top.meta_depends(OUTERMOST)
+            or not values.boolean(setting_text(own_setting))
+            or top.meta_depends(TOP_LEVEL_ONLY)
         ):
             continue
-        if not values.boolean(plain(top.meta(OUTERMOST))):
+        if not values.boolean(setting_text(top.meta(TOP_LEVEL_ONLY))):
             yield Finding(
-                f"'{resource.id}': meta attribute '{OUTERMOST}' works only on '{top.id}', which contains it",
+                f"'{resource.id}': meta attribute '{TOP_LEVEL_ONLY}' works only on '{top.id}', which contains it",
                 own_setting.name_at,
                 why="the resource is still stopped on an unhealthy node",
                 fix=fix(f"move it to '{top.id}'"),
             )
 
 
-def _finding(name: str, meant: str | None, owners: list[Owner]) -> Finding:
+def _attribute_finding(name: str, meant: str | None, owners: list[OwnedSetting]) -> Finding:
     """Returns one finding for all resources that have the same unknown attribute."""
     ids = [resource.id or resource.kind for resource, _ in owners if resource is not None]
     subject, first_setting = quoted(ids) if ids else "rsc_defaults", owners[0][1]
-    notes = also([setting.name_at for _, setting in owners], "this one, too")
-    valid_for = _purpose(name)
+    notes = repetition_notes([setting.name_at for _, setting in owners], "this one, too")
+    valid_for = _only_valid_for(name)
     if meant is None and valid_for:
         clones = [
             resource.clone.id
@@ -133,33 +137,35 @@ def _finding(name: str, meant: str | None, owners: list[Owner]) -> Finding:
     )
 
 
-def _purpose(name: str) -> str:
+def _only_valid_for(name: str) -> str:
     """Returns "clones" or "groups" if only that kind of resource has the meta attribute, otherwise an empty
     string."""
-    if options.rows(Place.CLONE, name):
+    if options.rows_of_all_releases(Place.CLONE, name):
         return "clones"
-    return "groups" if options.rows(Place.GROUP, name) else ""
+    return "groups" if options.rows_of_all_releases(Place.GROUP, name) else ""
 
 
-def _metas(pacemaker: Pacemaker) -> Iterator[tuple[Resource | None, Setting]]:
+def _meta_attributes(pacemaker: Pacemaker) -> Iterator[tuple[Resource | None, Setting]]:
     """Yields the meta attributes of all resources and of rsc_defaults, except those that are parameters of
     the agent."""
     for resource in pacemaker.resources.values():
-        agent = known(resource)
+        agent = agent_metadata(resource)
         for setting in resource.own_meta.all:
-            if agent is None or not takes(agent, setting.name):
+            if agent is None or not accepts_parameter(agent, setting.name):
                 yield resource, setting
     for setting in pacemaker.rsc_defaults.all:
         yield None, setting
 
 
-def _known(pacemaker: Pacemaker, place: Place, name: str) -> bool:
+def _is_known(pacemaker: Pacemaker, place: Place, name: str) -> bool:
     """Returns whether any release reads the attribute. Other rules report attributes that only other
     releases read."""
     if options.option(place, name, pacemaker.target) is not None or name == "container":
         return True
-    if place is Place.BUNDLE and options.rows(Place.CLONE, name):
+    if place is Place.BUNDLE and options.rows_of_all_releases(Place.CLONE, name):
         return True  # The implicit clone in a bundle inherits the bundle's attributes.
-    if options.instead(Place.RESOURCE, name) or options.rows(Place.RESOURCE, name):
+    if options.replacement_for(Place.RESOURCE, name) or options.rows_of_all_releases(
+        Place.RESOURCE, name
+    ):
         return True
-    return bool(options.rows(place, name))
+    return bool(options.rows_of_all_releases(place, name))

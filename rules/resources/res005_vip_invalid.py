@@ -35,7 +35,13 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Fix, Reach, Severity
 from hadoctor.model.addresses import network
-from hadoctor.model.pacemaker.agent_info import DOTTED, Address, addresses, dotted, plain
+from hadoctor.model.pacemaker.agent_info import (
+    DOTTED_MASK,
+    FloatingAddress,
+    dotted_mask_length,
+    floating_addresses,
+    setting_text,
+)
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
@@ -43,84 +49,90 @@ from hadoctor.phrase import AGENT_ERROR, must_be, too_long
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
-LABEL = 15
+MAX_LABEL = 15
 """The maximum length of an interface name, including the alias, in bytes."""
 OCTETS = re.compile(r"[1-9][0-9]{0,2}(?:\.[0-9]{1,3}){3}", re.ASCII)
-CLEAR = re.compile(r"[0-9a-fA-F.:/]*", re.ASCII)
+ADDRESS_CHARACTERS = re.compile(r"[0-9a-fA-F.:/]*", re.ASCII)
 MASKED = re.compile(r"[$<{%]|[xX*#?]{1,3}\.|\.[xX*#?]{1,3}\Z|\A\*+\Z")
 """Matches script variables, and addresses that somebody masked before publishing the text."""
-USELESS = "no other host can reach it"
+UNREACHABLE = "no other host can reach it"
 
 
 @rule("RES005", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, reach=Reach.PLACES)
 def vip_invalid(pacemaker: Pacemaker) -> Findings:
-    for address in addresses(pacemaker):
-        if _is_masked(address.text) or _is_masked(plain(address.mask)):
+    for address in floating_addresses(pacemaker):
+        if _is_masked(address.text) or _is_masked(setting_text(address.mask)):
             continue
         if address.ip is not None and address.ip.value is not None:
-            yield from _ip(address, address.ip)
-        if address.mask is not None and plain(address.mask):
-            yield from _mask(address, address.mask)
-        if address.label is not None or ":" in plain(address.nic):
-            yield from _interface(address)
+            yield from _check_ip(address, address.ip)
+        if address.mask is not None and setting_text(address.mask):
+            yield from _check_mask(address, address.mask)
+        if address.label is not None or ":" in setting_text(address.nic):
+            yield from _check_interface(address)
 
 
 def _is_masked(text: str) -> bool:
-    return not CLEAR.fullmatch(text) and MASKED.search(text) is not None
+    return not ADDRESS_CHARACTERS.fullmatch(text) and MASKED.search(text) is not None
 
 
-def _ip(address: Address, ip: Setting) -> Iterator[Finding]:
+def _check_ip(address: FloatingAddress, ip: Setting) -> Iterator[Finding]:
     text, literal = address.text, address.literal
     _, slash, length = text.partition("/")
     if slash and length.isdecimal():
         message = f"ip '{text}' contains a prefix length, which belongs in cidr_netmask"
-        yield _finding(address, ip, message)
+        yield _vip_finding(address, ip, message)
     elif literal is None or not (":" in text or OCTETS.fullmatch(text)):
-        yield _finding(address, ip, must_be("ip", "an IP address", text))
+        yield _vip_finding(address, ip, must_be("ip", "an IP address", text))
     elif literal.multicast or literal.unspecified or literal.loopback:
         kind = "a multicast" if literal.multicast else "an unspecified"
         kind = "a loopback" if literal.loopback else kind
-        yield _finding(address, ip, f"ip '{text}' is {kind} address", USELESS)
+        yield _vip_finding(address, ip, f"ip '{text}' is {kind} address", UNREACHABLE)
     elif literal.family == 4 and address.length is not None and 8 <= address.length <= 30:
         subnet = network(literal, address.length)
         name = "network" if literal == subnet.first else "broadcast"
         if literal in (subnet.first, subnet.broadcast):
-            yield _finding(address, ip, f"ip '{text}' is the {name} address of {subnet}", USELESS)
+            yield _vip_finding(
+                address, ip, f"ip '{text}' is the {name} address of {subnet}", UNREACHABLE
+            )
 
 
-def _mask(address: Address, mask: Setting) -> Iterator[Finding]:
-    text = plain(mask)
+def _check_mask(address: FloatingAddress, mask: Setting) -> Iterator[Finding]:
+    text = setting_text(mask)
     max_length = 128 if ":" in address.text else 32
-    if DOTTED.fullmatch(text) and max_length == 32:
-        if not dotted(text):
-            yield _finding(address, mask, must_be(mask.name, "a valid netmask", text))
+    if DOTTED_MASK.fullmatch(text) and max_length == 32:
+        if not dotted_mask_length(text):
+            yield _vip_finding(address, mask, must_be(mask.name, "a valid netmask", text))
     elif address.length is None or not 1 <= address.length <= max_length:
-        yield _finding(address, mask, must_be(mask.name, f"a number from 1 to {max_length}", text))
+        yield _vip_finding(
+            address, mask, must_be(mask.name, f"a number from 1 to {max_length}", text)
+        )
 
 
-def _interface(address: Address) -> Iterator[Finding]:
-    nic, _, alias = plain(address.nic).partition(":")
-    label = alias or plain(address.label)
+def _check_interface(address: FloatingAddress) -> Iterator[Finding]:
+    nic, _, alias = setting_text(address.nic).partition(":")
+    label = alias or setting_text(address.label)
     name = f"{nic}:{label}"
-    if nic and label and len(name) > LABEL:
+    if nic and label and len(name) > MAX_LABEL:
         setting = address.label if not alias and address.label is not None else address.nic
         assert setting is not None
-        message = too_long(f"interface name '{name}'", len(name), "characters", LABEL)
-        yield _finding(address, setting, message)
+        message = too_long(f"interface name '{name}'", len(name), "characters", MAX_LABEL)
+        yield _vip_finding(address, setting, message)
 
 
-def _finding(address: Address, setting: Setting, message: str, why: str = AGENT_ERROR) -> Finding:
+def _vip_finding(
+    address: FloatingAddress, setting: Setting, message: str, why: str = AGENT_ERROR
+) -> Finding:
     return Finding(
         f"'{address.resource.id}': {message}",
         setting.at,
         why=why,
-        severity=Severity.WARNING if why is USELESS else None,
-        fix=_split(address, setting),
+        severity=Severity.WARNING if why is UNREACHABLE else None,
+        fix=_split_prefix_fix(address, setting),
         about=resources(address.resource.id),
     )
 
 
-def _split(address: Address, setting: Setting) -> Fix | None:
+def _split_prefix_fix(address: FloatingAddress, setting: Setting) -> Fix | None:
     """Returns a fix that moves the prefix length from `ip` to `cidr_netmask`, or None if `ip` has none."""
     text, slash, length = (setting.value or "").partition("/")
     if not slash or setting.name != "ip":

@@ -31,15 +31,20 @@ primitive cloud IPaddr2 params ip=10.0.0.8 cidr_netmask=32 nic=eth0
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.agent_info import addresses
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 
 @rule("RES006", severity=Severity.INFO)
 def vip_host_mask(pacemaker: Pacemaker) -> Findings:
-    for address in addresses(pacemaker):
-        if address.literal is None or address.mask is None or address.nic or address.lvs:
+    for address in floating_addresses(pacemaker):
+        if (
+            address.literal is None
+            or address.mask is None
+            or address.nic
+            or address.is_lvs_real_server
+        ):
             continue
         if address.length == (32 if address.literal.family == 4 else 128):
             yield Finding(

@@ -38,29 +38,34 @@ property no-quorum-policy=stop
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import Address, is_address, passive
+from hadoctor.model.pacemaker.agent_info import FloatingAddress, is_address, is_passive
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import companions, complete, named, placed_by_rule
+from hadoctor.model.pacemaker.placement import (
+    constrained_resources,
+    is_complete_configuration,
+    placed_by_service_state,
+    sibling_primitives,
+)
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 
 
 @rule("RES007", severity=Severity.WARNING)
 def vip_without_service(pacemaker: Pacemaker) -> Findings:
-    if not complete(pacemaker):
+    if not is_complete_configuration(pacemaker):
         return
-    tied = named(pacemaker, Colocation) | placed_by_rule(pacemaker)
+    tied = constrained_resources(pacemaker, Colocation) | placed_by_service_state(pacemaker)
     lone_vips = [
         service
         for service in pacemaker.services
         if is_address(service)
         and service.clone is None
         and service.top.id not in tied
-        and all(is_address(other) for other in companions(service))
-        and not passive(service)
-        and not Address(service).lvs
+        and all(is_address(other) for other in sibling_primitives(service))
+        and not is_passive(service)
+        and not FloatingAddress(service).is_lvs_real_server
     ]
     if not lone_vips:
         return

@@ -49,9 +49,9 @@ from hadoctor.command import sh
 from hadoctor.facts.node.services import UnitFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.pacemaker.agent_info import passive
+from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import units
+from hadoctor.model.pacemaker.services import service_units
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
@@ -59,8 +59,10 @@ from hadoctor.thing import resources
 @rule("RES008", severity=Severity.ERROR, explains=("RUN043", "RUN106"))
 def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Findings:
     for resource in pacemaker.services:
-        starters = [starter for unit in units(resource) for starter in unit_files.at_boot(unit)]
-        if not starters or passive(resource):
+        starters = [
+            starter for unit in service_units(resource) for starter in unit_files.at_boot(unit)
+        ]
+        if not starters or is_passive(resource):
             continue
         name = starters[0]
         yield Finding(

@@ -37,7 +37,13 @@ rsc_defaults migration-threshold=3 failure-timeout=1h
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
-from hadoctor.model.pacemaker.timing import LEAST, Expiry, expiries, longest, seconds
+from hadoctor.model.pacemaker.timing import (
+    MIN_FAILURE_TIMEOUT,
+    Expiry,
+    expiries,
+    format_milliseconds,
+    longest_timeout,
+)
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
@@ -45,18 +51,20 @@ from hadoctor.thing import resources
 
 @rule("RES009", severity=Severity.WARNING, covers=("OPS009",))
 def failure_timeout_short(pacemaker: EachResource) -> Findings:
-    slowest = longest(pacemaker)
+    slowest = longest_timeout(pacemaker)
     by_value: dict[str, list[Expiry]] = {}
     for expiry in expiries(pacemaker):
         if _is_from_vendor(expiry):
             continue
-        if expiry.milliseconds < LEAST or (slowest and expiry.milliseconds <= slowest.milliseconds):
+        if expiry.milliseconds < MIN_FAILURE_TIMEOUT or (
+            slowest and expiry.milliseconds <= slowest.milliseconds
+        ):
             by_value.setdefault(expiry.setting.value or "", []).append(expiry)
     for value, (expiry, *others) in by_value.items():
         notes = tuple(Note(other.setting.at, "this one, too") for other in others)
-        message = f"failure-timeout '{value}' {_whose(pacemaker, [expiry, *others])} is too short"
+        message = f"failure-timeout '{value}' {_describe_owners(pacemaker, [expiry, *others])} is too short"
         if slowest is not None and expiry.milliseconds <= slowest.milliseconds:
-            duration = seconds(slowest.milliseconds)
+            duration = format_milliseconds(slowest.milliseconds)
             message += f": the {slowest.action} timeout of '{slowest.resource.id}' is {duration}"
             notes += (Note(slowest.at, "the longest timeout"),) if slowest.written else ()
         same_resource = slowest is not None and slowest.resource in expiry.resources
@@ -70,7 +78,9 @@ def failure_timeout_short(pacemaker: EachResource) -> Findings:
             about=resources(
                 *(resource.id for entry in (expiry, *others) for resource in entry.resources)
             ),
-            severity=None if expiry.milliseconds < LEAST or same_resource else Severity.INFO,
+            severity=None
+            if expiry.milliseconds < MIN_FAILURE_TIMEOUT or same_resource
+            else Severity.INFO,
             fix=fix(
                 "set failure-timeout=1h" if hour_suffices else "set a longer time",
                 *(edits if hour_suffices else ()),
@@ -78,7 +88,7 @@ def failure_timeout_short(pacemaker: EachResource) -> Findings:
         )
 
 
-def _whose(pacemaker: Pacemaker, entries: list[Expiry]) -> str:
+def _describe_owners(pacemaker: Pacemaker, entries: list[Expiry]) -> str:
     if any(expiry.setting == pacemaker.rsc_defaults.get(expiry.setting.name) for expiry in entries):
         return "in rsc_defaults"
     return f"of {quoted([resource.id for expiry in entries for resource in expiry.resources])}"

@@ -31,7 +31,7 @@ primitive f stonith:fence_ipmilan params ip=10.0.0.1 privlvl=operator lanplus=1
 """
 
 from hadoctor.finding import Finding, Fix, Reach, Severity
-from hadoctor.model.pacemaker.agent_info import known, parameters
+from hadoctor.model.pacemaker.agent_info import agent_metadata, configured_parameters
 from hadoctor.model.pacemaker.agents import Agent
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -42,8 +42,8 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import suggest
 from hadoctor.thing import resources
 
-ISCSI = ("iet", "tgt", "lio", "lio-t", "scst")
-WORDS = {
+ISCSI_IMPLEMENTATIONS = ("iet", "tgt", "lio", "lio-t", "scst")
+ALLOWED_VALUES = {
     ("ocf:heartbeat:LVM-activate", "vg_access_mode"): (
         "lvmlockd",
         "clvmd",
@@ -54,11 +54,11 @@ WORDS = {
     ("ocf:heartbeat:pgsql", "rep_mode"): ("none", "sync", "async", "slave"),
     ("ocf:heartbeat:portblock", "protocol"): ("tcp", "udp"),
     ("ocf:heartbeat:portblock", "action"): ("block", "unblock"),
-    ("ocf:heartbeat:iSCSITarget", "implementation"): ISCSI,
-    ("ocf:heartbeat:iSCSILogicalUnit", "implementation"): ISCSI,
+    ("ocf:heartbeat:iSCSITarget", "implementation"): ISCSI_IMPLEMENTATIONS,
+    ("ocf:heartbeat:iSCSILogicalUnit", "implementation"): ISCSI_IMPLEMENTATIONS,
 }
 """The values that agents of resource-agents 4.12 to 4.18 accept; they reject all others."""
-PATHS = {
+PATH_PARAMETERS = {
     ("ocf:heartbeat:Filesystem", "directory"),
     ("ocf:heartbeat:exportfs", "directory"),
     ("ocf:heartbeat:VirtualDomain", "config"),
@@ -67,7 +67,7 @@ PATHS = {
 YES = {"yes", "true", "1", "YES", "TRUE", "True", "ja", "on", "ON"}
 """The values that `ocf_is_true` of the agents accepts. Everything else means no, even `Yes`."""
 NO = {"no", "false", "0", "off", "nein", "n", "f", ""}
-OWN_BOOLEANS = ("azure-events", "gcp-", "dummypy", "storage-mon", "ldirectord")
+CUSTOM_BOOLEAN_AGENTS = ("azure-events", "gcp-", "dummypy", "storage-mon", "ldirectord")
 """Agents that are not shell scripts and read a boolean in their own way."""
 FREE_TEXT = "pass key secret token regex sql opt cmd command desc subject".split()
 """Words in the names of parameters whose value may begin or end with a blank."""
@@ -75,22 +75,22 @@ FREE_TEXT = "pass key secret token regex sql opt cmd command desc subject".split
 
 @rule("RES010", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, reach=Reach.WORD)
 def invalid_parameter_value(pacemaker: Pacemaker) -> Findings:
-    for resource, setting in parameters(pacemaker.primitives):
-        agent = known(resource)
+    for resource, setting in configured_parameters(pacemaker.primitives):
+        agent = agent_metadata(resource)
         if agent is not None and setting.value is not None:
-            finding = _check(agent, resource, setting, setting.value)
+            finding = _check_value(agent, resource, setting, setting.value)
             if finding is not None:
                 yield finding._replace(about=resources(resource.id))
 
 
-def _check(agent: Agent, resource: Resource, setting: Setting, value: str) -> Finding | None:
+def _check_value(agent: Agent, resource: Resource, setting: Setting, value: str) -> Finding | None:
     name, parameter = setting.name, agent.parameters.get(setting.name)
     if parameter is None or "$" in value or "{" in value:
         return None
-    choices = WORDS.get((agent.name, name))
+    choices = ALLOWED_VALUES.get((agent.name, name))
     if choices is not None and value not in choices:
         message = f"'{resource.id}': {must_be(name, either(choices), value)}"
-        correction = _write(setting, _meant(value, choices))
+        correction = _set_value_fix(setting, _suggest_value(value, choices))
         return Finding(message, setting.at, why=AGENT_ERROR, fix=correction)
     if (
         value != value.strip()
@@ -102,9 +102,9 @@ def _check(agent: Agent, resource: Resource, setting: Setting, value: str) -> Fi
             setting.at,
             why="the space is part of the value",
             severity=Severity.WARNING,
-            fix=_write(setting, value.strip()),
+            fix=_set_value_fix(setting, value.strip()),
         )
-    if (agent.name, name) in PATHS and value and not value.startswith("/"):
+    if (agent.name, name) in PATH_PARAMETERS and value and not value.startswith("/"):
         message = f"'{resource.id}': {must_be(name, 'an absolute path', value)}"
         return Finding(message, setting.at, why="the agent does not find it")
     if parameter.type == "select" and parameter.words and agent.name.startswith("stonith:"):
@@ -118,7 +118,7 @@ def _check(agent: Agent, resource: Resource, setting: Setting, value: str) -> Fi
     elif (
         parameter.type == "boolean"
         and agent.name.startswith("ocf:heartbeat:")
-        and not agent.type.startswith(OWN_BOOLEANS)
+        and not agent.type.startswith(CUSTOM_BOOLEAN_AGENTS)
         and _looks_like_yes(value)
     ):
         return Finding(
@@ -126,7 +126,7 @@ def _check(agent: Agent, resource: Resource, setting: Setting, value: str) -> Fi
             setting.at,
             why="for the agent, everything except yes, true, on and 1 means no",
             severity=Severity.WARNING,
-            fix=_write(setting, "true"),
+            fix=_set_value_fix(setting, "true"),
         )
     return None
 
@@ -137,17 +137,17 @@ def _looks_like_yes(value: str) -> bool:
     if lower in NO or value in YES:
         return False
     similar = (*YES, "y", "t", "enable", "enabled", "ture", "ok")
-    return lower in similar or _meant(lower, ("true", "yes")) is not None
+    return lower in similar or _suggest_value(lower, ("true", "yes")) is not None
 
 
-def _meant(value: str, words: tuple[str, ...]) -> str | None:
+def _suggest_value(value: str, words: tuple[str, ...]) -> str | None:
     """Returns the word that `value` is probably a misspelling of, or None."""
     normalized = value.lower().replace("-", "_")
     same = next((word for word in words if word.replace("-", "_") == normalized), None)
     return same or suggest(value, list(words), distance=1)
 
 
-def _write(setting: Setting, value: str | None) -> Fix | None:
+def _set_value_fix(setting: Setting, value: str | None) -> Fix | None:
     if value is None:
         return None
     return fix(f"set {setting.name}={value}", set_value(setting.pair, "value", value))

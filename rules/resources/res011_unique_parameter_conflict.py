@@ -34,7 +34,7 @@ primitive real IPaddr2 params ip=10.0.0.11 cidr_netmask=32 nic=lo lvs_support=tr
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import Address, known, passive
+from hadoctor.model.pacemaker.agent_info import FloatingAddress, agent_metadata, is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
@@ -42,21 +42,21 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
-SURE = frozenset(
+IDENTIFYING = frozenset(
     {"ip", "drbd_resource", "pool", "volgrpname", "elastic_ip", "secondary_private_ip"}
 )
 """Parameters that identify an object outside the cluster: two equal values mean the same object."""
-LOCAL = frozenset({"reader_attribute", "tomcat_name", "slapd", "services", "name"})
+NODE_LOCAL = frozenset({"reader_attribute", "tomcat_name", "slapd", "services", "name"})
 """Parameters that agents declare unique although equal values on different nodes are normal."""
 Holder = tuple[Resource, Setting]
 
 
 @rule("RES011", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, explains=("RUN007",))
 def unique_parameter_conflict(pacemaker: Pacemaker) -> Findings:
-    for agent, name, holders in _conflicts(pacemaker):
+    for agent, name, holders in _find_conflicts(pacemaker):
         (_, setting), *others = holders
 
-        value = f" '{setting.value}'" if name in SURE else ""
+        value = f" '{setting.value}'" if name in IDENTIFYING else ""
         yield Finding(
             f"{quoted([resource.id for resource, _ in holders])} have the same {name}{value}",
             others[-1][1].at,
@@ -64,23 +64,27 @@ def unique_parameter_conflict(pacemaker: Pacemaker) -> Findings:
             why=f"both manage the same thing: {agent} requires different values"
             if len(holders) == 2
             else f"all manage the same thing: {agent} requires different values",
-            severity=None if name in SURE else Severity.WARNING,
+            severity=None if name in IDENTIFYING else Severity.WARNING,
             about=resources(*(resource.id for resource, _ in holders)),
         )
 
 
-def _conflicts(pacemaker: Pacemaker) -> Iterator[tuple[str, str, list[Holder]]]:
+def _find_conflicts(pacemaker: Pacemaker) -> Iterator[tuple[str, str, list[Holder]]]:
     """Yields the agent, the name of a unique parameter, and the resources that share one value of it."""
     by_value: dict[tuple[str, str, str], list[Holder]] = {}
     for resource in pacemaker.services:
-        agent = known(resource)
-        if agent is None or passive(resource) or _isolated(resource):
+        agent = agent_metadata(resource)
+        if agent is None or is_passive(resource) or _is_isolated(resource):
             continue
         for parameter in agent.parameters.values():
-            if not parameter.unique or parameter.name in LOCAL:
+            if not parameter.unique or parameter.name in NODE_LOCAL:
                 continue
             setting = resource.param(parameter.name)
-            if setting is not None and setting.value and not _depends(resource, parameter.name):
+            if (
+                setting is not None
+                and setting.value
+                and not _depends_on_rule(resource, parameter.name)
+            ):
                 key = agent.name, parameter.name, setting.value
                 by_value.setdefault(key, []).append((resource, setting))
     for (agent_name, name, _), holders in by_value.items():
@@ -88,14 +92,17 @@ def _conflicts(pacemaker: Pacemaker) -> Iterator[tuple[str, str, list[Holder]]]:
             yield agent_name, name, holders
 
 
-def _depends(resource: Resource, name: str) -> bool:
+def _depends_on_rule(resource: Resource, name: str) -> bool:
     return any(holder.own_params.depends(name) for holder in resource.lineage)
 
 
-def _isolated(resource: Resource) -> bool:
+def _is_isolated(resource: Resource) -> bool:
     """Returns whether a second copy of the address is intended: on a real server behind an LVS director, or
     in a network namespace of its own."""
     agent = resource.agent
     if agent is None or agent.type != "IPaddr2":
         return False
-    return Address(resource).lvs or resource.param("network_namespace") is not None
+    return (
+        FloatingAddress(resource).is_lvs_real_server
+        or resource.param("network_namespace") is not None
+    )

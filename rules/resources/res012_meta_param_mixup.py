@@ -35,12 +35,16 @@ clone c web meta clone-max=2
 from collections.abc import Iterator
 
 from hadoctor.finding import Edit, Finding, Reach, Severity
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.model.pacemaker import options
-from hadoctor.model.pacemaker.agent_history import complete, takes
-from hadoctor.model.pacemaker.agent_info import known
+from hadoctor.model.pacemaker.agent_history import accepts_parameter, has_complete_history
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.meta_attributes import PLACES, belongs_to_operations, meta_name
+from hadoctor.model.pacemaker.meta_attributes import (
+    PLACE_BY_KIND,
+    as_meta_attribute,
+    belongs_to_operations,
+)
 from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
@@ -48,7 +52,7 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
-KINDS = {"meta": "meta attribute", "params": "parameter", "op": "operation option"}
+NOUNS = {"meta": "meta attribute", "params": "parameter", "op": "operation option"}
 """The name of an entry in each list of a resource, by the crm shell's keyword for the list."""
 Misplaced = tuple[Setting, str, str, str]
 """A setting, its correct name, the list that it is in, and the list where it belongs."""
@@ -59,16 +63,22 @@ def meta_param_mixup(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     for resource in pacemaker.resources.values():
         by_move: dict[tuple[str, str], dict[str, Setting]] = {}
-        misplaced = (*_in_params(resource), *_in_meta(resource), *_in_operations(resource))
+        misplaced = (
+            *_misplaced_in_params(resource),
+            *_misplaced_in_meta(resource),
+            *_misplaced_in_operations(resource),
+        )
         for setting, name, source, target in misplaced:
             if id(setting.pair) not in seen:
                 seen.add(id(setting.pair))
                 by_move.setdefault((source, target), {}).setdefault(name, setting)
         for (source, target), settings in by_move.items():
-            yield _finding(resource, source, target, settings)
+            yield _mixup_finding(resource, source, target, settings)
 
 
-def _finding(resource: Resource, source: str, target: str, settings: dict[str, Setting]) -> Finding:
+def _mixup_finding(
+    resource: Resource, source: str, target: str, settings: dict[str, Setting]
+) -> Finding:
     """Returns one finding for the settings of a resource that are in the list `source` but belong in
     `target`.
 
@@ -76,50 +86,51 @@ def _finding(resource: Resource, source: str, target: str, settings: dict[str, S
     names, places = quoted([*settings]), [setting.name_at for setting in settings.values()]
     if len(settings) > 1:
         message, title = (
-            f"{names} are {KINDS[target]}s, not {KINDS[source]}s",
+            f"{names} are {NOUNS[target]}s, not {NOUNS[source]}s",
             f"move them to {target}",
         )
         why = "they have no effect here"
     else:
         message, title = (
-            f"{names} is {_a(KINDS[target])}, not {_a(KINDS[source])}",
+            f"{names} is {_with_article(NOUNS[target])}, not {_with_article(NOUNS[source])}",
             f"move it to {target}",
         )
         why = "it has no effect here"
     edits = (
-        _to_meta(resource, setting) if target == "meta" else None for setting in settings.values()
+        _convert_to_meta(resource, setting) if target == "meta" else None
+        for setting in settings.values()
     )
     return Finding(
         f"'{resource.id}': {message}",
         places[0],
-        also(places, "this one, too"),
+        repetition_notes(places, "this one, too"),
         why=why,
         fix=fix(title, *dict.fromkeys(edits)),
     )
 
 
-def _a(noun: str) -> str:
+def _with_article(noun: str) -> str:
     return f"an {noun}" if noun[0] in "aeiou" else f"a {noun}"
 
 
-def _in_params(resource: Resource) -> Iterator[Misplaced]:
+def _misplaced_in_params(resource: Resource) -> Iterator[Misplaced]:
     if not resource.own_params.sets:
         return
-    agents = [known(primitive) for primitive in resource.primitives()]
-    certain = all(agent is not None and complete(agent) for agent in agents)
+    agents = [agent_metadata(primitive) for primitive in resource.primitives()]
+    certain = all(agent is not None and has_complete_history(agent) for agent in agents)
     for setting in resource.own_params.all:
-        meant = meta_name(setting.name, certain=certain)
+        meant = as_meta_attribute(setting.name, certain=certain)
         if meant is not None and not any(
-            agent is not None and takes(agent, setting.name) for agent in agents
+            agent is not None and accepts_parameter(agent, setting.name) for agent in agents
         ):
             yield setting, meant, "params", "meta"
 
 
-def _in_meta(resource: Resource) -> Iterator[Misplaced]:
-    agent = known(resource)
+def _misplaced_in_meta(resource: Resource) -> Iterator[Misplaced]:
+    agent = agent_metadata(resource)
     for setting in resource.own_meta.all:
         name = setting.name
-        if options.option(PLACES[resource.kind], name) is not None:
+        if options.option(PLACE_BY_KIND[resource.kind], name) is not None:
             continue
         if agent is not None and name in agent.parameters:
             yield setting, name, "meta", "params"
@@ -127,16 +138,18 @@ def _in_meta(resource: Resource) -> Iterator[Misplaced]:
             yield setting, name, "meta", "op"
 
 
-def _in_operations(resource: Resource) -> Iterator[Misplaced]:
-    agent = known(resource)
+def _misplaced_in_operations(resource: Resource) -> Iterator[Misplaced]:
+    agent = agent_metadata(resource)
     for operation in resource.operations:
         for setting in (*operation.params.all, *operation.meta.all):
-            meant = meta_name(setting.name)
-            if meant is not None and not (agent is not None and takes(agent, setting.name)):
+            meant = as_meta_attribute(setting.name)
+            if meant is not None and not (
+                agent is not None and accepts_parameter(agent, setting.name)
+            ):
                 yield setting, meant, "op", "meta"
 
 
-def _to_meta(resource: Resource, setting: Setting) -> Edit | None:
+def _convert_to_meta(resource: Resource, setting: Setting) -> Edit | None:
     """Returns an edit that turns a list of parameters in crm text or a pcs command into meta attributes.
 
     Returns None unless the list has only meta attributes and the resource has no others yet."""
@@ -148,7 +161,7 @@ def _to_meta(resource: Resource, setting: Setting) -> Edit | None:
     if text.startswith("<", max(nvset.start, 0)) or resource.element.first("meta_attributes"):
         return None
     names = [pair.get("name") or "" for pair in pairs]
-    if not all(options.option(PLACES[resource.kind], name) is not None for name in names):
+    if not all(options.option(PLACE_BY_KIND[resource.kind], name) is not None for name in names):
         return None
     if text.startswith("params ", nvset.start):
         return Edit(Span(nvset.source, nvset.start, nvset.start + len("params")), "meta")

@@ -35,25 +35,25 @@ from collections.abc import Iterator
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.meta_attributes import PLACES
-from hadoctor.model.pacemaker.option import Option, Place, Type
+from hadoctor.model.pacemaker.meta_attributes import PLACE_BY_KIND
+from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
-from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import NOT_USED, must_be
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import suggest
 from hadoctor.thing import resources
 
-DEFAULT = ("default", "#default")
+DEFAULT_WORDS = ("default", "#default")
 """Words that Pacemaker 2 reads as the default of any option."""
 
 
 @rule("RES013", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, reach=Reach.WORD)
 def invalid_meta_value(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
-    for owner, place, setting, resource in _settings(pacemaker):
-        if id(setting.pair) in seen or setting.value is None or setting.value in DEFAULT:
+    for owner, place, setting, resource in _meta_attributes(pacemaker):
+        if id(setting.pair) in seen or setting.value is None or setting.value in DEFAULT_WORDS:
             continue
         seen.add(id(setting.pair))
         option = options.option(place, setting.name, pacemaker.target)
@@ -61,19 +61,19 @@ def invalid_meta_value(pacemaker: EachResource) -> Findings:
             continue
         if not option.reads(setting.value, pacemaker.target):
             fallback = option.unreadable or option.default.partition(";")[0]
-            meant = _meant(option, setting.value)
+            meant = _suggest_value(option, setting.value)
             message = must_be(setting.name, option.expected, setting.value)
-            finding = _finding(owner, setting, message, fallback, meant)
+            finding = _value_finding(owner, setting, message, fallback, meant)
             yield finding._replace(about=() if resource is None else resources(resource.id))
         elif setting.name == "target-role" and resource is not None:
             role = setting.value.lower()
-            if role in (*PROMOTED, *UNPROMOTED) and not _may_promote(resource):
+            if role in (*PROMOTED_ROLES, *UNPROMOTED_ROLES) and not _may_promote(resource):
                 message = f"target-role '{setting.value}' requires a promotable clone"
-                finding = _finding(owner, setting, message, "Started")
+                finding = _value_finding(owner, setting, message, "Started")
                 yield finding._replace(about=resources(resource.id))
 
 
-def _finding(
+def _value_finding(
     owner: str, setting: Setting, message: str, fallback: str, meant: str | None = None
 ) -> Finding:
     """Returns the finding for an invalid value.
@@ -90,12 +90,12 @@ def _finding(
     )
 
 
-def _settings(pacemaker: Pacemaker) -> Iterator[tuple[str, Place, Setting, Resource | None]]:
+def _meta_attributes(pacemaker: Pacemaker) -> Iterator[tuple[str, Place, Setting, Resource | None]]:
     """Yields each meta attribute with the label of its owner, its kind of place, and its resource (None in
     rsc_defaults)."""
     for resource in pacemaker.resources.values():
         for setting in resource.own_meta.all:
-            yield f"'{resource.id}'", PLACES[resource.kind], setting, resource
+            yield f"'{resource.id}'", PLACE_BY_KIND[resource.kind], setting, resource
     for setting in pacemaker.rsc_defaults.all:
         place = Place.RESOURCE
         if options.option(place, setting.name, pacemaker.target) is None:
@@ -108,15 +108,15 @@ def _may_promote(resource: Resource) -> bool:
     return any(member.promotable is not False for member in resource.walk())
 
 
-def _meant(option: Option, text: str) -> str | None:
-    if option.type is Type.WORD:
+def _suggest_value(option: PacemakerOption, text: str) -> str | None:
+    if option.type is OptionType.WORD:
         normalized = text.lower().replace("-", "_")
         same = next(
             (word for word in option.words if word.lower().replace("-", "_") == normalized), None
         )
         return same or suggest(text, option.words)
-    if option.type is Type.BOOLEAN:
+    if option.type is OptionType.BOOLEAN:
         return suggest(text, ("true", "false"))
-    if option.type is Type.SCORE and text.lower().lstrip("+-") in ("inf", "infinity"):
+    if option.type is OptionType.SCORE and text.lower().lstrip("+-") in ("inf", "infinity"):
         return "-INFINITY" if text.startswith("-") else "INFINITY"
     return None

@@ -66,13 +66,12 @@ from hadoctor.facts.node.network import NetworkRoutes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.pacemaker.agent_info import addresses
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import kept_from
+from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
-
-from ._vip_network import fault
+from rules.resources._vip_network import find_vip_fault
 
 FIX = guided("set nic and cidr_netmask, or use an address in a network of the nodes")
 
@@ -87,15 +86,20 @@ def vip_outside_subnets(
 ) -> Findings:
     own_node = None if isinstance(running, Unknown) else running.own
     own_names = {identity.hostname.lower(), *(() if own_node is None else (own_node.name.lower(),))}
-    is_banned = kept_from(pacemaker, own_names)
+    is_banned = make_exclusion_test(pacemaker, own_names)
     agent_types = {
         service.agent.type for service in pacemaker.services if service.agent is not None
     }
     if any(type_.startswith(("iface-", "VLAN", "ethmonitor-")) for type_ in agent_types):
         return  # The cluster creates interfaces itself.
-    for vip in addresses(pacemaker):
-        problem = fault(vip, interfaces, routes)
-        if problem is None or vip.lvs or vip.ip is None or vip.resource.param("table") is not None:
+    for vip in floating_addresses(pacemaker):
+        problem = find_vip_fault(vip, interfaces, routes)
+        if (
+            problem is None
+            or vip.is_lvs_real_server
+            or vip.ip is None
+            or vip.resource.param("table") is not None
+        ):
             continue
         if is_banned(vip.resource):
             continue

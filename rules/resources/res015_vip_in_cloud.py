@@ -50,7 +50,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.distributions import PLATFORMS, Platform
-from hadoctor.model.pacemaker.agent_info import is_address, passive, plain
+from hadoctor.model.pacemaker.agent_info import is_address, is_passive, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
@@ -77,7 +77,12 @@ def vip_in_cloud(
     if cloud not in REMEDY or _updates_cloud(pacemaker.services):
         return
     for service in pacemaker.services:
-        if is_address(service) and not passive(service) and not service.clone and _routed(service):
+        if (
+            is_address(service)
+            and not is_passive(service)
+            and not service.clone
+            and _is_in_cloud_network(service)
+        ):
             yield Finding(
                 f"'{service.id}': no resource tells {PLATFORMS[cloud].title} which node has the address",
                 at=service.agent_at,
@@ -92,10 +97,10 @@ def _updates_cloud(resources: Iterable[Resource]) -> bool:
     )
 
 
-def _routed(resource: Resource) -> bool:
+def _is_in_cloud_network(resource: Resource) -> bool:
     """Returns whether the address is in the cloud's network, not in a tunnel or on the loopback
     interface."""
-    literal = parse(plain(resource.param("ip")))
-    nic = plain(resource.param("nic"))
+    literal = parse(setting_text(resource.param("ip")))
+    nic = setting_text(resource.param("nic"))
     on_ethernet = not nic or re.match(r"(?:eth|en)[\w.]*(?::|$)", nic) is not None
     return on_ethernet and isinstance(literal, Literal) and not literal.loopback

@@ -50,13 +50,13 @@ from hadoctor.facts.node.services import Restarts
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import beside
+from hadoctor.model.pacemaker.services import competing_units
 from hadoctor.rule import Findings, rule
 
 
 @rule("RES016", severity=Severity.WARNING)
 def service_restarts_itself(pacemaker: Pacemaker, restarts: Restarts) -> Findings:
-    for resource, unit in beside(pacemaker.services):
+    for resource, unit in competing_units(pacemaker.services):
         policy = restarts.get(unit)
         if policy is not None:
             yield Finding(

@@ -33,10 +33,10 @@ primitive vip IPaddr2 params ip=10.0.0.9
 
 from collections.abc import Iterator
 
-from hadoctor.defect import Dated
+from hadoctor.defect import ForOlderRelease
 from hadoctor.finding import Edit, Finding, Note, Reach, Severity
-from hadoctor.model.pacemaker.agent_history import RETIRED, Retired
-from hadoctor.model.pacemaker.cib_release import from_before
+from hadoctor.model.pacemaker.agent_history import RETIRED, RetiredAgent
+from hadoctor.model.pacemaker.cib_release import is_written_before
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -48,7 +48,7 @@ from hadoctor.thing import resources
 @rule("RES018", severity=Severity.WARNING, reach=Reach.WORD)
 def retired_agent(pacemaker: Pacemaker) -> Findings:
     reported = set()
-    for name, finding in _dropped(pacemaker) if pacemaker.target.distribution else ():
+    for name, finding in _dropped_agents(pacemaker) if pacemaker.target.distribution else ():
         reported.add(name)
         yield finding
     for name in dict.fromkeys(
@@ -72,16 +72,16 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
             why=retired.why,
             severity=Severity.ERROR if is_removed and retired.gone != "0" else None,
             fix=fix(f"use {retired.instead}") if retired.instead else None,
-            data=Dated("pacemaker", proof=from_before(pacemaker, "2")),
+            data=ForOlderRelease("pacemaker", proof=is_written_before(pacemaker, "2")),
         )
 
 
-def _dropped(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
+def _dropped_agents(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
     """Yields each agent that the target distribution has dropped, with its finding."""
-    from hadoctor.model.pacemaker.agent_history import dropped
+    from hadoctor.model.pacemaker.agent_history import dropped_features
 
     distribution = pacemaker.target.distribution
-    removed = dropped(distribution)
+    removed = dropped_features(distribution)
     # The agent of a bundled resource is in the container.
     used = [
         (primitive.agent.name, primitive)
@@ -89,12 +89,12 @@ def _dropped(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
         if primitive.agent and primitive.top.kind != "bundle"
     ]
     for name in dict(used):
-        successor = removed.instead_of(name)
+        successor = removed.replacement_for(name)
         if successor is None:
             continue
         successor = successor or (RETIRED[name].instead if name in RETIRED else "")
         first, *others = users = [primitive for agent, primitive in used if agent == name]
-        edits = (_to_successor(user, RETIRED.get(name)) for user in users)
+        edits = (_switch_to_successor(user, RETIRED.get(name)) for user in users)
         finding = Finding(
             f"'{first.id}': {DISTRIBUTIONS[distribution].title} has dropped the agent {name}",
             first.agent_at,
@@ -103,12 +103,12 @@ def _dropped(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
             severity=Severity.ERROR,
             fix=fix(f"use {successor}" if successor else "replace or remove the resource", *edits),
             about=resources(*(user.id for user in users)),
-            data=Dated("pacemaker", proof=False),
+            data=ForOlderRelease("pacemaker", proof=False),
         )
         yield name, finding
 
 
-def _to_successor(resource: Resource, retired: Retired | None) -> Edit | None:
+def _switch_to_successor(resource: Resource, retired: RetiredAgent | None) -> Edit | None:
     """Returns the edit that switches a resource to the agent's successor.
 
     Returns None if the parameters need a change too, or if the agent is set in a template."""

@@ -36,7 +36,7 @@ from typing import NamedTuple
 
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Applicability, Edit, Finding, Note, Reach, Severity
-from hadoctor.model.cib.load import NAMES, number
+from hadoctor.model.cib.load import SCHEMA_NAMES, schema_version
 from hadoctor.model.pacemaker.edits import add_pair, fix, set_value
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -44,13 +44,13 @@ from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 
-SHOWN = 20
-ROLES = {"master": "Promoted", "slave": "Unpromoted"}
-COUNTS = {"master-max": "promoted-max", "master-node-max": "promoted-node-max"}
-ROLE_NAMES = ("role", "rsc-role", "with-rsc-role")
+MAX_NOTES = 20
+NEW_ROLES = {"master": "Promoted", "slave": "Unpromoted"}
+NEW_LIMIT_NAMES = {"master-max": "promoted-max", "master-node-max": "promoted-node-max"}
+ROLE_ATTRIBUTES = ("role", "rsc-role", "with-rsc-role")
 
 
-class Legacy(NamedTuple):
+class LegacyName(NamedTuple):
     """A deprecated word, its replacement, and the edits for it."""
 
     at: Span
@@ -61,54 +61,54 @@ class Legacy(NamedTuple):
 
 @rule("RES019", severity=Severity.INFO, reach=Reach.STATEMENT)
 def legacy_promotable_syntax(pacemaker: EachResource, file: PacemakerFile) -> Findings:
-    uses = sorted(_legacy(pacemaker), key=lambda use: use.at.start)
+    uses = sorted(_find_legacy_names(pacemaker), key=lambda use: use.at.start)
     old_pcs = file.notation == "pcs" and file.targets.pcs.before("0.11")
     if old_pcs or pacemaker.target.before("2.1"):  # Both store the roles with their old names.
-        uses = [use for use in uses if use.new not in ROLES.values()]
+        uses = [use for use in uses if use.new not in NEW_ROLES.values()]
     if not uses:
         return
     words = ", ".join(dict.fromkeys(use.old for use in uses))
-    edits = [edit for use in uses for edit in use.edits] if _has_roles(file) else [None]
+    edits = [edit for use in uses for edit in use.edits] if _supports_new_roles(file) else [None]
     is_version_3 = pacemaker.target.since("3.0")
     yield Finding(
         f"deprecated names for promotable clones: {words}",
         uses[0].at,
-        tuple(Note(use.at, f"'{use.old}' is now '{use.new}'") for use in uses[1 : SHOWN + 1]),
+        tuple(Note(use.at, f"'{use.old}' is now '{use.new}'") for use in uses[1 : MAX_NOTES + 1]),
         why="Pacemaker 3 warns about them" + ("" if is_version_3 else ", and so does 2.1.10"),
         severity=Severity.WARNING if is_version_3 else None,
         fix=fix("use the new names", *edits, applicability=Applicability.SAFE),
     )
 
 
-def _has_roles(file: PacemakerFile) -> bool:
+def _supports_new_roles(file: PacemakerFile) -> bool:
     """Returns whether the schema of the CIB has the roles Promoted and Unpromoted: 3.7 is the first."""
     schema = None if file.cib is None else file.cib.get("validate-with")
-    return schema is None or (schema in NAMES and number(schema) >= (3, 7))
+    return schema is None or (schema in SCHEMA_NAMES and schema_version(schema) >= (3, 7))
 
 
-def _legacy(pacemaker: Pacemaker) -> Iterator[Legacy]:
+def _find_legacy_names(pacemaker: Pacemaker) -> Iterator[LegacyName]:
     for resource in pacemaker.resources.values():
         if resource.kind == "master":
-            yield _master(resource, pacemaker.notation)
+            yield _legacy_master(resource, pacemaker.notation)
         for nvset in resource.own_meta.sets:
             for pair in nvset.all("nvpair"):
-                yield from _meta(resource, pair)
+                yield from _legacy_meta(resource, pair)
     for element in pacemaker.elements:
-        if not element.attributes.keys().isdisjoint(ROLE_NAMES) and (
+        if not element.attributes.keys().isdisjoint(ROLE_ATTRIBUTES) and (
             element.tag in ("op", "rule", "resource_set") or element.tag.startswith("rsc_")
         ):
-            yield from _roles(element)
+            yield from _legacy_roles(element)
 
 
-def _master(resource: Resource, notation: str) -> Legacy:
+def _legacy_master(resource: Resource, notation: str) -> LegacyName:
     element = resource.element
     source, text = element.source, element.source.text
     name = "ms" if text.startswith("ms", element.start) else "master"
     at = Span(source, element.start, element.start + len(name))
     if text.startswith("<", element.start):
-        return Legacy(element.span, "<master>", "<clone>", (None,))
+        return LegacyName(element.span, "<master>", "<clone>", (None,))
     if notation != "crm":
-        return Legacy(element.span, "master", "promotable", (None,))
+        return LegacyName(element.span, "master", "promotable", (None,))
     edits: tuple[Edit | None, ...] = (Edit(at, "clone"),)
     setting = resource.own_meta.get("promotable")
     if setting is None:
@@ -120,23 +120,23 @@ def _master(resource: Resource, notation: str) -> Legacy:
             edits += (Edit(end, " meta promotable=true"),)
         else:
             edits += (None,)
-    return Legacy(at, name, "clone", edits)
+    return LegacyName(at, name, "clone", edits)
 
 
-def _meta(resource: Resource, pair: Element) -> Iterator[Legacy]:
+def _legacy_meta(resource: Resource, pair: Element) -> Iterator[LegacyName]:
     name, value = pair.get("name") or "", pair.get("value") or ""
-    if name in COUNTS and resource.kind in ("clone", "master"):
-        new = COUNTS[name]
-        yield Legacy(pair.place("name"), name, new, (set_value(pair, "name", new),))
-    elif name == "target-role" and value.lower() in ROLES:
-        new = ROLES[value.lower()]
-        yield Legacy(pair.place("value"), value, new, (set_value(pair, "value", new),))
+    if name in NEW_LIMIT_NAMES and resource.kind in ("clone", "master"):
+        new = NEW_LIMIT_NAMES[name]
+        yield LegacyName(pair.place("name"), name, new, (set_value(pair, "name", new),))
+    elif name == "target-role" and value.lower() in NEW_ROLES:
+        new = NEW_ROLES[value.lower()]
+        yield LegacyName(pair.place("value"), value, new, (set_value(pair, "value", new),))
 
 
-def _roles(element: Element) -> Iterator[Legacy]:
-    for attribute in ROLE_NAMES:
+def _legacy_roles(element: Element) -> Iterator[LegacyName]:
+    for attribute in ROLE_ATTRIBUTES:
         value = element.attributes.get(attribute)
-        if value is not None and value.text.lower() in ROLES:
-            new = ROLES[value.text.lower()]
+        if value is not None and value.text.lower() in NEW_ROLES:
+            new = NEW_ROLES[value.text.lower()]
             edit = set_value(element, attribute, new)
-            yield Legacy(element.place(attribute), value.text, new, (edit,))
+            yield LegacyName(element.place(attribute), value.text, new, (edit,))

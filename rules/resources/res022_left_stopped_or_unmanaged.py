@@ -46,32 +46,34 @@ from hadoctor.facts.reasons import Question, Reasons
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import GUESTS, is_agent, plain
+from hadoctor.model.pacemaker.agent_info import GUEST_AGENTS, is_agent, setting_text
 from hadoctor.model.pacemaker.edits import fix, remove_pair, set_value
 from hadoctor.model.pacemaker.fencing import unusable_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import colocated
+from hadoctor.model.pacemaker.placement import colocation_pairs
 from hadoctor.model.pacemaker.relations import is_promoted
-from hadoctor.model.pacemaker.resources import UNPROMOTED, Resource
-from hadoctor.model.pacemaker.services import DRBD
-from hadoctor.model.pacemaker.settings import Operation, Setting, Settings
-from hadoctor.model.pacemaker.timing import interval
+from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.services import DRBD_AGENT
+from hadoctor.model.pacemaker.settings import AttributeSets, ConfiguredOperation, Setting
+from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import option, resources
 
 
-class State(NamedTuple):
+class InactiveState(NamedTuple):
     """The state in which a setting leaves a resource, and its consequence."""
 
     text: str
     why: str
 
 
-STOPPED = State("stopped", "the cluster does not start a resource with this role")
-DEMOTED = State("never promoted", "the cluster only runs unpromoted instances")
-UNMANAGED = State("unmanaged", "the cluster does not start, stop or recover unmanaged resources")
-MAINTENANCE = State(
+STOPPED = InactiveState("stopped", "the cluster does not start a resource with this role")
+DEMOTED = InactiveState("never promoted", "the cluster only runs unpromoted instances")
+UNMANAGED = InactiveState(
+    "unmanaged", "the cluster does not start, stop or recover unmanaged resources"
+)
+MAINTENANCE = InactiveState(
     "in maintenance", "the cluster does not start, stop, monitor or recover such resources"
 )
 
@@ -93,7 +95,7 @@ def left_stopped_or_unmanaged(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, reasons: Reasons
 ) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
-    for (state, in_defaults), switches in _switches(pacemaker, conf).items():
+    for (state, in_defaults), switches in _find_switches(pacemaker, conf).items():
         first, *others = switches
         names = quoted([switch.resource for switch in switches])
         subject = "resources are" if in_defaults else f"{names} {'are' if others else 'is'}"
@@ -125,7 +127,7 @@ def left_stopped_or_unmanaged(
             about=(option(first.setting.name),)
             if in_defaults
             else resources(*(switch.resource for switch in switches)),
-            intents=tuple(_intent(switch, state) for switch in switches),
+            intents=tuple(_switch_intent(switch, state) for switch in switches),
         )
     for resource, operation in _disabled_monitors(pacemaker):
         yield Finding(
@@ -136,18 +138,18 @@ def left_stopped_or_unmanaged(
         )
 
 
-def _intent(switch: Switch, state: State) -> Intent:
+def _switch_intent(switch: Switch, state: InactiveState) -> Intent:
     subject = f"'{switch.resource}'" if switch.resource else "resources"
     is_unmanaged = state in (UNMANAGED, MAINTENANCE)
     return Intent(switch.setting.pair.id, f"{subject} {state.text}", is_unmanaged)
 
 
-def _switches(
+def _find_switches(
     pacemaker: Pacemaker, corosync: Corosync | None
-) -> dict[tuple[State, bool], list[Switch]]:
+) -> dict[tuple[InactiveState, bool], list[Switch]]:
     """Returns the switches, grouped by their state and by whether they are in rsc_defaults."""
-    switches: dict[tuple[State, bool], list[Switch]] = {}
-    meta_sets: list[tuple[Settings, Resource | None]] = [
+    switches: dict[tuple[InactiveState, bool], list[Switch]] = {}
+    meta_sets: list[tuple[AttributeSets, Resource | None]] = [
         *((owner.own_meta, owner) for owner in pacemaker.resources.values()),
         (pacemaker.rsc_defaults, None),
     ]
@@ -156,7 +158,7 @@ def _switches(
     seen: set[int] = set()
     for settings, resource in meta_sets:
         for setting in settings:
-            state = None if settings.depends(setting.name) else _state(setting, resource)
+            state = None if settings.depends(setting.name) else _resulting_state(setting, resource)
             if state is None or id(setting.pair) in seen:
                 continue
             members = list(resource.walk()) if resource else non_fencing
@@ -166,7 +168,9 @@ def _switches(
                     member for member in affected if member not in fence_devices
                 ]  # FEN008 reports these.
             elif state is DEMOTED:
-                affected = [member for member in affected if not _is_standby(pacemaker, member)]
+                affected = [
+                    member for member in affected if not _is_drbd_standby(pacemaker, member)
+                ]
             # If there are no resources yet, a default applies to future ones.
             if affected or not members:
                 seen.add(id(setting.pair))
@@ -185,25 +189,31 @@ def _inherits(resource: Resource, setting: Setting) -> bool:
     return effective is not None and effective.pair is setting.pair
 
 
-def _is_standby(pacemaker: Pacemaker, resource: Resource) -> bool:
+def _is_drbd_standby(pacemaker: Pacemaker, resource: Resource) -> bool:
     """Returns whether the resource is DRBD with its primary at another site: it has no peer here, or
     nothing needs it promoted. Promoting it would cause a split brain."""
     clone = resource.clone
-    if clone is None or not is_agent(resource, DRBD):
+    if clone is None or not is_agent(resource, DRBD_AGENT):
         return False
-    return plain(clone.meta("clone-max")) == "1" or clone not in pacemaker.once(_needed_promoted)
+    return setting_text(clone.meta("clone-max")) == "1" or clone not in pacemaker.once(
+        _promoted_primaries
+    )
 
 
-def _needed_promoted(pacemaker: Pacemaker) -> set[Resource]:
+def _promoted_primaries(pacemaker: Pacemaker) -> set[Resource]:
     """Returns the resources whose promoted instance another resource is colocated with."""
-    return {tie.leader.top for tie in pacemaker.once(colocated) if is_promoted(tie.as_leader.role)}
+    return {
+        tie.leader.top
+        for tie in pacemaker.once(colocation_pairs)
+        if is_promoted(tie.as_leader.role)
+    }
 
 
-def _state(setting: Setting, resource: Resource | None) -> State | None:
+def _resulting_state(setting: Setting, resource: Resource | None) -> InactiveState | None:
     text = setting.value or ""
     if setting.name == "target-role" and text.lower() == "stopped":
         return STOPPED
-    if setting.name == "target-role" and text.lower() in UNPROMOTED:
+    if setting.name == "target-role" and text.lower() in UNPROMOTED_ROLES:
         promotable = resource is not None and any(member.promotable for member in resource.walk())
         return DEMOTED if promotable else None
     if setting.name == "is-managed" and values.boolean(text) is False:
@@ -214,10 +224,12 @@ def _state(setting: Setting, resource: Resource | None) -> State | None:
 
 
 def _is_guest(resource: Resource | None) -> bool:
-    return resource is not None and resource.agent is not None and resource.agent.type in GUESTS
+    return (
+        resource is not None and resource.agent is not None and resource.agent.type in GUEST_AGENTS
+    )
 
 
-def _disabled_monitors(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Operation]]:
+def _disabled_monitors(pacemaker: Pacemaker) -> Iterator[tuple[Resource, ConfiguredOperation]]:
     """Yields the disabled recurring monitors. A monitor that several resources share is yielded once."""
     seen: set[int] = set()
     for resource in pacemaker.services:
@@ -229,5 +241,5 @@ def _disabled_monitors(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Operati
                 and id(operation.element) not in seen
             ):
                 seen.add(id(operation.element))
-                if interval(operation.interval, pacemaker.target):
+                if cached_interval(operation.interval, pacemaker.target):
                     yield resource, operation

@@ -51,7 +51,9 @@ def threshold_without_expiry(pacemaker: EachResource) -> Findings:
         if pacemaker.whole or threshold.setting in tuple(pacemaker.rsc_defaults)
         if (
             affected := [
-                resource for resource in threshold.resources if _for_ever(pacemaker, resource)
+                resource
+                for resource in threshold.resources
+                if _failures_never_expire(pacemaker, resource)
             ]
         )
     ]
@@ -68,5 +70,5 @@ def threshold_without_expiry(pacemaker: EachResource) -> Findings:
         )
 
 
-def _for_ever(pacemaker: Pacemaker, resource: Resource) -> bool:
+def _failures_never_expire(pacemaker: Pacemaker, resource: Resource) -> bool:
     return resource.promotable is False and failure_timeout(pacemaker, resource) == 0

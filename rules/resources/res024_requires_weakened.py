@@ -36,13 +36,13 @@ from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
-TWICE = "it may start while a lost node still runs it"
+WHY_UNSAFE = "it may start while a lost node still runs it"
 
 
 @rule("RES024", severity=Severity.WARNING)
 def requires_weakened(pacemaker: Pacemaker) -> Findings:
     seen: set[int] = set()
-    fencing, fencing_setting = pacemaker.fencing, pacemaker.fencing_switch
+    fencing, fencing_setting = pacemaker.fencing, pacemaker.fencing_enabled_setting
     for resource in pacemaker.services:
         setting = resource.meta("requires")
         if setting is None or resource.meta_depends("requires") or id(setting.pair) in seen:
@@ -54,7 +54,7 @@ def requires_weakened(pacemaker: Pacemaker) -> Findings:
                 continue
             seen.add(id(setting.pair))
             message = f"'{resource.id}' does not wait for fencing: requires is '{setting.value}'"
-            yield Finding(message, setting.at, why=TWICE, fix=repair)
+            yield Finding(message, setting.at, why=WHY_UNSAFE, fix=repair)
         elif value in ("fencing", "unfencing") and fencing is False and fencing_setting is not None:
             seen.add(id(setting.pair))
             message = (

@@ -40,16 +40,16 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import is_agent, plain
-from hadoctor.model.pacemaker.meta_attributes import set_meta, unmet
+from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
+from hadoctor.model.pacemaker.meta_attributes import set_meta, unmet_requirements
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import AGENT_ERROR
 from hadoctor.rule import Findings, rule
 
-SHARED = {"gfs2", "ocfs2", "lustre"}
-DUAL_PRIMARY = {
+CLUSTER_FILE_SYSTEMS = {"gfs2", "ocfs2", "lustre"}
+DUAL_PRIMARY_AGENTS = {
     "VirtualDomain",
     "Xen",
     "controld",
@@ -68,7 +68,7 @@ def drbd_wiring(pacemaker: Pacemaker) -> Findings:
             continue
         clone = service.clone
         if service.promotable is False and (clone is not None or pacemaker.whole):
-            yield _finding(
+            yield _drbd_finding(
                 service if clone is None else clone,
                 None if clone is None else clone.own_meta.get("promotable"),
                 f"DRBD resource '{service.id}' is not in a promotable clone",
@@ -76,24 +76,31 @@ def drbd_wiring(pacemaker: Pacemaker) -> Findings:
                 missing="promotable" if clone is not None and clone.kind == "clone" else "",
             )
         elif clone is not None and clone.kind in ("clone", "master"):
-            yield from _clone(pacemaker, service, clone)
+            yield from _check_clone(pacemaker, service, clone)
 
 
-def _clone(pacemaker: Pacemaker, drbd: Resource, clone: Resource) -> Iterator[Finding]:
+def _check_clone(pacemaker: Pacemaker, drbd: Resource, clone: Resource) -> Iterator[Finding]:
     """Yields findings for clone settings that the agent of drbd-utils 9.22 rejects, and for a needless dual
     primary."""
-    for need, setting, _ in unmet(pacemaker, drbd):
+    for need, setting, _ in unmet_requirements(pacemaker, drbd):
         if setting is None or need.name == "notify":
             message = f"'{clone.id}': DRBD requires notify=true"
-            yield _finding(clone, clone.own_meta.get("notify"), message, missing="notify")
+            yield _drbd_finding(clone, clone.own_meta.get("notify"), message, missing="notify")
             continue
         limit = f"{setting.name}={max(need.values)}"
         requirement = f"allows {limit} at most" if need.values[1:] else f"requires {limit}"
-        yield _finding(clone, setting, f"'{clone.id}': DRBD {requirement}, not '{setting.value}'")
+        yield _drbd_finding(
+            clone, setting, f"'{clone.id}': DRBD {requirement}, not '{setting.value}'"
+        )
     promoted_max = clone.meta("promoted-max") or clone.meta("master-max")
-    count = values.integer(plain(promoted_max)) or 1
-    if promoted_max is not None and count == 2 and pacemaker.whole and not _allows_two(pacemaker):
-        yield _finding(
+    count = values.integer(setting_text(promoted_max)) or 1
+    if (
+        promoted_max is not None
+        and count == 2
+        and pacemaker.whole
+        and not _supports_dual_primary(pacemaker)
+    ):
+        yield _drbd_finding(
             clone,
             promoted_max,
             f"'{clone.id}': {promoted_max.name} is 2, but no resource here supports two writable nodes",
@@ -102,7 +109,7 @@ def _clone(pacemaker: Pacemaker, drbd: Resource, clone: Resource) -> Iterator[Fi
         )
 
 
-def _finding(
+def _drbd_finding(
     owner: Resource,
     setting: Setting | None,
     message: str,
@@ -118,13 +125,13 @@ def _finding(
     return Finding(message, at, why=why, severity=severity, fix=repair)
 
 
-def _allows_two(pacemaker: Pacemaker) -> bool:
+def _supports_dual_primary(pacemaker: Pacemaker) -> bool:
     """Returns whether some resource can use a device that two nodes write to."""
     for service in pacemaker.services:
         if service.agent is not None and (
-            service.agent.type in DUAL_PRIMARY or service.agent.class_ != "ocf"
+            service.agent.type in DUAL_PRIMARY_AGENTS or service.agent.class_ != "ocf"
         ):
             return True
-        if plain(service.param("fstype")).lower() in SHARED:
+        if setting_text(service.param("fstype")).lower() in CLUSTER_FILE_SYSTEMS:
             return True
     return False

@@ -40,7 +40,7 @@ from hadoctor.model.pacemaker.edits import add_default, fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
-NAME = "resource-stickiness"
+STICKINESS = "resource-stickiness"
 
 
 @rule("RES027", severity=Severity.INFO)
@@ -49,14 +49,14 @@ def stickiness_unset(pacemaker: Pacemaker) -> Findings:
         return
     movable = [service for service in pacemaker.services if service.clone is None]
     # An upgrade moves the old property to rsc_defaults.
-    has_old_default = f"default-{NAME}" in pacemaker.properties
-    if not movable or has_old_default or NAME in pacemaker.rsc_defaults:
+    has_old_default = f"default-{STICKINESS}" in pacemaker.properties
+    if not movable or has_old_default or STICKINESS in pacemaker.rsc_defaults:
         return
-    if any(NAME in resource.own_meta for resource in pacemaker.resources.values()):
+    if any(STICKINESS in resource.own_meta for resource in pacemaker.resources.values()):
         return
     yield Finding(
-        f"{NAME} is not set",
+        f"{STICKINESS} is not set",
         movable[0].id_at,
         why="resources may move again when a node returns, which interrupts them needlessly",
-        fix=fix(f"set {NAME}=1", add_default(pacemaker, "rsc_defaults", NAME, "1")),
+        fix=fix(f"set {STICKINESS}=1", add_default(pacemaker, "rsc_defaults", STICKINESS, "1")),
     )

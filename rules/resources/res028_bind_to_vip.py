@@ -77,17 +77,17 @@ from hadoctor.facts.node.services import UnitFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import parse
-from hadoctor.model.host_files import UNITS
-from hadoctor.model.pacemaker.agent_info import addresses, passive, plain
+from hadoctor.model.host_files import PROGRAM_BY_UNIT
+from hadoctor.model.pacemaker.agent_info import floating_addresses, is_passive, setting_text
 from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import units
+from hadoctor.model.pacemaker.services import service_units
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import option, resources
 
-Reason = tuple[str, Span | None]
+StartReason = tuple[str, Span | None]
 
 
 @rule("RES028", severity=Severity.WARNING, may_cause=Condition.RESOURCE_DOWN)
@@ -105,11 +105,11 @@ def bind_to_vip(
         name = f"net.ipv{family}.ip_nonlocal_bind"
         if sysctls.get(name) != "0":
             continue
-        for vip in addresses(pacemaker):
-            if vip.literal != literal or vip.lvs or vip.resource.clone is not None:
+        for vip in floating_addresses(pacemaker):
+            if vip.literal != literal or vip.is_lvs_real_server or vip.resource.clone is not None:
                 continue
             has_address = isinstance(interfaces, Unknown) or interfaces.own(literal) is not None
-            for why, at in _reasons(pacemaker, vip.resource, bind, unit_files):
+            for why, at in _start_reasons(pacemaker, vip.resource, bind, unit_files):
                 yield Finding(
                     f"{bind.program} binds {bind.address} ('{vip.resource.id}') but can start without"
                     f" it: {why}",
@@ -128,57 +128,61 @@ def bind_to_vip(
                 )
 
 
-def _reasons(
+def _start_reasons(
     pacemaker: Pacemaker, vip: Resource, bind: ServiceBind, unit_files: UnitFiles | Unknown
-) -> Iterator[Reason]:
+) -> Iterator[StartReason]:
     """Yields why the service starts without the address, and the resource that starts it."""
-    services = [service for service in pacemaker.services if _program(service) == bind.program]
+    services = [service for service in pacemaker.services if _program_of(service) == bind.program]
     for service in services:
-        if passive(service) or not _reads(service, bind.path):
+        if is_passive(service) or not _reads_config(service, bind.path):
             continue
         if service.clone is not None:
             yield f"'{service.clone.id}' runs on several nodes", service.id_at
-        elif _is_earlier(service, vip):
+        elif _is_earlier_in_group(service, vip):
             yield f"'{service.id}' is before '{vip.id}' in group '{service.top.id}'", service.id_at
         else:
-            order = _order(pacemaker, service, vip)
+            order = _order_before_vip(pacemaker, service, vip)
             if order is not None:
                 yield f"'{service.id}' starts before '{vip.id}' (order '{order.id}')", service.id_at
     if services or isinstance(unit_files, Unknown):
         return
-    for unit in (unit for unit, name in UNITS.items() if name == bind.program):
+    for unit in (unit for unit, name in PROGRAM_BY_UNIT.items() if name == bind.program):
         for starter in unit_files.at_boot(f"{unit}.service"):
             yield f"{starter} starts at boot on this node", None
 
 
-def _program(resource: Resource) -> str:
+def _program_of(resource: Resource) -> str:
     """Returns the program that a resource runs, or an empty string if its binds are not checked."""
     agent = resource.agent
     if agent is None:
         return ""
-    if agent.class_ == "ocf" and agent.provider == "heartbeat" and agent.type in UNITS.values():
+    if (
+        agent.class_ == "ocf"
+        and agent.provider == "heartbeat"
+        and agent.type in PROGRAM_BY_UNIT.values()
+    ):
         return agent.type
-    stems = (unit.removesuffix(".service") for unit in units(resource))
-    return next((UNITS[stem] for stem in stems if stem in UNITS), "")
+    stems = (unit.removesuffix(".service") for unit in service_units(resource))
+    return next((PROGRAM_BY_UNIT[stem] for stem in stems if stem in PROGRAM_BY_UNIT), "")
 
 
-def _reads(resource: Resource, path: str) -> bool:
+def _reads_config(resource: Resource, path: str) -> bool:
     """Returns whether the resource uses the configuration file at `path`. Its parameter `configfile` can
     name another one."""
-    configured = plain(resource.param("configfile"))
+    configured = setting_text(resource.param("configfile"))
     return not configured or path.startswith(f"{configured.rpartition('/')[0]}/")
 
 
-def _is_earlier(resource: Resource, vip: Resource) -> bool:
+def _is_earlier_in_group(resource: Resource, vip: Resource) -> bool:
     group = resource.parent
     if group is None or group.kind != "group" or vip.parent is not group:
         return False
     return group.children.index(resource) < group.children.index(vip)
 
 
-def _order(pacemaker: Pacemaker, resource: Resource, vip: Resource) -> Order | None:
+def _order_before_vip(pacemaker: Pacemaker, resource: Resource, vip: Resource) -> Order | None:
     """Returns the constraint that starts a resource before the address, or None."""
-    starts, ids, vip_ids = (None, "start"), _ids(resource), _ids(vip)
+    starts, ids, vip_ids = (None, "start"), _lineage_ids(resource), _lineage_ids(vip)
     for order in pacemaker.orders:
         if order.mode == "Mandatory" and any(
             first.name in ids
@@ -191,6 +195,6 @@ def _order(pacemaker: Pacemaker, resource: Resource, vip: Resource) -> Order | N
     return None
 
 
-def _ids(resource: Resource) -> frozenset[str]:
+def _lineage_ids(resource: Resource) -> frozenset[str]:
     """Returns the ids of a resource and of the resources that contain it."""
     return frozenset(holder.id for holder in resource.lineage)

@@ -74,26 +74,26 @@ from hadoctor.facts.interfaces import Interfaces, Local
 from hadoctor.facts.node.host import Sysctls
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.pacemaker.agent_info import Address, addresses
+from hadoctor.model.pacemaker.agent_info import FloatingAddress, floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option, resources
 
-NAME = "net.ipv4.conf.all.promote_secondaries"
+SYSCTL = "net.ipv4.conf.all.promote_secondaries"
 
 
 @rule("RES029", severity=Severity.WARNING)
 def vip_holds_others(interfaces: Interfaces, sysctls: Sysctls, pacemaker: Pacemaker) -> Findings:
-    vips = {vip.literal: vip for vip in addresses(pacemaker) if vip.literal is not None}
+    vips = {vip.literal: vip for vip in floating_addresses(pacemaker) if vip.literal is not None}
     for vip in vips.values():
         primary = interfaces.own(vip.literal)
         if primary is None or primary.secondary or sysctls.promotes(primary.interface) is not False:
             continue
         secondaries = [
             address
-            for address in _held(interfaces, primary)
-            if not _along(vip, vips.get(address.literal))
+            for address in _secondaries_of(interfaces, primary)
+            if not _stops_earlier(vip, vips.get(address.literal))
         ]
         if not secondaries:
             continue
@@ -106,14 +106,14 @@ def vip_holds_others(interfaces: Interfaces, sysctls: Sysctls, pacemaker: Pacema
                 f"inet {secondaries[0].literal}/{secondaries[0].length} secondary {primary.interface}",
             ),
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),
-            why=f"{primary.literal} was the first address in {primary.network}, and {NAME} is 0",
+            why=f"{primary.literal} was the first address in {primary.network}, and {SYSCTL} is 0",
             severity=Severity.ERROR if static else None,
-            fix=guided(f"set {NAME}=1 on all nodes, with sysctl and in /etc/sysctl.d"),
-            about=(option(NAME), *resources(vip.resource.id)),
+            fix=guided(f"set {SYSCTL}=1 on all nodes, with sysctl and in /etc/sysctl.d"),
+            about=(option(SYSCTL), *resources(vip.resource.id)),
         )
 
 
-def _held(interfaces: Interfaces, primary: Local) -> Iterator[Local]:
+def _secondaries_of(interfaces: Interfaces, primary: Local) -> Iterator[Local]:
     """Yields the secondary addresses that the kernel removes together with `primary`."""
     for address in interfaces.addresses:
         if address.secondary and (address.interface, address.network) == (
@@ -123,7 +123,7 @@ def _held(interfaces: Interfaces, primary: Local) -> Iterator[Local]:
             yield address
 
 
-def _along(vip: Address, other: Address | None) -> bool:
+def _stops_earlier(vip: FloatingAddress, other: FloatingAddress | None) -> bool:
     """Returns whether another address of the cluster is always stopped before this one, because it comes
     later in their group."""
     group = vip.resource.parent

@@ -43,9 +43,9 @@ def dropped_feature(pacemaker: Pacemaker) -> Findings:
     name = pacemaker.target.distribution
     if not name:
         return
-    from hadoctor.model.pacemaker.agent_history import dropped
+    from hadoctor.model.pacemaker.agent_history import dropped_features
 
-    removed = dropped(name)
+    removed = dropped_features(name)
     users: dict[tuple[str, str], list[tuple[Resource, Span]]] = {}
     for primitive in pacemaker.primitives:
         if primitive.agent is None:

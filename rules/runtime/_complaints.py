@@ -3,8 +3,8 @@
 import time
 from collections.abc import Iterator
 
-from hadoctor.facts.logs.catalogue import Explanation, explanation
-from hadoctor.facts.logs.events import AGENT_LEAD, LEAD, Complaint
+from hadoctor.facts.logs.catalogue import MessageExplanation, explain_kind
+from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, UNKNOWN_ERROR, Complaint
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -22,15 +22,15 @@ LAYERS = (
 )
 
 
-def understood(log: Log) -> Iterator[tuple[Complaint, Explanation]]:
+def known_complaints(log: Log) -> Iterator[tuple[Complaint, MessageExplanation]]:
     """Yields the error messages that hadoctor knows, each with its explanation. Skips mere hints."""
     for complaint in log.complaints:
-        meaning = explanation(complaint.kind, complaint.values, log.names)
-        if meaning and complaint.kind not in (LEAD, AGENT_LEAD):
+        meaning = explain_kind(complaint.kind, complaint.values, log.names)
+        if meaning and complaint.kind not in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR):
             yield complaint, meaning
 
 
-def finding(complaint: Complaint, meaning: Explanation, log: Log) -> Finding:
+def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Log) -> Finding:
     """Returns the finding for a logged error message.
 
     It is an error if the message gives a reason, and a warning if it only reports a symptom or the resource
@@ -43,9 +43,9 @@ def finding(complaint: Complaint, meaning: Explanation, log: Log) -> Finding:
     recovered = any(event.values.get("resource") == resource for event in started)
     return Finding(
         # Several nodes log the same failure, and the scheduler repeats it.
-        meaning.says + ("" if resource or target else _how_often(complaint)),
-        at=quoted(complaint),
-        notes=tuple(_own_words(resource, meaning, log)),
+        meaning.says + ("" if resource or target else _describe_repeats(complaint)),
+        at=quote_complaint(complaint),
+        notes=tuple(_last_messages(resource, meaning, log)),
         why=f"'{resource}' has started again since" if recovered else "",
         severity=Severity.ERROR if meaning.causes and not recovered else Severity.WARNING,
         fix=guided(meaning.do),
@@ -56,7 +56,7 @@ def finding(complaint: Complaint, meaning: Explanation, log: Log) -> Finding:
     )
 
 
-def quoted(complaint: Complaint) -> Span:
+def quote_complaint(complaint: Complaint) -> Span:
     """Returns the log line of a message as evidence."""
     when = (
         time.strftime(" at %b %d %H:%M:%S", time.gmtime(complaint.last)) if complaint.last else ""
@@ -64,21 +64,27 @@ def quoted(complaint: Complaint) -> Span:
     return evidence(f"the log{when}", complaint.line)
 
 
-def _own_words(resource: str | None, meaning: Explanation, log: Log) -> Iterator[Note]:
+def _last_messages(resource: str | None, meaning: MessageExplanation, log: Log) -> Iterator[Note]:
     """Yields the last messages of the program that failed."""
     if meaning.name == "exited" and log.failed_exit:
         yield from (
             Note(evidence("the log", line), "before that") for line in log.failed_exit.lines
         )
     for logged in log.complaints:
-        if logged.kind == AGENT_LEAD and resource and logged.values.get("resource") == resource:
-            yield Note(quoted(logged), f"its agent's last error: {logged.values.get('text')}")
+        if (
+            logged.kind == UNKNOWN_AGENT_ERROR
+            and resource
+            and logged.values.get("resource") == resource
+        ):
+            yield Note(
+                quote_complaint(logged), f"its agent's last error: {logged.values.get('text')}"
+            )
     for symptom in log.symptoms if meaning.shows & Condition.FENCING_BROKEN else ():
         if symptom.kind == "fence-agent":
             yield Note(evidence("the log", symptom.line), "the message of the fence agent")
 
 
-def _how_often(complaint: Complaint) -> str:
+def _describe_repeats(complaint: Complaint) -> str:
     seconds = complaint.last - complaint.first
     if complaint.times == 1 or (complaint.first and seconds < 5):
         return ""

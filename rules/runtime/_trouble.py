@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import Explanation, explained
-from hadoctor.facts.logs.events import gist
+from hadoctor.facts.logs.catalogue import MessageExplanation, explain_message
+from hadoctor.facts.logs.events import quote_best_line
 from hadoctor.facts.node.cluster import (
     ClusterState,
     FailedOn,
@@ -17,16 +17,16 @@ from hadoctor.facts.node.cluster import (
     Instances,
     ResourceState,
     by_resource,
-    combined,
     lacks_agent,
     meaning,
+    merge_failures,
     plain,
     result,
 )
 from hadoctor.facts.node.cluster import said as told
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
-from hadoctor.facts.reasons import Waiting
+from hadoctor.facts.reasons import WaitFinder
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition
@@ -36,7 +36,7 @@ from hadoctor.thing import resources
 NO_PERMISSION = 4
 """OCF_ERR_PERM, which Pacemaker also reports if the agent itself is not executable."""
 
-UNABLE = (2, 3, NO_PERMISSION, 5, 6)
+INCONCLUSIVE_CODES = (2, 3, NO_PERMISSION, 5, 6)
 """The exit codes of an agent that could not check its service, for example because it is not installed."""
 
 PACKAGES = {
@@ -47,7 +47,7 @@ PACKAGES = {
 """The package that contains an agent, by its class and provider."""
 
 
-class State(Enum):
+class TroubleKind(Enum):
     """The kinds of trouble, the worst first. A resource is in only one of these states."""
 
     BLOCKED = "is blocked"
@@ -60,11 +60,11 @@ class State(Enum):
     RECOVERED = "failed earlier"
 
 
-class Trouble(NamedTuple):
+class ResourceTrouble(NamedTuple):
     """A resource with all its instances, and the kind of trouble that it is in."""
 
     instances: Instances
-    state: State
+    state: TroubleKind
     agent: str = ""
     """The agent according to the configuration. A status does not show the agent of a clone."""
 
@@ -72,7 +72,7 @@ class Trouble(NamedTuple):
     def failures(self) -> tuple[Failure, ...]:
         """Returns the failures, first the one that explains the state: a failed stop, if the resource is
         blocked."""
-        blocked = self.state is State.BLOCKED
+        blocked = self.state is TroubleKind.BLOCKED
         return tuple(
             sorted(
                 self.instances.failures,
@@ -84,7 +84,7 @@ class Trouble(NamedTuple):
         """Returns a finding with the message, the failures, and the command that cleans them up.
 
         `why` defaults to the meaning of the first failure."""
-        failures = combined(self.failures)
+        failures = merge_failures(self.failures)
         nodes = dict.fromkeys(
             record.node for records in (self.failures, self.instances.counts) for record in records
         )
@@ -96,8 +96,10 @@ class Trouble(NamedTuple):
         )
         return Finding(
             message + (f": {told(failures[0])}" if failures else ""),
-            at=shown(f'id="{self.instances.id}"'),
-            notes=tuple(Note(shown("failures"), told(failure)) for failure in failures[1:]),
+            at=crm_mon_evidence(f'id="{self.instances.id}"'),
+            notes=tuple(
+                Note(crm_mon_evidence("failures"), told(failure)) for failure in failures[1:]
+            ),
             why=why or cause,
             severity=severity,
             fix=guided(
@@ -112,13 +114,13 @@ class Trouble(NamedTuple):
         )
 
     @property
-    def _explanation(self) -> Explanation | None:
+    def _explanation(self) -> MessageExplanation | None:
         """Returns the explanation of the first failure, if hadoctor knows its message.
 
         What the agent logged comes before its exit reason, because it is closer to the cause."""
         explanations = (
-            explained(line, self.instances.id, failure.node)
-            for failure in combined(self.failures)[:1]
+            explain_message(line, self.instances.id, failure.node)
+            for failure in merge_failures(self.failures)[:1]
             for line in (*failure.logged, failure.reason)
             if line
         )
@@ -152,14 +154,16 @@ class Trouble(NamedTuple):
         return "correct the cause"
 
 
-def troubles(cluster: ClusterState, *states: State, fencing: bool = False) -> Iterator[Trouble]:
+def find_troubles(
+    cluster: ClusterState, *states: TroubleKind, fencing: bool = False
+) -> Iterator[ResourceTrouble]:
     """Yields the resources that are in one of these states. With `fencing`, yields the fence devices
     instead."""
     for instances in by_resource(cluster):
         if instances.is_fencing == fencing:
-            state = _state(instances, cluster)
+            state = _classify(instances, cluster)
             if state in states:
-                yield Trouble(instances, state)
+                yield ResourceTrouble(instances, state)
 
 
 def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | Unknown) -> Finding:
@@ -170,7 +174,7 @@ def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | U
         if failure.logged:
             at = evidence(failure.log, " | ".join(failure.logged))
             note = Note(at, f"logged by the failed {failure.task} on {failure.node}")
-            finding = finding.quoting(failure.node, gist(failure.logged))
+            finding = finding.quoting(failure.node, quote_best_line(failure.logged))
             return finding._replace(notes=(note, *finding.notes))
     unexplained = {
         (plain(failure.resource), failure.task.replace("probe", "monitor"))
@@ -184,32 +188,35 @@ def with_agent_error(finding: Finding, failures: Sequence[Failure], log: Log | U
     return finding
 
 
-def waits(waiting: Waiting, name: str) -> Note:
+def waiting_note(waiting: WaitFinder, name: str) -> Note:
     """Returns a note that the resource `name` waits, for the finding about the resource that it waits
     for."""
-    return Note(shown(f'id="{name}" role="Stopped"'), f"'{name}' waits for it: {waiting.of(name)}")
+    return Note(
+        crm_mon_evidence(f'id="{name}" role="Stopped"'),
+        f"'{name}' waits for it: {waiting.of(name)}",
+    )
 
 
-def shown(line: str) -> Span:
+def crm_mon_evidence(line: str) -> Span:
     """Returns a line of crm_mon's output as evidence."""
     return evidence("crm_mon -1 -r --output-as=xml", line)
 
 
-def _state(resource: Instances, cluster: ClusterState) -> State | None:
+def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
     """Returns the worst state that applies to a resource, or None if there is nothing to report."""
     if not resource.first.role:
-        return State.UNLISTED
+        return TroubleKind.UNLISTED
     # Without quorum the cluster starts nothing. A pasted status does not show the policy.
     quorate = cluster.quorate or cluster.no_quorum_policy in ("ignore", "")
     may_start = quorate and not cluster.stopped and not cluster.maintenance
     # Pacemaker counts a resource as active where its agent cannot tell.
     known_nodes = cluster.sure - {
-        failure.node for failure in resource.failures if result(failure) in UNABLE
+        failure.node for failure in resource.failures if result(failure) in INCONCLUSIVE_CODES
     }
     # If a pasted status ends before its failed actions, it is unknown whether the agent could tell.
     is_truncated = cluster.unshown and not resource.failures
     active_twice = any(
-        _twice(instance, known_nodes)
+        _is_active_twice(instance, known_nodes)
         for instance in resource.instances
         if not (is_truncated and instance.failed)
     )
@@ -217,32 +224,32 @@ def _state(resource: Instances, cluster: ClusterState) -> State | None:
     if any(instance.blocked for instance in resource.instances) and (
         resource.failures or not active_twice
     ):
-        return State.BLOCKED
+        return TroubleKind.BLOCKED
     if active_twice:
-        return State.TWICE
+        return TroubleKind.TWICE
     if any(instance.failed and not instance.ignored for instance in resource.instances):
-        return State.FAILED
+        return TroubleKind.FAILED
     if (
         resource.wanted
         and may_start
         and not resource.nodes
         and (resource.banned or resource.failures)
     ):
-        return State.STOPPED
+        return TroubleKind.STOPPED
     if resource.first.orphaned and resource.nodes:
-        return State.ORPHANED
+        return TroubleKind.ORPHANED
     if resource.banned:
-        return State.BANNED
+        return TroubleKind.BANNED
     # A resource has not recovered while no instance is promoted. RUN280 quotes that failure.
     awaits_promotion = (
         cluster.unshown
         and resource.unpromoted
         and any(failure.task == "promote" for failure in resource.failures)
     )
-    return State.RECOVERED if resource.failures and not awaits_promotion else None
+    return TroubleKind.RECOVERED if resource.failures and not awaits_promotion else None
 
 
-def _twice(instance: ResourceState, known_nodes: frozenset[str]) -> bool:
+def _is_active_twice(instance: ResourceState, known_nodes: frozenset[str]) -> bool:
     """Returns whether an instance that may run only once is active on several nodes.
 
     `known_nodes` are the nodes whose state the cluster knows. Several nodes may use a fence device."""

@@ -68,7 +68,7 @@ def not_quorate(
         yield Finding("this node has no quorum", evidence(COMMAND, "Quorate: No"), why=why)
         return
     cmap = RunningMap({}) if isinstance(running, Unknown) else running
-    main_reason, *others = _reasons(quorum, cmap, device)
+    main_reason, *others = _no_quorum_reasons(quorum, cmap, device)
     yield Finding(
         f"this node has no quorum: {main_reason}",
         at=evidence(COMMAND, "Quorate: No"),
@@ -81,7 +81,7 @@ def not_quorate(
     )
 
 
-def _reasons(
+def _no_quorum_reasons(
     quorum: QuorumState, running: RunningMap, device: QdeviceState | Unknown
 ) -> Iterator[str]:
     """Yields the reasons why the node has no quorum, the main one first."""

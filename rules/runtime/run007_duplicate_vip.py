@@ -66,12 +66,12 @@ from hadoctor.facts.node.cluster import ClusterState, by_resource
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.pacemaker.agent_info import addresses
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 
-STEADY = ("started", "stopped")
+STEADY_ROLES = ("started", "stopped")
 """Roles of resources that are not moving."""
 
 
@@ -83,10 +83,10 @@ def duplicate_vip(
         return
     own_name = cluster.name_of(running.own_id)
     by_id = {instances.id: instances for instances in by_resource(cluster)}
-    for vip in addresses(pacemaker):
+    for vip in floating_addresses(pacemaker):
         instances = by_id.get(vip.resource.id)
         local = interfaces.own(vip.literal)
-        if not (own_name and local and instances) or vip.lvs or vip.resource.clone:
+        if not (own_name and local and instances) or vip.is_lvs_real_server or vip.resource.clone:
             continue
         is_reliable = (
             instances.first.managed and not cluster.maintenance and not instances.first.failed
@@ -94,7 +94,7 @@ def duplicate_vip(
         if (
             not is_reliable
             or own_name in instances.nodes
-            or instances.first.role.lower() not in STEADY
+            or instances.first.role.lower() not in STEADY_ROLES
         ):
             continue
         if not cluster.sure.issuperset(instances.nodes):

@@ -46,7 +46,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
-RECENT = 60.0
+RECENT_SECONDS = 60.0
 """A log message counts as current for this many seconds. The other node sends several packets a second."""
 
 
@@ -63,7 +63,7 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
     symptom = next((symptom for symptom in log.symptoms if symptom.kind == "key-differs"), None)
     if not missing or symptom is None:
         return
-    if symptom.last is None or log.now - symptom.last > RECENT:
+    if symptom.last is None or log.now - symptom.last > RECENT_SECONDS:
         return
     address = symptom.values.get("sender")
     sender = running.owner(address) if address else None

@@ -47,10 +47,10 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
-LEAST = 10
+MIN_REPEATS = 10
 """The number of retransmissions in a row that is reported. If a third of all packets is lost by chance,
 that happens once in 60,000 messages."""
-RECENT = 10.0
+RECENT_SECONDS = 10.0
 """A log message counts as current for this many seconds. Corosync repeats a lost message several times a
 second."""
 
@@ -67,9 +67,9 @@ def message_never_arrives(
     log: Log, running: RunningMap | Unknown, interfaces: Interfaces | Unknown
 ) -> Findings:
     stuck = log.stuck
-    if stuck is None or stuck.times < LEAST:
+    if stuck is None or stuck.times < MIN_REPEATS:
         return
-    if stuck.last is None or log.now - stuck.last > RECENT:
+    if stuck.last is None or log.now - stuck.last > RECENT_SECONDS:
         return
     duration = f" in {stuck.last - stuck.first:.0f} s" if stuck.first is not None else ""
     by_link = {}

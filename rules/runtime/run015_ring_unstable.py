@@ -38,13 +38,13 @@ Never. A single bad link of several does no harm like this: RUN005.
 * the daemon, with a third of the packets lost on its only link
 """
 
-from hadoctor.facts.logs.catalogue import known
+from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
-RECENT = 120.0
+RECENT_SECONDS = 120.0
 """The ring must have broken within this many seconds: about the time that a fenced node needs to come
 back."""
 
@@ -60,16 +60,16 @@ back."""
     advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
 )
 def ring_unstable(log: Log) -> Findings:
-    frequent = {symptom.kind: symptom for symptom in log.symptoms if _often(symptom)}
+    frequent = {symptom.kind: symptom for symptom in log.symptoms if _is_frequent(symptom)}
     broken, retransmits = frequent.get("node-lost"), frequent.get("retransmits")
     late = frequent.get("link-flaps") or frequent.get("token-late")
     if broken is None or retransmits is None or late is None:
         return
-    if broken.last is None or log.now - broken.last > RECENT:
+    if broken.last is None or log.now - broken.last > RECENT_SECONDS:
         return
     late_text = "links went down" if late.kind == "link-flaps" else "the token was late"
     yield Finding(
-        f"the corosync ring broke {broken.times} times{_span(broken)}; {late_text} {late.times} times, and"
+        f"the corosync ring broke {broken.times} times{_describe_period(broken)}; {late_text} {late.times} times, and"
         f" messages were repeated {retransmits.times} times",
         at=evidence(broken.origin, broken.line),
         why="packets are lost or late on all links: check the switch, the cables and the load of the hosts;"
@@ -77,12 +77,12 @@ def ring_unstable(log: Log) -> Findings:
     )
 
 
-def _often(symptom: Symptom) -> bool:
-    kind = known(symptom.kind)
+def _is_frequent(symptom: Symptom) -> bool:
+    kind = kind_of_symptom(symptom.kind)
     return kind is not None and symptom.times >= kind.least
 
 
-def _span(symptom: Symptom) -> str:
+def _describe_period(symptom: Symptom) -> str:
     if symptom.first is None or symptom.last is None:
         return ""
     return f" within {max(1.0, symptom.last - symptom.first):.0f} s"

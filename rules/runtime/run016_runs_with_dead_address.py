@@ -48,7 +48,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -76,7 +76,7 @@ def runs_with_dead_address(
     if not isinstance(corosync, Unknown | None) and not isinstance(identity, Unknown):
         host = Here(interfaces, identity, Names(()) if isinstance(names, Unknown) else names)
         node = host.node(corosync)
-        if isinstance(node, Node):
+        if isinstance(node, NodelistNode):
             configured = {
                 link: host.address(entry, corosync.families)
                 for link, entry in node.addresses.items()

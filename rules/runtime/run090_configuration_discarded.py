@@ -60,7 +60,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
 
-LOGGED = "cib-discarded"
+DISCARDED_MESSAGE = "cib-discarded"
 """The kind of log line, in `facts/logs/messages.txt`, that reports a discarded CIB."""
 
 
@@ -79,7 +79,7 @@ def configuration_discarded(
     logged = (
         []
         if isinstance(log, Unknown)
-        else [symptom for symptom in log.symptoms if symptom.kind == LOGGED]
+        else [symptom for symptom in log.symptoms if symptom.kind == DISCARDED_MESSAGE]
     )
     load = sh("cibadmin --replace --scope configuration --xml-file {}", newest.path)
     yield Finding(

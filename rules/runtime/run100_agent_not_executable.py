@@ -56,7 +56,7 @@ def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknow
         users = dict.fromkeys(
             plain(state.id) for state in states if state.agent.replace("::", ":") == broken.agent
         )
-        reason, remedy = _reason(broken)
+        reason, remedy = _cause_and_remedy(broken)
         yield Finding(
             f"agent {broken.agent} cannot be executed: {broken.path} {reason}",
             at=evidence(broken.path),
@@ -68,7 +68,7 @@ def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknow
         )
 
 
-def _reason(broken: BrokenAgent) -> tuple[str, str]:
+def _cause_and_remedy(broken: BrokenAgent) -> tuple[str, str]:
     """Returns what is wrong with the agent's file, and what to do about it."""
     if broken.interpreter.endswith("\r"):
         return "has Windows line endings", sh("convert it: sed -i 's/\\r$//' -- {}", broken.path)

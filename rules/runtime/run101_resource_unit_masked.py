@@ -41,8 +41,8 @@ from hadoctor.facts.node.services import UnitFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import kept_from
-from hadoctor.model.pacemaker.services import units
+from hadoctor.model.pacemaker.placement import make_exclusion_test
+from hadoctor.model.pacemaker.services import service_units
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
@@ -65,8 +65,8 @@ def resource_unit_masked(
         # An OCF agent starts the program itself.
         if resource.agent is None or resource.agent.class_ != "systemd":
             continue
-        (unit,) = units(resource)
-        if unit in masked and not kept_from(pacemaker, {own_name.lower()})(resource):
+        (unit,) = service_units(resource)
+        if unit in masked and not make_exclusion_test(pacemaker, {own_name.lower()})(resource):
             failed = any(count.resource == resource.id for count in cluster.fail_counts)
             yield Finding(
                 f"the unit {unit} of resource '{resource.id}' is masked on this node",

@@ -37,7 +37,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
-CONFIGURED = ("quorum.expected_votes", "quorum.device.")
+VOTE_KEYS = ("quorum.expected_votes", "quorum.device.")
 """With these keys, corosync.conf decides the number of expected votes; see QUO008."""
 
 
@@ -50,9 +50,9 @@ def too_many_votes_expected(
     if isinstance(running, Unknown):
         # A pasted status lists all nodes if the resources follow them.
         if isinstance(cluster, ClusterState) and not {"nodes", "resources"} & {*cluster.unshown}:
-            yield from _more_than_nodes(quorum, cluster)
+            yield from _check_against_status(quorum, cluster)
         return
-    if any(key.startswith(CONFIGURED) for key in running.keys):
+    if any(key.startswith(VOTE_KEYS) for key in running.keys):
         return
     nodelist_votes = sum(node.votes for node in running.nodes)
     # Lowering the number is only safe while no node is missing.
@@ -66,7 +66,7 @@ def too_many_votes_expected(
         )
 
 
-def _more_than_nodes(quorum: QuorumState, cluster: ClusterState) -> Findings:
+def _check_against_status(quorum: QuorumState, cluster: ClusterState) -> Findings:
     """Yields a finding if more votes are expected than the status has nodes.
 
     Without the running nodelist, only the list of members shows that each node has one vote."""

@@ -35,10 +35,9 @@ from hadoctor.facts.node.cluster import ClusterState, FailedOn, plain
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
+from rules.runtime._trouble import crm_mon_evidence
 
-from ._trouble import shown
-
-LONG = 20
+LONG_SECONDS = 20
 """Pacemaker's default operation timeout."""
 
 
@@ -46,13 +45,13 @@ LONG = 20
 def operation_takes_long(cluster: ClusterState) -> Findings:
     for operation in cluster.operations if cluster.at_work else ():
         # The operations of a lost node stay pending until it is fenced.
-        if operation.seconds > LONG and operation.node in cluster.sure:
+        if operation.seconds > LONG_SECONDS and operation.node in cluster.sure:
             name = plain(operation.resource)
             step = f"see what it waits for, on {operation.node}: ps axf; systemctl list-jobs"
             unfinished = f"the {operation.task} of '{name}' on {operation.node} has not finished"
             yield Finding(
                 f"{unfinished} after {operation.seconds} s",
-                at=shown(f'id="{name}" task="{operation.task}" rc="193"'),
+                at=crm_mon_evidence(f'id="{name}" task="{operation.task}" rc="193"'),
                 why="the cluster waits until it ends or times out"
                 + ("; a failed stop can get the node fenced" if operation.task == "stop" else ""),
                 fix=guided(step),

@@ -36,7 +36,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.services import UnitFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.pacemaker.services import CLASSES
+from hadoctor.model.pacemaker.services import UNIT_CLASSES
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 
@@ -46,9 +46,9 @@ def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: Running
     own_name = cluster.name_of(running.own.nodeid) if running.own else None
     if own_name not in cluster.sure or cluster.maintenance or cluster.at_work:
         return
-    expected = {_unit(resource) for resource in cluster.resources if own_name in resource.nodes}
+    expected = {_unit_of(resource) for resource in cluster.resources if own_name in resource.nodes}
     for resource in cluster.resources:
-        unit = _unit(resource)
+        unit = _unit_of(resource)
         elsewhere = (
             resource.role == "Started"
             and resource.managed
@@ -65,6 +65,6 @@ def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: Running
             )
 
 
-def _unit(resource: ResourceState) -> str:
+def _unit_of(resource: ResourceState) -> str:
     kind, _, name = resource.agent.partition(":")
-    return f"{name.removesuffix('.service')}.service" if kind in CLASSES else ""
+    return f"{name.removesuffix('.service')}.service" if kind in UNIT_CLASSES else ""

@@ -44,18 +44,21 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
+from rules.runtime._trouble import TroubleKind, find_troubles, with_agent_error
 
-from ._trouble import State, troubles, with_agent_error
-
-OFTEN = 3
-RECENT = 300
+MIN_FAILURES = 3
+RECENT_SECONDS = 300
 
 
 @rule("RUN107", severity=Severity.WARNING, layer="resources", when=When.NOW)
 def resource_keeps_failing(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for trouble in troubles(cluster, State.RECOVERED):
+    for trouble in find_troubles(cluster, TroubleKind.RECOVERED):
         for count in trouble.instances.counts:
-            if count.failures >= OFTEN and count.age is not None and 0 <= count.age <= RECENT:
+            if (
+                count.failures >= MIN_FAILURES
+                and count.age is not None
+                and 0 <= count.age <= RECENT_SECONDS
+            ):
                 failures = tuple(
                     failure for failure in trouble.failures if failure.node == count.node
                 )

@@ -37,7 +37,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
-SCTP = "load the driver on all nodes (modprobe sctp), or use knet_transport: udp; then restart corosync"
+SCTP_ADVICE = "load the driver on all nodes (modprobe sctp), or use knet_transport: udp; then restart corosync"
 
 
 @rule(
@@ -58,5 +58,5 @@ def link_not_set_up(running: RunningMap, log: Log) -> Findings:
                 "corosync could not set up a link",
                 at=evidence(symptom.origin, symptom.line),
                 why="it keeps running, but sends nothing on that link",
-                fix=guided(SCTP) if sctp else None,
+                fix=guided(SCTP_ADVICE) if sctp else None,
             )

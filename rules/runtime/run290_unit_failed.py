@@ -38,11 +38,10 @@ from hadoctor.facts.node.services import Daemons
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon, unit
-
-from .run001_stack_down import reported_down
+from rules.runtime.run001_stack_down import reported_down_finding
 
 WITH_OWN_RULE = ("corosync", "pacemaker", "sbd", "corosync-qdevice")
-NEEDED = {
+CONSEQUENCES = {
     "pve-cluster": "without /etc/pve, this node cannot start or manage guests",
     "corosync-qnetd": "the clusters that use this server get no vote from it",
     "pacemaker_remote": "the cluster cannot run resources on this node",
@@ -54,8 +53,10 @@ def unit_failed(daemons: Daemons) -> Findings:
     names = (*(unit.name for unit in daemons.units), *(tool.unit for tool in daemons.unreachable))
     for name in dict.fromkeys(names):
         if name not in WITH_OWN_RULE and daemons.failed(name):
-            finding = reported_down(name, daemons, NEEDED.get(name, "what needs it does not work"))
+            finding = reported_down_finding(
+                name, daemons, CONSEQUENCES.get(name, "what needs it does not work")
+            )
             yield finding._replace(
-                severity=Severity.ERROR if name in NEEDED else None,
+                severity=Severity.ERROR if name in CONSEQUENCES else None,
                 about=(daemon("pmxcfs" if name == "pve-cluster" else name), unit(name)),
             )

@@ -55,7 +55,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.network import SomeInterfaces
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.pacemaker.agent_info import addresses
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import interface, resources
@@ -63,7 +63,7 @@ from hadoctor.thing import interface, resources
 
 @rule("RUN291", severity=Severity.ERROR, layer="network", when=When.NOW)
 def address_on_dead_link(host: SomeInterfaces, pacemaker: Pacemaker | Unknown) -> Findings:
-    vips = () if isinstance(pacemaker, Unknown) else addresses(pacemaker)
+    vips = () if isinstance(pacemaker, Unknown) else floating_addresses(pacemaker)
     owners = {vip.literal: vip.resource.id for vip in vips}
     for local in (
         address for nic in host.interfaces if "NO-CARRIER" in nic.flags for address in nic.addresses

@@ -36,7 +36,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node, resources
 
-WAITS = {
+WAITING_STATES = {
     "fence": "it is only started elsewhere once a master with quorum has the lock of that node",
     "recovery": "no node may run it: see its HA group or rules, and which nodes are online",
 }
@@ -63,11 +63,11 @@ def proxmox_service_stuck(status: HaStatus) -> Findings:
                 about=about,
                 shows=Condition.RESOURCE_FAULTY,
             )
-        elif service.state in WAITS:
+        elif service.state in WAITING_STATES:
             yield Finding(
                 message,
                 at=at,
-                why=WAITS[service.state],
+                why=WAITING_STATES[service.state],
                 fix=guided("if it stays so, read on the master: journalctl -u pve-ha-crm -n 50"),
                 about=about,
                 shows=Condition.RESOURCE_STOPPED,

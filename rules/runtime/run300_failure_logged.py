@@ -38,14 +38,13 @@ If the lines are old, and the cause is gone.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
-
-from ._complaints import finding, understood
+from rules.runtime._complaints import complaint_finding, known_complaints
 
 
 @rule("RUN300", severity=Severity.ERROR, when=When.NOW)
 def failure_logged(log: Log) -> Findings:
     yield from (
-        finding(complaint, meaning, log)
-        for complaint, meaning in understood(log)
+        complaint_finding(complaint, meaning, log)
+        for complaint, meaning in known_complaints(log)
         if not meaning.owned
     )

@@ -31,41 +31,46 @@ If the cluster works. Some errors are harmless.
 * the log levels of corosync, Pacemaker, sbd and the resource agents
 """
 
-from hadoctor.facts.logs.catalogue import explanation
-from hadoctor.facts.logs.events import AGENT_LEAD, LEAD
+from hadoctor.facts.logs.catalogue import explain_kind
+from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, UNKNOWN_ERROR
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.runtime._complaints import known_complaints, quote_complaint
 
-from ._complaints import quoted, understood
-
-DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN | Condition.SBD_DOWN
-LAST_MOMENT = 10.0
+DAEMON_DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN | Condition.SBD_DOWN
+EXIT_WINDOW_SECONDS = 10.0
 """A daemon logs why it gives up within this many seconds before it exits."""
 
 
 @rule("RUN301", severity=Severity.WARNING, when=When.PAST)
 def unknown_error_logged(log: Log) -> Findings:
-    known = list(understood(log))
+    known = list(known_complaints(log))
     if any(meaning.causes for _, meaning in known):
         return
     # The finding for a failed action already quotes its agent.
     failed = {complaint.values.get("resource") for complaint, _ in known} - {None}
     for hint in log.complaints:
-        meaning = explanation(hint.kind, hint.values) if hint.kind in (LEAD, AGENT_LEAD) else None
+        meaning = (
+            explain_kind(hint.kind, hint.values)
+            if hint.kind in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR)
+            else None
+        )
         if meaning and hint.values.get("resource") not in failed:
             conditions = (
                 later.shows
                 for complaint, later in known
-                if 0 <= complaint.first - hint.last <= LAST_MOMENT
+                if 0 <= complaint.first - hint.last <= EXIT_WINDOW_SECONDS
             )
-            ended = next(filter(None, (shows & DOWN for shows in conditions)), Condition.NONE)
+            ended = next(
+                filter(None, (shows & DAEMON_DOWN for shows in conditions)), Condition.NONE
+            )
             yield Finding(
                 meaning.says,
-                at=quoted(hint),
+                at=quote_complaint(hint),
                 why="hadoctor does not know this message, so it may be harmless",
                 fix=guided(meaning.do),
-                layer="resources" if hint.kind == AGENT_LEAD else "",
+                layer="resources" if hint.kind == UNKNOWN_AGENT_ERROR else "",
                 causes=ended,
                 shows=ended,
             )

@@ -4,21 +4,21 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.applications import HanaDatabase, HanaDatabases, HanaHook
-from hadoctor.model.pacemaker.agent_info import databases
+from hadoctor.model.pacemaker.agent_info import hana_databases
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 
 CLASSIC, ANGI, RED_HAT = "SAPHanaSR", "susHanaSR", "HanaSR"
 """The provider names of the hooks: of the classic agents, of SAPHanaSR-angi, and of sap-hana-ha."""
-_REPORTING = {name.lower() for name in (CLASSIC, ANGI, RED_HAT, "SAPHanaSrMultiTarget")}
+_REPLICATION_PROVIDERS = {name.lower() for name in (CLASSIC, ANGI, RED_HAT, "SAPHanaSrMultiTarget")}
 RISK = "after a failure, the cluster can promote a secondary that is out of sync"
 
 
-def on_this_node(
+def local_databases(
     pacemaker: Pacemaker, hana: HanaDatabases | Unknown
 ) -> Iterator[tuple[Resource, HanaDatabase]]:
     """Yields each HANA resource with what is known about its database on this node."""
-    for sid, resource in databases(pacemaker).items():
+    for sid, resource in hana_databases(pacemaker).items():
         by_sid = (
             {}
             if isinstance(hana, Unknown)
@@ -28,10 +28,10 @@ def on_this_node(
         yield resource, by_sid.get(sid, HanaDatabase(sid, None, None, why, why))
 
 
-def reporting(hooks: tuple[HanaHook, ...]) -> list[HanaHook]:
+def replication_hooks(hooks: tuple[HanaHook, ...]) -> list[HanaHook]:
     """Returns the hooks that report the replication state, without those for other events, such as
     susChkSrv."""
-    return [hook for hook in hooks if hook.provider.lower() in _REPORTING]
+    return [hook for hook in hooks if hook.provider.lower() in _REPLICATION_PROVIDERS]
 
 
 def is_classic(resource: Resource) -> bool:

@@ -4,13 +4,13 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.model.pacemaker.agent_info import is_agent, plain
+from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import Tie
+from hadoctor.model.pacemaker.placement import ConstraintPair
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 
-_NAME = re.compile(r"([A-Z][A-Z0-9]{2})_([A-Z]+)([0-9]{2})_[\w.-]+")
+_INSTANCE_NAME = re.compile(r"([A-Z][A-Z0-9]{2})_([A-Z]+)([0-9]{2})_[\w.-]+")
 
 
 class Instance(NamedTuple):
@@ -23,12 +23,12 @@ class Instance(NamedTuple):
     number: str
 
 
-def instances(pacemaker: Pacemaker) -> Iterator[Instance]:
+def sap_instances(pacemaker: Pacemaker) -> Iterator[Instance]:
     """Yields the SAPInstance resources. Skips clones, in which one resource is both ASCS and ERS."""
     for service in pacemaker.services:
         name = service.param("InstanceName")
         if name and not service.clone and is_agent(service, "ocf:heartbeat:SAPInstance"):
-            parts = _NAME.fullmatch(plain(name))
+            parts = _INSTANCE_NAME.fullmatch(setting_text(name))
             if parts:
                 yield Instance(service, name, parts[1], parts[2], parts[3])
 
@@ -36,7 +36,7 @@ def instances(pacemaker: Pacemaker) -> Iterator[Instance]:
 def enqueue_pairs(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Resource]]:
     """Yields the ASCS (or SCS) and the ERS of each system that has exactly one of each."""
     systems: dict[str, list[Instance]] = {}
-    for instance in instances(pacemaker):
+    for instance in sap_instances(pacemaker):
         systems.setdefault(instance.sid, []).append(instance)
     for system in systems.values():
         servers = [instance.resource for instance in system if instance.kind in ("ASCS", "SCS")]
@@ -45,6 +45,8 @@ def enqueue_pairs(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Resource]]:
             yield servers[0], replicators[0]
 
 
-def between(ties: tuple[Tie, ...], first: Resource, second: Resource) -> list[Tie]:
+def ties_between(
+    ties: tuple[ConstraintPair, ...], first: Resource, second: Resource
+) -> list[ConstraintPair]:
     """Returns the ties between two resources or their groups, in either direction."""
     return [tie for tie in ties if {tie.follower.top, tie.leader.top} == {first.top, second.top}]

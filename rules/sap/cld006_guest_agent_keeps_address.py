@@ -53,7 +53,7 @@ from hadoctor.facts.node.network import GuestAgent
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.distributions import GUEST_AGENT_FILE, GUEST_AGENT_SETTINGS
-from hadoctor.model.pacemaker.agent_info import addresses
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
@@ -77,7 +77,7 @@ def guest_agent_keeps_address(
         if isinstance(identity, Identity) and identity.cloud == "gcp":
             yield Unchecked(agent.why, pair[0].id_at)
         return
-    floating = {str(vip.literal) for vip in addresses(pacemaker)}
+    floating = {str(vip.literal) for vip in floating_addresses(pacemaker)}
     routes = [route for route in agent.routes if route.network in floating]
     steps = []
     if agent.forwards:

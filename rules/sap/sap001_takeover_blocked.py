@@ -46,49 +46,55 @@ from itertools import accumulate
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import DATABASES, is_agent, plain
+from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import Tie, colocated, stickiness
+from hadoctor.model.pacemaker.placement import ConstraintPair, colocation_pairs, stickiness
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 
-LEAD = 10
+SCALE_UP_MARGIN = 10
 """The promotion score of a secondary in sync, minus that of a failed primary."""
-SCALE_OUT_LEAD = 30
+SCALE_OUT_MARGIN = 30
 """The difference between these promotion scores in a scale-out system."""
 
 
 @rule("SAP001", severity=Severity.WARNING, covers=("CON162",))
 def takeover_blocked(pacemaker: Pacemaker) -> Findings:
-    by_database: dict[Resource, list[tuple[int, Tie]]] = {}
-    for tie in pacemaker.once(colocated):
+    by_database: dict[Resource, list[tuple[int, ConstraintPair]]] = {}
+    for tie in pacemaker.once(colocation_pairs):
         if tie.score > 0 and is_promoted(tie.as_leader.role) and _has_influence(tie):
-            by_database.setdefault(tie.leader.top, []).append((_pull(pacemaker, tie), tie))
+            by_database.setdefault(tie.leader.top, []).append(
+                (_promotion_bonus(pacemaker, tie), tie)
+            )
     for database in pacemaker.services:
-        prefers_takeover = plain(database.param("PREFER_SITE_TAKEOVER")).lower() not in (
+        prefers_takeover = setting_text(database.param("PREFER_SITE_TAKEOVER")).lower() not in (
             "false",
             "no",
             "0",
             "never",
         )
-        if not is_agent(database, *DATABASES) or not prefers_takeover:
+        if not is_agent(database, *HANA_AGENTS) or not prefers_takeover:
             continue
         bonuses = by_database.get(database.top, [])
         scale_up = is_agent(database, "ocf:suse:SAPHana") or len(pacemaker.nodes) in (2, 3)
-        if sum(bonus for bonus, _ in bonuses) >= (LEAD if scale_up else SCALE_OUT_LEAD):
-            yield _finding(max(bonuses, key=lambda entry: entry[0])[1])
+        if sum(bonus for bonus, _ in bonuses) >= (
+            SCALE_UP_MARGIN if scale_up else SCALE_OUT_MARGIN
+        ):
+            yield _takeover_finding(max(bonuses, key=lambda entry: entry[0])[1])
 
 
-def _has_influence(tie: Tie) -> bool:
-    influence = tie.constraint.element.get("influence") or plain(tie.follower.meta("critical"))
+def _has_influence(tie: ConstraintPair) -> bool:
+    influence = tie.constraint.element.get("influence") or setting_text(
+        tie.follower.meta("critical")
+    )
     return not tie.follower.clone and values.boolean(influence) is not False
 
 
-def _pull(pacemaker: Pacemaker, tie: Tie) -> int:
+def _promotion_bonus(pacemaker: Pacemaker, tie: ConstraintPair) -> int:
     """Returns what the colocated resource adds to the promotion score of its node.
 
     Both tested releases count it twice, but they weigh the members of a group differently. For other
@@ -105,7 +111,7 @@ def _pull(pacemaker: Pacemaker, tie: Tie) -> int:
     return 2 * (newer if pacemaker.target.since("3.0") else min(older, newer))
 
 
-def _finding(tie: Tie) -> Finding:
+def _takeover_finding(tie: ConstraintPair) -> Finding:
     element, scores = tie.constraint.element, stickiness(tie.follower)
     later = [
         member.id

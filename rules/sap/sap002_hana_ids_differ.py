@@ -36,13 +36,13 @@ clone topologies topology
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import DATABASES, is_agent, plain
+from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
-NAMES = ("SID", "InstanceNumber")
+ID_PARAMETERS = ("SID", "InstanceNumber")
 TOPOLOGY, FILESYSTEM = "ocf:suse:SAPHanaTopology", "ocf:suse:SAPHanaFilesystem"
 WHY = "the cluster cannot manage the database"
 
@@ -50,7 +50,7 @@ WHY = "the cluster cannot manage the database"
 @rule("SAP002", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def hana_ids_differ(pacemaker: Pacemaker) -> Findings:
     databases = {
-        _sid(service): service for service in pacemaker.services if is_agent(service, *DATABASES)
+        _sid(service): service for service in pacemaker.services if is_agent(service, *HANA_AGENTS)
     }
     for agent in (TOPOLOGY, FILESYSTEM):
         helpers = {
@@ -60,25 +60,25 @@ def hana_ids_differ(pacemaker: Pacemaker) -> Findings:
         for sid, database in databases.items():
             helper = helpers.get(sid) or next(unmatched, None)
             if helper is not None:
-                yield from _differences(database, helper)
+                yield from _compare_ids(database, helper)
             elif agent == TOPOLOGY and pacemaker.whole:
                 message = f"'{database.id}' has no SAPHanaTopology resource with the same SID"
                 yield Finding(message, database.id_at, why=WHY)
     for database in databases.values():
         number = database.param("InstanceNumber")
-        if number and plain(number).isdecimal() and len(plain(number)) != 2:
+        if number and setting_text(number).isdecimal() and len(setting_text(number)) != 2:
             message = f"'{database.id}': InstanceNumber must have two digits, not '{number.value}'"
             yield Finding(message, number.at, why=WHY)
 
 
 def _sid(resource: Resource) -> str:
-    return plain(resource.param("SID")).upper()
+    return setting_text(resource.param("SID")).upper()
 
 
-def _differences(database: Resource, helper: Resource) -> Findings:
-    for name in NAMES:
+def _compare_ids(database: Resource, helper: Resource) -> Findings:
+    for name in ID_PARAMETERS:
         setting, other = database.param(name), helper.param(name)
-        if setting and other and plain(setting).upper() != plain(other).upper():
+        if setting and other and setting_text(setting).upper() != setting_text(other).upper():
             yield Finding(
                 f"{name} is '{setting.value}' for '{database.id}', but '{other.value}' for '{helper.id}'",
                 setting.at,

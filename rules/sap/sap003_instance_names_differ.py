@@ -34,31 +34,30 @@ import re
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import is_agent, plain
+from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.rule import Condition, Findings, rule
-
-from ._instances import Instance, enqueue_pairs, instances
+from rules.sap._instances import Instance, enqueue_pairs, sap_instances
 
 WHY = "the agent manages the wrong instance, or fails to start"
 
 
 @rule("SAP003", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def instance_names_differ(pacemaker: Pacemaker) -> Findings:
-    by_resource = {instance.resource: instance for instance in instances(pacemaker)}
+    by_resource = {instance.resource: instance for instance in sap_instances(pacemaker)}
     for instance in by_resource.values():
-        yield from _parameters(instance)
+        yield from _check_parameters(instance)
     for group in pacemaker.top:
         in_group = {
-            plain(by_resource[child].name): by_resource[child]
+            setting_text(by_resource[child].name): by_resource[child]
             for child in group.children
             if child in by_resource
         }
         for service in group.children if in_group else ():
             name = service.param("InstanceName")
             if name and is_agent(service, "ocf:suse:SAPStartSrv") and name.value not in in_group:
-                yield _finding(
+                yield _mismatch_finding(
                     next(iter(in_group.values())),
                     name,
                     f"'{service.id}' in its group is for '{name.value}'",
@@ -66,21 +65,23 @@ def instance_names_differ(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker):
         if by_resource[ascs].number == by_resource[ers].number:
             why = "they use the same ports, so they cannot run on one node"
-            yield _finding(
+            yield _mismatch_finding(
                 by_resource[ascs], by_resource[ers].name, f"'{ers.id}' has the same number", why
             )
 
 
-def _parameters(instance: Instance) -> Findings:
+def _check_parameters(instance: Instance) -> Findings:
     profile, is_ers = instance.resource.param("START_PROFILE"), instance.resource.param("IS_ERS")
-    match = re.match(r"[A-Z][A-Z0-9]{2}_[A-Z]+[0-9]{2}_", plain(profile).rpartition("/")[2])
-    if profile and match and not plain(instance.name).startswith(match[0]):
-        yield _finding(instance, profile, f"START_PROFILE is for '{match[0][:-1]}'")
-    if is_ers and values.boolean(plain(is_ers)) and instance.kind != "ERS":
+    match = re.match(r"[A-Z][A-Z0-9]{2}_[A-Z]+[0-9]{2}_", setting_text(profile).rpartition("/")[2])
+    if profile and match and not setting_text(instance.name).startswith(match[0]):
+        yield _mismatch_finding(instance, profile, f"START_PROFILE is for '{match[0][:-1]}'")
+    if is_ers and values.boolean(setting_text(is_ers)) and instance.kind != "ERS":
         why = "the agent marks the wrong node as the one with the copy of the locks"
-        yield _finding(instance, is_ers, f"IS_ERS is '{is_ers.value}'", why)
+        yield _mismatch_finding(instance, is_ers, f"IS_ERS is '{is_ers.value}'", why)
 
 
-def _finding(instance: Instance, setting: Setting, conflict: str, why: str = WHY) -> Finding:
+def _mismatch_finding(
+    instance: Instance, setting: Setting, conflict: str, why: str = WHY
+) -> Finding:
     message = f"'{instance.resource.id}' is the instance '{instance.name.value}', but {conflict}"
     return Finding(message, setting.at, (Note(instance.name.at, "the instance"),), why=why)

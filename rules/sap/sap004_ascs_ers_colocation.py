@@ -41,13 +41,12 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import colocated
+from hadoctor.model.pacemaker.placement import colocation_pairs
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
+from rules.sap._instances import enqueue_pairs, ties_between
 
-from ._instances import between, enqueue_pairs
-
-TOGETHER = "the loss of their node destroys both the locks and their copy"
+WHY_TOGETHER = "the loss of their node destroys both the locks and their copy"
 
 
 @rule("SAP004", severity=Severity.WARNING, covers=("CON162",))
@@ -55,12 +54,12 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker):
         pair = f"ASCS '{ascs.id}' and ERS '{ers.id}'"
         colocation_fix = fix(f"colocate '{ers.top.id}' with '{ascs.top.id}' with the score -5000")
-        ties = between(pacemaker.once(colocated), ascs, ers)
+        ties = ties_between(pacemaker.once(colocation_pairs), ascs, ers)
         if ascs.top is ers.top:
             yield Finding(
                 f"{pair} are in the same group",
                 ers.top.id_at,
-                why=TOGETHER,
+                why=WHY_TOGETHER,
                 fix=fix("give each its own group"),
             )
         elif not ties and pacemaker.whole and not _in_other_colocation(pacemaker, ers):
@@ -86,7 +85,10 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                 )
             elif tie.score >= 0:
                 yield Finding(
-                    f"{pair} never separate: the score is {score}", at, why=TOGETHER, fix=score_fix
+                    f"{pair} never separate: the score is {score}",
+                    at,
+                    why=WHY_TOGETHER,
+                    fix=score_fix,
                 )
             elif tie.follower.top is ascs.top and len(ties) == 1 and pacemaker.target.before("3.0"):
                 message = f"ASCS '{ascs.id}' avoids ERS '{ers.id}', instead of the other way round"

@@ -40,16 +40,15 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.edits import add_attribute, fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import ordered
+from hadoctor.model.pacemaker.placement import order_pairs
 from hadoctor.rule import Findings, rule
-
-from ._instances import between, enqueue_pairs
+from rules.sap._instances import enqueue_pairs, ties_between
 
 
 @rule("SAP005", severity=Severity.WARNING)
 def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker) if pacemaker.sure else ():
-        ties = between(pacemaker.once(ordered), ascs, ers)
+        ties = ties_between(pacemaker.once(order_pairs), ascs, ers)
         correct_orders = [
             tie.constraint
             for tie in ties

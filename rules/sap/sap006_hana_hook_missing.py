@@ -55,20 +55,27 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
-
-from ._hooks import ANGI, CLASSIC, RED_HAT, RISK, is_classic, on_this_node, reporting
+from rules.sap._hooks import (
+    ANGI,
+    CLASSIC,
+    RED_HAT,
+    RISK,
+    is_classic,
+    local_databases,
+    replication_hooks,
+)
 
 
 @rule("SAP006", severity=Severity.WARNING)
 def hana_hook_missing(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Findings:
-    for resource, database in on_this_node(pacemaker, hana):
+    for resource, database in local_databases(pacemaker, hana):
         if database.hooks is None:
             yield Unchecked(database.unread, resource.id_at)
             continue
-        hooks = reporting(database.hooks)
+        hooks = replication_hooks(database.hooks)
         if not all(hook.missing for hook in hooks):
             continue
-        provider, path = _usual(resource)
+        provider, path = _usual_hook(resource)
         yield Finding(
             f"the replication hook of {database.sid} is {hooks[0].script}, which does not exist"
             if hooks
@@ -84,7 +91,7 @@ def hana_hook_missing(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fi
         )
 
 
-def _usual(resource: Resource) -> tuple[str, str]:
+def _usual_hook(resource: Resource) -> tuple[str, str]:
     """Returns the provider and the path of the hook that belongs to the resource's agent."""
     suse = resource.agent is not None and resource.agent.provider == "suse"
     if is_classic(resource):

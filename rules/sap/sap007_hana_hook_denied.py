@@ -52,16 +52,15 @@ from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
+from rules.sap._hooks import ANGI, RED_HAT, RISK, is_classic, local_databases, replication_hooks
 
-from ._hooks import ANGI, RED_HAT, RISK, is_classic, on_this_node, reporting
-
-ENTRY = "{}adm ALL=(ALL) NOPASSWD: /usr/sbin/crm_attribute -n hana_{}_site_srHook_*"
+SUDOERS_ENTRY = "{}adm ALL=(ALL) NOPASSWD: /usr/sbin/crm_attribute -n hana_{}_site_srHook_*"
 
 
 @rule("SAP007", severity=Severity.WARNING)
 def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Findings:
-    for resource, database in on_this_node(pacemaker, hana):
-        hooks = reporting(database.hooks or ())
+    for resource, database in local_databases(pacemaker, hana):
+        hooks = replication_hooks(database.hooks or ())
         command_known = is_classic(resource) or any(
             hook.provider in (ANGI, RED_HAT) for hook in hooks
         )
@@ -82,7 +81,7 @@ def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fin
                 fix=guided(
                     sh(
                         "on both sites: echo {} | EDITOR='tee -a' visudo -f /etc/sudoers.d/SAPHanaSR",
-                        ENTRY.format(sid, sid),
+                        SUDOERS_ENTRY.format(sid, sid),
                     )
                 ),
                 about=resources(resource.id),

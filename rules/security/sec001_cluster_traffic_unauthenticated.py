@@ -45,7 +45,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import with_value
+from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
@@ -73,7 +73,7 @@ def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
     fix = None
     if can_encrypt and corosync.sections("totem"):
         values = (("totem.crypto_cipher", "aes256"), ("totem.crypto_hash", "sha256"))
-        edits = tuple(edit for path, value in values for edit in with_value(corosync, path, value))
+        edits = tuple(edit for path, value in values for edit in set_key(corosync, path, value))
         title = "enable aes256 and sha256 on all nodes at once (copy the same authkey to all nodes first)"
         fix = Fix(title, edits, Applicability.UNSAFE)
     yield Finding(

@@ -49,7 +49,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
 
-NO = ("no", "off", "0", "false", "disabled", "none", "")
+OFF_WORDS = ("no", "off", "0", "false", "disabled", "none", "")
 
 
 @rule("SEC009", severity=Severity.ERROR, reach=Reach.PLACES)
@@ -63,7 +63,7 @@ def secauth_dialect(corosync: Corosync) -> Findings:
         return
     is_v2 = corosync.target.before("3.0")
     read_as = "on" if is_v2 else "off"
-    intended = "on" if is_v2 or secauth.text.lower().strip("\"'") not in NO else "off"
+    intended = "on" if is_v2 or secauth.text.lower().strip("\"'") not in OFF_WORDS else "off"
     as_intended = intended == read_as
     fix = Fix(
         f"set secauth: {intended}"

@@ -46,8 +46,8 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import without
-from hadoctor.model.corosync import Corosync, effective
+from hadoctor.model.cmap_edits import remove_keys
+from hadoctor.model.corosync import Corosync, effective_crypto
 from hadoctor.rule import Findings, rule
 
 
@@ -62,8 +62,8 @@ def secauth_vs_crypto(corosync: Corosync) -> Findings:
     if not clash or cipher is None:
         return
     texts = cipher.text, hash_.text if hash_ else None
-    without_secauth = effective(None, *texts, corosync.target)
-    edits = without(corosync, "totem.secauth")
+    without_secauth = effective_crypto(None, *texts, corosync.target)
+    edits = remove_keys(corosync, "totem.secauth")
     yield Finding(
         f"secauth is '{secauth.text}', but crypto_cipher is '{cipher.text}'",
         at=secauth.span,

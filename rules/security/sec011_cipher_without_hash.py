@@ -44,7 +44,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import with_value
+from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -56,7 +56,7 @@ def cipher_without_hash(corosync: Corosync) -> Findings:
         return
     cipher, hash_ = corosync.entry("totem.crypto_cipher"), corosync.entry("totem.crypto_hash")
     entry = hash_ or cipher or corosync.entry("totem.secauth")
-    edits = with_value(corosync, "totem.crypto_hash", "sha256")
+    edits = set_key(corosync, "totem.crypto_hash", "sha256")
     can_encrypt = corosync.target.before("3.0") or corosync.transport == "knet"
     hash_is_none = hash_ is None or hash_.text == "none"
     if entry and hash_is_none and (hash_ or corosync.absent("totem.crypto_hash")):

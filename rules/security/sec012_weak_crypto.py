@@ -44,7 +44,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
-from hadoctor.model.cmap_edits import with_value
+from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -64,14 +64,14 @@ def weak_crypto(corosync: Corosync) -> Findings:
             at=hash_.span if hash_ else corosync.place("totem"),
             why="it is outdated, and security audits reject it",
             severity=None if hash_ and not is_default else Severity.INFO,
-            fix=_fix(corosync, "totem.crypto_hash", "sha256"),
+            fix=_set_everywhere_fix(corosync, "totem.crypto_hash", "sha256"),
         )
     if crypto.cipher == "3des" and cipher:
         yield Finding(
             "weak cipher 3des",
             at=cipher.span,
             why="it is outdated, and corosync 3 rejects it",
-            fix=_fix(corosync, "totem.crypto_cipher", "aes256"),
+            fix=_set_everywhere_fix(corosync, "totem.crypto_cipher", "aes256"),
         )
     # Newer releases reject a hash without a cipher (SEC013).
     if not crypto.encrypted and corosync.target.before("3.1.11"):
@@ -81,12 +81,12 @@ def weak_crypto(corosync: Corosync) -> Findings:
             at=entry.span if entry else corosync.place("totem"),
             why="anyone on the network can read it",
             severity=Severity.INFO,
-            fix=_fix(corosync, "totem.crypto_cipher", "aes256"),
+            fix=_set_everywhere_fix(corosync, "totem.crypto_cipher", "aes256"),
         )
 
 
-def _fix(corosync: Corosync, path: str, value: str) -> Fix:
-    edits = with_value(corosync, path, value)
+def _set_everywhere_fix(corosync: Corosync, path: str, value: str) -> Fix:
+    edits = set_key(corosync, path, value)
     title = f"set {path.rpartition('.')[2]}: {value} on all nodes at once"
     if edits:
         return Fix(title, edits, Applicability.UNSAFE)

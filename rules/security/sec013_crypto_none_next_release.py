@@ -39,7 +39,7 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import with_value
+from hadoctor.model.cmap_edits import set_key
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -71,7 +71,7 @@ def crypto_none_next_release(corosync: Corosync) -> Findings:
         edit
         for path, value, current in values
         if current is None or current.text == "none"
-        for edit in with_value(corosync, path, value)
+        for edit in set_key(corosync, path, value)
     )
     yield Finding(
         f"{off_key} is '{entry.text}', so the cipher is {crypto.cipher} and the hash {crypto.hash}",

@@ -52,14 +52,19 @@ quorum {
 
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.corosync import Corosync, off
+from hadoctor.model.corosync import Corosync, is_qdevice_switch_off
 from hadoctor.rule import Findings, rule
 
 
 @rule("SEC019", severity=Severity.WARNING, deliberate=True)
 def qdevice_tls_off(corosync: Corosync) -> Findings:
     tls = corosync.entry("quorum.device.net.tls")
-    if tls and off(tls.text) and corosync.votes.counted and corosync.votes.device == "net":
+    if (
+        tls
+        and is_qdevice_switch_off(tls.text)
+        and corosync.votes.counted
+        and corosync.votes.device == "net"
+    ):
         yield Finding(
             f"connection to the quorum device server without TLS: tls is '{tls.text}'",
             at=tls.span,

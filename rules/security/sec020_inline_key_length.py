@@ -51,7 +51,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 
-CHARACTERS = 127
+KEY_LENGTH = 127
 """With the terminating NUL, this is 128 bytes: the only key length that both corosync 2 and 3 accept."""
 
 
@@ -61,11 +61,11 @@ def inline_key_length(corosync: Corosync) -> Findings:
     if key is None or not corosync.crypto.on or corosync.entry("totem.keyfile"):
         return
     is_v2, length = corosync.target.before("3.0"), len(key.text)
-    if length > CHARACTERS if is_v2 else length < CHARACTERS:
+    if length > KEY_LENGTH if is_v2 else length < KEY_LENGTH:
         bound = "at most" if is_v2 else "at least"
         # The finding points at the section, not the line, so that the key never appears in a report.
         yield Finding(
-            f"the key on line {key.span.line} has {length} characters; it must have {bound} {CHARACTERS}",
+            f"the key on line {key.span.line} has {length} characters; it must have {bound} {KEY_LENGTH}",
             at=key.section.head_span,
             why=REJECTED,
             blocks=Blocks.LOAD,

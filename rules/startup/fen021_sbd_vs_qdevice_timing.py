@@ -75,10 +75,10 @@ from hadoctor.model.pacemaker.fencing import Sbd
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
-DEFAULT = 30_000
+DEFAULT_SYNC_TIMEOUT = 30_000
 """The default of sync_timeout in milliseconds."""
-MARGIN = 5
-EFFECT = ("refuses to start", "ignores quorum, and resets the node if it loses its disks")
+MARGIN_SECONDS = 5
+EFFECTS = ("refuses to start", "ignores quorum, and resets the node if it loses its disks")
 """What a newer SBD does with a watchdog timeout that is too short: without disks, and with disks."""
 
 
@@ -99,26 +99,26 @@ def sbd_vs_qdevice_timing(
     unit = services.get("sbd") if isinstance(services, Services) else None
     if isinstance(services, Services) and (unit is None or unit.enabled is False):
         return
-    watchdog = _watchdog(file.sbd, disks)
+    watchdog = _watchdog_timeout(file.sbd, disks)
     used = unit is not None or file.sbd.devices or isinstance(cluster, SbdInUse)
     if watchdog is None or not used:
         yield Unchecked("needs the node: whether it uses SBD, and the timeouts on its disks", place)
         return
     name, timeout, at = watchdog
     entry = corosync.entry("quorum.device.sync_timeout")
-    sync_timeout = (corosync.number("quorum.device.sync_timeout") or DEFAULT) // 1000
+    sync_timeout = (corosync.number("quorum.device.sync_timeout") or DEFAULT_SYNC_TIMEOUT) // 1000
     why = "the watchdog can reset the surviving node just before the vote arrives"
     if timeout < sync_timeout:
-        why = f"SBD before 1.4.2 resets the surviving node; newer SBD {EFFECT[bool(file.sbd.devices)]}"
+        why = f"SBD before 1.4.2 resets the surviving node; newer SBD {EFFECTS[bool(file.sbd.devices)]}"
     if timeout <= sync_timeout:
         yield Finding(
             f"{name} is {timeout} s, but corosync may wait {sync_timeout} s for its quorum device",
             at=at,
             notes=(Note(entry.span if entry else place, f"sync_timeout: {sync_timeout} s"),),
             why=why,
-            fix=guided(_advice(file.sbd, cluster, sync_timeout + MARGIN)),
+            fix=guided(_advice(file.sbd, cluster, sync_timeout + MARGIN_SECONDS)),
             severity=Severity.ERROR if timeout < sync_timeout and not file.sbd.devices else None,
-            data=sync_timeout + MARGIN,
+            data=sync_timeout + MARGIN_SECONDS,
         )
 
 
@@ -133,7 +133,7 @@ def _advice(sbd: Sbd, cluster: SbdInUse | Unknown, seconds: int) -> str:
     return f"set {name}={2 * seconds}, then {sbd_step}" if name else f"set {sbd_step}"
 
 
-def _watchdog(sbd: Sbd, disks: SbdDisks | Unknown) -> tuple[str, int, Span] | None:
+def _watchdog_timeout(sbd: Sbd, disks: SbdDisks | Unknown) -> tuple[str, int, Span] | None:
     """Returns the name, the seconds and the place of the watchdog timeout, or None if it is unknown."""
     if not sbd.devices:
         setting = sbd.get("SBD_WATCHDOG_TIMEOUT")

@@ -34,12 +34,12 @@ from hadoctor.facts.kinds import DefaultsFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
-START = r"(?m)^[ \t]*START[ \t]*=[ \t]*[\"']?(\w*)"
+START_LINE = r"(?m)^[ \t]*START[ \t]*=[ \t]*[\"']?(\w*)"
 
 
 @rule("SYS001", severity=Severity.INFO)
 def sysv_leftover(defaults: DefaultsFile) -> Findings:
-    match = re.search(START, defaults.source.text)
+    match = re.search(START_LINE, defaults.source.text)
     if match:
         yield Finding(
             f"START='{match[1]}' has no effect: only old init scripts read it",

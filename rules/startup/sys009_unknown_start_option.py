@@ -37,18 +37,18 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
-OPTIONS = r"(?m)^[ \t]*COROSYNC_OPTIONS=[\"']?([^\"'\n]*)"
-KNOWN = "ftv"
+OPTIONS_LINE = r"(?m)^[ \t]*COROSYNC_OPTIONS=[\"']?([^\"'\n]*)"
+FLAGS = "ftv"
 """Corosync's command-line options that take no value."""
 
 
 @rule("SYS009", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
 def unknown_start_option(defaults: DefaultsFile, corosync: Corosync) -> Findings:
-    matches = [*re.finditer(OPTIONS, defaults.source.text)]
+    matches = [*re.finditer(OPTIONS_LINE, defaults.source.text)]
     if not matches or corosync.target.before("3.0"):
         return
     with_value = "cl" if corosync.target.since("3.1.9") else "c"
-    for option in _unknown(matches[-1][1].split(), with_value):
+    for option in _unknown_options(matches[-1][1].split(), with_value):
         yield Finding(
             f"unknown option {option} for corosync {corosync.target.words} in COROSYNC_OPTIONS",
             at=defaults.source.span(*matches[-1].span(1)),
@@ -58,7 +58,7 @@ def unknown_start_option(defaults: DefaultsFile, corosync: Corosync) -> Findings
         return
 
 
-def _unknown(words: list[str], with_value: str) -> Iterator[str]:
+def _unknown_options(words: list[str], with_value: str) -> Iterator[str]:
     """Yields the unknown options. One word can contain several, as for getopt(3)."""
     remaining = iter(words)
     for word in remaining:
@@ -67,5 +67,5 @@ def _unknown(words: list[str], with_value: str) -> Iterator[str]:
                 if end == len(word):
                     next(remaining, "")
                 break
-            if letter not in KNOWN:
+            if letter not in FLAGS:
                 yield word if letter == "-" else f"-{letter}"

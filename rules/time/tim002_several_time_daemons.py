@@ -43,7 +43,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 
-BEST = ("chrony", "ntp", "openntpd", "timesyncd")
+PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")
 """The time daemons, the best one first. The fix keeps the best one and disables the others."""
 
 
@@ -62,7 +62,7 @@ def several_time_daemons(clock: Clock) -> Findings:
                 + sh("systemctl disable --now -- {}", others)
             ),
         )
-    elif len(enabled) > 1 and not _exclusive(enabled):
+    elif len(enabled) > 1 and not _exclude_each_other(enabled):
         names = [daemon.label for daemon in enabled]
         yield Finding(
             f"{listed(names)} are enabled: after a reboot {'both' if len(names) == 2 else 'all'} set the clock",
@@ -73,10 +73,10 @@ def several_time_daemons(clock: Clock) -> Findings:
 
 
 def _rank(daemon: TimeDaemon) -> int:
-    return BEST.index(daemon.kind) if daemon.kind in BEST else len(BEST)
+    return PREFERENCE.index(daemon.kind) if daemon.kind in PREFERENCE else len(PREFERENCE)
 
 
-def _exclusive(daemons: list[TimeDaemon]) -> bool:
+def _exclude_each_other(daemons: list[TimeDaemon]) -> bool:
     """Returns whether systemd lets only one of these daemons run."""
     return all(
         f"{daemon.unit}.service" in other.conflicts or f"{other.unit}.service" in daemon.conflicts

@@ -36,7 +36,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
-KINDS = {
+STEP_KINDS = {
     "makestep": (
         "chronyd may set the clock at any time",
         "makestep 1 3 (only in the first three updates after the start)",
@@ -50,9 +50,9 @@ KINDS = {
 @rule("TIM004", severity=Severity.WARNING)
 def clock_steps(clock: Clock) -> Findings:
     for step in clock.steps:
-        if step.kind not in KINDS or (step.kind == "panic" and clock.virtual):
+        if step.kind not in STEP_KINDS or (step.kind == "panic" and clock.virtual):
             continue
-        effect, fix = KINDS[step.kind]
+        effect, fix = STEP_KINDS[step.kind]
         yield Finding(
             f"{effect}: '{step.text}' in line {step.line}",
             at=evidence(step.path, step.text),

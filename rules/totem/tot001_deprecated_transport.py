@@ -36,7 +36,7 @@ totem {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.defect import Dated
+from hadoctor.defect import ForOlderRelease
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
@@ -69,5 +69,5 @@ def deprecated_transport(corosync: Corosync) -> Findings:
         fix=Fix(TO_KNET, (set_value(entry.pair, "knet"),), Applicability.UNSAFE)
         if ready_for_knet
         else guided(f"{TO_KNET}, after adding a name and nodeid to every node"),
-        data=Dated("corosync", proof="ringnumber" in corosync.source.text),
+        data=ForOlderRelease("corosync", proof="ringnumber" in corosync.source.text),
     )

@@ -49,12 +49,12 @@ from collections.abc import Iterator
 from hadoctor.defect import Obsolete
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 
-ELSEWHERE = ("bindnetaddr", "ttl", "memberaddr")
+REPORTED_ELSEWHERE = ("bindnetaddr", "ttl", "memberaddr")
 """The keys that NET002, TOT008 and COR025 report."""
 
 
@@ -67,37 +67,37 @@ def udp_only_key_ignored(corosync: Corosync) -> Findings:
         if entry.option
         and "udp" in entry.option.transports.split()
         and transport not in entry.option.transports.split()
-        and entry.option.key not in ELSEWHERE
+        and entry.option.key not in REPORTED_ELSEWHERE
     ]
     ignored.sort(key=lambda entry: entry.pair.start)
     if transport != "knet":
-        yield from _ignored(corosync, ignored)
+        yield from _report_ignored(corosync, ignored)
         return
     for key in dict.fromkeys(entry.pair.key for entry in ignored):
-        yield from _ignored(corosync, [entry for entry in ignored if entry.pair.key == key])
+        yield from _report_ignored(corosync, [entry for entry in ignored if entry.pair.key == key])
 
 
-def _ignored(corosync: Corosync, entries: list[Entry]) -> Iterator[Finding]:
+def _report_ignored(corosync: Corosync, entries: list[Entry]) -> Iterator[Finding]:
     if not entries:
         return
     transport, keys = corosync.transport, list(dict.fromkeys(entry.pair.key for entry in entries))
     yield Finding(
         f"{' and '.join(keys)} {'have' if len(keys) > 1 else 'has'} no effect with {transport}",
         at=entries[0].pair.span,
-        notes=also([entry.pair.span for entry in entries], "here too"),
+        notes=repetition_notes([entry.pair.span for entry in entries], "here too"),
         why=f"{transport} does not generate node ids from addresses"
         if keys == ["clear_node_high_bit"]
         else f"{transport} sends to the address of each node",
         fix=Fix(
             f"remove {' and '.join(keys)}",
-            without(corosync, *(entry.path for entry in entries)),
-            Applicability.UNSAFE if _changes_something(corosync) else Applicability.SAFE,
+            remove_keys(corosync, *(entry.path for entry in entries)),
+            Applicability.UNSAFE if _removal_has_effect(corosync) else Applicability.SAFE,
         ),
         data=Obsolete(keys[0], "3") if transport == "knet" else None,
     )
 
 
-def _changes_something(corosync: Corosync) -> bool:
+def _removal_has_effect(corosync: Corosync) -> bool:
     """Returns whether removing the keys may change how corosync behaves.
 
     broadcast moves the default ports of further links. Corosync 2 requires a node ID if the multicast

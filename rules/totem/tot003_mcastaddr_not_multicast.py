@@ -60,7 +60,7 @@ nodelist {
 
 from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
 from hadoctor.model import address
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
 from hadoctor.rule import Findings, rule
@@ -75,7 +75,7 @@ def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
         literal = address.parse(entry.text) if entry else None
         if entry is None or not isinstance(literal, address.Literal):
             continue  # NET018, NET009
-        message, blocks = _wrong(corosync, literal, links.get(number))
+        message, blocks = _check_address(corosync, literal, links.get(number))
         if not message:
             continue
         yield Finding(
@@ -86,11 +86,11 @@ def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
             severity=None if blocks else Severity.WARNING if udp else Severity.INFO,
             fix=guided("use an address from 239.192.0.0 to 239.195.255.255")
             if udp
-            else Fix("remove mcastaddr", without(corosync, entry.path)),
+            else Fix("remove mcastaddr", remove_keys(corosync, entry.path)),
         )
 
 
-def _wrong(
+def _check_address(
     corosync: Corosync, literal: address.Literal, link: Link | None
 ) -> tuple[str, Blocks | None]:
     """Returns what is wrong with the address (empty if nothing is), and whether corosync rejects it.

@@ -43,7 +43,7 @@ totem {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -67,7 +67,7 @@ def broadcast_and_mcastaddr(corosync: Corosync) -> Findings:
             severity=None if udp else Severity.INFO,
             fix=Fix(
                 "remove mcastaddr",
-                without(corosync, mcastaddr.path),
+                remove_keys(corosync, mcastaddr.path),
                 Applicability.SAFE if safe else Applicability.UNSAFE,
             ),
         )

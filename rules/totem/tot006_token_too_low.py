@@ -39,13 +39,13 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-LOW, LEAST = 1000, 30
+LOW_TOKEN_MS, MIN_TOKEN_MS = 1000, 30
 
 
 @rule("TOT006", severity=Severity.WARNING)
 def token_too_low(corosync: Corosync) -> Findings:
     entry, token = corosync.entry("totem.token"), corosync.timers.token
-    if entry and entry.number and LEAST <= token < LOW:
+    if entry and entry.number and MIN_TOKEN_MS <= token < LOW_TOKEN_MS:
         effective = "" if token == entry.number else f", or {token} ms with these nodes"
         yield Finding(
             f"token is only {entry.number} ms{effective}",

@@ -45,7 +45,7 @@ from hadoctor.finding import Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-MULTICAST = ("mcastaddr", "broadcast", "ttl")
+MULTICAST_KEYS = ("mcastaddr", "broadcast", "ttl")
 
 
 @rule("TOT007", severity=Severity.INFO)
@@ -58,7 +58,7 @@ def implicit_transport(corosync: Corosync) -> Findings:
         entry
         for keys in corosync.interfaces.values()
         for key, entry in keys.items()
-        if key in MULTICAST or (key == "bindnetaddr" and not corosync.nodes)
+        if key in MULTICAST_KEYS or (key == "bindnetaddr" and not corosync.nodes)
     ]
     if not is_v2 and not multicast_entries:
         return

@@ -37,7 +37,7 @@ totem {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import links
@@ -54,7 +54,7 @@ def ttl_not_allowed(corosync: Corosync) -> Findings:
                     at=entry.span,
                     why="the nodes never see each other",
                     about=links(link.number),
-                    fix=Fix("remove ttl", without(corosync, entry.path), Applicability.UNSAFE),
+                    fix=Fix("remove ttl", remove_keys(corosync, entry.path), Applicability.UNSAFE),
                 )
         elif entry and link.ttl != 1:
             yield Finding(
@@ -62,5 +62,5 @@ def ttl_not_allowed(corosync: Corosync) -> Findings:
                 at=entry.span,
                 why="corosync rejects the whole file: only udp allows a ttl other than 1",
                 blocks=Blocks.LOAD,
-                fix=Fix("remove ttl", without(corosync, entry.path)),
+                fix=Fix("remove ttl", remove_keys(corosync, entry.path)),
             )

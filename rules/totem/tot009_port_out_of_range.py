@@ -40,7 +40,7 @@ totem {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import REJECTED, use_default
 from hadoctor.rule import Findings, rule
@@ -60,7 +60,7 @@ def port_out_of_range(corosync: Corosync) -> Findings:
                 severity=Severity.ERROR if refused else None,
                 fix=Fix(
                     use_default("mcastport"),
-                    without(corosync, entry.path),
+                    remove_keys(corosync, entry.path),
                     Applicability.SAFE if refused else Applicability.UNSAFE,
                 ),
             )

@@ -74,7 +74,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
 from hadoctor.rule import Findings, rule
 
-MAX = 8
+MAX_LINKS = 8
 """TOT012 reports more links than this."""
 FIX = guided("use different ports or addresses")
 
@@ -82,16 +82,19 @@ FIX = guided("use different ports or addresses")
 @rule("TOT010", severity=Severity.ERROR)
 def port_overlap(corosync: Corosync) -> Findings:
     if corosync.target.before("3.0"):
-        yield from _rings(corosync)
+        yield from _check_rings(corosync)
     elif corosync.transport == "knet":
-        yield from _links(corosync)
+        yield from _check_links(corosync)
 
 
-def _rings(corosync: Corosync) -> Iterator[Finding]:
-    rings = corosync.links[:MAX] if corosync.transport == "udp" else ()
+def _check_rings(corosync: Corosync) -> Iterator[Finding]:
+    rings = corosync.links[:MAX_LINKS] if corosync.transport == "udp" else ()
     broadcast = any(ring.broadcast for ring in rings)
     for first, second in combinations(rings, 2):
-        same_group = broadcast or (_group(first) is not None and _group(first) == _group(second))
+        same_group = broadcast or (
+            _multicast_address(first) is not None
+            and _multicast_address(first) == _multicast_address(second)
+        )
         if same_group and abs(first.port - second.port) <= 1:
             place = second.port_entry or first.port_entry or second.mcastaddr or second.broadcast
             if place:
@@ -108,15 +111,15 @@ def _rings(corosync: Corosync) -> Iterator[Finding]:
                 )
 
 
-def _group(ring: Link) -> address.Literal | None:
+def _multicast_address(ring: Link) -> address.Literal | None:
     """Returns the configured multicast address of a ring. Addresses that corosync derives from cluster_name
     always differ."""
     parsed = address.parse(ring.mcastaddr.text) if ring.mcastaddr else None
     return parsed if isinstance(parsed, address.Literal) else None
 
 
-def _links(corosync: Corosync) -> Iterator[Finding]:
-    for first, second in combinations(corosync.links[:MAX], 2):
+def _check_links(corosync: Corosync) -> Iterator[Finding]:
+    for first, second in combinations(corosync.links[:MAX_LINKS], 2):
         by_position = {member.node.position: member for member in first.members}
         for member in second.members:
             other = by_position.get(member.node.position)

@@ -43,12 +43,12 @@ totem {
 
 from hadoctor.finding import Blocks, Finding, Fix, Severity
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 
-CRYPTO = ("secauth", "crypto_cipher", "crypto_hash", "crypto_model", "key", "keyfile")
+CRYPTO_KEYS = ("secauth", "crypto_cipher", "crypto_hash", "crypto_model", "key", "keyfile")
 """The keys that TOT005 and SEC002 report."""
 
 
@@ -65,7 +65,7 @@ def knet_key_on_udp(corosync: Corosync) -> Findings:
     ignored = [
         entry
         for entry in corosync.cmap.entries.values()
-        if _idle(entry, transport) and entry not in refused
+        if _is_ignored(entry, transport) and entry not in refused
     ]
     for entries, blocks in ((refused, Blocks.LOAD), (ignored, None)):
         if entries:
@@ -76,7 +76,7 @@ def knet_key_on_udp(corosync: Corosync) -> Findings:
                 if blocks
                 else f"{first.pair.key} has no effect with {transport}",
                 at=first.pair.span,
-                notes=also(
+                notes=repetition_notes(
                     [entry.pair.span for entry in entries],
                     "here too",
                 ),
@@ -87,15 +87,15 @@ def knet_key_on_udp(corosync: Corosync) -> Findings:
                 severity=Severity.ERROR if blocks else None,
                 fix=Fix(
                     "remove " + " and ".join(dict.fromkeys(entry.pair.key for entry in entries)),
-                    without(corosync, *(entry.path for entry in entries)),
+                    remove_keys(corosync, *(entry.path for entry in entries)),
                 ),
             )
 
 
-def _idle(entry: Entry, transport: str) -> bool:
+def _is_ignored(entry: Entry, transport: str) -> bool:
     """Returns whether the entry is for knet and has no effect with `transport`."""
     option = entry.option
-    if option is None or option.dead or option.key in CRYPTO:
+    if option is None or option.dead or option.key in CRYPTO_KEYS:
         return False
     transports = option.transports.split()
     return "knet" in transports and transport not in transports

@@ -55,21 +55,21 @@ from collections.abc import Iterator
 from hadoctor.finding import Blocks, Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED, TO_KNET
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import option
 
-MANY = guided("remove the extra links")
+REMOVE_LINKS_FIX = guided("remove the extra links")
 
 
 @rule("TOT012", severity=Severity.ERROR, covers=("TOT001",))
 def too_many_links(corosync: Corosync) -> Findings:
     is_v2 = corosync.target.before("3.0")
-    yield from _numbers(corosync, 1 if is_v2 else 7)
-    used = [link for link in corosync.links if _addressed(corosync, link)]
-    places = [_place(corosync, link) for link in used]
+    yield from _check_link_numbers(corosync, 1 if is_v2 else 7)
+    used = [link for link in corosync.links if _has_addresses(corosync, link)]
+    places = [_place_of(corosync, link) for link in used]
     if is_v2 and used and [link.number for link in used] != list(range(len(used))):
         yield Finding(
             f"ring {used[-1].number} without ring {len(used) - 1}",
@@ -100,7 +100,7 @@ def too_many_links(corosync: Corosync) -> Findings:
         )
 
 
-def _numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
+def _check_link_numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
     """Yields a finding for each link number that is out of range.
 
     Corosync checks the numbers that only other nodes use since 3.1."""
@@ -124,7 +124,7 @@ def _numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
         yield Finding(
             f"invalid {noun} number {number} (maximum {highest})",
             at=places[0],
-            notes=also(places, "here too"),
+            notes=repetition_notes(places, "here too"),
             why=REJECTED
             if refused
             else "corosync ignores the section"
@@ -132,12 +132,12 @@ def _numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
             else "corosync does not check it on other nodes, and corrupts its own memory",
             blocks=Blocks.LOAD if refused else None,
             severity=Severity.WARNING if ignored else None,
-            fix=MANY,
+            fix=REMOVE_LINKS_FIX,
             about=(option("nodelist.node.ringX_addr"),),
         )
 
 
-def _addressed(corosync: Corosync, link: Link) -> bool:
+def _has_addresses(corosync: Corosync, link: Link) -> bool:
     """Returns whether the link has addresses. COR027 reports a link that has only an interface section."""
     has_address = [link.number in node.addresses for node in corosync.candidates]
     return (
@@ -145,7 +145,7 @@ def _addressed(corosync: Corosync, link: Link) -> bool:
     )
 
 
-def _place(corosync: Corosync, link: Link) -> Span:
+def _place_of(corosync: Corosync, link: Link) -> Span:
     for node in (*corosync.candidates, *(member.node for member in link.members)):
         if link.number in node.addresses:
             return node.addresses[link.number].pair.key_span

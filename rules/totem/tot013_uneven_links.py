@@ -59,7 +59,7 @@ nodelist {
 from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LINKS_MAX
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 
@@ -90,7 +90,7 @@ def uneven_links(corosync: Corosync) -> Findings:
     yield Finding(
         f"node '{first_node.label}' has no ring{link.number}_addr, but other nodes do",
         at=first_node.span,
-        notes=also([node.span for node, _ in lacking], "here too"),
+        notes=repetition_notes([node.span for node, _ in lacking], "here too"),
         why=REJECTED
         if blocks is Blocks.LOAD
         else "corosync does not start on that node"

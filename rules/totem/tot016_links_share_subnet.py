@@ -71,7 +71,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LINKS_MAX, Link
 from hadoctor.rule import Findings, rule
 
-USUAL = {4: 24, 6: 64}
+USUAL_PREFIX = {4: 24, 6: 64}
 """The usual prefix length of each IP version. A larger network is not inferred from addresses alone."""
 
 
@@ -86,11 +86,15 @@ def links_share_subnet(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
             continue  # COR010
         first, second = link.members[0], other.members[0]
         pair = f"'{first.entry.text}' of link {link.number} and '{second.entry.text}' of link {other.number}"
-        if masks and (network := _known(link, masks)) and (other_network := _known(other, masks)):
+        if (
+            masks
+            and (network := _local_network(link, masks))
+            and (other_network := _local_network(other, masks))
+        ):
             shared = network if network == other_network else None
         else:
-            shared = _concluded(link, other)
-            if shared is None and _near(link, other):
+            shared = _infer_shared_network(link, other)
+            if shared is None and _may_share_network(link, other):
                 yield Unchecked(
                     f"needs the node: whether {pair} are in the same network", second.entry.span
                 )
@@ -109,20 +113,20 @@ def _literals(link: Link) -> list[Literal]:
     return [member.address for member in link.members if isinstance(member.address, Literal)]
 
 
-def _known(link: Link, interfaces: Interfaces) -> Network | None:
+def _local_network(link: Link, interfaces: Interfaces) -> Network | None:
     """Returns the network of the link on this host, or None if the host has none of its addresses."""
     own_addresses = (interfaces.own(literal) for literal in _literals(link))
     return next((local.network for local in own_addresses if local), None)
 
 
-def _concluded(first: Link, second: Link) -> Network | None:
+def _infer_shared_network(first: Link, second: Link) -> Network | None:
     """Returns the smallest network around one link's addresses, if it is small and contains an address of
     the other link."""
     for link, other in ((first, second), (second, first)):
         network, literals = common(_literals(link)), _literals(link)
         if (
             network is None
-            or network.length < USUAL[network.family]
+            or network.length < USUAL_PREFIX[network.family]
             or len(literals) < len(link.members)
         ):
             continue
@@ -131,7 +135,7 @@ def _concluded(first: Link, second: Link) -> Network | None:
     return None
 
 
-def _near(first: Link, second: Link) -> bool:
+def _may_share_network(first: Link, second: Link) -> bool:
     """Returns whether the addresses of both links fit into one network of the usual size."""
     network = common([*_literals(first), *_literals(second)])
-    return network is not None and network.length >= USUAL[network.family]
+    return network is not None and network.length >= USUAL_PREFIX[network.family]

@@ -39,13 +39,13 @@ totem {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity, guided
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import REJECTED, use_default
 from hadoctor.rule import Findings, rule
 
-LEAST = 30
-NEARLY = 0.9
+MIN_CONSENSUS_MS = 30
+NEARLY_ENOUGH = 0.9
 """From this share of the token timeout on, consensus is only a little too short."""
 
 
@@ -56,10 +56,10 @@ def consensus_below_token(corosync: Corosync) -> Findings:
     written = consensus if consensus and consensus.number else None
     fix = Fix(
         use_default("consensus"),
-        without(corosync, "totem.consensus"),
+        remove_keys(corosync, "totem.consensus"),
         Applicability.UNSAFE,
     )
-    if timers.consensus < LEAST:
+    if timers.consensus < MIN_CONSENSUS_MS:
         return  # TOT024
     if timers.consensus < timers.join:
         cause = written or join
@@ -85,6 +85,6 @@ def consensus_below_token(corosync: Corosync) -> Findings:
             at=written.span,
             why="nodes can give up a membership while it forms; the minimum is 1.2 times"
             f" the token timeout ({timers.token} ms with {corosync.counted_members} nodes)",
-            severity=Severity.INFO if timers.consensus >= NEARLY * timers.token else None,
+            severity=Severity.INFO if timers.consensus >= NEARLY_ENOUGH * timers.token else None,
             fix=fix,
         )

@@ -40,30 +40,30 @@ totem {
 from collections.abc import Iterable, Iterator
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import use_default
 from hadoctor.rule import Findings, rule
 
-CALCULATED = ("token_retransmit", "hold")
-FIXED = (
+DERIVED_KEYS = ("token_retransmit", "hold")
+FIXED_DEFAULT_KEYS = (
     "merge downcheck fail_recv_const seqno_unchanged_const miss_count_const"
     " heartbeat_failures_allowed max_network_delay"
 ).split()
-NOT_FOLLOWING = (
+WHY_DERIVED = (
     "corosync derives the default from the token timeout; the manual advises against changing it"
 )
-RARELY_NEEDED = "the defaults suit nearly all networks"
+WHY_FIXED = "the defaults suit nearly all networks"
 
 
 @rule("TOT018", severity=Severity.WARNING)
 def hand_tuned_totem(corosync: Corosync) -> Findings:
-    yield from _tuned(corosync, CALCULATED, NOT_FOLLOWING, Severity.WARNING)
-    yield from _tuned(corosync, FIXED, RARELY_NEEDED, Severity.INFO)
+    yield from _check_tuned(corosync, DERIVED_KEYS, WHY_DERIVED, Severity.WARNING)
+    yield from _check_tuned(corosync, FIXED_DEFAULT_KEYS, WHY_FIXED, Severity.INFO)
 
 
-def _tuned(
+def _check_tuned(
     corosync: Corosync, names: Iterable[str], why: str, severity: Severity
 ) -> Iterator[Finding]:
     tuned = [
@@ -82,12 +82,12 @@ def _tuned(
     yield Finding(
         f"{keys} {'are' if len(tuned) > 1 else 'is'} set manually",
         at=tuned[0].pair.span,
-        notes=also([entry.pair.span for entry in tuned], "here too"),
+        notes=repetition_notes([entry.pair.span for entry in tuned], "here too"),
         why=why,
         severity=severity,
         fix=Fix(
             use_default(keys),
-            without(corosync, *(entry.path for entry in tuned)),
+            remove_keys(corosync, *(entry.path for entry in tuned)),
             Applicability.UNSAFE,
         ),
     )

@@ -37,15 +37,15 @@ totem {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import use_default
 from hadoctor.rule import Condition, Findings, rule
 
-LOW, LOW_2X, HIGH = 91, 200, 1_049_000
+MIN_MTU, MIN_MTU_V2, MAX_MTU = 91, 200, 1_049_000
 """Outside these limits, corosync never starts. Corosync 2 needs up to 500, depending on its encryption, and
 near the upper limit it starts only sometimes."""
-SMALL, LUCKY, FRAME = 576, 1_000_000, 1500
+MIN_SAFE_MTU, MAX_SAFE_MTU, ETHERNET_MTU = 576, 1_000_000, 1500
 """Corosync may abort with a netmtu outside the safe range."""
 
 
@@ -55,22 +55,22 @@ def mtu_keys(corosync: Corosync) -> Findings:
     if entry is None or not entry.number:
         return
     netmtu, knet = entry.number, corosync.transport == "knet"
-    minimum = LOW_2X if corosync.target.before("3.0") else LOW
+    minimum = MIN_MTU_V2 if corosync.target.before("3.0") else MIN_MTU
     message, why, blocks = "", "corosync aborts on startup", None
     causes = Condition.NONE
-    if netmtu < minimum or netmtu > HIGH:
+    if netmtu < minimum or netmtu > MAX_MTU:
         message, blocks = f"netmtu is {netmtu}, but must be at least {minimum}", Blocks.START
-        if netmtu > HIGH:
+        if netmtu > MAX_MTU:
             message = f"netmtu is {netmtu}, more than corosync can queue"
-    elif netmtu < SMALL or netmtu > LUCKY:
-        size = "small" if netmtu < SMALL else "large"
+    elif netmtu < MIN_SAFE_MTU or netmtu > MAX_SAFE_MTU:
+        size = "small" if netmtu < MIN_SAFE_MTU else "large"
         message = f"netmtu is {netmtu}, so {size} that corosync may abort"
         why = "corosync calculates the size of its queues from netmtu"
-    elif netmtu > FRAME and not knet:
-        message = f"netmtu is {netmtu}, but most networks carry only {FRAME}"
+    elif netmtu > ETHERNET_MTU and not knet:
+        message = f"netmtu is {netmtu}, but most networks carry only {ETHERNET_MTU}"
         why = "larger packets are lost if a device on the way does not support them"
         causes = Condition.LARGE_PACKETS_LOST
-    elif knet and netmtu <= FRAME:
+    elif knet and netmtu <= ETHERNET_MTU:
         message = "netmtu does not set the MTU of knet"
         why = "knet detects the MTU itself; knet_mtu overrides it"
     if message:
@@ -83,7 +83,7 @@ def mtu_keys(corosync: Corosync) -> Findings:
             severity=Severity.ERROR if blocks else None,
             fix=Fix(
                 use_default(entry.pair.key),
-                without(corosync, entry.path),
+                remove_keys(corosync, entry.path),
                 Applicability.UNSAFE,
             ),
         )

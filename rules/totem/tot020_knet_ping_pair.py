@@ -58,11 +58,11 @@ totem {
 """
 
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.corosync import Corosync, pings
+from hadoctor.model.corosync import Corosync, ping_timers
 from hadoctor.rule import Findings, rule
 
 KEYS = INTERVAL, TIMEOUT = "knet_ping_interval", "knet_ping_timeout"
-TICK = 200
+TICK_MS = 200
 """The resolution of knet's timers in milliseconds."""
 
 
@@ -79,7 +79,7 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
         if not entries:
             continue  # Corosync derives both from the token timeout.
         token = corosync.timers.token
-        times = pings(link.keys, token)
+        times = ping_timers(link.keys, token)
         at, *others = (entry.span for entry in entries.values())
         descriptions = [
             f"{key} of link {link.number} is {time} ms" + ("" if key in entries else " by default")
@@ -91,19 +91,17 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
         elif times.timeout >= token and passive and link is not last and len(corosync.nodes) > 1:
             why, severity = "the token is lost before another link takes over", Severity.WARNING
             message = f"{descriptions[1]}, but the token timeout is {token} ms"
-        elif short := [key for key, entry in entries.items() if (entry.number or 0) < TICK]:
+        elif short := [key for key, entry in entries.items() if (entry.number or 0) < TICK_MS]:
             at, *others = (entries[key].span for key in short)
             effect = "the link is unstable" if TIMEOUT in short else "knet cannot ping that often"
             why, severity = (
                 f"{effect}, and newer releases of pcs refuse the value",
                 Severity.WARNING,
             )
-            message = (
-                f"{descriptions[KEYS.index(short[0])]}, but knet's timers tick only every {TICK} ms"
-            )
+            message = f"{descriptions[KEYS.index(short[0])]}, but knet's timers tick only every {TICK_MS} ms"
         else:
             continue
-        interval = max(token // 4, TICK)
+        interval = max(token // 4, TICK_MS)
         yield Finding(
             message,
             at=at,
@@ -111,6 +109,6 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
             why=why,
             severity=severity,
             fix=guided(
-                f"set both, e.g. {INTERVAL}: {interval} and {TIMEOUT}: {max(token // 2, 2 * TICK)}, or neither"
+                f"set both, e.g. {INTERVAL}: {interval} and {TIMEOUT}: {max(token // 2, 2 * TICK_MS)}, or neither"
             ),
         )

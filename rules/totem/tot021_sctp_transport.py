@@ -45,7 +45,7 @@ totem {
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
 
 
@@ -58,7 +58,7 @@ def sctp_transport(corosync: Corosync) -> Findings:
     yield Finding(
         "the link uses SCTP, which is deprecated",
         at=sctp[0].span,
-        notes=also([entry.span for entry in sctp], "here too"),
+        notes=repetition_notes([entry.span for entry in sctp], "here too"),
         why="the next release of knet does not support it",
         fix=Fix(
             "change to udp on all nodes at once, with the cluster stopped",

@@ -42,13 +42,13 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-HIGH = 60_000
+HIGH_TOKEN_MS = 60_000
 
 
 @rule("TOT023", severity=Severity.INFO)
 def token_too_high(corosync: Corosync) -> Findings:
     entry, timers = corosync.entry("totem.token"), corosync.timers
-    if entry and entry.number and entry.number > HIGH and len(corosync.nodes) != 1:
+    if entry and entry.number and entry.number > HIGH_TOKEN_MS and len(corosync.nodes) != 1:
         wait = (timers.token + timers.consensus) // 1000
         yield Finding(
             f"token is {entry.number} ms: a failed node is fenced after {wait} s at the earliest",

@@ -43,17 +43,17 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import REJECTED, use_default
 from hadoctor.rule import Findings, rule
 
-LEAST = 30
+MIN_TIMER_MS = 30
 
 
 @rule("TOT024", severity=Severity.ERROR)
 def timer_out_of_range(corosync: Corosync) -> Findings:
-    for entry, message in _bad(corosync):
+    for entry, message in _invalid_timers(corosync):
         yield Finding(
             message,
             at=entry.span,
@@ -61,13 +61,13 @@ def timer_out_of_range(corosync: Corosync) -> Findings:
             blocks=Blocks.LOAD,
             fix=Fix(
                 use_default(entry.pair.key),
-                without(corosync, entry.path),
+                remove_keys(corosync, entry.path),
                 Applicability.UNSAFE,
             ),
         )
 
 
-def _bad(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
+def _invalid_timers(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
     """Yields each entry that puts a timer out of range, with the message for it."""
     timers = corosync.timers
     written = set()
@@ -88,10 +88,10 @@ def _bad(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
         if number:
             written.add(option.key)
     token = corosync.entry("totem.token")
-    if timers.token < LEAST:
+    if timers.token < MIN_TIMER_MS:
         cause = token or corosync.entry("totem.token_coefficient")
         if cause:
-            yield cause, f"the token timeout is {timers.token} ms (minimum {LEAST} ms)"
+            yield cause, f"the token timeout is {timers.token} ms (minimum {MIN_TIMER_MS} ms)"
         return
     tries = corosync.entry("totem.token_retransmits_before_loss_const")
     causes = [
@@ -102,12 +102,15 @@ def _bad(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
     if not causes:
         return
     min_hold = corosync.schema.options["totem.hold"].low or 0
-    if timers.token_retransmit < LEAST:
+    if timers.token_retransmit < MIN_TIMER_MS:
         if "token_retransmit" not in written:
-            yield causes[0], _computed("token_retransmit", timers.token_retransmit, LEAST)
+            yield (
+                causes[0],
+                _derived_message("token_retransmit", timers.token_retransmit, MIN_TIMER_MS),
+            )
     elif timers.hold < min_hold and "hold" not in written:
-        yield causes[0], _computed("hold", timers.hold, min_hold)
+        yield causes[0], _derived_message("hold", timers.hold, min_hold)
 
 
-def _computed(key: str, number: int, minimum: int) -> str:
+def _derived_message(key: str, number: int, minimum: int) -> str:
     return f"with this value {key} becomes {number} ms (minimum {minimum} ms)"

@@ -42,7 +42,7 @@ totem {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import use_default
 from hadoctor.rule import Findings, rule
@@ -69,7 +69,7 @@ def pong_count_overflow(corosync: Corosync) -> Findings:
             severity=Severity.ERROR if fatal else None,
             fix=Fix(
                 use_default(entry.pair.key),
-                without(corosync, entry.path),
+                remove_keys(corosync, entry.path),
                 Applicability.UNSAFE,
             ),
         )

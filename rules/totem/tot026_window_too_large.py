@@ -40,7 +40,7 @@ from hadoctor.finding import Blocks, Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-QUEUE = 16384
+QUEUE_SIZE = 16384
 DEFAULT_WINDOW, DEFAULT_MESSAGES = 50, 17
 
 
@@ -51,12 +51,12 @@ def window_too_large(corosync: Corosync) -> Findings:
     window = corosync.number("totem.window_size") or DEFAULT_WINDOW
     messages = min(corosync.number("totem.max_messages") or DEFAULT_MESSAGES, window)
     # The daemon calculates in 32 bits, so larger sums wrap around and pass its check.
-    room = (QUEUE - window - messages) & 0xFFFFFFFF
+    room = (QUEUE_SIZE - window - messages) & 0xFFFFFFFF
     entry = window_entry or messages_entry
     if entry is None or room < 1 << 31:
         return
     yield Finding(
-        f"window_size and max_messages are too large: {window} + {messages} messages (maximum {QUEUE})",
+        f"window_size and max_messages are too large: {window} + {messages} messages (maximum {QUEUE_SIZE})",
         at=entry.span,
         notes=(Note(messages_entry.span, "corosync uses at most window_size"),)
         if messages_entry is not None and messages_entry is not entry

@@ -121,7 +121,7 @@ def test_the_file_of_this_node_is_for_its_release(check, monkeypatch, tmp_path):
     monkeypatch.delenv(local_releases.IGNORE_INSTALLED, raising=False)
     monkeypatch.setattr(local_releases, "_installed", lambda: {"corosync": "3.1.7"})
     assert "for corosync 2" in check(OLD).out.splitlines()[0]
-    monkeypatch.setattr(folders, "CONFS", (str(tmp_path / "corosync.conf"),))
+    monkeypatch.setattr(folders, "LOCAL_CONFS", (str(tmp_path / "corosync.conf"),))
     assert check(OLD).out.startswith("corosync will not start")
 
 

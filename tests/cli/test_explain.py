@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.report.explain import corosync_words, explain_text, near, pacemaker_words
+from hadoctor.report.explain import corosync_words, explain_text, pacemaker_words, suggest_word
 from hadoctor.report.explain.agents import words as agent_words
 
 
@@ -54,7 +54,7 @@ def test_a_word_of_both_has_both_pages() -> None:
 )
 def test_near(word: str, meant: str | None) -> None:
     assert not explain_text(word)
-    assert near(word) == meant
+    assert suggest_word(word) == meant
 
 
 def test_every_word_has_a_page() -> None:

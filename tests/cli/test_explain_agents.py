@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.model.pacemaker.agents import agent, names
 from hadoctor.report.explain import explain_text
-from hadoctor.report.explain.agents import described, entries
+from hadoctor.report.explain.agents import description_entries, description_of
 
 
 def known(name):
@@ -17,7 +17,7 @@ def known(name):
 def test_every_agent_of_a_vendor_is_described_completely():
     missing = []
     for found in map(known, names()):
-        description = described(found.original or found.name)
+        description = description_of(found.original or found.name)
         if found.source or description.summary:
             current = (one.name for one in found.parameters.values() if not one.deprecated)
             missing += [(found.name, name) for name in current if not description.of(name)]
@@ -26,7 +26,7 @@ def test_every_agent_of_a_vendor_is_described_completely():
 
 def test_everything_described_exists():
     every = list(names())
-    for entry in entries():
+    for entry in description_entries():
         agents = [name for pattern in entry["names"] for name in fnmatch.filter(every, pattern)]
         assert agents, entry["names"]
         parameters = {parameter for name in agents for parameter in known(name).parameters}

@@ -14,7 +14,7 @@ import pytest
 from hadoctor.cli import generate as generate_input
 from hadoctor.collect.inputs.snapshot import subjects
 from hadoctor.facts import Missing, Unknown
-from hadoctor.generate.write_toml import Said
+from hadoctor.generate.write_toml import DescriptionOptions
 from hadoctor.target import DEFAULTS
 from tests.cli.here import hadoctor
 from tests.cli.test_check import with_closed
@@ -328,7 +328,7 @@ def test_from_a_node_whose_file_may_not_be_read(
     why = "/etc/corosync/corosync.conf needs root to be read"
     snapshot = node(Unknown(why, Missing.NO_PERMISSION))
     found = subjects(snapshot, DEFAULTS), DEFAULTS
-    monkeypatch.setattr(generate_input, "_subjects", lambda start: found)
+    monkeypatch.setattr(generate_input, "_read_existing", lambda start: found)
     with pytest.raises(SystemExit):
-        generate_input.told(None, "node", Said())
+        generate_input._load_description(None, "node", DescriptionOptions())
     assert capsys.readouterr().err == f"hadoctor: {why}\n"

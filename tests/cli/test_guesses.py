@@ -4,7 +4,7 @@ import pytest
 
 import hadoctor
 from hadoctor.finding import Severity
-from hadoctor.report.fold import fold, once_for_all_files
+from hadoctor.report.fold import fold, merge_across_files
 from tests.cli.test_counting import GOOD, check
 from tests.rules.fleets import conf
 
@@ -108,7 +108,7 @@ def test_copies_are_not_read(end, write):
 def test_one_authkey_is_shown_once(write):
     files = {f"corosync.conf.node{number}": conf("db", *NODES) for number in (1, 2, 3)}
     findings = found(write({**files, "authkey": "x" * 256}))
-    shown = [one.reported.code for one in once_for_all_files(fold(findings))]
+    shown = [one.reported.code for one in merge_across_files(fold(findings))]
     assert ([one.code for one in findings].count("SEC002"), shown.count("SEC002")) == (3, 1)
 
 

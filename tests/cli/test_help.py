@@ -9,16 +9,16 @@ from itertools import takewhile
 import pytest
 from typer.main import get_command
 
-from hadoctor.cli import COMMANDS, COMPLETE, _whole
+from hadoctor.cli import COMMANDS, COMPLETE_VARIABLE, _full_app
 from hadoctor.cli.exit import Exit
-from hadoctor.cli.help import EXITS, GUIDES, UNGROUPED
+from hadoctor.cli.help import EXIT_MEANINGS, GUIDES, UNGROUPED
 
 EVERY_PAGE = pytest.mark.parametrize("name", ["", *COMMANDS])
 
 
 @pytest.fixture(scope="module")
 def parsers():
-    group = get_command(_whole())
+    group = get_command(_full_app())
     return {"": group, **group.commands}
 
 
@@ -57,7 +57,7 @@ def test_the_parser_accepts_the_examples(name, parsers):
 
 
 def test_the_man_page_explains_every_exit_code():
-    assert list(EXITS) == [code for name, code in vars(Exit).items() if name.isupper()]
+    assert list(EXIT_MEANINGS) == [code for name, code in vars(Exit).items() if name.isupper()]
 
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
@@ -65,7 +65,7 @@ def test_the_man_page_explains_every_exit_code():
 def test_installed_completion_offers_every_word(name, shell, cli, parsers, monkeypatch):
     """Asks like the scripts of --install-completion."""
     words = ["hadoctor", name, "-"] if name else ["hadoctor", ""]
-    monkeypatch.setenv(COMPLETE, f"complete_{shell}")
+    monkeypatch.setenv(COMPLETE_VARIABLE, f"complete_{shell}")
     monkeypatch.setenv("COMP_WORDS", "\n".join(words))
     monkeypatch.setenv("COMP_CWORD", str(len(words) - 1))
     monkeypatch.setenv("_TYPER_COMPLETE_ARGS", " ".join(words))

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.pasted.part import Part
-from hadoctor.collect.pasted.readers.log import by_host, pasted_log
+from hadoctor.collect.pasted.readers.log import pasted_log, read_log_lines
 from tests.patience import ends
 
 HEALTHY = Path(__file__).parents[2] / "fixtures/logs/clean-stop-and-start.journal"
@@ -29,7 +29,7 @@ def roots(findings):
 
 
 def read(text):
-    logs = {one.node: pasted_log(one.log, 1.8e9) for one in by_host(Part(text))}
+    logs = {one.node: pasted_log(one.log, 1.8e9) for one in read_log_lines(Part(text))}
     return {node: [one.kind for one in log.complaints] for node, log in logs.items()}
 
 

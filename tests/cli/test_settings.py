@@ -10,8 +10,8 @@ import jsonschema
 import pytest
 
 from hadoctor.cli.check import schema_text
-from hadoctor.engine.config import KEYS, PROFILES, ConfigError, config_of, load
-from hadoctor.engine.registry import files
+from hadoctor.engine.config import KEYS, PROFILES, ConfigError, load, parse_config
+from hadoctor.engine.registry import rule_files
 from hadoctor.engine.settings import USUAL_IN_A_LAB
 from hadoctor.target import PROGRAMS
 from tests.cli.test_baseline import report, resource
@@ -51,14 +51,14 @@ def test_schema_accepts_what_the_code_accepts(key):
     values = [1, True, "x", [], ["COR"], [1], {}, {"A": "info"}, {"A": ["B"]}, {"crmsh": "5"}]
     for value in values + SCHEMA["properties"][key].get("enum", []):
         if jsonschema.Draft7Validator(SCHEMA).is_valid({key: value}):
-            config_of("x", {key: value})
+            parse_config("x", {key: value})
         else:
             with pytest.raises(ConfigError):
-                config_of("x", {key: value})
+                parse_config("x", {key: value})
 
 
 def test_profiles(cli):
-    assert set(USUAL_IN_A_LAB) <= {file.code for file in files()}
+    assert set(USUAL_IN_A_LAB) <= {file.code for file in rule_files()}
     put("corosync.conf", CONF)
     found = [severities(cli, f"check . --profile {name}") for name in PROFILES]
     assert [one["SEC001"] for one in found] == ["info", "warning", "error"]

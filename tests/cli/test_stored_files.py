@@ -9,7 +9,7 @@ import pytest
 
 from hadoctor.cli import generate_folder
 from hadoctor.collect.inputs import snapshot
-from hadoctor.engine.site_rules import trust_list
+from hadoctor.engine.site_rules import trust_list_path
 from hadoctor.facts import Missing
 from tests.cli.test_settings import CONF, put
 from tests.cli.test_site_rules import FILE, RULE
@@ -77,7 +77,7 @@ def test_a_new_word_only_costs_its_fact():
     class Fact(NamedTuple):
         why: Missing | None
 
-    assert "newer hadoctor" in snapshot._fact(Fact, {"why": "added later"}).why
+    assert "newer hadoctor" in snapshot._load_fact(Fact, {"why": "added later"}).why
 
 
 def test_an_unknown_setting_is_named_and_a_misspelt_one_refused(cli):
@@ -109,11 +109,11 @@ def test_newer_files_of_generate_are_named(stored):
 
 def test_newer_answers_are_named(tmp_path, capsys):
     path = str(tmp_path / "answers.toml")
-    generate_folder.Kept(path)["name"] = "web"
-    assert generate_folder.Kept(path) == {"name": "web"}
+    generate_folder.SavedAnswers(path)["name"] = "web"
+    assert generate_folder.SavedAnswers(path) == {"name": "web"}
     edit(path, "hadoctor-answers-1", "hadoctor-answers-2")
     with pytest.raises(SystemExit):
-        generate_folder.Kept(path)
+        generate_folder.SavedAnswers(path)
     assert NEWER in capsys.readouterr().err
 
 
@@ -122,7 +122,7 @@ def test_newer_settings_and_site_rules_are_named(stored):
     put("hadoctor.toml", 'rules = ["./ha-rules"]')
     assert stored("rule trust hadoctor.toml").code == 0
     assert "hadoctor-rule-2" in stored("check corosync.conf").out
-    edit(trust_list(), "hadoctor-trusted-1", "hadoctor-trusted-2")
+    edit(trust_list_path(), "hadoctor-trusted-1", "hadoctor-trusted-2")
     assert "hadoctor-trusted-2" in stored("check corosync.conf").out
     put("hadoctor.toml", "# format: hadoctor-settings-2\nselect = 1")
     assert NEWER in stored("check corosync.conf").err

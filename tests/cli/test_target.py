@@ -10,10 +10,10 @@ import hadoctor
 from hadoctor.cli import options
 from hadoctor.cli.check import run_check
 from hadoctor.cli.options import Options
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed_targets
 from hadoctor.collect.probe import local_releases
 from hadoctor.facts.node.identity import Identity
-from hadoctor.report.summary import judged_for
+from hadoctor.report.summary import describe_targets
 from hadoctor.target import DEFAULTS
 from tests.required import require
 
@@ -95,7 +95,7 @@ def check(tmp_path, monkeypatch, capsys):
 )
 def test_a_configuration_names_its_release(text, said):
     report = hadoctor.check(text=text)
-    assert judged_for(report) == said
+    assert describe_targets(report) == said
     assert not errors(report)
 
 
@@ -138,7 +138,7 @@ def test_the_json_report(check):
 def test_a_saved_node_keeps_the_releases_that_were_not_chosen():
     identity = Identity("n1")._replace(corosync="3.0.4", pacemaker="2.1.2")
     given = DEFAULTS.with_("pacemaker", "3.0").with_found({"crmsh": "5.0.0"}, "installed")
-    found = installed(NodeSnapshot("n1", 0.0, {}, {Identity: identity}), given)
+    found = installed_targets(NodeSnapshot("n1", 0.0, {}, {Identity: identity}), given)
     assert [one.words for one in found] == ["3.0.4", "3.0", "4.4", "0.11"]
 
 
@@ -148,4 +148,4 @@ def test_the_installed_release_is_that_of_the_real_program(status, monkeypatch):
     monkeypatch.delenv(local_releases.IGNORE_INSTALLED)
     monkeypatch.setattr(local_releases, "DPKG_STATUS", status)
     said = subprocess.check_output(["/usr/sbin/corosync", "-v"], text=True)
-    assert f"'{options.for_files(()).corosync.words}'" in said
+    assert f"'{options.targets_for_files(()).corosync.words}'" in said

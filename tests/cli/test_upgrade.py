@@ -9,11 +9,11 @@ import jsonschema
 import pytest
 
 from hadoctor.cli import apply_fixes
-from hadoctor.cli.observe import Looker
+from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import Options
 from hadoctor.collect.inputs import folders
 from hadoctor.collect.probe import machine
-from hadoctor.model.pacemaker.agent_history import dropped
+from hadoctor.model.pacemaker.agent_history import dropped_features
 from hadoctor.target import DEFAULTS, DISTRIBUTIONS
 from tests.daemon import available
 from tests.daemon.oracle import Oracle
@@ -79,7 +79,7 @@ def test_names_do_not_come_from_another_cluster(cli, sles):
 @pytest.mark.parametrize(("version", "changed"), [("2.4.6", False), (None, False), ("3.1.9", True)])
 def test_the_own_file_is_converted_only_after_the_upgrade(cli, sles, monkeypatch, version, changed):
     installed = DEFAULTS.with_found({"corosync": version}, "installed")
-    monkeypatch.setattr(folders, "CONFS", (str(sles),))
+    monkeypatch.setattr(folders, "LOCAL_CONFS", (str(sles),))
     monkeypatch.setattr(apply_fixes, "with_installed", lambda _: installed)
     done = cli(CONVERT)
     assert ("knet" in sles.read_text(), "convert a copy" in done.err) == (changed, not changed)
@@ -87,7 +87,7 @@ def test_the_own_file_is_converted_only_after_the_upgrade(cli, sles, monkeypatch
 
 def test_a_live_node_is_diagnosed_and_repaired_for_its_own_releases(monkeypatch):
     monkeypatch.setattr(machine, "Machine", lambda **_: Constructed("sles"))
-    today, asked = (Looker(Options(no_config=True, target=t)).poll() for t in ((), ("sles16",)))
+    today, asked = (Collector(Options(no_config=True, target=t)).poll() for t in ((), ("sles16",)))
     assert list(map(str, asked.report.findings)) == list(map(str, today.report.findings))
     assert asked.snapshots.members[0].targets == today.snapshots.members[0].targets
     upgrade = asked.report.upgrade
@@ -149,6 +149,6 @@ def agents_of(root: Path):
 def test_the_lists_for_debian_agree_with_its_packages():
     require(HOST.why_not() or DEBIAN_13.why_not())
     old, new = agents_of(Path("/")), agents_of(DEBIAN_13.root)
-    earlier = set(dropped("debian12").agents)
+    earlier = set(dropped_features("debian12").agents)
     assert not earlier & (old | new)
-    assert set(dropped("debian13").agents) - earlier == old - new
+    assert set(dropped_features("debian13").agents) - earlier == old - new

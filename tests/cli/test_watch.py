@@ -56,11 +56,11 @@ def read_screen(screen: int) -> bytes:
 def test_progress_goes_on_across_steps_but_not_during_a_question():
     script = """if True:
         import os, signal, time
-        from hadoctor.cli.terminal import paused, working
-        with working("outer"):
-            with working("inner"):
+        from hadoctor.cli.terminal import progress_paused, showing_progress
+        with showing_progress("outer"):
+            with showing_progress("inner"):
                 signal.pause()
-            with paused():
+            with progress_paused():
                 os.write(2, b"keep?")
                 time.sleep(1.2)
                 os.write(2, b"yes")

@@ -94,5 +94,5 @@ def test_the_answer_ends_with_the_last_incident(cli, tmp_path):
 
 def test_names_are_completed(monkeypatch):
     monkeypatch.setattr(configuration, "CIB_PATH", str(CIB))
-    assert options.resources_and_nodes("") == ["fence", "web", "alpha", "beta"]
-    assert options.nodes("b") == ["beta"]
+    assert options.complete_resources_and_nodes("") == ["fence", "web", "alpha", "beta"]
+    assert options.complete_nodes("b") == ["beta"]

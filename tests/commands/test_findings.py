@@ -10,7 +10,7 @@ from functools import partial
 import pytest
 
 from hadoctor.engine.examples import run_example
-from hadoctor.engine.registry import all_rules, given
+from hadoctor.engine.registry import all_rules, selection_of
 from hadoctor.facts.serialize import LoadError
 from hadoctor.source import Evidence
 from tests.commands.renamed import check_names
@@ -27,7 +27,7 @@ def printed(rule, example, folder, rename):
         peers=in_json(example.peers),
     )
     try:
-        report = run_example(example, given((rule,)), folder)
+        report = run_example(example, selection_of((rule,)), folder)
     except (LoadError, KeyError, ValueError):
         return  # The word was a number, or a field of the facts.
     # A command that the facts name as their origin is shown as it is.

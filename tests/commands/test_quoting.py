@@ -11,7 +11,7 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.planners.script import fetch, on_each, remote, send
 from hadoctor.repair.procedure import Procedure
-from hadoctor.report.repairs import machine
+from hadoctor.report.repairs import plan_object
 from tests.commands.bash import started
 
 NAMES = st.lists(st.sampled_from([*"a $`'\"\\\n\t;*!#~{}-é\u202e\udcff", "$(hit)", "$f"])).map(
@@ -34,7 +34,7 @@ def test_a_name_is_one_word(name):
 )
 def test_masking_a_secret_leaves_the_quotes(name):
     line = sh("show {0} {1} && show {0}    # {1}", name, "' $(hit)")
-    (shown,) = machine(Plan((), (Procedure("", (), "", (line,)),)))["protocols"][0]["lines"]
+    (shown,) = plan_object(Plan((), (Procedure("", (), "", (line,)),)))["protocols"][0]["lines"]
     assert shown != line
     assert {one[0] for one in started(shown)} == {"show"}
 

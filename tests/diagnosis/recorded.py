@@ -8,12 +8,12 @@ import json
 from pathlib import Path
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, load
-from hadoctor.collect.snapshots import Snapshots, member, this_node
-from hadoctor.diagnosis.run import diagnose, explained
+from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
+from hadoctor.diagnosis.run import diagnose, explain_report
 from hadoctor.engine import Report
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.kinds import Failure, Unreachable
+from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.target import DEFAULTS
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "clusters"
@@ -34,13 +34,13 @@ def _patched(base, change):
 
 def diagnosed(nodes, off=(), origin=""):
     members = [
-        member(n, load(json.dumps(one).encode()), DEFAULTS)
+        make_member(n, load(json.dumps(one).encode()), DEFAULTS)
         for n, one in nodes.items()
         if n not in off
     ]
-    absent = [Unreachable(name, Failure.OFF, "no answer") for name in off]
+    absent = [Unreachable(name, ConnectionFailure.OFF, "no answer") for name in off]
     snapshots = Snapshots(tuple(members), tuple(absent), origin)
-    found = diagnose(snapshots, chosen(ignore=OLD_TRANSPORT), Settings())
+    found = diagnose(snapshots, select_rules(ignore=OLD_TRANSPORT), Settings())
     assert not found.report.broken
     return found
 
@@ -52,10 +52,10 @@ def causes(diagnosis):
 
 def alone(node, rules=None, targets=DEFAULTS):
     """The diagnosis of a node that was asked only about itself."""
-    return diagnose(this_node(node, targets), rules or chosen(), Settings())
+    return diagnose(local_snapshots(node, targets), rules or select_rules(), Settings())
 
 
 def with_causes(*findings):
     """The report of a node with these findings."""
-    node = this_node(NodeSnapshot("n1", 0.0, {}, {}), DEFAULTS)
-    return explained(Report("", DEFAULTS, (), findings, (), (), 0, 0, ()), node)
+    node = local_snapshots(NodeSnapshot("n1", 0.0, {}, {}), DEFAULTS)
+    return explain_report(Report("", DEFAULTS, (), findings, (), (), 0, 0, ()), node)

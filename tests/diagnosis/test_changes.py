@@ -4,10 +4,18 @@ from __future__ import annotations
 
 from hadoctor import thing
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.snapshots import Snapshots, member, this_node
+from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
 from hadoctor.diagnosis.changes import with_changes
 from hadoctor.engine import Cause
-from hadoctor.facts.node.changes import Change, Changes, Onset, Sort, Topic, Trouble, topic
+from hadoctor.facts.node.changes import (
+    Change,
+    Changes,
+    ChangeTopic,
+    NodeChangeKind,
+    Onset,
+    ProblemKind,
+    topic_of,
+)
 from hadoctor.facts.node.host import ClockOffset
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.target import DEFAULTS
@@ -18,17 +26,24 @@ MISSING = Cause(found("RUN029", thing.node("n2")))
 BLOCKED = Cause(found("FW001"), (MISSING.finding,))
 FAILED = Cause(found("RUN044", *thing.resources("db")))
 ONSETS = (
-    Onset(Trouble.NODE, "n2", T, "n2 went missing"),
-    Onset(Trouble.RESOURCE, "db", T, "'db' failed"),
+    Onset(ProblemKind.NODE, "n2", T, "n2 went missing"),
+    Onset(ProblemKind.RESOURCE, "db", T, "'db' failed"),
 )
 RESTART = Change(
-    Sort.UNIT, T - 2, "corosync was restarted", "corosync", Topic.COROSYNC, applies=True
+    NodeChangeKind.UNIT,
+    T - 2,
+    "corosync was restarted",
+    "corosync",
+    ChangeTopic.COROSYNC,
+    applies=True,
 )
 
 
 def edit(path, before, *users):
     about = (thing.file(path), *thing.resources(*users))
-    return Change(Sort.FILE, T - before, f"{path} was edited", path, topic(path), about)
+    return Change(
+        NodeChangeKind.FILE, T - before, f"{path} was edited", path, topic_of(path), about
+    )
 
 
 def node(*changes, onsets=ONSETS, ahead=0):
@@ -38,7 +53,7 @@ def node(*changes, onsets=ONSETS, ahead=0):
 
 
 def leads(cause, *changes, onsets=ONSETS):
-    (made,) = with_changes([cause], this_node(node(*changes, onsets=onsets), DEFAULTS))
+    (made,) = with_changes([cause], local_snapshots(node(*changes, onsets=onsets), DEFAULTS))
     return [one.text for one in made.leads]
 
 
@@ -66,8 +81,12 @@ def test_a_restart_after_which_the_cluster_worked_is_no_suspect():
 
 
 def test_a_boot_does_not_apply_an_edit_that_corosync_has_already_worked_with():
-    boot = Change(Sort.BOOT, T - 3, "the host was booted", topic=Topic.HOST, applies=True)
-    reload = Change(Sort.UNIT, T - 19, "it was loaded", "nftables", Topic.FIREWALL, applies=True)
+    boot = Change(
+        NodeChangeKind.BOOT, T - 3, "the host was booted", topic=ChangeTopic.HOST, applies=True
+    )
+    reload = Change(
+        NodeChangeKind.UNIT, T - 19, "it was loaded", "nftables", ChangeTopic.FIREWALL, applies=True
+    )
     every = edit("/usr/sbin/corosync", 15_000), edit("/etc/nftables.conf", 20), reload, boot
     onsets = (ONSETS[0]._replace(worked=T - 36),)
     assert leads(BLOCKED, *every, RESTART._replace(time=T - 39), onsets=onsets) == [
@@ -98,7 +117,7 @@ def test_a_risk_gets_no_changes():
 
 def test_commands_that_only_read_are_left_out():
     def ran(line):
-        return Change(Sort.COMMAND, T - 5, line, line, Topic.FIREWALL)
+        return Change(NodeChangeKind.COMMAND, T - 5, line, line, ChangeTopic.FIREWALL)
 
     assert leads(MISSING, ran("nft list ruleset"), ran("nft -f rules")) == [
         "nft -f rules 5 s before n2 went missing"
@@ -107,7 +126,7 @@ def test_commands_that_only_read_are_left_out():
 
 def test_a_change_on_a_node_whose_clock_is_ahead():
     other = node(edit("/etc/hosts", 30 - 500), edit("/etc/ufw/x", -600), onsets=(), ahead=500)
-    members = member("n1", node(), DEFAULTS), member("n3", other, DEFAULTS)
+    members = make_member("n1", node(), DEFAULTS), make_member("n3", other, DEFAULTS)
     (made,) = with_changes([MISSING], Snapshots(members))
     assert [(one.node, one.text, one.time) for one in made.leads] == [
         ("n3", "/etc/hosts was edited 30 s before n2 went missing", T - 30)
@@ -116,14 +135,16 @@ def test_a_change_on_a_node_whose_clock_is_ahead():
 
 def test_a_daemon_is_not_said_to_stop_before_it_stopped():
     down = Cause(found("RUN017", thing.daemon("corosync")))
-    onsets = (Onset(Trouble.COROSYNC, "", T, "corosync failed"),)
+    onsets = (Onset(ProblemKind.COROSYNC, "", T, "corosync failed"),)
     stop = RESTART._replace(text="corosync was stopped", applies=False)
     assert leads(down, RESTART, onsets=onsets) == []
     assert leads(down, stop, onsets=onsets) == ["corosync was stopped 5 min ago"]
 
 
 def test_a_boot_does_not_make_suspects_of_the_files_of_an_installation():
-    boot = Change(Sort.BOOT, T - 9, "the host was booted", topic=Topic.HOST, applies=True)
+    boot = Change(
+        NodeChangeKind.BOOT, T - 9, "the host was booted", topic=ChangeTopic.HOST, applies=True
+    )
     files = [edit(f"/etc/ufw/{number}", 4000) for number in range(10)]
     assert leads(MISSING, boot, files[0])[0].startswith("/etc/ufw/0 was edited")
     assert leads(MISSING, boot, *files) == ["the host was booted 9 s before n2 went missing"]
@@ -131,7 +152,7 @@ def test_a_boot_does_not_make_suspects_of_the_files_of_an_installation():
 
 def test_an_edit_comes_before_the_restart_of_its_resource():
     about = (*thing.resources("db"), thing.option("target-role"))
-    stop = Change(Sort.CIB, T - 9, "it was disabled", "0.7", Topic.PACEMAKER, about)
+    stop = Change(NodeChangeKind.CIB, T - 9, "it was disabled", "0.7", ChangeTopic.PACEMAKER, about)
     start = stop._replace(time=T - 2, text="it was enabled", name="0.8")
     assert leads(FAILED, stop, edit("/srv/db/db.conf", 5, "db"), start) == [
         "/srv/db/db.conf was edited 5 s before 'db' failed, and it was enabled in between"
@@ -140,16 +161,16 @@ def test_an_edit_comes_before_the_restart_of_its_resource():
 
 def test_a_node_that_never_was_a_member_did_not_go_missing():
     def said(*onsets):
-        here = node(Change(Sort.BOOT, T - 62, "the host was booted"), onsets=onsets)
+        here = node(Change(NodeChangeKind.BOOT, T - 62, "the host was booted"), onsets=onsets)
         here.facts[RunningMap] = RunningMap(
             {"nodelist.node.0.nodeid": "4", "nodelist.node.0.name": "n4"}
         )
         cause = Cause(found("RUN029", thing.node("n3"), thing.node("n4")))
-        return [one.text for one in with_changes([cause], this_node(here, DEFAULTS))[0].leads]
+        return [one.text for one in with_changes([cause], local_snapshots(here, DEFAULTS))[0].leads]
 
-    retired = Onset(Trouble.NODE, "n4", T - 60, "n4 went missing")
+    retired = Onset(ProblemKind.NODE, "n4", T - 60, "n4 went missing")
     assert said(retired) == ["the host was booted 2 s before the first ring without n4"]
-    assert said(retired, Onset(Trouble.NODE, "n3", T, "n3 went missing", T - 59)) == []
+    assert said(retired, Onset(ProblemKind.NODE, "n3", T, "n3 went missing", T - 59)) == []
     # The log shows it as a member before the boot.
     assert said(retired._replace(worked=T - 900)) == [
         "the host was booted 2 s before n4 went missing"

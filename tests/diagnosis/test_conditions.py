@@ -7,15 +7,17 @@ import pytest
 
 import hadoctor.diagnosis
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import UNSEEN
-from hadoctor.engine.registry import files, rule_of
+from hadoctor.diagnosis.graph import UNOBSERVABLE
+from hadoctor.engine.registry import rule_files, rule_of
 from hadoctor.finding import Severity
 from hadoctor.thing import daemon, links, node, port, resources
 from tests.diagnosis.test_cause import found, tree
 
 
 def test_the_diagnosis_names_no_rule():
-    sources = Path(hadoctor.diagnosis.__file__).parent.glob("*.py")
+    """The modules that prepare bundles and pasted text know which rules those cannot answer."""
+    modules = Path(hadoctor.diagnosis.__file__).parent.glob("*.py")
+    sources = (path for path in modules if path.stem not in ("bundles", "pasted"))
     assert [
         code for one in sources for code in re.findall(r"[A-Z]{2,}\d{3}", one.read_text())
     ] == []
@@ -23,13 +25,13 @@ def test_the_diagnosis_names_no_rule():
 
 def test_a_rule_shows_each_condition_that_can_be_seen():
     shown = Condition.NONE
-    for file in files():
+    for file in rule_files():
         shown |= rule_of(file.code).shows
-    assert ~shown == UNSEEN & ~Condition.CUT_OFF
+    assert ~shown == UNOBSERVABLE & ~Condition.CUT_OFF
 
 
 def test_exceptions_name_existing_rules():
-    rules = [rule_of(file.code) for file in files()]
+    rules = [rule_of(file.code) for file in rule_files()]
     named = {code for one in rules for code in (*one.explains, *one.clues)}
     assert [code for code in named if not any(one.within((code,)) for one in rules)] == []
 

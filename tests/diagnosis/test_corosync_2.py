@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import installed, subjects
-from hadoctor.collect.probe.corosync import addresses
+from hadoctor.collect.inputs.snapshot import installed_targets, subjects
+from hadoctor.collect.probe.corosync import ring_addresses
 from hadoctor.collect.probe.node import ask
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import RingAddresses
@@ -36,9 +36,9 @@ def edit(recorded, question, path, change):
 def found(recorded, *facts):
     node = ask(Frozen(recorded)).node
     node = node._replace(facts={**node.facts, **{type(one): one for one in facts}})
-    targets = installed(node)
+    targets = installed_targets(node)
     assert targets.corosync.name == "2.4"
-    report = run(subjects(node, targets), chosen((), HOST), targets)
+    report = run(subjects(node, targets), select_rules((), HOST), targets)
     assert not report.broken
     return {one.code: one.finding.message for one in report.findings}
 
@@ -52,7 +52,7 @@ def test_no_fault(name):
 def test_a_faulty_ring(name):
     """corosync-cfgtool exits with 1."""
     recorded = answers(name)
-    assert [one.faulty for one in addresses(Frozen(recorded)).links] == [False, True]
+    assert [one.faulty for one in ring_addresses(Frozen(recorded)).links] == [False, True]
     assert found(recorded) == {"RUN073": "ring 1 is marked as faulty"}
 
 
@@ -64,7 +64,7 @@ def test_a_faulty_ring_from_the_map_alone():
 
 def test_another_failure_of_cfgtool_is_not_an_answer():
     said = (1, "Printing ring status.\nRING ID 0\n", "Could not get the ring status")
-    assert isinstance(addresses(world({}, {"corosync-cfgtool -s": said})), Unknown)
+    assert isinstance(ring_addresses(world({}, {"corosync-cfgtool -s": said})), Unknown)
 
 
 def n3_silent_on(*rings, macs=(), otherwise=MAC):
@@ -93,7 +93,7 @@ def test_pings_name_the_node(name, pings, message):
 
 def test_lost_tokens_while_no_ring_is_faulty():
     recorded = answers("interface-down")
-    rings = addresses(Frozen(recorded))
+    rings = ring_addresses(Frozen(recorded))
     assert isinstance(rings, RingAddresses)
     assert not any(one.faulty for one in rings.links)
     said = found(recorded)

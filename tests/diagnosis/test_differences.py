@@ -7,9 +7,9 @@ from typing import NamedTuple
 import pytest
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, load
-from hadoctor.diagnosis.compare import of_facts
-from hadoctor.diagnosis.good_day import MismatchError, compare
-from hadoctor.facts.compared import DECLARED
+from hadoctor.diagnosis.compare import items_of_facts
+from hadoctor.diagnosis.good_day import MismatchError, compare_with_saved
+from hadoctor.facts.compared import COMPARISON_SPECS
 from hadoctor.facts.node.all import KINDS
 from hadoctor.report.fold import fold
 
@@ -36,7 +36,7 @@ def leads(nodes, **options):
 
 def compared(now, then):
     saved = {f"{name}.json": load(json.dumps(one).encode()) for name, one in then.items()}
-    return {one.node: one for one in compare(diagnosed(now), saved)}
+    return {one.node: one for one in compare_with_saved(diagnosed(now), saved)}
 
 
 def texts(now, then):
@@ -44,8 +44,8 @@ def texts(now, then):
 
 
 def test_declarations_name_real_fields():
-    assert set(KINDS) >= set(DECLARED)
-    for kind, declared in DECLARED.items():
+    assert set(KINDS) >= set(COMPARISON_SPECS)
+    for kind, declared in COMPARISON_SPECS.items():
         named = {name for _, name, _, _ in Formatter().parse(declared.title) if name}
         named |= {name for name, field in declared.fields.items() if not field.read}
         assert named <= set(kind._fields), kind
@@ -56,7 +56,7 @@ def test_a_fact_without_a_declaration_is_compared_without_its_numbers():
         defrag_mode: str
         faults: int
 
-    ((_, items),) = of_facts(NodeSnapshot("n1", 0, {}, {HugePages: HugePages("always", 7)}))
+    ((_, items),) = items_of_facts(NodeSnapshot("n1", 0, {}, {HugePages: HugePages("always", 7)}))
     assert [(one.label, one.value) for one in items] == [("huge pages, defrag mode", "always")]
 
 

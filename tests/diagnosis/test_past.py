@@ -6,10 +6,10 @@ from types import SimpleNamespace
 import pytest
 
 from hadoctor.cli import main
-from hadoctor.cli.observe import Looker
+from hadoctor.cli.observe import Collector
 from hadoctor.collect.inputs.snapshot import load
-from hadoctor.collect.snapshots import Snapshots, member, this_node
-from hadoctor.diagnosis.changes import foremost, recent
+from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
+from hadoctor.diagnosis.changes import describe_recent_incident, main_incident
 from hadoctor.facts.logs.events import Event
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log
@@ -57,7 +57,7 @@ def node(*events, fenced=()):
     ],
 )
 def test_the_latest_sign_on_live_nodes(members, expected):
-    assert recent(members) == expected
+    assert describe_recent_incident(members) == expected
 
 
 @pytest.mark.parametrize(
@@ -73,10 +73,10 @@ def test_one_line_unless_something_is_wrong_now(state, options, told, monkeypatc
     def run(*events):
         nodes = {name: load(json.dumps(one).encode()) for name, one in recorded(state).items()}
         nodes["n1"].facts[Log] = Log(events=events, now=NIGHT)
-        found = Snapshots(tuple(member(*one, DEFAULTS) for one in nodes.items()))
-        monkeypatch.setattr(Looker, "_snapshot_all_nodes", lambda *_: found)
+        found = Snapshots(tuple(make_member(*one, DEFAULTS) for one in nodes.items()))
+        monkeypatch.setattr(Collector, "_snapshot_all_nodes", lambda *_: found)
         monkeypatch.setattr(
-            Looker, "_snapshot_this_node", lambda *_: this_node(nodes["n1"], DEFAULTS)
+            Collector, "_snapshot_this_node", lambda *_: local_snapshots(nodes["n1"], DEFAULTS)
         )
         with pytest.raises(SystemExit) as ended:
             main(["diagnose", "--no-config", *options.split()])
@@ -91,7 +91,7 @@ def test_one_line_unless_something_is_wrong_now(state, options, told, monkeypatc
 @pytest.mark.parametrize(("days", "index"), [(1, 0), (4, 1)])
 def test_a_recent_fencing_is_shown_rather_than_a_later_incident(days, index):
     found = account(fencing(), fencing(NIGHT + days * DAY)._replace(fenced=())).history
-    assert foremost(found) is found.incidents[index]
+    assert main_incident(found) is found.incidents[index]
 
 
 def test_pasted_lines_give_their_chain(tmp_path, capsys):

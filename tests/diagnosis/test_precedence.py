@@ -1,7 +1,7 @@
 """A defect comes before a symptom that gives no reason, but only if it can have a part in it."""
 
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.run import explained
+from hadoctor.diagnosis.run import explain_report
 from hadoctor.facts.node.packet_paths import OnPath
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity
@@ -84,7 +84,9 @@ def test_the_node_that_several_others_have_trouble_with_is_blamed():
     def blamed(*names):
         dropped = found("NET350", node("n3"), *links(0))
         every = [changed(dropped, at=evidence(f"{name}:packets", "x")) for name in names]
-        report = explained(diagnosis.report._replace(findings=tuple(every)), diagnosis.snapshots)
+        report = explain_report(
+            diagnosis.report._replace(findings=tuple(every)), diagnosis.snapshots
+        )
         return report.causes[0].finding.on
 
     assert blamed("n1", "n2") == ("n3",)
@@ -109,6 +111,6 @@ def test_a_node_that_misses_the_majority_is_the_one_that_dropped_out():
     missing = changed(found("RUN029", node("n1"), node("n2")), at=evidence("n3:cmap", "x"))
     # Only whether the nodes were asked just now matters here.
     snapshots = diagnosis.snapshots._replace(visits=(None,))
-    (cause,) = explained(diagnosis.report._replace(findings=(missing,)), snapshots).causes
+    (cause,) = explain_report(diagnosis.report._replace(findings=(missing,)), snapshots).causes
     assert (cause.finding.on, cause.finding.affects) == (("n3",), ("n1", "n2"))
     assert cause.finding.finding.fix.title.startswith("on n3: ")

@@ -1,7 +1,7 @@
 """A diagnosis says where it could not look for changes."""
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.snapshots import this_node
+from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.changes import with_changes
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.changes import Changes
@@ -12,7 +12,7 @@ from tests.diagnosis.test_changes import FAILED, MISSING, T
 def test_what_could_not_be_searched_is_named_once():
     late = Unknown("no answer within 10 s", Missing.NO_ANSWER)
     for fact, what in ((Changes(unread={"files": late}), "changes to files"), (late, "changes")):
-        snapshots = this_node(NodeSnapshot("n1", T, {}, {Changes: fact}), DEFAULTS)
+        snapshots = local_snapshots(NodeSnapshot("n1", T, {}, {Changes: fact}), DEFAULTS)
         first, second = with_changes([MISSING, FAILED], snapshots)
         assert [one.text for one in first.leads] == [f"not checked: {what} (no answer within 10 s)"]
         assert not second.leads

@@ -13,11 +13,11 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.option import Option, Place, Type
+from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.options import option
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.scheduler.simulate import program
-from hadoctor.scheduler.start import start
+from hadoctor.scheduler.simulate import find_program
+from hadoctor.scheduler.start import build_initial_cib
 from hadoctor.target import Targets
 from tests.patience import ENDLESS
 from tests.required import require
@@ -48,7 +48,7 @@ class Text:
     def transition(self, folder: Path) -> list[str]:
         """One action per line, with all its parameters and times, sorted."""
         cib, graph = folder / "cib.xml", folder / "graph.xml"
-        body = start(self.pacemaker, None, None).cib(self.schema).decode()
+        body = build_initial_cib(self.pacemaker, None, None).cib(self.schema).decode()
         body = re.sub(r"<resources/>", f"<resources>{FENCE}</resources>", body, count=1)
         if FENCE not in body:
             body = body.replace("<resources>", f"<resources>{FENCE}", 1)
@@ -86,19 +86,19 @@ class Text:
         }
 
 
-def _meaning(known: Option, text: str) -> str | int | bool | None:
-    if known.type is Type.BOOLEAN:
+def _meaning(known: PacemakerOption, text: str) -> str | int | bool | None:
+    if known.type is OptionType.BOOLEAN:
         return values.boolean(text)
-    if known.type is Type.WORD:
+    if known.type is OptionType.WORD:
         return {"poweroff": "off"}.get(text.lower(), text.lower())
-    if known.type is Type.INTERVAL:
+    if known.type is OptionType.INTERVAL:
         return values.interval(text)
     return text
 
 
 @cache
 def simulator() -> str:
-    found = program()
+    found = find_program()
     require(None if found else "crm_simulate is not installed")
     assert found is not None
     return found

@@ -13,7 +13,7 @@ import pytest
 
 from hadoctor.edit import apply
 from hadoctor.engine import Report
-from hadoctor.engine.fix import Fixed, fix, usable
+from hadoctor.engine.fix import Fixed, fix, fixable_findings
 from hadoctor.engine.registry import all_rules
 from hadoctor.finding import Applicability, Reported
 from hadoctor.model.cmap import Entry
@@ -126,7 +126,7 @@ def singles(daemon: Daemon) -> list[Single]:
     found = []
     for name, data in (_texts() | _completed()).items():
         report = daemon.check(data)
-        for reported in usable(report, SAFE):
+        for reported in fixable_findings(report, SAFE):
             assert reported.finding.fix
             after = apply(data, list(reported.finding.fix.edits))
             found.append(Single(f"{name}: {reported.code}", reported, report, data, after))
@@ -252,7 +252,7 @@ class Together(NamedTuple):
 def _together(daemon: Daemon, classes: frozenset[Applicability]) -> list[Together]:
     found = []
     for name, data in _texts().items():
-        if usable(daemon.check(data), classes):
+        if fixable_findings(daemon.check(data), classes):
             found.append(Together(name, data, fix(data, daemon.check, classes)))
     return found
 
@@ -262,7 +262,7 @@ def test_all_fixes_together_come_to_rest(daemon: Daemon, classes: frozenset[Appl
     restless = []
     for name, _, fixed in _together(daemon, classes):
         dropped = {r.code for r in fixed.dropped}
-        left = {r.code for r in usable(fixed.report, classes)}
+        left = {r.code for r in fixable_findings(fixed.report, classes)}
         if left - dropped or fix(fixed.data, daemon.check, classes).data != fixed.data:
             restless.append(f"{name}: {left}, dropped {dropped}")
     assert not restless, "\n".join(restless)

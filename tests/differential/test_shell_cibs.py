@@ -11,7 +11,7 @@ from hadoctor.model.cib.schema import validate
 from hadoctor.model.crm.dump import dump
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
-from hadoctor.target import CRMSHS
+from hadoctor.target import CRMSH_TARGETS
 from tests.extent import EXPLORE, rounds
 from tests.shell import cibs
 from tests.shell.fixtures import shell
@@ -32,7 +32,7 @@ def judged(text: str) -> Ours:
     document = parse(Source("cib.xml", text.encode()))
     assert document.root is not None
     faults = tuple(refusal.message for refusal in validate(document.root, "3.9"))
-    return Ours(faults, dump(document.root, CRMSHS["4.4"]))
+    return Ours(faults, dump(document.root, CRMSH_TARGETS["4.4"]))
 
 
 @pytest.mark.parametrize("batch", range((EXPLORE or rounds(125, with_all=1000)) // BATCH))

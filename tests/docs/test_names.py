@@ -8,7 +8,7 @@ import pytest
 
 from hadoctor.cli import COMMANDS
 from hadoctor.cli.exit import Exit
-from hadoctor.engine.registry import all_rules, find, find_group
+from hadoctor.engine.registry import all_rules, find_group, find_rule
 from hadoctor.model.pacemaker import agents
 from hadoctor.report import FORMATS
 
@@ -59,7 +59,7 @@ def test_options_in_the_text_exist(page):
 @pytest.mark.parametrize("page", PAGES)
 def test_rule_codes_exist(page):
     codes = set(re.findall(r"\b[A-Z]{2,4}\d{3}\b", text_of(page))) - OF_THE_READER
-    assert [code for code in codes if not (find(code) or find_group(code))] == []
+    assert [code for code in codes if not (find_rule(code) or find_group(code))] == []
 
 
 def test_environment_variables():

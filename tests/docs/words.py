@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 import typer
 
-from hadoctor.cli import COMMANDS, _whole
+from hadoctor.cli import COMMANDS, _full_app
 
 _QUOTED = r"""'[^']*'|"[^"]*\""""
 _PART = re.compile(rf"((?:{_QUOTED}|>&|[^|&;])+)(\||&&|;|$)")
@@ -65,7 +65,7 @@ def calls(line: str) -> Iterator[list[str]]:
 
 @cache
 def parser(command: str = "") -> Any:
-    return parser().commands[command] if command else typer.main.get_command(_whole())
+    return parser().commands[command] if command else typer.main.get_command(_full_app())
 
 
 def options(command: str = "") -> list[list[str]]:

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from hadoctor.edit import apply
 from hadoctor.engine import Report
-from hadoctor.engine.fix import fix, usable
+from hadoctor.engine.fix import fix, fixable_findings
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Rule, rule
@@ -43,7 +43,7 @@ def comments(data: bytes) -> Counter[bytes]:
 def test_corpus_comes_to_rest(path: Path, classes: frozenset[Applicability]) -> None:
     """differential/test_fixes.py always does this for the whole corpus."""
     fixed = fix(path.read_bytes(), check, classes)
-    assert names(usable(fixed.report, classes)) <= names(fixed.dropped)
+    assert names(fixable_findings(fixed.report, classes)) <= names(fixed.dropped)
     again = fix(fixed.data, check, classes)
     assert again.data == fixed.data
 
@@ -70,7 +70,7 @@ def test_whatever_the_file(classes: frozenset[Applicability], data: bytes) -> No
     fixed = fix(data, check, classes)
     assert not fixed.report.broken
     # The run ends: any remaining fixes were tried, dropped and reported.
-    assert names(usable(fixed.report, classes)) <= names(fixed.dropped)
+    assert names(fixable_findings(fixed.report, classes)) <= names(fixed.dropped)
     assert fix(fixed.data, check, classes).data == fixed.data
     # No new errors, except from rules that could not run before.
     newly_checked = {s.code for s in before.skipped if s.at is None}
@@ -81,7 +81,7 @@ def test_whatever_the_file(classes: frozenset[Applicability], data: bytes) -> No
 @EXAMPLES
 @given(data=MUTATED)
 def test_lines_that_a_fix_does_not_touch_stay(data: bytes) -> None:
-    for reported in usable(check(data), BOTH):
+    for reported in fixable_findings(check(data), BOTH):
         assert reported.finding.fix
         edits = reported.finding.fix.edits
         untouched, at = [], 0

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Interfaces, Local, read
+from hadoctor.facts.interfaces import Interfaces, Local, read_interfaces
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.addresses import BITS, network
 from hadoctor.source import Source
@@ -33,7 +33,7 @@ def literal(text: str) -> Literal:
 
 
 def given_(data: str | bytes) -> Interfaces | Unknown:
-    return read(Source("ip-addr.json", data.encode() if isinstance(data, str) else data))
+    return read_interfaces(Source("ip-addr.json", data.encode() if isinstance(data, str) else data))
 
 
 def output() -> Interfaces:

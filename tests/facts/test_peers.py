@@ -10,18 +10,18 @@ from typing import Any
 from hadoctor.rules.many_nodes._sides import sides, table
 
 from hadoctor.engine import Report
-from hadoctor.engine.registry import chosen, given
+from hadoctor.engine.registry import select_rules, selection_of
 from hadoctor.engine.run import run
 from hadoctor.facts import NEEDS_NODE, Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.host import Clock
-from hadoctor.facts.peers import gather
+from hadoctor.facts.peers import group_peers
 from hadoctor.facts.subject import NODE, Subject
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.report import human
-from hadoctor.report.summary import judged_for
+from hadoctor.report.summary import describe_targets
 from hadoctor.rule import Findings, rule
 from tests.examples import check, saved
 from tests.rules.fleets import conf
@@ -41,7 +41,8 @@ def nodes(text: str, **said: dict[str, Any]) -> list[Subject]:
 
 def report_on(*clusters: list[Subject]) -> Report:
     report = run(
-        [s for subjects in clusters for s in subjects], chosen(["CLU", "FEN001", "TIM", "PCM"])
+        [s for subjects in clusters for s in subjects],
+        select_rules(["CLU", "FEN001", "TIM", "PCM"]),
     )
     assert not report.broken
     return report
@@ -63,7 +64,7 @@ def test_clusters_are_not_mixed() -> None:
     shop = nodes(SHOP, shop1=key("a"), shop2=key("a"))
     web = nodes(WEB, web1=key("b"), web2=key("b"))
     assert not found(report_on(shop, web))
-    gathered = gather([s for s in (*shop, *web) if s.language == NODE])
+    gathered = group_peers([s for s in (*shop, *web) if s.language == NODE])
     assert [[p.name for p in peers.members] for peers in gathered.clusters] == [
         ["shop1", "shop2"],
         ["web1", "web2"],
@@ -119,7 +120,7 @@ def test_equal_files_of_a_cluster_are_judged_once() -> None:
         yield Finding(f"token: {corosync.number('totem.token')}", corosync.place("totem"))
 
     has_token.__annotations__ = {"corosync": Corosync, "return": Findings}
-    rules = given([rule("XXX001", severity=Severity.INFO)(has_token)])
+    rules = selection_of([rule("XXX001", severity=Severity.INFO)(has_token)])
     other = nodes(SHOP.replace("version: 2", "version: 2\n    token: 5000"), shop3={})
     report = run([*nodes(SHOP, shop1={}, shop2={}), *other], rules)
     assert len(judged) == 2
@@ -157,9 +158,9 @@ def test_what_a_node_says_of_itself_has_the_name_of_its_file() -> None:
 def test_nodes_are_judged_for_their_own_releases() -> None:
     both = [{"Identity": {"corosync": release}} for release in ("3.1.7", "3.0.1")]
     report = report_on(nodes(SHOP, shop1=both[0], shop2=both[1]))
-    assert judged_for(report) == "corosync 3.0.1/3.1.7"
+    assert describe_targets(report) == "corosync 3.0.1/3.1.7"
     alike = report_on(nodes(SHOP, shop1=both[1], shop2=both[1]))
-    assert judged_for(alike).startswith("corosync 3.0")
+    assert describe_targets(alike).startswith("corosync 3.0")
 
 
 def test_sbd_of_a_node() -> None:
@@ -180,7 +181,7 @@ def test_rules_that_need_a_node_say_so() -> None:
 
 def test_sides() -> None:
     subjects = nodes(SHOP, shop1=key("a"), shop2=key("b"), shop3=key("a"))
-    (peers,) = gather([s for s in subjects if s.language == NODE]).clusters
+    (peers,) = group_peers([s for s in subjects if s.language == NODE]).clusters
     assert not sides((peer, 1) for peer in peers.members)
     found = sides((peer, fact.file.digest) for peer, fact in peers.each(Authkey))
     assert table(found) == "shop1, shop3: a; shop2: b"

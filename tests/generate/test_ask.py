@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.facts.interfaces import Local
-from hadoctor.generate.ask import Known, ask_all
+from hadoctor.generate.ask import HostDefaults, ask_all
 from hadoctor.generate.read import read
 from hadoctor.generate.write_toml import toml
 from hadoctor.model.address import Literal, parse
@@ -21,7 +21,7 @@ def local(text: str, length: int, interface: str) -> Local:
     return Local(literal, length, interface, dynamic=False)
 
 
-KNOWN = Known("n1", (local("10.0.0.1", 22, "eth0"), local("10.1.0.1", 24, "eth1")), "ufw")
+KNOWN = HostDefaults("n1", (local("10.0.0.1", 22, "eth0"), local("10.1.0.1", 24, "eth1")), "ufw")
 
 
 class Script:

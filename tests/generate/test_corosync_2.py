@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from hadoctor.collect.inputs.files import subjects
-from hadoctor.generate.ask import ask_all, known
+from hadoctor.generate.ask import ask_all, read_host_defaults
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.start_from import start_from
@@ -129,7 +129,7 @@ def test_the_questions_on_a_host_with_corosync_2():
         return next((one for start, one in answers.items() if question.startswith(start)), default)
 
     host = world({}, {"corosync -v": Constructed("sles").run("corosync", "-v").out})
-    cluster = read(toml(ask_all(ask, known(host))))
+    cluster = read(toml(ask_all(ask, read_host_defaults(host))))
     assert (cluster.corosync_2, cluster.transport, cluster.links) == (True, "udpu", 2)
 
 

@@ -12,9 +12,9 @@ from hadoctor.generate.read import read
 from hadoctor.generate.write_toml import toml
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.obstacles import Standing, judge, strangers
-from hadoctor.model.firewall.packets import Host, helpers, packets
-from hadoctor.model.firewall.ruleset import combined
+from hadoctor.model.firewall.obstacles import Passage, accepted_from_anywhere, judge
+from hadoctor.model.firewall.packets import Host, other_service_packets, packets
+from hadoctor.model.firewall.ruleset import combine_rulesets
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
 from tests.extent import every_nth
@@ -30,7 +30,7 @@ def test_nodes_and_nobody_else(seed: int, pcsd: bool) -> None:
     data = sound(seed)
     data["host"] |= {"firewall": "iptables", "pcsd": pcsd}
     files = generate(read(toml(data))).files
-    rules = combined(
+    rules = combine_rulesets(
         iptables.read(files["rules.v4"].decode(), 4), iptables.read(files["rules.v6"].decode(), 6)
     )
     found = subject(Source("corosync.conf", files["corosync.conf"]), DEFAULTS.corosync)
@@ -38,10 +38,13 @@ def test_nodes_and_nobody_else(seed: int, pcsd: bool) -> None:
     assert isinstance(corosync, Corosync)
     for node in corosync.nodes:
         host = Host(node)
-        sent = [*packets(corosync, host), *helpers(corosync, host, pcsd=pcsd, dlm=False)]
+        sent = [
+            *packets(corosync, host),
+            *other_service_packets(corosync, host, pcsd=pcsd, dlm=False),
+        ]
         assert sent
-        assert {judge(rules, one).standing for one in sent} == {Standing.OPEN}
-        assert list(strangers(rules, sent)) == []
+        assert {judge(rules, one).standing for one in sent} == {Passage.OPEN}
+        assert list(accepted_from_anywhere(rules, sent)) == []
 
 
 @pytest.mark.parametrize("manager", ["ufw", "firewalld", "nftables", "iptables"])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.generate.ask import known
+from hadoctor.generate.ask import read_host_defaults
 from hadoctor.target import DEFAULT
 from tests.collect.probe.worlds import ADDRESSES, world
 
@@ -16,7 +16,7 @@ ALL = """\
 
 
 def test_a_host() -> None:
-    found = known(world({"/proc/sys/kernel/hostname": "alpha\n"}, {"ip -j addr": ALL}))
+    found = read_host_defaults(world({"/proc/sys/kernel/hostname": "alpha\n"}, {"ip -j addr": ALL}))
     assert found.name == "alpha"
     assert [str(one) for one in found.addresses] == ["10.0.0.1/22 (eth0)", "fd00::1/64 (eth2)"]
     assert found.firewall == "none"
@@ -24,6 +24,6 @@ def test_a_host() -> None:
 
 def test_nothing_is_known() -> None:
     for said in ("", "no json", "[]"):
-        assert known(world({}, {"ip -j addr": said})) == ("", (), "none", DEFAULT)
-    assert known(world({}, {"ip -j addr": (1, "", "x")})).addresses == ()
-    assert len(known(world({}, {"ip -j addr": ADDRESSES})).addresses) == 1
+        assert read_host_defaults(world({}, {"ip -j addr": said})) == ("", (), "none", DEFAULT)
+    assert read_host_defaults(world({}, {"ip -j addr": (1, "", "x")})).addresses == ()
+    assert len(read_host_defaults(world({}, {"ip -j addr": ADDRESSES})).addresses) == 1

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
-from hadoctor.generate.values import DescriptionError, Problem
+from hadoctor.generate.values import DescriptionError, DescriptionProblem
 from hadoctor.generate.write_toml import toml
 
 from .descriptions import sound
@@ -34,13 +34,13 @@ agent = "none"
 """
 
 
-def problems(text: str) -> list[Problem]:
+def problems(text: str) -> list[DescriptionProblem]:
     with pytest.raises(DescriptionError) as caught:
         read(text)
     return caught.value.problems
 
 
-def told(text: str) -> list[Problem] | None:
+def told(text: str) -> list[DescriptionProblem] | None:
     """None for a valid description."""
     try:
         read(text)

@@ -13,7 +13,7 @@ from hadoctor.generate.scripts import commands
 from hadoctor.generate.write_toml import toml
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.options import option
-from hadoctor.target import PACEMAKERS, Target, release
+from hadoctor.target import PACEMAKER_TARGETS, Target, release
 
 from .descriptions import sound
 
@@ -25,7 +25,7 @@ RELEASES = {
 
 
 def test_every_series_is_tried() -> None:
-    assert RELEASES.keys() == PACEMAKERS.keys()
+    assert RELEASES.keys() == PACEMAKER_TARGETS.keys()
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ import pytest
 from hadoctor.collect.inputs.files import subjects
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
-from hadoctor.generate.start_from import Start, start_from
+from hadoctor.generate.start_from import ImportedCluster, start_from
 from hadoctor.generate.write_toml import toml
 from hadoctor.target import DEFAULTS
 from tests.extent import rounds
@@ -41,9 +41,9 @@ quorum {
 """
 
 
-def started(folder: Path) -> Start:
+def started(folder: Path) -> ImportedCluster:
     found = start_from(subjects([str(folder)], DEFAULTS))
-    assert isinstance(found, Start), found
+    assert isinstance(found, ImportedCluster), found
     return found
 
 
@@ -153,7 +153,7 @@ def test_a_switch_that_is_written_anew(release: str, name: str, tmp_path: Path) 
     (tmp_path / "corosync.conf").write_text(CONF)
     (tmp_path / "web.crm").write_text(f"property {name}=true placement-strategy=balanced\n")
     found = start_from(subjects([str(tmp_path)], DEFAULTS.with_("pacemaker", release)))
-    assert isinstance(found, Start)
+    assert isinstance(found, ImportedCluster)
     assert [one for one in found.lost if one.startswith("property")] == [
         "property placement-strategy balanced"
     ]

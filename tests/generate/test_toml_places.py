@@ -9,7 +9,7 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.generate.values import Path, Places
+from hadoctor.generate.values import Path, TomlPositions
 from hadoctor.generate.write_toml import toml
 from hadoctor.util.compat import tomllib
 
@@ -55,7 +55,7 @@ def test_inline_values(data: dict[str, Any]) -> None:
         f"{json.dumps(key)} = {inline(value)} # end\n" for key, value in data.items()
     )
     assert tomllib.loads(text) == data
-    places = Places(text)
+    places = TomlPositions(text)
     for path, value in leaves(data):
         found = stands_at(text, *places.value(path))
         assert found.startswith(json.dumps(value, ensure_ascii=False)), (path, found)
@@ -74,7 +74,7 @@ TABLES = st.recursive(
 def test_tables(data: dict[str, Any]) -> None:
     text = toml(data)
     assert tomllib.loads(text) == data
-    places = Places(text)
+    places = TomlPositions(text)
     for path, value in leaves(data):
         assert stands_at(text, *places.value(path)).startswith(
             json.dumps(value, ensure_ascii=False)
@@ -84,11 +84,11 @@ def test_tables(data: dict[str, Any]) -> None:
 
 
 def test_a_list_of_tables_begins_with_the_first() -> None:
-    assert Places("x = 1\n[[a]]\n[[a]]\n").key(("a",)) == (2, 1)
+    assert TomlPositions("x = 1\n[[a]]\n[[a]]\n").key(("a",)) == (2, 1)
 
 
 @given(st.text("ab[]{}=\"'#\n,. \\", max_size=60))
 def test_any_text_ends(text: str) -> None:
-    at = Places(text).value(("a", 0, "b"))
+    at = TomlPositions(text).value(("a", 0, "b"))
     assert at.line >= 1
     assert at.column >= 1

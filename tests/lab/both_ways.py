@@ -7,18 +7,18 @@ import json
 import sys
 from pathlib import Path
 
-from hadoctor.cli.observe import Looker
+from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import Options
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.node import ask
 from hadoctor.collect.remote import route
-from hadoctor.collect.remote.route import READY, Route
-from hadoctor.collect.snapshots import this_node
+from hadoctor.collect.remote.route import READY, SshRoute
+from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.repair.jobs import plan_there, reached
 from hadoctor.repair.plan import plan_node
 from hadoctor.repair.sessions import NodeSession
-from hadoctor.repair.step import of_repair
+from hadoctor.repair.step import planned_reversibility
 
 from .codes import group
 
@@ -45,15 +45,17 @@ def described(repair):
 
 def main(code: str, python: str) -> None:
     route.PYTHONS = python
-    looker = Looker(Options())
+    looker = Collector(Options())
     here = looker.poll()
     (node,) = here.snapshots.members
-    with reached(Route()) as world:
-        there = diagnose(this_node(ask(world).node, node.targets), looker.rules, looker.settings)
+    with reached(SshRoute()) as world:
+        there = diagnose(
+            local_snapshots(ask(world).node, node.targets), looker.rules, looker.settings
+        )
     direct = plan_node(here.report, node.facts, Machine(), node.targets, lambda _: True)
     bypassed: list[str] = []
     watch(bypassed)
-    remote = plan_there(Route(), there.report, there.facts, node.targets, lambda _: True)
+    remote = plan_there(SshRoute(), there.report, there.facts, node.targets, lambda _: True)
     found = {
         "python": world.python,
         "bypassed": bypassed[:],
@@ -65,10 +67,10 @@ def main(code: str, python: str) -> None:
     }
     wanted = [one for one in remote.repairs if any(group(s.code) == code for s in one.cures)]
     if wanted and found["direct"] == found["remote"]:
-        with NodeSession(Route()) as session:
+        with NodeSession(SshRoute()) as session:
             for one in wanted:
                 begun, ended = session.begin(one), session.decide("a test")
-                expected = "undone" if of_repair(one).open else "stuck"
+                expected = "undone" if planned_reversibility(one).open else "stuck"
                 found["results"].append(
                     [begun.status.value, ended.status.value, expected, begun.why, ended.why]
                 )

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
-from hadoctor.facts.node.links import LEAST
+from hadoctor.facts.node.links import MIN_FLAPS
 
 from . import faults, repairs, repairs_cluster, repairs_network
 from .cluster import Cluster
@@ -27,7 +27,7 @@ OUTAGE = 2.0
 STOP = "systemctl stop pacemaker corosync"
 START = "systemctl reset-failed; systemctl start corosync; systemctl start --no-block pacemaker"
 _DOWNS = "corosync-cmapctl -m stats -g stats.knet.node2.link1.down_count | cut -d= -f2"
-_FLAPPING = f"until [ $({_DOWNS}) -gt {LEAST} ]; do sleep 1; done"
+_FLAPPING = f"until [ $({_DOWNS}) -gt {MIN_FLAPS} ]; do sleep 1; done"
 """Before that, a firewall rule is only suspected in the moments in which the link is down."""
 
 

@@ -11,9 +11,9 @@ from collections.abc import Collection
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from hadoctor.cli.observe import Looker
+from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import Options
-from hadoctor.diagnosis.graph import role
+from hadoctor.diagnosis.graph import causal_role
 from hadoctor.finding import Reported
 
 from .codes import EVERYTHING, group
@@ -90,7 +90,7 @@ current = Paste("", 0)
 
 
 def wrong(fault: str, text: str, confirmed: Collection[str]) -> list[str]:
-    named = (one for one in causes(text) if one.code == BEST_LEAD or role(one).causes)
+    named = (one for one in causes(text) if one.code == BEST_LEAD or causal_role(one).causes)
     messages = (one.finding.message for one in named if group(one.code) not in confirmed)
     true = (*CUT_OFF, *RIGHT.get(fault, ()))
     return [one for one in messages if not any(words in one for words in true)]
@@ -99,6 +99,6 @@ def wrong(fault: str, text: str, confirmed: Collection[str]) -> list[str]:
 def causes(text: str) -> list[Reported]:
     with TemporaryDirectory() as folder:
         (path := Path(folder, "pasted.txt")).write_text(text)
-        report = Looker(Options(paths=(), no_config=True), None, [str(path)]).poll().report
+        report = Collector(Options(paths=(), no_config=True), None, [str(path)]).poll().report
     assert not report.broken
     return [one.finding for one in report.causes]

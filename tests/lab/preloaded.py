@@ -90,12 +90,12 @@ def _load() -> None:
 
     from hadoctor.engine.registry import all_rules
     from hadoctor.facts.logs import catalogue
-    from hadoctor.syntax.grammar import parser
+    from hadoctor.syntax.grammar import parser_for
 
     all_rules()
-    parser("corosync")
-    catalogue.kinds()
-    catalogue.causes()
+    parser_for("corosync")
+    catalogue.message_kinds()
+    catalogue.cause_kinds()
 
 
 def _serve() -> list[str]:

@@ -8,33 +8,33 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from hadoctor.collect.probe.node import configurations
-from hadoctor.collect.remote.survey import Visit, survey
+from hadoctor.collect.probe.node import probe_configurations
+from hadoctor.collect.remote.survey import NodeResult, survey
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import Accepted
-from hadoctor.repair.planners.conf_change import tested
+from hadoctor.repair.health import Approval
+from hadoctor.repair.planners.conf_change import conf_test
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout import run
 from hadoctor.repair.rollout.actions import (
     Action,
-    Edited,
     InMaintenance,
     Install,
     Need,
     NewKey,
     OnStandby,
-    Outcome,
     Reload,
     Require,
     Rollout,
+    RunOutcome,
+    RunState,
     SetProperty,
-    State,
+    TextEdit,
     WhileStopped,
 )
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import refuse
-from hadoctor.repair.step import FILE, Disruption
+from hadoctor.repair.step import FILE_ARG, Disruption
 from hadoctor.target import DEFAULTS
 
 from .cluster import CHECKOUT, Cluster
@@ -46,8 +46,8 @@ Nodes = tuple[str, ...]
 
 
 def _edit(nodes: Nodes, conf: bytes, old: bytes, new: bytes) -> Install:
-    edited = Edited(conf, conf.replace(old, new))
-    return Install(nodes, CONF, edited, tested(FILE, DEFAULTS.corosync))
+    edited = TextEdit(conf, conf.replace(old, new))
+    return Install(nodes, CONF, edited, conf_test(FILE_ARG, DEFAULTS.corosync))
 
 
 def _harmless(nodes: Nodes, conf: bytes) -> Install:
@@ -60,7 +60,7 @@ def _stop(nodes: Nodes, conf: bytes) -> Action:
 
 def _broken(nodes: Nodes, conf: bytes) -> Action:
     """Corosync accepts this file, but does not start: it cannot open its log."""
-    content = Edited(conf, conf.replace(b"/var/log/corosync/", b"/var/log/missing/"))
+    content = TextEdit(conf, conf.replace(b"/var/log/corosync/", b"/var/log/missing/"))
     return WhileStopped(nodes, UNITS, (Install(nodes, CONF, content),))
 
 
@@ -96,7 +96,7 @@ def rolled_out(cluster: Cluster, *words: str) -> Result:
     return result
 
 
-def _rollout(kind: str, visits: tuple[Visit, ...], sessions: Sessions) -> Rollout:
+def _rollout(kind: str, visits: tuple[NodeResult, ...], sessions: Sessions) -> Rollout:
     nodes = tuple(one.name for one in visits)
     conf = sessions.access.world(nodes[0]).read(CONF)
     assert isinstance(conf, bytes)
@@ -104,34 +104,36 @@ def _rollout(kind: str, visits: tuple[Visit, ...], sessions: Sessions) -> Rollou
     return Rollout(nodes, actions, Disruption.FAILOVER)
 
 
-def _outcome(kind: str, objection: str, visits: tuple[Visit, ...], sessions: Sessions) -> Outcome:
+def _outcome(
+    kind: str, objection: str, visits: tuple[NodeResult, ...], sessions: Sessions
+) -> RunOutcome:
     gate = Gate(sessions.access, sessions)
     if kind == "resume":
-        latest = run.runs(sessions)[-1]
+        latest = run.read_runs(sessions)[-1]
         return run.resume(latest, sessions, _accepted(gate.rest(latest)), print)
     if kind == "undo":
-        latest = run.runs(sessions)[-1]
+        latest = run.read_runs(sessions)[-1]
         prediction = run.predict_undo(latest, sessions)
         refuse(prediction.objections)
-        return run.take_back(latest, sessions, _accepted(prediction), print)
+        return run.undo_run(latest, sessions, _accepted(prediction), print)
     rollout = _rollout(kind, visits, sessions)
     prediction = gate.rollout(rollout)
     print(*prediction.lines, sep="\n")
     refuse(prediction.objections)
-    return run.carry_out(kind, rollout, sessions, _accepted(prediction), print, lambda: objection)
+    return run.run_rollout(kind, rollout, sessions, _accepted(prediction), print, lambda: objection)
 
 
-def _accepted(prediction: Prediction) -> Accepted:
-    return Accepted(Disruption.FAILOVER, prediction.losses)
+def _accepted(prediction: Prediction) -> Approval:
+    return Approval(Disruption.FAILOVER, prediction.losses)
 
 
 def main(kind: str, objection: str = "") -> None:
-    visits = survey(["n1"], look=configurations).visits
+    visits = survey(["n1"], look=probe_configurations).visits
     with Sessions(visits) as sessions:
         try:
             outcome = _outcome(kind, objection, visits, sessions)
         except RefusedError as error:
-            outcome = Outcome("", State.REFUSED, str(error))
+            outcome = RunOutcome("", RunState.REFUSED, str(error))
     print(f"{outcome.state.value}: {outcome.why}")
 
 

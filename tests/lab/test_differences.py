@@ -6,8 +6,8 @@ import json
 from functools import partial
 
 from hadoctor.collect.inputs import snapshot
-from hadoctor.collect.snapshots import member
-from hadoctor.diagnosis.compare import anonymous, between_nodes, side
+from hadoctor.collect.snapshots import make_member
+from hadoctor.diagnosis.compare import differences_between_nodes, flatten, make_anonymizer
 from hadoctor.target import DEFAULTS
 from tests.lab.codes import only_with_all
 from tests.lab.fixtures import lab
@@ -41,8 +41,8 @@ def save(node):
 def between(node):
     """All that differs between the saved facts of n1 and n2."""
     nodes = [snapshot.load(node.read(f"{GOOD}/{name}.json").encode()) for name in ("n1", "n2")]
-    facts = [member(one.name, one, DEFAULTS).facts for one in nodes]
-    return between_nodes(*map(side, facts), anonymous(facts))
+    facts = [make_member(one.name, one, DEFAULTS).facts for one in nodes]
+    return differences_between_nodes(*map(flatten, facts), make_anonymizer(facts))
 
 
 def unchanged(cluster):

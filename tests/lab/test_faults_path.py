@@ -8,7 +8,7 @@ from functools import partial
 
 import pytest
 
-from hadoctor.facts.node.links import LEAST
+from hadoctor.facts.node.links import MIN_FLAPS
 
 from . import pasting
 from .cluster import Cluster
@@ -66,7 +66,7 @@ class TestKnet:
                 links = until(partial(node.sh, LINK_1), lambda said: said.out.count(state) == 2)
                 assert links.out.count(state) == 2, links
 
-        for _ in range(LEAST):
+        for _ in range(MIN_FLAPS):
             for node in ends:
                 cluster.switch.cut(node.name, 1)
             wait_until("\tdisconnected")

@@ -19,7 +19,7 @@ import pytest
 from hadoctor.collect.inputs.files import subjects
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
-from hadoctor.generate.start_from import Start, start_from
+from hadoctor.generate.start_from import ImportedCluster, start_from
 from hadoctor.generate.write_toml import toml
 from hadoctor.target import DEFAULTS
 
@@ -247,7 +247,7 @@ def test_the_tutorial_becomes_sound(lab: Lab, tmp_path: Path) -> None:
     folder = tmp_path / "tutorial"
     in_the_lab(folder)
     started = start_from(subjects([str(folder)], DEFAULTS))
-    assert isinstance(started, Start)
+    assert isinstance(started, ImportedCluster)
     data = started.data
     data["addresses"][0]["services"] = [{"name": "service", "agent": "ocf:heartbeat:Dummy"}]
     data["fencing"] = {"agent": "fence_lab"}

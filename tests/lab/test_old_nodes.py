@@ -19,11 +19,11 @@ from .polling import until
 __all__ = ["lab"]
 BEGIN = f"""
 import sys
-from hadoctor.collect.remote.route import Route
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.step import Access, Repair, SetAccess
 step = SetAccess({KEY!r}, Access(0o644), Access(0o400))
-with NodeSession(Route("n2")) as node:
+with NodeSession(SshRoute("n2")) as node:
     print(node.begin(Repair("close the key", (), (step,), cuts_off=True)).status.value, flush=True)
     if sys.stdin.readline():
         print(node.decide("").status.value)
@@ -31,16 +31,16 @@ with NodeSession(Route("n2")) as node:
 ROLL_OUT = f"""
 import os, sys
 from hadoctor.collect.remote.survey import survey
-from hadoctor.repair.rollout.actions import Edited, Install, Reload, Rollout
+from hadoctor.repair.rollout.actions import TextEdit, Install, Reload, Rollout
 from hadoctor.repair.step import Disruption
-from hadoctor.repair.health import Accepted
+from hadoctor.repair.health import Approval
 from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.rollout.run import carry_out
+from hadoctor.repair.rollout.run import run_rollout
 both, old = ("n1", "n2"), sys.stdin.buffer.read()
-install = Install(both, {CONF!r}, Edited(old, old.replace(b"token: 1000", b"token: 2000")))
+install = Install(both, {CONF!r}, TextEdit(old, old.replace(b"token: 1000", b"token: 2000")))
 rollout = Rollout(both, (install, Reload("n1")), Disruption.RELOAD)
 with Sessions(survey(["n1"]).visits) as sessions:
-    print(carry_out("raise the token", rollout, sessions, Accepted(), print, lambda: os._exit(9)))
+    print(run_rollout("raise the token", rollout, sessions, Approval(), print, lambda: os._exit(9)))
 """
 """Ends just before the change is confirmed."""
 LOST = "hadoctor was interrupted, or its connection was lost"

@@ -10,10 +10,10 @@ import pytest
 from hadoctor.collect.inputs.corosync import subject
 from hadoctor.model.option import Kind
 from hadoctor.model.reload import Needs
-from hadoctor.model.schema import schema
-from hadoctor.repair.distribute import rejection
-from hadoctor.scheduler.plan import Current
-from hadoctor.scheduler.plan.corosync import Action, predict
+from hadoctor.model.schema import schema_for
+from hadoctor.repair.distribute import why_rejected
+from hadoctor.scheduler.plan import CurrentConfiguration
+from hadoctor.scheduler.plan.corosync import CorosyncAction, predict
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT
 
@@ -33,7 +33,7 @@ def case(*values, name, always=False):
 
 def predicted(old, new):
     before, after = (subject(Source(CONF, text.encode()), DEFAULT) for text in (old, new))
-    return predict(after, Current(CONF, (before,)), rejection)
+    return predict(after, CurrentConfiguration(CONF, (before,)), why_rejected)
 
 
 def setting(text, path, value):
@@ -119,7 +119,7 @@ def values(option):
 
 def options():
     sections = ("totem", "totem.interface", "quorum", "system", "logging")
-    found = [one for one in schema(DEFAULT).options.values() if one.section in sections]
+    found = [one for one in schema_for(DEFAULT).options.values() if one.section in sections]
     return found if EVERYTHING else found[::5]
 
 
@@ -241,10 +241,12 @@ def test_quorum_while_nodes_are_added_or_removed(lab, before, after, two_node):
         first, staying = cluster.nodes[0], cluster.nodes[:after]
         new = corosync_conf(Plan(nodes=after)).replace("two_node: 1", f"two_node: {two_node:d}")
         steps = predicted(first.read(CONF), new).steps
-        counted = [step for step in steps if step.action in (Action.STOP, Action.RELOAD)]
+        counted = [
+            step for step in steps if step.action in (CorosyncAction.STOP, CorosyncAction.RELOAD)
+        ]
         assert len(counted) == 1 + (after < before)
         for step in counted:
-            if step.action is Action.STOP:
+            if step.action is CorosyncAction.STOP:
                 for name in step.nodes:
                     next(one for one in cluster.nodes if one.name == name).stop("corosync")
                 joined(first, after)

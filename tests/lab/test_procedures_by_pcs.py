@@ -10,10 +10,10 @@ import pytest
 
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.reload import Needs
-from hadoctor.repair.planners.conf_change import Change
-from hadoctor.repair.planners.corosync_conf import SECRET
-from hadoctor.repair.planners.script import in_effect, in_turn, script
-from hadoctor.repair.planners.site import Site
+from hadoctor.repair.planners.conf_change import ConfChange
+from hadoctor.repair.planners.corosync_conf import KEY_MODE
+from hadoctor.repair.planners.script import activate, restart_each, script
+from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.rollout.actions import Action, Install, NewKey
 from hadoctor.target import DEFAULT
 from tests.extent import only_with_all
@@ -27,7 +27,7 @@ from .polling import until
 
 __all__ = ["lab"]
 pytestmark = only_with_all
-SITE = Site("n1", ("n2",), complete=True, pacemaker=True, shell=Shell.PCS)
+SITE = ClusterContext("n1", ("n2",), complete=True, pacemaker=True, shell=Shell.PCS)
 AGENT = """#!/bin/sh
 # A replica may only be promoted once the test has created /run/current.
 score() { crm_attribute --name master-db --lifetime reboot --update="$1"; }
@@ -57,12 +57,12 @@ def cluster(lab: Lab) -> Iterator[Cluster]:
         yield made
 
 
-def typed(cluster: Cluster, site: Site, *actions: Action) -> list[Result]:
+def typed(cluster: Cluster, site: ClusterContext, *actions: Action) -> list[Result]:
     commands = [line[2:] for line in script(site, *actions).lines if line.startswith("$ ")]
     return [cluster["n1"].run("bash", "-c", command, timeout=240) for command in commands]
 
 
-def followed(cluster: Cluster, site: Site, *actions: Action) -> None:
+def followed(cluster: Cluster, site: ClusterContext, *actions: Action) -> None:
     results = typed(cluster, site, *actions)
     assert not any(result.code for result in results), results
     cluster.wait_sound(60)
@@ -70,8 +70,8 @@ def followed(cluster: Cluster, site: Site, *actions: Action) -> None:
 
 def new_conf(cluster: Cluster, needs: Needs, comment: str) -> tuple[Action, ...]:
     before = cluster["n1"].read(CONF)
-    change = Change(before.encode(), f"{before}# {comment}\n".encode(), needs, DEFAULT)
-    return in_effect(SITE, needs, change.on(SITE))
+    change = ConfChange(before.encode(), f"{before}# {comment}\n".encode(), needs, DEFAULT)
+    return activate(SITE, needs, change.on(SITE))
 
 
 @pytest.mark.parametrize("needs", [Needs.RELOAD, Needs.FULL_STOP])
@@ -90,7 +90,7 @@ def test_nothing_changes_if_a_file_differs_or_pcsd_is_down(cluster: Cluster) -> 
     assert "the file differs" in preparation.out
     assert change.code
     peer.sh("systemctl stop pcsd", timeout=60, check=True)
-    results = typed(cluster, SITE, *actions) + typed(cluster, SITE, *in_turn(SITE, SITE.nodes))
+    results = typed(cluster, SITE, *actions) + typed(cluster, SITE, *restart_each(SITE, SITE.nodes))
     peer.sh("systemctl start pcsd", timeout=60, check=True)
     assert all(result.code for result in results), results
     assert "true" not in peer.sh("crm_attribute --name maintenance-mode --query").out
@@ -102,8 +102,8 @@ def test_a_new_key(cluster: Cluster) -> None:
         return {node.sh(f"sha256sum {KEY}; stat -c %a {KEY}").out for node in cluster.nodes}
 
     before = keys()
-    key = Install(SITE.nodes, KEY, NewKey("n1"), access=SECRET)
-    followed(cluster, SITE, *in_effect(SITE, Needs.RELOAD, key))
+    key = Install(SITE.nodes, KEY, NewKey("n1"), access=KEY_MODE)
+    followed(cluster, SITE, *activate(SITE, Needs.RELOAD, key))
     assert len(keys()) == 1
     assert keys() != before
 
@@ -121,7 +121,7 @@ def test_a_primary_stays_until_its_replica_can_be_promoted(cluster: Cluster) -> 
     assert until(roles, ["0", "8"].__eq__) == ["0", "8"]
     site, before = SITE._replace(tied=True, primaries=1), replica.sh("pidof corosync").out
     with ThreadPoolExecutor() as pool:
-        restart = pool.submit(followed, cluster, site, *in_turn(site, site.nodes))
+        restart = pool.submit(followed, cluster, site, *restart_each(site, site.nodes))
         until(lambda: replica.sh("pidof corosync").out, lambda now: now not in ("", before), 90)
         until(roles, ["0", "8"].__eq__, 90)
         time.sleep(10)

@@ -14,16 +14,16 @@ from hadoctor.collect.inputs.files import subjects
 from hadoctor.collect.inputs.snapshot import load
 from hadoctor.collect.probe.routes import read_networks
 from hadoctor.engine import Report
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
-from hadoctor.facts.interfaces import Interfaces, read
+from hadoctor.facts.interfaces import Interfaces, read_interfaces
 from hadoctor.facts.node.network import NetworkRoutes
-from hadoctor.model.pacemaker.agent_info import addresses
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
 from hadoctor.target import DEFAULTS
-from rules.resources._vip_network import fault
+from rules.resources._vip_network import find_vip_fault
 from tests.extent import only_with_all
 
 from .cluster import Cluster
@@ -57,7 +57,7 @@ def together(folder: Path, *texts: str) -> Report:
         file = folder / f"n{number}.json"
         file.write_text(text)
         files.append(str(file))
-    report = run(subjects(files, DEFAULTS), chosen())
+    report = run(subjects(files, DEFAULTS), select_rules())
     assert not report.broken
     assert not report.unreadable
     return report
@@ -179,7 +179,7 @@ def test_the_same_node_twice(cluster: Cluster, tmp_path: Path) -> None:
     files = [tmp_path / name for name in ("a.json", "b.json")]
     for file in files:
         file.write_text(saved(one))
-    report = run(subjects([str(f) for f in files], DEFAULTS), chosen())
+    report = run(subjects([str(f) for f in files], DEFAULTS), select_rules())
     assert [i.path for i in report.unreadable] == [str(files[1])]
     assert not codes(report)
 
@@ -232,7 +232,7 @@ VIPS: tuple[dict[str, str], ...] = (
 def test_the_agent_finds_its_interface_or_not(cluster: Cluster) -> None:
     """RES014 agrees with the agent."""
     one = cluster["n1"]
-    interfaces = read(Source("ip", one.run("ip", "-j", "addr", check=True).out.encode()))
+    interfaces = read_interfaces(Source("ip", one.run("ip", "-j", "addr", check=True).out.encode()))
     assert isinstance(interfaces, Interfaces)
     shown = [
         one.run("ip", "-j", *words.split()).out
@@ -250,8 +250,11 @@ def test_the_agent_finds_its_interface_or_not(cluster: Cluster) -> None:
         )
         document = parse(Source("cib.xml", text.encode()))
         assert document.root is not None
-        (vip,) = addresses(Pacemaker(document.root, DEFAULTS.pacemaker, notation="cib"))
+        (vip,) = floating_addresses(Pacemaker(document.root, DEFAULTS.pacemaker, notation="cib"))
         environment = {f"OCF_RESKEY_{name}": value for name, value in parameters.items()}
         environment |= {"OCF_ROOT": "/usr/lib/ocf", "OCF_RESOURCE_INSTANCE": "v"}
         real = one.run(AGENT, "validate-all", env=environment)
-        assert (fault(vip, interfaces, routes) is None) == (real.code == 0), (parameters, real)
+        assert (find_vip_fault(vip, interfaces, routes) is None) == (real.code == 0), (
+            parameters,
+            real,
+        )

@@ -11,7 +11,7 @@ import pytest
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.model.corosync import Corosync, effective
+from hadoctor.model.corosync import Corosync, effective_crypto
 from hadoctor.target import TARGETS, Targets
 from tests.daemon.fixtures import CORPUS, pool
 from tests.daemon.pool import Pool
@@ -86,7 +86,7 @@ def test_daemon_reads_its_key_exactly_when_encryption_is_on(pool: Pool) -> None:
     ]
     verdicts = pool.test_many([((CONFIG % text).encode(), ["10.0.0.1"]) for text in lines])
     for case, verdict in zip(cases, verdicts, strict=True):
-        crypto = effective(*case, TARGETS["3.1"])
+        crypto = effective_crypto(*case, TARGETS["3.1"])
         told = " ".join(verdict.messages)
         without_hash = crypto.encrypted and crypto.hash == "none"
         assert (NO_HASH in told) == without_hash, case
@@ -114,11 +114,11 @@ def test_daemon_reads_its_key_exactly_when_encryption_is_on(pool: Pool) -> None:
 def test_defaults_of_the_releases(
     target: str, given: tuple[str | None, str | None, str | None], cipher: str, hash_: str
 ) -> None:
-    crypto = effective(*given, TARGETS[target])
+    crypto = effective_crypto(*given, TARGETS[target])
     assert (crypto.cipher, crypto.hash, crypto.known) == (cipher, hash_, True)
 
 
 def test_unknown_words_change_nothing() -> None:
-    assert effective("on", "AES128", None, TARGETS["3.1"])[:2] == ("aes256", "sha256")
-    assert not effective("on", "AES128", None, TARGETS["3.1"]).known
-    assert not effective(None, "3des", None, TARGETS["3.1"]).known
+    assert effective_crypto("on", "AES128", None, TARGETS["3.1"])[:2] == ("aes256", "sha256")
+    assert not effective_crypto("on", "AES128", None, TARGETS["3.1"]).known
+    assert not effective_crypto(None, "3des", None, TARGETS["3.1"]).known

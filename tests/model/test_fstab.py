@@ -6,11 +6,11 @@ import pytest
 
 from hadoctor.model.host_files import (
     BootMount,
-    fstab_without,
-    of_unit,
-    read,
-    same_device,
-    same_directory,
+    add_noauto,
+    is_same_device,
+    is_same_directory,
+    mount_of_unit,
+    read_fstab,
 )
 
 TEXT = """\
@@ -25,7 +25,7 @@ LABEL=logs /var/log xfs auto,noauto
 
 
 def test_what_is_mounted_at_boot() -> None:
-    found = list(read(TEXT))
+    found = list(read_fstab(TEXT))
     assert [(m.line, m.directory) for m in found] == [
         (2, "/"),
         (4, "/srv/my data"),
@@ -47,8 +47,8 @@ def test_what_is_mounted_at_boot() -> None:
 def test_noauto(line: int, after: str) -> None:
     lines = TEXT.split("\n")
     lines[line - 1] = after
-    assert fstab_without(TEXT, line) == "\n".join(lines)
-    assert line not in [m.line for m in read(fstab_without(TEXT, line))]
+    assert add_noauto(TEXT, line) == "\n".join(lines)
+    assert line not in [m.line for m in read_fstab(add_noauto(TEXT, line))]
 
 
 @pytest.mark.parametrize(
@@ -60,7 +60,7 @@ def test_noauto(line: int, after: str) -> None:
     ],
 )
 def test_units_have_the_names_of_their_directories(unit: str, directory: str) -> None:
-    assert of_unit(unit).directory == directory
+    assert mount_of_unit(unit).directory == directory
 
 
 @pytest.mark.parametrize(
@@ -78,10 +78,10 @@ def test_units_have_the_names_of_their_directories(unit: str, directory: str) ->
     ],
 )
 def test_names_of_devices(one: str, other: str, same: bool) -> None:
-    assert same_device(one, other) is same
+    assert is_same_device(one, other) is same
 
 
 def test_directories() -> None:
-    assert same_directory("/srv/", "/srv")
-    assert same_directory("/", "/")
-    assert not same_directory("", "/")
+    assert is_same_directory("/srv/", "/srv")
+    assert is_same_directory("/", "/")
+    assert not is_same_directory("", "/")

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.host_files import binds
+from hadoctor.model.host_files import read_binds
 
 NEEDS = (
     ("haproxy", "bind 10.0.0.100:8080"),
@@ -48,10 +48,10 @@ UNKNOWN = (
 @pytest.mark.parametrize(("program", "text"), NEEDS)
 def test_the_address_has_to_be_there(program: str, text: str) -> None:
     assert [
-        str(b.literal) in ("10.0.0.100", "fd00::100") for b in binds(program, [("f", text)])
+        str(b.literal) in ("10.0.0.100", "fd00::100") for b in read_binds(program, [("f", text)])
     ] == [True]
 
 
 @pytest.mark.parametrize(("program", "text"), STARTS + UNKNOWN)
 def test_nothing_is_known_to_need_the_address(program: str, text: str) -> None:
-    assert not binds(program, [("f", text)])
+    assert not read_binds(program, [("f", text)])

@@ -11,7 +11,12 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model import address
-from hadoctor.model.corosync import TOKEN_COEFFICIENT, Corosync, pings, timers
+from hadoctor.model.corosync import (
+    DEFAULT_TOKEN_COEFFICIENT,
+    Corosync,
+    effective_timers,
+    ping_timers,
+)
 from hadoctor.target import TARGETS, Targets
 from tests.daemon.fixtures import CORPUS
 
@@ -51,7 +56,7 @@ def test_recorded_start(target: str, row: dict[str, Any]) -> None:
         # A peer whose name does not resolve is left out there, and only the node knows.
         known = [m for m in corosync.members if not isinstance(m.address, address.Name)]
         if len(known) < len(corosync.members):
-            model = timers(corosync.cmap, corosync.target, len(known))
+            model = effective_timers(corosync.cmap, corosync.target, len(known))
     for field, value in model._asdict().items():
         shown = row["effective"].get(f"runtime.config.totem.{NAMES.get(field, field)}")
         if field == "token_warning" and target == "2.4":
@@ -59,7 +64,7 @@ def test_recorded_start(target: str, row: dict[str, Any]) -> None:
         else:
             assert value == shown, field
     for link in corosync.links if corosync.transport == "knet" else ():
-        for key, time in pings(link.keys, model.token)._asdict().items():
+        for key, time in ping_timers(link.keys, model.token)._asdict().items():
             shown = row["effective"].get(
                 f"runtime.config.totem.interface.{link.number}.knet_ping_{key}"
             )
@@ -75,12 +80,12 @@ def totem(*lines: str, nodes: int = 2, target: str = "3.1") -> Corosync:
 
 def test_token_grows_with_the_third_node() -> None:
     assert totem("token: 5000", nodes=2).timers.token == 5000
-    assert totem("token: 5000", nodes=5).timers.token == 5000 + 3 * TOKEN_COEFFICIENT
+    assert totem("token: 5000", nodes=5).timers.token == 5000 + 3 * DEFAULT_TOKEN_COEFFICIENT
     assert totem("token: 5000", "token_coefficient: 0", nodes=5).timers.token == 5000
 
 
 def test_token_wraps_around_at_32_bits() -> None:
-    assert totem("token: 4294967295", nodes=3).timers.token == TOKEN_COEFFICIENT - 1
+    assert totem("token: 4294967295", nodes=3).timers.token == DEFAULT_TOKEN_COEFFICIENT - 1
 
 
 def test_zero_means_the_default() -> None:
@@ -90,5 +95,5 @@ def test_zero_means_the_default() -> None:
 def test_nodes_with_an_address_alone_count_twice_with_udp_since_3_1() -> None:
     text = "totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\n"
     text += "".join(f"node {{\nring0_addr: 10.0.0.{n}\n}}\n" for n in (1, 2, 3)) + "}\n"
-    assert load(text.encode(), "3.1").timers.token == 3000 + 4 * TOKEN_COEFFICIENT
-    assert load(text.encode(), "3.0").timers.token == 1000 + TOKEN_COEFFICIENT
+    assert load(text.encode(), "3.1").timers.token == 3000 + 4 * DEFAULT_TOKEN_COEFFICIENT
+    assert load(text.encode(), "3.0").timers.token == 1000 + DEFAULT_TOKEN_COEFFICIENT

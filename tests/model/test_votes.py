@@ -11,7 +11,7 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.votes import Votes, tie_breaker_ids, votes
+from hadoctor.model.votes import Votes, read_votes, tie_breaker_ids
 from hadoctor.target import TARGETS, Targets
 from tests.daemon.fixtures import CORPUS
 
@@ -39,7 +39,7 @@ def load(data: bytes, target: str) -> tuple[Corosync, Votes]:
     assert isinstance(subject, Subject)
     corosync = subject.facts.get(Corosync)
     assert isinstance(corosync, Corosync)
-    return corosync, votes(corosync.cmap, corosync.nodes, TARGETS[target])
+    return corosync, read_votes(corosync.cmap, corosync.nodes, TARGETS[target])
 
 
 @pytest.mark.parametrize(("target", "row"), started())
@@ -126,7 +126,7 @@ def test_sums_wrap_around() -> None:
 )
 def test_what_the_device_leaves(expected: int, device: int, starved: bool) -> None:
     lines = f"expected_votes: {expected}; device {{; model: net; votes: {device}; }}"
-    assert quorum(lines).nodes_starved is starved
+    assert quorum(lines).too_few_node_votes is starved
 
 
 def test_device_without_votes() -> None:

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from hadoctor.engine.registry import files
+from hadoctor.engine.registry import rule_files
 from hadoctor.report.text import page_url
 from tests.browser import emulate, errors, scrolls_sideways
 
@@ -20,7 +20,7 @@ def test_every_link_leads_to_a_page(dist, monkeypatch):
         for link in re.findall(r'(?:href|src)="([^":]*)"', page.read_text(encoding="utf-8")):
             assert (page.parent / link).is_file(), page
     monkeypatch.setenv("HADOCTOR_DOCS_URL", "html/")
-    assert [one.code for one in files() if not (dist / page_url(one.code)).is_file()] == []
+    assert [one.code for one in rule_files() if not (dist / page_url(one.code)).is_file()] == []
     assert page_url("OURS001") == ""
 
 

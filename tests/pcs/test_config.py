@@ -13,7 +13,7 @@ import pytest
 
 from hadoctor import check_text
 from hadoctor.collect.inputs.language import recognise
-from hadoctor.util.secrets import masked
+from hadoctor.util.secrets import mask_secrets
 from tests.extent import every_nth, rounds
 from tests.pcs.printed import findings, model, read, statements
 
@@ -216,7 +216,9 @@ def test_a_session_that_changes_the_cluster_is_read_as_commands():
 def test_passwords_are_masked(release, paste):
     text = paste(OUTPUTS[release].replace("Plugh7secret", "Plugh7secret" * 6 + "Fnord"))
     said = [repr(one.finding.message) + one.finding.why for one in check_text(text).findings]
-    assert not re.search("Tr0ub4dor|Xyzzy9|Plugh|Fnord", masked(text.encode()).decode() + str(said))
+    assert not re.search(
+        "Tr0ub4dor|Xyzzy9|Plugh|Fnord", mask_secrets(text.encode()).decode() + str(said)
+    )
 
 
 def test_damaged_outputs_never_crash():

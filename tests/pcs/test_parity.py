@@ -6,8 +6,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from hadoctor.collect.inputs.files import from_bytes
-from hadoctor.engine.examples import NAMES, examples
-from hadoctor.engine.registry import chosen, rule_of
+from hadoctor.engine.examples import FILE_NAMES, rule_examples
+from hadoctor.engine.registry import rule_of, select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.generate.convert import configurations, convert
@@ -16,7 +16,7 @@ from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
 
 ROOT = Path(__file__).parents[2]
-RULES = chosen()
+RULES = select_rules()
 OF_COROSYNC = dict(RULES.names(COROSYNC))
 ABOUT_THE_NOTATION = {
     "CON009 Bad 0": "converting writes the kind that the score means",
@@ -45,8 +45,8 @@ def _texts():
         if any(fence in path.read_text() for fence in ("```crm", "```cib")):
             rule = rule_of((path.parent if path.stem == "__init__" else path).name[:6].upper())
             for heading in ("Bad", "Good"):
-                for number, one in enumerate(examples(rule, heading, ROOT / "rules")):
-                    if one.name in (NAMES["crm"], NAMES["cib"]):
+                for number, one in enumerate(rule_examples(rule, heading, ROOT / "rules")):
+                    if one.name in (FILE_NAMES["crm"], FILE_NAMES["cib"]):
                         yield f"{rule.code} {heading} {number}", one.text, one.name, one.targets
     for path in sorted(ROOT.glob("fixtures/**/*")):
         if path.suffix in (".crm", ".xml") and path.stat().st_size < 20_000:
@@ -84,10 +84,10 @@ def clusters():
 
 def findings(texts, kind, targets):
     """The other notations get the corosync.conf of `cluster setup` as a file."""
-    commands = from_bytes(NAMES["pcs"], texts["pcs"].encode(), targets)
+    commands = from_bytes(FILE_NAMES["pcs"], texts["pcs"].encode(), targets)
     given = [commands]
     if kind != "pcs":
-        given = [from_bytes(NAMES[kind], texts[kind].encode(), targets)]
+        given = [from_bytes(FILE_NAMES[kind], texts[kind].encode(), targets)]
         given += (from_bytes("corosync.conf", one.source.data, targets) for one in commands.parts)
     report = run(given, RULES, targets)
     assert (report.broken, report.unreadable) == ((), ())

@@ -6,7 +6,7 @@ import pytest
 
 import hadoctor
 from hadoctor.report import FORMATS
-from hadoctor.util.secrets import masked
+from hadoctor.util.secrets import mask_secrets
 from tests.cli.conftest import cli
 
 __all__ = ["cli"]
@@ -49,13 +49,13 @@ def files(tmp_path):
     ],
 )
 def test_a_password_in_a_command_is_masked(line):
-    assert SECRET.encode() not in masked(line.replace("@", SECRET).encode())
+    assert SECRET.encode() not in mask_secrets(line.replace("@", SECRET).encode())
 
 
 def test_what_is_no_password_stays():
     text = b"T=5000\npcs host auth n1\nmkdir -p /a\npcs cluster setup c n1 totem token=$T\n"
-    assert masked(text).replace(b"**", b"$T") == text
-    assert masked(b"pcs stonith create f x passwd=a --group g").endswith(b"=* --group g")
+    assert mask_secrets(text).replace(b"**", b"$T") == text
+    assert mask_secrets(b"pcs stonith create f x passwd=a --group g").endswith(b"=* --group g")
 
 
 @pytest.mark.parametrize("form", FORMATS)

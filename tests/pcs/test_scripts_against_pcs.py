@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.collect.inputs import embedded
 from hadoctor.source import Source
-from hadoctor.syntax.pcs import commands
+from hadoctor.syntax.pcs import parse_commands
 
 from .fixtures import newer_only_with_all
 from .test_resources_against_pcs import assert_same
@@ -20,7 +20,7 @@ ABSENT = ("ocf:linbit:", "systemd:")
 def arguments(path):
     """Without the commands that need a cluster, and all on the oracle's own CIB."""
     for part in embedded.parts(Source(path.name, path.read_bytes())):
-        for one in commands(part.source) if part.kind == "pcs" else ():
+        for one in parse_commands(part.source) if part.kind == "pcs" else ():
             words = [word.text for word in one.words]
             options = [option for name, option in one.options.items() if name != "-f"]
             if words[:1] != ["cluster"]:

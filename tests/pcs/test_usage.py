@@ -7,9 +7,9 @@ import pytest
 
 import hadoctor
 from hadoctor.collect.inputs import embedded
-from hadoctor.model.pcs.catalogue import handler
+from hadoctor.model.pcs.catalogue import find_handler
 from hadoctor.source import Source
-from hadoctor.syntax.pcs import commands
+from hadoctor.syntax.pcs import parse_commands
 
 READS_OR_OPERATES = re.compile(
     r"acl|alert|property|quorum|resource|stonith(?: level)?|tag|(?:client|pcsd|status)\b.*"
@@ -48,7 +48,7 @@ def test_each_command_of_the_real_pcs_is_known(pcs):
     every = set(names(pcs))
     assert len(every) > 200
     for name in sorted(every):
-        found = handler(next(commands(Source("commands", f"pcs {name}".encode()))))
+        found = find_handler(next(parse_commands(Source("commands", f"pcs {name}".encode()))))
         assert bool(found) != bool(READS_OR_OPERATES.fullmatch(name)), name
         if found:
             script = f"#!/bin/sh\npcs property set a=b\npcs {name} x addr=z\n"

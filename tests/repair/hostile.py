@@ -6,8 +6,8 @@ import re
 
 from hadoctor.facts import Facts
 from hadoctor.repair.plan import plan_node
-from hadoctor.repair.planners.site import Site
-from hadoctor.repair.rollout.actions import forbidden
+from hadoctor.repair.planners.site import ClusterContext
+from hadoctor.repair.rollout.actions import violations
 from hadoctor.report.text import PROGRAM
 from tests.commands.renamed import check_names, commands_in
 from tests.extent import EVERYTHING
@@ -17,7 +17,7 @@ _SEEN = set()
 
 def check_plan(made, report, facts, world, targets):
     for procedure in made.procedures:
-        assert [why for one in procedure.rollouts for why in forbidden(one)] == []
+        assert [why for one in procedure.rollouts for why in violations(one)] == []
         shape = (procedure.title, len(procedure.lines))
         if _is_new(shape) and (EVERYTHING or _is_new(_outline(procedure))):
             codes = {one.code for one in procedure.cures}
@@ -39,7 +39,7 @@ def _outline(procedure):
 
 def _check(report, facts, world, targets):
     # The site is derived from parsed files, which are not renamed.
-    given = report.findings, {**facts._known, Site: facts.get(Site)}
+    given = report.findings, {**facts._known, ClusterContext: facts.get(ClusterContext)}
 
     def printed(rename):
         findings, known = _deep(given, rename)

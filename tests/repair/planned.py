@@ -18,7 +18,7 @@ from hadoctor.collect.inputs.snapshot import (
 from hadoctor.collect.probe.world import World
 from hadoctor.repair.plan import Plan, plan_node
 from hadoctor.repair.step import Argv, Repair, Run
-from hadoctor.report.repairs import machine
+from hadoctor.report.repairs import plan_object
 from hadoctor.target import Targets
 from tests.diagnosis.recorded import alone
 from tests.repair.hostile import check_plan
@@ -58,7 +58,7 @@ def planned(
     assert looked.report.broken == ()
     plans = plan_node(looked.report, looked.facts, world, Targets(), lambda _: True)
     assert plans.broken == ()
-    assert json.loads(json.dumps(machine(plans))) == machine(plans)
+    assert json.loads(json.dumps(plan_object(plans))) == plan_object(plans)
     check_plan(plans, looked.report, looked.facts, world, Targets())
     return plans
 

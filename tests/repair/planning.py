@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from functools import cache
 from pathlib import Path
 
-from hadoctor.collect.inputs.snapshot import installed
+from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe import node
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.plan import Plan, plan_node
@@ -63,7 +63,7 @@ def planned(
 
 def diagnosed(world: Frozen) -> tuple[Diagnosis, Plan]:
     asked = node.ask(world).node
-    targets = installed(asked)
+    targets = installed_targets(asked)
     looked = alone(asked, targets=targets)
     made = plan_node(looked.report, looked.facts, world, targets, lambda _: True)
     assert made.broken == ()

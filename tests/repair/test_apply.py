@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.remote.program import script
+from hadoctor.collect.remote.program import standalone_script
 from hadoctor.repair.apply import apply
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import UNATTENDED, recover, undo
-from hadoctor.repair.journal import Journal, State
+from hadoctor.repair.executor import TIMER_MODULE, recover, undo
+from hadoctor.repair.journal import EntryState, Journal
 from hadoctor.repair.step import Access, Repair, Run, SetAccess, WriteFile
 from tests.extent import rounds
 
@@ -25,7 +25,7 @@ from .tree import Seen, seen
 
 MOMENTS = rounds(60, with_all=200)
 
-TIMER = script(UNATTENDED)
+TIMER = standalone_script(TIMER_MODULE)
 
 
 def fine() -> str:
@@ -41,16 +41,16 @@ def test_done_and_undone(journal: Journal, files: Path, repair: Repair) -> None:
     assert set(after) == {"conf", "new", "key", "log"}
     assert after["conf"][2:5] == before["conf"][2:5]
     assert (after["key"][2], after["log"][2], after["new"][2]) == (0o400, 0o750, 0o600)
-    assert undo(journal, done.entry, "test").state is State.UNDONE
+    assert undo(journal, done.entry, "test").state is EntryState.UNDONE
     assert seen(files) == before
-    assert [entry.state for entry in journal.entries()] == [State.UNDONE]
+    assert [entry.state for entry in journal.entries()] == [EntryState.UNDONE]
 
 
 def test_what_does_not_help_is_taken_back(journal: Journal, files: Path, repair: Repair) -> None:
     before = seen(files)
     done = apply(journal, repair, lambda: "still found: X")
     assert done.entry is not None
-    assert done.entry.state is State.UNDONE
+    assert done.entry.state is EntryState.UNDONE
     assert (done.kept, done.why) == (False, "still found: X")
     assert seen(files) == before
 
@@ -63,7 +63,7 @@ def test_a_step_that_fails_takes_the_others_back(journal: Journal, files: Path) 
     )
     done = apply(journal, Repair("x", (), steps), fine)
     assert done.entry is not None
-    assert done.entry.state is State.UNDONE
+    assert done.entry.state is EntryState.UNDONE
     assert done.why
     assert seen(files) == before
 
@@ -86,7 +86,7 @@ def test_what_cannot_be_changed_is_not_stuck(
     step = SetAccess(str(files / "key"), before, Access(0o400))
     done = apply(journal, Repair("x", (), (step,)), fine)
     assert done.entry is not None
-    assert done.entry.state is State.UNDONE
+    assert done.entry.state is EntryState.UNDONE
     assert "read-only" in done.why
 
 
@@ -172,14 +172,14 @@ def test_undo_refuses_what_somebody_has_changed_and_does_nothing(
     with pytest.raises(RefusedError, match=name):
         undo(journal, done.entry, "test")
     assert seen(files) == now
-    assert [entry.state for entry in journal.entries()] == [State.KEPT]
+    assert [entry.state for entry in journal.entries()] == [EntryState.KEPT]
 
 
 def test_undo_leaves_a_folder_that_is_in_use(journal: Journal, files: Path, repair: Repair) -> None:
     done = apply(journal, repair, fine)
     assert done.entry is not None
     (files / "log" / "corosync.log").write_text("a line\n")
-    assert undo(journal, done.entry, "test").state is State.UNDONE
+    assert undo(journal, done.entry, "test").state is EntryState.UNDONE
     assert (files / "log" / "corosync.log").read_text() == "a line\n"
 
 
@@ -248,13 +248,13 @@ def test_killed_at_any_moment(journal: Journal, files: Path, repair: Repair) -> 
         recover(journal)
         youngest = (journal.entries() or [done.entry])[-1]
         ends.add(youngest.state)
-        if youngest.state is State.KEPT:
+        if youngest.state is EntryState.KEPT:
             assert {k: v[:-1] for k, v in seen(files).items()} == {
                 k: v[:-1] for k, v in after.items()
             }
             undo(journal, youngest, "test")
         assert seen(files) == before
-    assert State.UNDONE in ends
+    assert EntryState.UNDONE in ends
 
 
 @pytest.mark.slow
@@ -272,7 +272,7 @@ def test_killed_while_it_is_taken_back(journal: Journal, files: Path, repair: Re
         recover(journal)
         left = journal.get(entry.identity)
         assert left is not None
-        if left.state is State.KEPT:
+        if left.state is EntryState.KEPT:
             undo(journal, left, "test")
         assert seen(files) == before
 
@@ -289,7 +289,7 @@ def test_a_signal_to_end_takes_it_back(
 
     done = apply(journal, repair, verify)
     assert done.entry is not None
-    assert done.entry.state is State.UNDONE
+    assert done.entry.state is EntryState.UNDONE
     assert signal.Signals(number).name in done.why
     assert seen(files) == before
 
@@ -303,7 +303,7 @@ def test_a_fault_of_ours_takes_it_back_too(journal: Journal, files: Path, repair
     with pytest.raises(ZeroDivisionError):
         apply(journal, repair, verify)
     assert seen(files) == before
-    assert [entry.state for entry in journal.entries()] == [State.UNDONE]
+    assert [entry.state for entry in journal.entries()] == [EntryState.UNDONE]
 
 
 def test_the_timer_takes_back_what_nobody_confirms(
@@ -313,12 +313,12 @@ def test_the_timer_takes_back_what_nobody_confirms(
 
     def hang() -> str:
         deadline = time.monotonic() + 20
-        while journal.entries()[-1].state is not State.UNDONE and time.monotonic() < deadline:
+        while journal.entries()[-1].state is not EntryState.UNDONE and time.monotonic() < deadline:
             time.sleep(0.1)
         return ""
 
     done = apply(journal, repair._replace(cuts_off=True), hang, TIMER, 1)
-    assert (done.entry.state, done.entry.why) == (State.UNDONE, "nobody confirmed it in time")
+    assert (done.entry.state, done.entry.why) == (EntryState.UNDONE, "nobody confirmed it in time")
     assert seen(files) == before
 
 
@@ -336,9 +336,9 @@ def test_a_watched_repair_does_not_outlive_its_process(
 
     os.waitpid(_child(work), 0)
     deadline = time.monotonic() + 20
-    while journal.entries()[-1].state is not State.UNDONE and time.monotonic() < deadline:
+    while journal.entries()[-1].state is not EntryState.UNDONE and time.monotonic() < deadline:
         time.sleep(0.1)
-    assert journal.entries()[-1].state is State.UNDONE
+    assert journal.entries()[-1].state is EntryState.UNDONE
     assert "unexpectedly" in journal.entries()[-1].why
     assert seen(files) == before
 

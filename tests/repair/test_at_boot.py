@@ -8,9 +8,9 @@ from hadoctor.facts.node.host import BootMounts
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.network import Names, Routes
 from hadoctor.facts.node.services import Restarting, Restarts
-from hadoctor.model.host_files import FSTAB, of_unit, read
+from hadoctor.model.host_files import FSTAB, mount_of_unit, read_fstab
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.planners.systemd import RELOAD, disable, framed
+from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable
 from hadoctor.repair.step import Disruption, MakeFolder, WriteFile
 from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
@@ -32,7 +32,7 @@ RULES = "/etc/iptables/rules.v4"
 
 
 def mounts(there: World, text: str = TEXT) -> Plan:
-    return planned(there, BootMounts(tuple(read(text))), cib=CIB)
+    return planned(there, BootMounts(tuple(read_fstab(text))), cib=CIB)
 
 
 def test_noauto() -> None:
@@ -40,7 +40,7 @@ def test_noauto() -> None:
     after = raw.replace(b"xfs defaults", b"xfs defaults,noauto").replace(b" ro\n", b" ro,noauto\n")
     repair = only(mounts(world({FSTAB: raw}, stats=SYSTEMD)))
     assert (repair.title, repair.disruption) == (OF_BOTH, Disruption.RELOAD)
-    assert repair.steps == framed(RELOAD, WriteFile(FSTAB, raw, after))
+    assert repair.steps == and_reload(RELOAD, WriteFile(FSTAB, raw, after))
     assert len(repair.cures) == 2
     # Without systemd there is nothing to notify.
     assert only(mounts(world({FSTAB: raw}))).steps == (WriteFile(FSTAB, raw, after),)
@@ -54,7 +54,7 @@ def test_lines_that_have_moved_are_left() -> None:
 def test_a_unit() -> None:
     show = "systemctl show --no-pager --property=LoadState,UnitFileState,ActiveState,Result,Id srv.mount"
     there = world({}, {show: "LoadState=loaded\nUnitFileState=enabled\n"}, stats=SYSTEMD)
-    repair = only(planned(there, BootMounts((of_unit("srv.mount"),)), cib=CIB))
+    repair = only(planned(there, BootMounts((mount_of_unit("srv.mount"),)), cib=CIB))
     assert repair.steps == (disable("srv.mount"),)
 
 

@@ -5,14 +5,14 @@ from functools import partial
 
 import pytest
 
-from hadoctor.cli.options import parse
-from hadoctor.collect.inputs.snapshot import installed
+from hadoctor.cli.options import parse_targets
+from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe import node
-from hadoctor.collect.remote.survey import Visit
-from hadoctor.engine.registry import chosen
+from hadoctor.collect.remote.survey import NodeResult
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
-from hadoctor.repair.health import unresolved
+from hadoctor.repair.health import why_unresolved
 from hadoctor.repair.plan import plan_node
 from hadoctor.repair.step import Disruption
 from tests.collect.probe.frozen import Frozen
@@ -20,7 +20,7 @@ from tests.diagnosis.recorded import alone
 from tests.distributions import Constructed, differences
 from tests.repair.planning import CONF, FOLDER, IDLE, settled
 
-SLES_16 = parse(["sles16"])
+SLES_16 = parse_targets(["sles16"])
 PAIR = '<nvpair id="vip-m" name="cidr_netmask" value="24"/>'
 
 
@@ -35,10 +35,10 @@ def with_agent(agent, pair=PAIR):
 
 def look(world):
     asked = node.ask(world).node
-    looked = alone(asked, targets=installed(asked))
+    looked = alone(asked, targets=installed_targets(asked))
     return looked._replace(
-        report=with_upgrade(looked.report, SLES_16, chosen(), Settings()),
-        snapshots=looked.snapshots._replace(visits=(Visit(asked.name, asked, None, (3, 11)),)),
+        report=with_upgrade(looked.report, SLES_16, select_rules(), Settings()),
+        snapshots=looked.snapshots._replace(visits=(NodeResult(asked.name, asked, None, (3, 11)),)),
     )
 
 
@@ -60,8 +60,8 @@ def test_a_new_agent_restarts_the_resource_and_is_verified_for_the_target():
     assert 'name="type" operation="set" value="IPaddr2"' in repair.steps[0].do[-1]
     assert (repair.disruption, "vip" in repair.preview[0]) == (Disruption.FAILOVER, True)
 
-    assert "has dropped" in unresolved(repair.cures, before.report, lambda: before.report, 0)
-    assert unresolved(repair.cures, before.report, lambda: after.report, 0) == ""
+    assert "has dropped" in why_unresolved(repair.cures, before.report, lambda: before.report, 0)
+    assert why_unresolved(repair.cures, before.report, lambda: after.report, 0) == ""
 
 
 @pytest.mark.parametrize(

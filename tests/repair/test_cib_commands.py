@@ -12,7 +12,7 @@ import pytest
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.shell import Shell, shell_of
-from hadoctor.repair.cib_patch import commands, instructions, patch_steps
+from hadoctor.repair.cib_patch import patch_instructions, patch_steps, shell_commands
 from tests.examples import check
 from tests.required import require, require_crm
 
@@ -93,10 +93,10 @@ CHANGES.remove((Shell.CRM, (STANDBY, "")))  # It needs a running cluster; the la
 def test_a_change_and_its_undo(typed, shell, change):
     after = CIB.replace(*change)
     patch, _ = patch_steps(CIB.encode(), after.encode())
-    (command,) = commands(patch.do, CIB.encode(), shell)
+    (command,) = shell_commands(patch.do, CIB.encode(), shell)
     assert shell is Shell.NONE or command.startswith(f"{shell.value} ")
     assert typed(command) == settings(after)
-    assert typed(*commands(patch.undo, after.encode(), Shell.NONE)) == settings(CIB)
+    assert typed(*shell_commands(patch.undo, after.encode(), Shell.NONE)) == settings(CIB)
 
 
 @pytest.mark.parametrize("shell", Shell)
@@ -112,7 +112,7 @@ def test_clear(typed, shell):
 @pytest.mark.parametrize("change", [("sesame", "other"), ("cli-ban-a-on-n1", "never")])
 def test_passwords_and_replacements_need_the_editor(change):
     before, after = CIB.encode(), CIB.replace(*change).encode()
-    first, *_ = instructions(patch_steps(before, after)[0], before, after, Shell.CRM)
+    first, *_ = patch_instructions(patch_steps(before, after)[0], before, after, Shell.CRM)
     assert first.strip() == Shell.CRM.edit
 
 

@@ -6,9 +6,9 @@ import pytest
 
 from hadoctor.cli.repair_job import Consent
 from hadoctor.repair.jobs import Job
-from hadoctor.repair.step import Disruption, Repair, Symptom
+from hadoctor.repair.step import CuredSymptom, Disruption, Repair
 
-CURES = (Symptom("PCM005", "n2 is in standby"),)
+CURES = (CuredSymptom("PCM005", "n2 is in standby"),)
 LEFT_OVER = Job("end it", Repair("end it", CURES, (), Disruption.RESTART), "n1", CURES)
 RECENT = LEFT_OVER._replace(intent="root set it on n2 3 min ago")
 
@@ -35,5 +35,5 @@ def test_its_own_code_ends_it_within_the_level() -> None:
 
 
 def test_the_advice_for_a_stopped_fence_device_names_both_codes() -> None:
-    device = RECENT._replace(cures=(Symptom("FEN008", "it is stopped"),))
+    device = RECENT._replace(cures=(CuredSymptom("FEN008", "it is stopped"),))
     assert "needs --select FEN008,RES022;" in refusal(device, Disruption.RESTART)

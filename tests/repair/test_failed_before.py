@@ -10,7 +10,7 @@ import pytest
 from hadoctor.repair import plan
 from hadoctor.repair.apply import apply
 from hadoctor.repair.journal import Journal
-from hadoctor.repair.plan import Plan, without_failed
+from hadoctor.repair.plan import Plan, defer_failed_here
 from hadoctor.repair.step import Repair
 
 from .conftest import steps
@@ -21,7 +21,7 @@ def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A file whose changes count."""
     folder = tmp_path / "settings"
     folder.mkdir()
-    monkeypatch.setattr(plan, "PLACES", (str(folder),))
+    monkeypatch.setattr(plan, "CONFIG_FOLDERS", (str(folder),))
     monkeypatch.setattr(plan, "_AFTERMATH", 0.0)
     file = folder / "limits.conf"
     file.write_text("LimitNOFILE=12\n")
@@ -33,16 +33,16 @@ def test_until_something_changes(journal: Journal, files: Path, settings: Path) 
     repair = Repair("mend everything", (), steps(files))
     other = Repair("mend another thing", (), steps(files))
     planned = Plan((repair, other), ())
-    assert without_failed(planned, journal) == planned
+    assert defer_failed_here(planned, journal) == planned
     assert not apply(journal, repair, lambda: "still found: X").kept
-    again = without_failed(planned, journal)
+    again = defer_failed_here(planned, journal)
     assert again.repairs == (other,)
     (procedure,) = again.procedures
     assert procedure.why.endswith("still found: X")
     assert f"  mkdir {files}/log" in {line.split("    ")[0] for line in procedure.lines}
     time.sleep(0.02)
     settings.write_text("LimitNOFILE=1024\n")
-    assert without_failed(planned, journal) == planned
+    assert defer_failed_here(planned, journal) == planned
 
 
 def test_what_has_helped_since_counts(journal: Journal, files: Path, settings: Path) -> None:
@@ -50,7 +50,7 @@ def test_what_has_helped_since_counts(journal: Journal, files: Path, settings: P
     assert settings.exists()
     assert not apply(journal, repair, lambda: "still found: X").kept
     assert apply(journal, repair, lambda: "").kept
-    assert without_failed(Plan((repair,), ()), journal).procedures == ()
+    assert defer_failed_here(Plan((repair,), ()), journal).procedures == ()
 
 
 def test_what_was_never_begun_is_tried_again(journal: Journal, files: Path, settings: Path) -> None:
@@ -59,4 +59,4 @@ def test_what_was_never_begun_is_tried_again(journal: Journal, files: Path, sett
     assert settings.exists()
     (files / "conf").write_text("somebody's\n")
     assert "has changed since the plan" in apply(journal, repair, lambda: "").why
-    assert without_failed(Plan((repair,), ()), journal).repairs == (repair,)
+    assert defer_failed_here(Plan((repair,), ()), journal).repairs == (repair,)

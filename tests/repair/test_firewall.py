@@ -14,7 +14,7 @@ from hadoctor.facts.node.network import Names, Routes
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.model.firewall.managers import Zone
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.planners.firewall import more_ports
+from hadoctor.repair.planners.firewall import extra_ports
 from hadoctor.repair.step import NftRule, Run, WriteFile
 from hadoctor.thing import port
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
@@ -248,7 +248,7 @@ def test_narrower_is_a_procedure() -> None:
     ],
 )
 def test_other_ports_of_a_rule(rule: str, more: tuple[str, ...]) -> None:
-    assert more_ports(rule, {"5405"}) == more
+    assert extra_ports(rule, {"5405"}) == more
 
 
 def test_narrower_keeps_the_other_ports_of_the_service() -> None:

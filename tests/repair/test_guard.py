@@ -8,15 +8,15 @@ from hadoctor.engine import Change, Report, Upgrade
 from hadoctor.facts import Facts
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair import plan as module
-from hadoctor.repair.plan import Plan, makers, plan_node
-from hadoctor.repair.procedure import KEYS, Context, Maker, Repairs
+from hadoctor.repair.plan import Plan, all_planners, plan_node
+from hadoctor.repair.procedure import KEYS, Context, PlanRule, Repairs
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import Access, Run, SetAccess, Step, WriteFile
 from hadoctor.source import Source
 from hadoctor.target import Targets
 from tests.collect.probe.worlds import world
 
-MAKERS = tuple(makers())
+MAKERS = tuple(all_planners())
 OWN = "/etc/default/corosync"
 WRITES: tuple[Step, ...] = (
     *(WriteFile(path, b"old\n", b"new\n") for path in (CONF, "/etc/corosync/../corosync/authkey")),
@@ -30,7 +30,7 @@ OWN_MATTERS: tuple[Step, ...] = (
 
 
 def planned_by(
-    maker: Maker,
+    maker: PlanRule,
     monkeypatch: pytest.MonkeyPatch,
     step: Step,
     severity: Severity,
@@ -43,7 +43,7 @@ def planned_by(
     def make(context: Context) -> Repairs:
         yield context.repair("do it", step)
 
-    monkeypatch.setattr(module, "makers", lambda: iter([maker._replace(make=make, needs={})]))
+    monkeypatch.setattr(module, "all_planners", lambda: iter([maker._replace(make=make, needs={})]))
     at = Source("file", b"text\n").span(0, 4)
     wrong = Finding("wrong", at, fix=Fix("fix it", (Edit(at, ""),), Applicability.SAFE))
     found = tuple(Reported(code, "rule", severity, wrong, cause) for code in maker.codes)
@@ -57,7 +57,9 @@ def planned_by(
 
 
 @pytest.mark.parametrize("maker", MAKERS, ids=lambda m: m.make.__name__)
-def test_files_of_all_nodes_are_for_a_human(maker: Maker, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_files_of_all_nodes_are_for_a_human(
+    maker: PlanRule, monkeypatch: pytest.MonkeyPatch
+) -> None:
     for step in WRITES:
         made = planned_by(maker, monkeypatch, step, Severity.ERROR, infos=True)
         assert (made.repairs, len(made.procedures), made.broken) == ((), 1, ())
@@ -68,7 +70,7 @@ def test_files_of_all_nodes_are_for_a_human(maker: Maker, monkeypatch: pytest.Mo
 
 
 @pytest.mark.parametrize("maker", MAKERS, ids=lambda m: m.make.__name__)
-def test_nothing_for_what_was_not_shown(maker: Maker, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nothing_for_what_was_not_shown(maker: PlanRule, monkeypatch: pytest.MonkeyPatch) -> None:
     step = WriteFile(OWN, b"", b"x")
     hidden = planned_by(maker, monkeypatch, step, Severity.INFO, infos=False)
     assert (hidden.repairs, hidden.procedures) == ((), ())
@@ -77,7 +79,7 @@ def test_nothing_for_what_was_not_shown(maker: Maker, monkeypatch: pytest.Monkey
 
 
 @pytest.mark.parametrize("maker", MAKERS, ids=lambda m: m.make.__name__)
-def test_nothing_for_a_consequence(maker: Maker, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nothing_for_a_consequence(maker: PlanRule, monkeypatch: pytest.MonkeyPatch) -> None:
     step = WriteFile(OWN, b"", b"x")
     made = planned_by(maker, monkeypatch, step, Severity.ERROR, infos=True, cause="FW001")
     assert (made.repairs, made.procedures) == ((), ())

@@ -8,7 +8,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.facts.node.running import QuorumState, Voter
 from hadoctor.repair import gate
-from hadoctor.repair.prediction import Membership
+from hadoctor.repair.prediction import QuorumModel
 from hadoctor.repair.rollout.actions import Need, Require, Start, WhileStopped
 from hadoctor.repair.status import ClusterStatus, NodeAccess, NodeStatus, PacemakerStatus
 from tests.collect.probe.frozen import Frozen
@@ -42,7 +42,7 @@ def stop(
     nodes: dict[str, NodeStatus], action: WhileStopped = N1, *, maintenance: bool = False
 ) -> str:
     status, access = ClusterStatus(nodes, {}), NodeAccess(lambda _: Frozen({}), {}, {})
-    votes = Membership(access, status).stop(action.nodes, action.units)
+    votes = QuorumModel(access, status).stop(action.nodes, action.units)
     return "; ".join((*votes, *gate.stop_objections(status, action, maintenance=maintenance)))
 
 
@@ -117,7 +117,7 @@ def test_corosync_never_stops_under_pacemaker() -> None:
 def test_a_stuck_node_may_be_pending_but_not_unclean() -> None:
     def why(state: NodeState, *excused: str) -> list[str]:
         nodes = part("2", 1, nodes=(state, NodeState("n2", online=True)))
-        return list(gate.unsettled(ClusterStatus(nodes, {}), excused))
+        return list(gate.why_not_idle(ClusterStatus(nodes, {}), excused))
 
     one = NodeState("n1", online=True)
     assert why(one._replace(pending=True)) == ["node 'n1' is pending"]
@@ -141,8 +141,8 @@ def test_the_first_pacemaker_needs_all_members() -> None:
 
 def test_a_node_with_quorum_of_its_own_has_not_joined() -> None:
     split = ClusterStatus(part("1", 1, "2Node") | part("2", 1, "2Node"), {})
-    assert list(gate.apart(split, ["n1"])) == ["n1 did not join n2"]
-    assert not any(gate.apart(ClusterStatus(part("12", 2) | part("3", 2), {}), ["n1"]))
+    assert list(gate.why_not_joined(split, ["n1"])) == ["n1 did not join n2"]
+    assert not any(gate.why_not_joined(ClusterStatus(part("12", 2) | part("3", 2), {}), ["n1"]))
 
 
 def test_requirements() -> None:

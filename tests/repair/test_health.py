@@ -7,7 +7,15 @@ import pytest
 from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
-from hadoctor.repair.health import Accepted, Health, Loss, LossKind, NodeHealth, Resources, losses
+from hadoctor.repair.health import (
+    Approval,
+    Health,
+    LiveLoss,
+    LossKind,
+    NodeHealth,
+    ResourceHealth,
+    losses,
+)
 from hadoctor.repair.step import Disruption
 from hadoctor.target import DEFAULTS
 
@@ -30,7 +38,9 @@ def running(
         "app", "ocf:heartbeat:Dummy", "Started" if on else "Stopped", (*on.split(),)
     )
     cluster = ClusterState("n1", nodes=nodes, resources=(app,))
-    return Health({"n1": MEMBER}, Resources(cluster, cib, pacemaker_of(Text("cib", cib), DEFAULTS)))
+    return Health(
+        {"n1": MEMBER}, ResourceHealth(cluster, cib, pacemaker_of(Text("cib", cib), DEFAULTS))
+    )
 
 
 def with_node(**changes: object) -> Health:
@@ -73,11 +83,11 @@ def test_a_recovery_is_no_loss(before: Health) -> None:
 
 
 def test_a_failover_covers_any_move_but_only_the_outages_that_were_shown() -> None:
-    move, outage = Loss(LossKind.MOVE, "app", ""), Loss(LossKind.OUTAGE, "app", "")
-    assert not Accepted(Disruption.RESTART).covers(move)
-    assert Accepted(Disruption.FAILOVER).covers(move)
-    assert not Accepted(Disruption.FAILOVER).covers(outage)
-    shown = Accepted(Disruption.FAILOVER, frozenset({outage}))
+    move, outage = LiveLoss(LossKind.MOVE, "app", ""), LiveLoss(LossKind.OUTAGE, "app", "")
+    assert not Approval(Disruption.RESTART).covers(move)
+    assert Approval(Disruption.FAILOVER).covers(move)
+    assert not Approval(Disruption.FAILOVER).covers(outage)
+    shown = Approval(Disruption.FAILOVER, frozenset({outage}))
     assert shown.covers(outage)
     assert not shown.covers(outage._replace(subject="db"))
 

@@ -12,19 +12,19 @@ from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text
 from hadoctor.collect.probe import changes
 from hadoctor.collect.probe.changes import cib, logged
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.collect.probe.node import quietly_set
-from hadoctor.collect.snapshots import Snapshots, member
+from hadoctor.collect.probe.node import has_hidden_setting
+from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import diagnose
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Missing, Unknown, serialize
-from hadoctor.facts.logs.events import events
+from hadoctor.facts.logs.events import read_events
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.services import Process, Service, Services, Stack
-from hadoctor.finding import Kind
+from hadoctor.finding import HintKind
 from hadoctor.repair.plan import intent_of_finding, intent_of_stop
 from hadoctor.target import DEFAULTS
 from tests.diagnosis.recorded import alone
@@ -53,7 +53,7 @@ def stored(folder, *ages, live=None):
         else:
             os.utime(folder / name, (NOW - age, NOW - age))
     node = NodeSnapshot("n1", NOW, {CIB: Text("cibadmin --query", live)}, {})
-    return node._replace(facts={Changes: changes.only_origins(Machine(), node)})
+    return node._replace(facts={Changes: changes.find_setting_origins(Machine(), node)})
 
 
 def phrases(node, codes=CODES):
@@ -64,7 +64,7 @@ def phrases(node, codes=CODES):
 
 def shown(diagnosis, code):
     (cause,) = (cause for cause in diagnosis.report.causes if cause.finding.code == code)
-    assert all(lead.kind is Kind.ORIGIN for lead in cause.leads)
+    assert all(lead.kind is HintKind.ORIGIN for lead in cause.leads)
     return [re.sub(r"(\d+-\d+-\d+ )?\d\d:\d\d", "TIME", lead.text) for lead in cause.leads]
 
 
@@ -119,8 +119,8 @@ def test_without_evidence_the_report_says_so(folder):
 def test_the_node_that_saw_the_change_is_quoted(folder):
     witness = stored(folder, 900, 600, 420, 300, 180)
     late = stored(folder, None, None, None, None, 60)
-    members = member("n1", late, DEFAULTS), member("n2", witness, DEFAULTS)
-    diagnosis = diagnose(Snapshots(members), chosen(), Settings())
+    members = make_member("n1", late, DEFAULTS), make_member("n2", witness, DEFAULTS)
+    diagnosis = diagnose(Snapshots(members), select_rules(), Settings())
     assert shown(diagnosis, "RES022") == ["'web' stopped since TIME (3 min ago), set by root on n1"]
 
 
@@ -135,18 +135,18 @@ def test_saved_changes_of_earlier_releases_load():
 
 
 def test_a_ban_without_an_end_is_dated_although_nothing_is_down():
-    assert quietly_set((RECORDED / "cib-7.raw").read_bytes())
-    assert not quietly_set((RECORDED / "cib-5.raw").read_bytes())
+    assert has_hidden_setting((RECORDED / "cib-7.raw").read_bytes())
+    assert not has_hidden_setting((RECORDED / "cib-5.raw").read_bytes())
     rule = b'<rsc_location id="cli-ban-a-on-b" rsc="a">\n<rule><%s id="e"/></rule></rsc_location>'
-    assert quietly_set(rule % b"expression")
-    assert not quietly_set(rule % b"date_expression")
+    assert has_hidden_setting(rule % b"expression")
+    assert not has_hidden_setting(rule % b"date_expression")
 
 
 def from_log(lines, age):
     """The last line is so many seconds old."""
     records = [Record(NOW - age - len(lines) + n, line) for n, line in enumerate(lines, 1)]
-    log = Log(events=tuple(events("journalctl", records, 0)))
-    return logged.events(records, NodeSnapshot("n1", NOW, {}, {Log: log}))
+    log = Log(events=tuple(read_events("journalctl", records, 0)))
+    return logged.extract_events(records, NodeSnapshot("n1", NOW, {}, {Log: log}))
 
 
 @pytest.mark.parametrize(
@@ -159,7 +159,7 @@ def from_log(lines, age):
 )
 def test_a_transient_standby_is_never_left_over(values, age, expected):
     lines = [f"pacemaker-attrd:  notice: Setting standby[b]: x -> {value}" for value in values]
-    changes = Changes(now=NOW, origins=tuple(cib.of_attributes(from_log(lines, age), NOW)))
+    changes = Changes(now=NOW, origins=tuple(cib.attribute_origins(from_log(lines, age), NOW)))
     cluster = ClusterState("a", nodes=(NodeState("a", True), NodeState("b", True, standby=True)))
     node = NodeSnapshot("a", NOW, {}, {ClusterState: cluster, Changes: changes})
     assert phrases(node, ["RUN064"]) == [expected]
@@ -178,7 +178,7 @@ ORDERLY = "corosync was stopped in an orderly way 2 min ago"
 def stopped(lines, *units, age=120, boot=0.0, processes=()):
     facts = {Stack: Stack(processes), Services: Services(units)}
     node = NodeSnapshot("n1", NOW, {}, facts)
-    dated = tuple(cib.of_stops(node, from_log(lines, age), boot))
+    dated = tuple(cib.stop_origins(node, from_log(lines, age), boot))
     return alone(node._replace(facts={**facts, Changes: Changes(now=NOW, origins=dated)}))
 
 

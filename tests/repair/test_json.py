@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 
-from hadoctor.report.repairs import machine
+from hadoctor.report.repairs import plan_object
 
 from .planning import planned
 
 
 def test_a_plan_is_json() -> None:
-    plan = json.loads(json.dumps(machine(planned())))
+    plan = json.loads(json.dumps(plan_object(planned())))
     assert plan["protocols"]
     for one in (*plan["repairs"], *plan["protocols"]):
         for symptom in one["cures"]:

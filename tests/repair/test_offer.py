@@ -9,7 +9,7 @@ from hadoctor.finding import Applicability, Fix
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import symptoms_of
 from hadoctor.repair.step import Repair
-from hadoctor.report.board import COMMAND, offer, with_next_step
+from hadoctor.report.board import FIX_COMMAND, describe_repairs, with_next_step
 
 from .test_urgency import procedure, reported
 
@@ -31,14 +31,14 @@ def repair(code: str) -> Repair:
     ],
 )
 def test_a_repair_of_something_else_is_not_promised_for_the_cause(plan: Plan, said: str) -> None:
-    assert offer(plan, (CAUSE,)) == f"{COMMAND} {said}"
+    assert describe_repairs(plan, (CAUSE,)) == f"{FIX_COMMAND} {said}"
 
 
 def test_a_finding_without_advice_names_the_procedure() -> None:
     plan = Plan((), (TOLD,))
     fix = with_next_step(plan, CAUSE).finding.fix
     assert fix is not None
-    assert fix.title == f"{TOLD.title}: {COMMAND}"
+    assert fix.title == f"{TOLD.title}: {FIX_COMMAND}"
     own = Fix("start it", (), Applicability.GUIDED)
     advised = CAUSE._replace(finding=CAUSE.finding._replace(fix=own))
     assert with_next_step(plan, advised) == advised
@@ -53,4 +53,6 @@ def test_a_procedure_replaces_the_general_advice_of_a_rule() -> None:
     general = Fix(rule_of("SYS010").advice, (), Applicability.GUIDED)
     found = found._replace(finding=found.finding._replace(fix=general))
     assert with_next_step(None, found) == found
-    assert with_next_step(Plan((), (procedure(found),)), found).finding.fix.title.endswith(COMMAND)
+    assert with_next_step(Plan((), (procedure(found),)), found).finding.fix.title.endswith(
+        FIX_COMMAND
+    )

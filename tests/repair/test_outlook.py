@@ -1,6 +1,6 @@
 """The previews of repairs are the same with the scheduler of each stack."""
 
-from hadoctor.repair.cib_patch import outlook
+from hadoctor.repair.cib_patch import predict_cib
 from hadoctor.repair.step import Disruption
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
@@ -17,27 +17,35 @@ def settled(text):
 
 def test_moves_and_stops():
     cib = settled(TWO + GROUP + UNFENCED + STAY)
-    assert outlook(cib, cib).lines == ()
+    assert predict_cib(cib, cib).lines == ()
     one = with_standby(cib, "alice")
-    assert outlook(cib, one).lines == ("move ip from alice to bob", "move web from alice to bob")
-    assert outlook(cib, with_standby(one, "bob")).lines == ("stop ip on alice", "stop web on alice")
+    assert predict_cib(cib, one).lines == (
+        "move ip from alice to bob",
+        "move web from alice to bob",
+    )
+    assert predict_cib(cib, with_standby(one, "bob")).lines == (
+        "stop ip on alice",
+        "stop web on alice",
+    )
 
 
 def test_only_starts_are_less_than_a_failover():
     cib = settled(TWO + GROUP + UNFENCED + STAY)
     moved = with_standby(cib, "alice")
-    assert outlook(cib, cib).disruption is Disruption.NONE
-    assert outlook(cib, moved).disruption is Disruption.FAILOVER
-    assert outlook(cib, moved).touched == {"ip", "web"}
-    assert outlook(moved, cib).endswith("pending action: move ip from alice to bob")
+    assert predict_cib(cib, cib).disruption is Disruption.NONE
+    assert predict_cib(cib, moved).disruption is Disruption.FAILOVER
+    assert predict_cib(cib, moved).touched == {"ip", "web"}
+    assert predict_cib(moved, cib).endswith("pending action: move ip from alice to bob")
     cib = settled(
         TWO + DATABASE.replace("promotable=true", "promotable=true target-role=Stopped") + UNFENCED
     )
-    assert outlook(cib, cib.replace(b'"Stopped"', b'"Started"')).disruption is Disruption.RESTART
+    assert (
+        predict_cib(cib, cib.replace(b'"Stopped"', b'"Started"')).disruption is Disruption.RESTART
+    )
 
 
 def test_fencing():
     cib = settled(TWO + GROUP + FENCED)
-    found = outlook(cib, cib.replace(b'in_ccm="true"', b'in_ccm="false"', 1))
+    found = predict_cib(cib, cib.replace(b'in_ccm="true"', b'in_ccm="false"', 1))
     assert found.disruption is Disruption.FENCE_RISK
     assert [line for line in found.lines if "node" in line] == ["fence node 'alice'"]

@@ -23,19 +23,19 @@ CASES = (
 )
 ELSEWHERE = {
     "planners.fencing.softdog_at_boot": "test_softdog_on_the_blacklist",
-    "planners.fencing.watchdog": "test_a_watchdog_without_its_driver",
-    "planners.corosync_conf.broken_key": "test_a_key_that_is_cut_off",
-    "planners.corosync_conf.weak_key": "test_a_weak_key",
-    "planners.corosync_conf.errors": "test_no_node_starts_with_the_file",
-    "planners.corosync_conf.on_all_nodes": "test_improvements",
-    "planners.firewall.narrower": "test_a_rule_for_more_than_the_cluster",
+    "planners.fencing.set_up_watchdog": "test_a_watchdog_without_its_driver",
+    "planners.corosync_conf.get_key": "test_a_key_that_is_cut_off",
+    "planners.corosync_conf.replace_weak_key": "test_a_weak_key",
+    "planners.corosync_conf.correct_errors": "test_no_node_starts_with_the_file",
+    "planners.corosync_conf.change_procedure": "test_improvements",
+    "planners.firewall.restrict_to_peers": "test_a_rule_for_more_than_the_cluster",
 }
 """Procedures that have a lab test of their own."""
 NOT_TYPED = {
-    "jobs._plan_there": "it has no command: it only says to run --fix on the node",
-    "jobs._on_node": "it has the steps of a repair that the gate has refused",
-    "wanted._procedure": "it has no lines, only a rollout",
-    "procedure.by_hand": "a safeguard against planners that write a shared file; none does",
+    "jobs._plan_remotely": "it has no command: it only says to run --fix on the node",
+    "jobs._node_job": "it has the steps of a repair that the gate has refused",
+    "wanted._plan": "it has no lines, only a rollout",
+    "procedure.manual_edit": "a safeguard against planners that write a shared file; none does",
 }
 """One procedure of each of these functions cannot be followed in the lab."""
 

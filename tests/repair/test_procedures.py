@@ -14,9 +14,14 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Needs
 from hadoctor.repair.planners import corosync_conf
-from hadoctor.repair.planners.conf_change import Change, changed, everywhere, model_of
-from hadoctor.repair.planners.script import all_stopped, script
-from hadoctor.repair.planners.site import Site
+from hadoctor.repair.planners.conf_change import (
+    ConfChange,
+    change_offline,
+    change_online,
+    parse_conf,
+)
+from hadoctor.repair.planners.script import restart_all, script
+from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.procedure import Context, Procedure
 from hadoctor.repair.rollout.actions import Need, Require
 from hadoctor.target import DEFAULT, DEFAULTS, TARGETS
@@ -40,13 +45,13 @@ HOLDER = re.compile(
     r"\b(?:NODE|OTHER|THIS|ADDRESS|GATEWAY|NETWORK|AGENT|CONNECTION|NUMBER|NAME|DRIVER)\b|…"
 )
 RECORDED = ["sound", "trouble", "unclean", "partition", "vip", "killed", "waiting", "hanging"]
-SITE = Site("n1", ("n2", "$(reboot)"), complete=True, pacemaker=True, device=True)
+SITE = ClusterContext("n1", ("n2", "$(reboot)"), complete=True, pacemaker=True, device=True)
 QUORUM = QuorumState(True, total=2, quorum=1)
 TEXTS = b"totem {\n}\n", b"totem {\n    token: 5000\n}\n"
 
 
-def printed(site: Site, needs: Needs, target=DEFAULT) -> tuple[str, ...]:
-    parts = changed(site, Change(*TEXTS, needs, target))
+def printed(site: ClusterContext, needs: Needs, target=DEFAULT) -> tuple[str, ...]:
+    parts = change_online(site, ConfChange(*TEXTS, needs, target))
     return Context((), (), Frozen({}), DEFAULTS).procedure("", "", *parts).lines
 
 
@@ -101,12 +106,12 @@ def test_names_are_no_commands(needs: Needs) -> None:
             assert "$(reboot)" not in line.replace("'$(reboot)'", "")
 
 
-@pytest.mark.parametrize("maker", [corosync_conf.broken_key, corosync_conf.weak_key])
+@pytest.mark.parametrize("maker", [corosync_conf.get_key, corosync_conf.replace_weak_key])
 def test_the_path_of_the_key_is_no_command(maker) -> None:
     def renamed(rename):
         text = f"totem {{\n keyfile: {rename('/srv/key')}\n}}\n".encode()
-        corosync = model_of(text, DEFAULTS)
-        facts = {Corosync: corosync, Stack: Stack(), Site: SITE}
+        corosync = parse_conf(text, DEFAULTS)
+        facts = {Corosync: corosync, Stack: Stack(), ClusterContext: SITE}
         given = {name: facts[kind] for name, kind in maker.needs.items()}
         made = maker.make(Context((), (), Frozen({}), DEFAULTS), **given) if corosync else ()
         return [line for one in made for line in one.lines]
@@ -115,7 +120,7 @@ def test_the_path_of_the_key_is_no_command(maker) -> None:
 
 
 def test_who_stops_corosync_starts_the_quorum_device_again() -> None:
-    down = everywhere(SITE, Change(*TEXTS, Needs.FULL_STOP, DEFAULT))
+    down = change_offline(SITE, ConfChange(*TEXTS, Needs.FULL_STOP, DEFAULT))
     for lines in (printed(SITE, Needs.FULL_STOP), down.lines):
         assert "systemctl start corosync corosync-qdevice pacemaker" in "\n".join(lines)
 
@@ -126,12 +131,12 @@ def test_words_of_the_shell_that_is_there() -> None:
     assert "crm configure" not in text
 
 
-PAIR = Site("n1", ("n2",), complete=True, pacemaker=True, shell=Shell.PCS, quorum=QUORUM)
+PAIR = ClusterContext("n1", ("n2",), complete=True, pacemaker=True, shell=Shell.PCS, quorum=QUORUM)
 NAMED = b"nodelist {\n node {\n name: n1\n }\n node {\n name: n2\n }\n}\n"
 
 
-def for_a_pair(site: Site, needs: Needs, after: bytes = NAMED + b"# new\n") -> str:
-    parts = changed(site, Change(NAMED, after, needs, DEFAULT))
+def for_a_pair(site: ClusterContext, needs: Needs, after: bytes = NAMED + b"# new\n") -> str:
+    parts = change_online(site, ConfChange(NAMED, after, needs, DEFAULT))
     return "\n".join(Context((), (), Frozen({}), DEFAULTS).procedure("", "", *parts).lines)
 
 
@@ -152,7 +157,7 @@ def test_pcs_needs_no_ssh(needs: Needs) -> None:
         (PAIR, Needs.RELOAD, NAMED.replace(b"n2", b"n3")),
     ],
 )
-def test_ssh_does_all_if_pcs_cannot(site: Site, needs: Needs, after: bytes) -> None:
+def test_ssh_does_all_if_pcs_cannot(site: ClusterContext, needs: Needs, after: bytes) -> None:
     text = for_a_pair(site, needs, after + b"# new\n")
     assert "pcs cluster" not in text
     assert "ssh root@n2" in text
@@ -171,7 +176,7 @@ def test_a_primary_needs_a_successor_before_each_standby() -> None:
 )
 def test_a_line_that_stops_says_why(members: int, said: str) -> None:
     """No node ever comes online, and each sleep counts as 100 seconds."""
-    line = script(PAIR, Require(Need.MEMBERS, PAIR.nodes), *all_stopped(PAIR)).lines[-1]
+    line = script(PAIR, Require(Need.MEMBERS, PAIR.nodes), *restart_all(PAIR)).lines[-1]
     stand_ins = (
         f"corosync-quorumtool() {{ echo Nodes: {members}; }}; sleep() {{ ((SECONDS+=100)); }};"
         ' pcs() { echo "$@"; }; crm_mon() { :; }; crm_resource() { :; };'

@@ -7,7 +7,7 @@ import pytest
 from hadoctor.facts import Facts
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.repair.status import unsettled
+from hadoctor.repair.status import is_reacting
 from hadoctor.repair.step import Repair
 from tests.collect.probe.frozen import Frozen
 
@@ -29,4 +29,4 @@ def test_nodes_that_are_apart(status: str, connected: bool, cuts_off: bool, wait
     # Earlier outages of the link are no reason to wait.
     link = LinkState(2, 0, connected, ups=9, downs=9)
     facts = Facts({RunningMap: RunningMap(NODES | members), KnetLinks: KnetLinks((link,))})
-    assert unsettled(OPENED._replace(cuts_off=cuts_off), facts, Frozen({})) is waits
+    assert is_reacting(OPENED._replace(cuts_off=cuts_off), facts, Frozen({})) is waits

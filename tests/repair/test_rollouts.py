@@ -8,23 +8,23 @@ from hadoctor.collect.inputs.pacemaker import subject as cib_subject
 from hadoctor.facts.node.fencing import SbdDisk, SbdDisks, SbdSlot
 from hadoctor.facts.node.running import QuorumState, RunningMap, Voter
 from hadoctor.facts.node.services import Process, Service, Services, Stack
-from hadoctor.model.pacemaker.fencing import read
+from hadoctor.model.pacemaker.fencing import read_sbd_config
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.reload import Needs
-from hadoctor.repair.planners.conf_change import Change
-from hadoctor.repair.planners.fencing import in_stored_cib, levelled
-from hadoctor.repair.planners.script import in_effect, script
-from hadoctor.repair.planners.site import Site
+from hadoctor.repair.planners.conf_change import ConfChange
+from hadoctor.repair.planners.fencing import align_timeouts, in_stored_cib
+from hadoctor.repair.planners.script import activate, script
+from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.rollout.actions import (
-    DROP_IN,
-    Copied,
-    Edited,
+    SBD_DROP_IN,
     Execute,
     Install,
     Need,
+    PeerCopy,
     SetProperty,
-    flattened,
-    forbidden,
+    TextEdit,
+    flatten,
+    violations,
 )
 from hadoctor.repair.step import Disruption
 from hadoctor.report.repairs import steps
@@ -38,7 +38,7 @@ from .test_conf import RUNNING
 from .test_stack import QUORATE
 
 THREE = QuorumState(True, total=3, quorum=2, voters=(Voter(1, 1), Voter(2, 1), Voter(3, 1)))
-SITE = Site("n2", ("n1", "n3"), complete=True, pacemaker=True, quorum=THREE)
+SITE = ClusterContext("n2", ("n1", "n3"), complete=True, pacemaker=True, quorum=THREE)
 SBD = "/etc/default/sbd"
 DEVICE = (
     "quorum {\n provider: corosync_votequorum\n device {\n model: net\n votes: 1\n"
@@ -47,12 +47,12 @@ DEVICE = (
 DISK = SbdDisk("/dev/a", "", "7e", 15, 2, 1, 20, (SbdSlot("alpha", "clear"),))
 
 
-def written(site: Site, needs: Needs, after: bytes = b"b\n"):
-    return script(site, *in_effect(site, needs, Change(b"a\n", after, needs, DEFAULT).on(site)))
+def written(site: ClusterContext, needs: Needs, after: bytes = b"b\n"):
+    return script(site, *activate(site, needs, ConfChange(b"a\n", after, needs, DEFAULT).on(site)))
 
 
 def kinds(rollout) -> str:
-    return " ".join(type(one).__name__ for one in flattened(rollout.actions))
+    return " ".join(type(one).__name__ for one in flatten(rollout.actions))
 
 
 @pytest.mark.parametrize(
@@ -89,7 +89,7 @@ def test_the_least_disruption(site, needs, wanted, disruption) -> None:
 
 def test_none_on_proxmox_or_after_a_decision() -> None:
     assert written(SITE._replace(proxmox=True), Needs.RELOAD).rollout is None
-    assert written(SITE, Needs.RELOAD).after_a_decision().rollout is None
+    assert written(SITE, Needs.RELOAD).if_decided().rollout is None
 
 
 def test_steps_show_the_difference_without_secrets() -> None:
@@ -139,8 +139,8 @@ def test_who_waits_for_the_watchdog_gets_more_time_first() -> None:
         SetProperty("dc-deadtime", "90s"),
     )
     drop_in, file = (one for one in rollout.actions if isinstance(one, Install))
-    assert (drop_in.path, drop_in.content.after[-4:]) == (DROP_IN, b"100\n")
-    assert file.content == Edited(settings, settings.replace(b"=5", b"=35"))
+    assert (drop_in.path, drop_in.content.after[-4:]) == (SBD_DROP_IN, b"100\n")
+    assert file.content == TextEdit(settings, settings.replace(b"=5", b"=35"))
     assert kinds(rollout).endswith("Install" + " OnStandby WhileStopped" * 2)
 
 
@@ -155,7 +155,7 @@ def test_a_timeout_that_stops_pacemaker_is_raised_in_the_stored_cib() -> None:
 def test_the_watchdog_timeout_is_allowed_with_and_without_a_unit(value: str) -> None:
     """The records of released versions have the unit."""
     change = SetProperty("stonith-watchdog-timeout", value)
-    assert not list(forbidden(script(SITE, change, *in_stored_cib(SITE, change)).rollout))
+    assert not list(violations(script(SITE, change, *in_stored_cib(SITE, change)).rollout))
 
 
 def sbd_device_procedures(disk: SbdDisk, parameter: str, action: str = "reboot"):
@@ -210,7 +210,7 @@ def test_headers_are_rewritten_while_all_nodes_are_stopped() -> None:
     (rollout,) = sbd_rollouts("FEN029", b"SBD_DEVICE=/dev/a\n", SbdDisks((DISK,)))
     assert kinds(rollout) == "Require Expect WhileStopped Execute"
     assert rollout.actions[1].text == DISK.uuid
-    (create,) = (one for one in flattened(rollout.actions) if isinstance(one, Execute))
+    (create,) = (one for one in flatten(rollout.actions) if isinstance(one, Execute))
     assert (create.do[-2], create.undo[-2]) == ("30", "20")
 
 
@@ -228,17 +228,20 @@ def test_not_on_a_disk_that_may_belong_to_others(disk) -> None:
 
 def test_the_shorter_watchdog_timeout_is_raised() -> None:
     texts = {"n1": b"SBD_WATCHDOG_TIMEOUT='20'\n", "n2": b"", "n3": b"SBD_WATCHDOG_TIMEOUT=20\n"}
-    files = {node: read(Source(f"{node}:{SBD}", text)) for node, text in texts.items()}
+    files = {node: read_sbd_config(Source(f"{node}:{SBD}", text)) for node, text in texts.items()}
     cib = b"<cib><configuration><crm_config/></configuration></cib>"
     pacemaker = cib_subject(Source("cib.xml", cib), "cib", DEFAULTS).facts.get(Pacemaker)
-    _, file, restart = levelled(SITE._replace(tied=True), pacemaker, files)
+    _, file, restart = align_timeouts(SITE._replace(tied=True), pacemaker, files)
     assert (file.nodes, file.content.after, restart.node) == (("n2",), texts["n3"], "n2")
     assert file.path == SBD
 
 
 @pytest.mark.parametrize(
     ("old", "new", "content"),
-    [("token: 5000", "token: 5000\n    tokn: 5", Copied), ("name: shop", "name: store", Edited)],
+    [
+        ("token: 5000", "token: 5000\n    tokn: 5", PeerCopy),
+        ("name: shop", "name: store", TextEdit),
+    ],
 )
 def test_a_file_that_is_not_in_effect(old, new, content) -> None:
     """With a warning it is replaced. Otherwise it is put into effect, if all nodes have it."""

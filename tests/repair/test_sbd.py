@@ -15,7 +15,7 @@ from hadoctor.facts.node.fencing import (
 )
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import Process, Service, Services, Stack
-from hadoctor.repair.planners.systemd import RELOAD, enable, framed
+from hadoctor.repair.planners.systemd import RELOAD, and_reload, enable
 from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
 from tests.collect.probe.worlds import CONF, world
 
@@ -71,7 +71,7 @@ def test_sbd_gets_the_time_that_its_delay_needs() -> None:
     folder = "/etc/systemd/system/sbd.service.d"
     text = b"# hadoctor:FEN022\n[Service]\nTimeoutStartSec=150\n"
     write = WriteFile(f"{folder}/zz-hadoctor.conf", None, text)
-    assert repair.steps == framed(RELOAD, MakeFolder(folder), write)
+    assert repair.steps == and_reload(RELOAD, MakeFolder(folder), write)
 
 
 def test_headers_are_made_by_a_human() -> None:
@@ -131,7 +131,7 @@ def test_the_power_key() -> None:
         b"# hadoctor:FEN024\n[Login]\nHandlePowerKey=ignore\n",
     )
     repair = only(planned(NOTHING, PowerKey(), METAL, cib=BY_BOARD))
-    assert repair.steps == framed(AGAIN, MakeFolder(FOLDER), write)
+    assert repair.steps == and_reload(AGAIN, MakeFolder(FOLDER), write)
     assert repair.disruption is Disruption.RELOAD
 
 

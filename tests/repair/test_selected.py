@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from hadoctor.cli.observe import Looker
+from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import Options
-from hadoctor.cli.repair_planner import Planner, Scope
+from hadoctor.cli.repair_planner import RepairPlanner, Scope
 from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, Text
 from hadoctor.facts.node.services import Services, Stack
 from tests.diagnosis.recorded import alone
@@ -16,11 +16,11 @@ def test_an_error_of_another_rule_counts(monkeypatch) -> None:
     """A single node would fence the others as soon as it starts."""
     texts = {CONF: Text("/etc/corosync/corosync.conf", ALONE.encode())}
     node = NodeSnapshot("n1", 0.0, dict(texts), {Stack: Stack(), Services: services()})
-    looker = Looker(Options(select=("RUN001",), no_config=True))
+    looker = Collector(Options(select=("RUN001",), no_config=True))
     looked = alone(node, looker.rules)
     assert [one.within(("RUN001",)) for one in looked.report.findings] == [True]
-    monkeypatch.setattr(Looker, "poll", lambda *_, **__: looked)
-    planner = Planner(looker.options, Scope.NODE, (), print)
+    monkeypatch.setattr(Collector, "poll", lambda *_, **__: looked)
+    planner = RepairPlanner(looker.options, Scope.NODE, (), print)
     with planner.access() as access:
         made = planner.plan_here(planner.full_diagnosis, access)
     assert made.repairs == ()

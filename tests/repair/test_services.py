@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.facts.node.network import LinkSetup, NetworkSetup
 from hadoctor.facts.node.services import Service, Services, UnitFiles
-from hadoctor.repair.planners.systemd import RELOAD, disable, enable, framed
+from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable, enable
 from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
 from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import world
@@ -43,7 +43,7 @@ def test_settings_of_a_drop_in_become_comments() -> None:
         b"[Service]\n# hadoctor:SYS007 KillMode=control-group\nNice=0\n"
         b"# hadoctor:SYS007  TimeoutSec = 20\n"
     )
-    assert repair.steps == framed(RELOAD, WriteFile(DROP_IN, TEXT.encode(), text))
+    assert repair.steps == and_reload(RELOAD, WriteFile(DROP_IN, TEXT.encode(), text))
 
 
 def test_a_unit_of_the_administrator_is_left() -> None:

@@ -8,7 +8,7 @@ from hadoctor.engine import Change, Upgrade
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair import plan as urgency
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.procedure import Procedure, Turn, symptoms_of
+from hadoctor.repair.procedure import Procedure, Urgency, symptoms_of
 from hadoctor.repair.step import Repair
 from hadoctor.report.repairs import plan_document
 from hadoctor.source import Source
@@ -29,7 +29,7 @@ def procedure(found: Reported) -> Procedure:
 
 
 def by_urgency(plan, findings, **options):
-    return urgency.by_urgency(plan, with_causes(*findings), **options)
+    return urgency.sort_by_urgency(plan, with_causes(*findings), **options)
 
 
 def text(plan: Plan) -> str:
@@ -45,14 +45,14 @@ def test_procedures_have_the_order_of_the_causes() -> None:
     ]
 
 
-@pytest.mark.parametrize(("repaired", "turn"), [(0, Turn.AFTER), (1, Turn.FIRST)])
-def test_a_repair_of_something_else_does_not_come_first(repaired: int, turn: Turn) -> None:
+@pytest.mark.parametrize(("repaired", "turn"), [(0, Urgency.AFTER), (1, Urgency.FIRST)])
+def test_a_repair_of_something_else_does_not_come_first(repaired: int, turn: Urgency) -> None:
     found = reported(BLOCKED), reported(DOWN)
     repair = Repair("repair", symptoms_of((found[repaired],)), ())
     made = by_urgency(Plan((repair,), (procedure(found[1 - repaired]),)), found)
     assert made.procedures[0].turn is turn
     said = text(made)
-    assert (said.index("by hand:") < said.index("plan:")) is (turn is Turn.FIRST)
+    assert (said.index("by hand:") < said.index("plan:")) is (turn is Urgency.FIRST)
 
 
 @pytest.mark.parametrize("severity", [Severity.WARNING, Severity.ERROR])
@@ -84,8 +84,8 @@ def test_a_choice_does_not_wait_if_it_must_change_for_an_upgrade() -> None:
     change = Change(old._replace(finding=old.finding._replace(fix=fix)), before=True)
     made, today = Plan((), (procedure(old),)), with_causes(old)
     target = today._replace(upgrade=Upgrade("debian13", (change,), (), (), False, 0))
-    turns = [urgency.by_urgency(made, one).procedures[0].turn for one in (today, target)]
-    assert turns == [Turn.LATER, Turn.AFTER]
+    turns = [urgency.sort_by_urgency(made, one).procedures[0].turn for one in (today, target)]
+    assert turns == [Urgency.LATER, Urgency.AFTER]
 
 
 def test_a_cluster_without_encryption_gets_no_steps() -> None:

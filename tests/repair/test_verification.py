@@ -5,16 +5,16 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.engine import Report
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import status as module
-from hadoctor.repair.health import unresolved
-from hadoctor.repair.step import Repair, Symptom
+from hadoctor.repair.health import why_unresolved
+from hadoctor.repair.step import CuredSymptom, Repair
 from hadoctor.source import Source
 
 OPEN = "everybody may read the key"
-REPAIR = Repair("close it", (Symptom("SEC003", OPEN),), (), settle=0.0)
+REPAIR = Repair("close it", (CuredSymptom("SEC003", OPEN),), (), settle=0.0)
 
 
 TWICE = REPAIR._replace(cures=REPAIR.cures * 2)
@@ -22,7 +22,7 @@ TWICE = REPAIR._replace(cures=REPAIR.cures * 2)
 
 def proof(repair: Repair, before: Report, *how) -> str:
     diagnose, *reacting = how
-    return unresolved(repair.cures, before, diagnose, repair.settle, *reacting)
+    return why_unresolved(repair.cures, before, diagnose, repair.settle, *reacting)
 
 
 def report(*found: tuple[str, str]) -> Report:
@@ -30,7 +30,7 @@ def report(*found: tuple[str, str]) -> Report:
     reported = tuple(
         Reported(code, code, Severity.ERROR, Finding(message, at)) for code, message in found
     )
-    empty = run([], chosen((), ()))
+    empty = run([], select_rules((), ()))
     return empty._replace(findings=reported, checked=frozenset({"SEC003"}))
 
 

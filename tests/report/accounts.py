@@ -4,7 +4,7 @@ from io import StringIO
 
 from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage, Skew, Step, Trigger
 from hadoctor.report.history import render_history
-from hadoctor.report.history.words import Account
+from hadoctor.report.history.words import HistoryReport
 
 NIGHT = 1798077600
 """Thursday, 2026-12-24 02:00 UTC."""
@@ -44,7 +44,7 @@ def fencing(start=NIGHT, node="node3", pause=9.9, resource="db"):
 def account(*incidents, nodes=3, **more):
     names = tuple(f"node{number + 1}" for number in range(nodes))
     skews = (Skew("node1", -47.0),) if incidents else ()
-    return Account(
+    return HistoryReport(
         History(incidents, names, NIGHT - 60, NIGHT + 9 * DAY, "node2", 0, skews), **more
     )
 

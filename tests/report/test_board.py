@@ -14,7 +14,7 @@ from hadoctor.cli.check import exit_code
 from hadoctor.cli.options import Options
 from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, Text, dump, load, subjects
 from hadoctor.engine import Report, Skipped
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -24,8 +24,8 @@ from hadoctor.facts.node.services import Process, Stack
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import symptoms_of
 from hadoctor.repair.step import Repair
-from hadoctor.report.board import COLUMNS, Node, document
-from hadoctor.report.cluster_board import state, unused
+from hadoctor.report.board import COLUMNS, BoardInfo, document
+from hadoctor.report.cluster_board import describe_state, unused_layers
 from hadoctor.report.json import document as machine
 from hadoctor.report.terminal import wrapped, write_terminal
 from hadoctor.report.text import shortened, width
@@ -49,7 +49,7 @@ HEALTHY: dict[type, Any] = {
     FenceHistory: FenceHistory(),
 }
 
-N1 = Node("n1")
+N1 = BoardInfo("n1")
 
 
 def node(conf: Text | Unknown | None = None) -> NodeSnapshot:
@@ -65,7 +65,7 @@ def without(*kinds: type, why: Unknown) -> NodeSnapshot:
 
 def judged(snapshot: NodeSnapshot) -> Report:
     """Based only on the observed state; no rule is run."""
-    return run(subjects(snapshot, DEFAULTS), chosen(("SEC003",)), DEFAULTS)
+    return run(subjects(snapshot, DEFAULTS), select_rules(("SEC003",)), DEFAULTS)
 
 
 def diagnosed(report: Report) -> Report:
@@ -73,7 +73,7 @@ def diagnosed(report: Report) -> Report:
     return report._replace(findings=found.findings, causes=found.causes)
 
 
-def lines(report: Report, shown: Node = N1) -> list[str]:
+def lines(report: Report, shown: BoardInfo = N1) -> list[str]:
     stream = io.StringIO()
     write_terminal(document(diagnosed(report), shown, verbose=False), stream, color=False)
     return stream.getvalue().splitlines()
@@ -144,7 +144,9 @@ def test_a_remote_node_has_no_corosync() -> None:
 def test_selected_rules_say_nothing_about_the_rest() -> None:
     report = judged(without(QuorumState, why=DENIED))
     assert exit_code(report, Options(select=("SEC003",))) == 0
-    assert "the selected rules found no problems" in lines(report, shown=Node("n1", selected=True))
+    assert "the selected rules found no problems" in lines(
+        report, shown=BoardInfo("n1", selected=True)
+    )
 
 
 def test_a_layer_is_healthy_only_if_its_question_was_answered() -> None:
@@ -189,8 +191,8 @@ def test_messages_are_cut_between_words() -> None:
 
 def test_the_state_of_a_healthy_cluster() -> None:
     facts = list(subjects(node(), DEFAULTS))[-1].facts
-    assert state(facts) == "0 of 0 nodes online, quorate, no resources configured"
-    assert unused(facts) == ()
+    assert describe_state(facts) == "0 of 0 nodes online, quorate, no resources configured"
+    assert unused_layers(facts) == ()
 
 
 def test_formats_without_words_for_it_say_it_on_standard_error(
@@ -208,13 +210,13 @@ def test_formats_without_words_for_it_say_it_on_standard_error(
 def test_a_harmless_mistake_is_named_on_the_board() -> None:
     text = b"totem {\nversion: 2\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: 10.0.0.1\n}\n}\n"
     inputs = subjects(node(Text("/etc/corosync/corosync.conf", text)), DEFAULTS)
-    said = lines(run(inputs, chosen(("COR024",)), DEFAULTS), N1._replace(alone=True))
+    said = lines(run(inputs, select_rules(("COR024",)), DEFAULTS), N1._replace(alone=True))
     assert any(line.startswith("  ✓ corosync   info COR024 ") for line in said)
     assert said[-2].endswith("--all (the nodes were not compared)")
 
 
 def test_the_last_line_offers_the_repair() -> None:
-    report = run(subjects(node(), DEFAULTS), chosen(("SEC001",)), DEFAULTS)
+    report = run(subjects(node(), DEFAULTS), select_rules(("SEC001",)), DEFAULTS)
     plan = Plan((Repair("encrypt", symptoms_of(report.findings), ()),), ())
     last = lines(report, N1._replace(plan=plan))[-1]
     assert last == "1 warning; hadoctor diagnose --fix has 1 repair for this"

@@ -7,7 +7,7 @@ import jsonschema
 import pytest
 
 from hadoctor.diagnosis.history.incident import Outage
-from hadoctor.report.history.words import length, pattern
+from hadoctor.report.history.words import describe_pattern, format_downtime
 from tests.report.accounts import DAY, NIGHT, PAUSE, account, fencing, told
 
 SCHEMA = json.loads(
@@ -91,7 +91,7 @@ def test_a_long_chain_keeps_its_ends_and_its_cause():
     ],
 )
 def test_patterns(after, expected):
-    assert pattern([NIGHT + one for one in after], 0) == expected
+    assert describe_pattern([NIGHT + one for one in after], 0) == expected
 
 
 @pytest.mark.parametrize(
@@ -107,7 +107,7 @@ def test_patterns(after, expected):
     ],
 )
 def test_the_length_of_an_outage(latest, end, expected):
-    assert length(Outage("db", 0, latest, end)) == expected
+    assert format_downtime(Outage("db", 0, latest, end)) == expected
 
 
 def test_several_outages_of_a_resource_are_added_up():

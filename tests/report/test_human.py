@@ -13,7 +13,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Reported, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.report.entry import finding
+from hadoctor.report.entry import finding_lines
 from hadoctor.report.human import render
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Source, Span
@@ -219,14 +219,14 @@ def test_escape_sequences_are_shown_not_sent() -> None:
 
 
 def test_the_key_of_the_cluster_is_masked() -> None:
-    from hadoctor.util.secrets import masked
+    from hadoctor.util.secrets import mask_secrets
 
-    assert masked(b"    key: geheim  ") == b"    key: ******  "
-    assert masked(b"keyfile: /etc/x") == b"keyfile: /etc/x"
+    assert mask_secrets(b"    key: geheim  ") == b"    key: ******  "
+    assert mask_secrets(b"keyfile: /etc/x") == b"keyfile: /etc/x"
 
 
 def test_passwords_are_masked_in_every_language() -> None:
-    from hadoctor.util.secrets import masked
+    from hadoctor.util.secrets import mask_secrets
 
     for text in (
         b'primitive f stonith:fence_x params ip=1 passwd="geheim wort" login=x',
@@ -234,8 +234,8 @@ def test_passwords_are_masked_in_every_language() -> None:
         b"<nvpair value='geheim' id='a' name='password'/>",
         b'\tparams "password=geheim wort" z=1',
     ):
-        assert b"geheim" not in masked(text)
-        assert len(masked(text)) == len(text)
+        assert b"geheim" not in mask_secrets(text)
+        assert len(mask_secrets(text)) == len(text)
 
 
 def test_marks_stand_below_wide_characters() -> None:
@@ -254,7 +254,7 @@ def test_what_a_command_said_is_not_a_file() -> None:
     found = Finding("token differs", at, notes=(Note(evidence("ps", "corosync -f"), "started so"),))
     lines = [
         "".join(text for _, text in line)
-        for line in finding(Reported("A1", "a", Severity.ERROR, found))
+        for line in finding_lines(Reported("A1", "a", Severity.ERROR, found))
     ]
     assert lines == [
         "error A1 token differs",

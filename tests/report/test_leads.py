@@ -6,7 +6,7 @@ import json
 import pytest
 from jsonschema import Draft202012Validator
 
-from hadoctor.finding import Kind, Lead
+from hadoctor.finding import Hint, HintKind
 from hadoctor.report import diagnosis, html
 from hadoctor.report import json as json_format
 from hadoctor.report import json as json_lines
@@ -15,9 +15,9 @@ from tests.diagnosis.test_cause import found
 from tests.report.test_json import SCHEMA
 
 DIFF = ("-10.0.0.2 n2", *(f"+10.0.0.{number} n2" for number in range(10, 19)))
-EDIT = Lead(Kind.CHANGE, "/etc/hosts was edited 40 s before", "n2", DIFF, 1700000000.0)
-REBOOT = Lead(Kind.CHANGE, "the host was rebooted 3 min before", "n2")
-MTU = Lead(Kind.DIFFERENCE, "eth0 has MTU 1400, the others 1500", "n2")
+EDIT = Hint(HintKind.CHANGE, "/etc/hosts was edited 40 s before", "n2", DIFF, 1700000000.0)
+REBOOT = Hint(HintKind.CHANGE, "the host was rebooted 3 min before", "n2")
+MTU = Hint(HintKind.DIFFERENCE, "eth0 has MTU 1400, the others 1500", "n2")
 
 
 def with_leads(code, *leads):
@@ -80,7 +80,7 @@ def test_text_stays_text_and_secrets_stay_secret():
         "+    token: 3000",
         "+<script>\x1b[2J\nerror \udcff",
     )
-    lead = Lead(Kind.CHANGE, "<script>\x1b[2J set passwd=Hunter2c", "\x1b[2J", details)
+    lead = Hint(HintKind.CHANGE, "<script>\x1b[2J set passwd=Hunter2c", "\x1b[2J", details)
     made = with_leads("RUN029", lead)
     page = written(html, made)
     for text in (terminal(made), page, written(json_format, made)):

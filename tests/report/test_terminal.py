@@ -8,7 +8,7 @@ import pty
 
 import pytest
 
-from hadoctor.report.terminal import ASCII, wrapped, write_terminal
+from hadoctor.report.terminal import TO_ASCII, wrapped, write_terminal
 from hadoctor.report.text import HANG
 
 
@@ -27,7 +27,7 @@ def test_a_terminal_without_our_characters_gets_ascii() -> None:
     )
     stream.flush()
     assert raw.getvalue() == b"+ time ...\n1 | ~x\n"
-    assert all(text.isascii() for text in ASCII.values())
+    assert all(text.isascii() for text in TO_ASCII.values())
 
 
 @pytest.mark.parametrize(

@@ -10,10 +10,10 @@ from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.command import sh
 from hadoctor.engine.examples import run_example
-from hadoctor.engine.registry import all_rules, chosen
+from hadoctor.engine.registry import all_rules, select_rules
 from hadoctor.report import diagnosis
-from hadoctor.report.board import Node, document
-from hadoctor.report.terminal import PAGE, wrapped, write_terminal
+from hadoctor.report.board import BoardInfo, document
+from hadoctor.report.terminal import PAGE_WIDTH, wrapped, write_terminal
 from hadoctor.report.text import HANG, width
 from tests.diagnosis.recorded import FOLDER, diagnosed, recorded, with_causes
 from tests.rules.cases import examples
@@ -33,7 +33,7 @@ def piped(found, **options):
 
 
 def too_long(text):
-    return [line for line in text.splitlines() if width(line) > PAGE]
+    return [line for line in text.splitlines() if width(line) > PAGE_WIDTH]
 
 
 @pytest.mark.parametrize("name", sorted(one.stem for one in FOLDER.glob("*.json")))
@@ -105,11 +105,13 @@ def test_the_finding_of_each_rule(tmp_path):
     wrong = []
     for rule in all_rules():
         example = examples(rule, "Bad")[0]
-        report = run_example(example, chosen((rule.code,)), tmp_path / rule.code)
+        report = run_example(example, select_rules((rule.code,)), tmp_path / rule.code)
         stream = io.StringIO()
         for verbose in (False, True):
             write_terminal(
-                document(with_causes(*report.findings), Node("n1"), verbose), stream, piped=PAGE
+                document(with_causes(*report.findings), BoardInfo("n1"), verbose),
+                stream,
+                piped=PAGE_WIDTH,
             )
         wrong += too_long(stream.getvalue())
     assert wrong == []

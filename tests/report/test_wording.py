@@ -9,7 +9,7 @@ import pytest
 from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.finding import Severity
-from hadoctor.report.board import Node, document
+from hadoctor.report.board import BoardInfo, document
 from hadoctor.report.terminal import write_terminal
 from tests.diagnosis.recorded import with_causes
 from tests.diagnosis.test_cause import found
@@ -22,7 +22,7 @@ def board(*findings):
     """The layers, and the list."""
     report = with_causes(*findings)._replace(checked=frozenset(one.code for one in findings))
     stream = io.StringIO()
-    write_terminal(document(report, Node("n1"), verbose=False), stream)
+    write_terminal(document(report, BoardInfo("n1"), verbose=False), stream)
     return stream.getvalue().split("\n\n", 1)
 
 

@@ -6,9 +6,9 @@ from functools import partial
 from pathlib import Path
 
 from hadoctor.engine import examples as blocks
-from hadoctor.engine.examples import Example, base, read
+from hadoctor.engine.examples import Example, load_base, parse_examples
 
-__all__ = ["HERE", "Example", "base", "examples", "read"]
+__all__ = ["HERE", "Example", "examples", "load_base", "parse_examples"]
 
 HERE = Path(__file__).parent
-examples = partial(blocks.examples, folder=HERE)
+examples = partial(blocks.rule_examples, folder=HERE)

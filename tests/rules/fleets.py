@@ -7,7 +7,7 @@ import re
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.engine import Report
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.report import human
@@ -45,7 +45,7 @@ def report_on(*texts: str, target: str = "3.1", settings: Settings | None = None
         from_bytes(f"{n}/corosync.conf", text.encode(), Targets(TARGETS[target]))
         for n, text in enumerate(texts)
     ]
-    report = run(given, chosen(), Targets(TARGETS[target]), settings or Settings())
+    report = run(given, select_rules(), Targets(TARGETS[target]), settings or Settings())
     assert not report.broken
     return report
 

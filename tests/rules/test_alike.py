@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 import pytest
 
-from hadoctor.collect.inputs.files import given
-from hadoctor.engine.judge import apply
-from hadoctor.engine.registry import chosen
+from hadoctor.collect.inputs.files import subjects_in_text
+from hadoctor.engine.judge import apply_rule
+from hadoctor.engine.registry import select_rules
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding
-from hadoctor.model.crm.objects import deep
+from hadoctor.model.crm.objects import deep_copy
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.syntax.element import Element, Value
 from hadoctor.target import DEFAULTS
@@ -20,7 +20,7 @@ from tests.shell.fixtures import CORPUS
 
 pytestmark = pytest.mark.slow
 
-EVERY = chosen((), ()).of("pacemaker")
+EVERY = select_rules((), ()).of("pacemaker")
 RULES = [rule for rule in EVERY if rule.samples]
 VALUES = ("", "0", "a b", "10.0.0.1", "/dev/sdb1", "true")
 
@@ -31,7 +31,7 @@ def subjects() -> Iterator[Subject]:
     for rule in EVERY:
         texts += [(one.name, one.text.encode()) for one in examples(rule, "Bad")]
     for name, data in texts:
-        for one in given(name, data, DEFAULTS):
+        for one in subjects_in_text(name, data, DEFAULTS):
             if isinstance(one, Subject) and isinstance(one.facts.get(Pacemaker), Pacemaker):
                 yield one
 
@@ -41,7 +41,7 @@ def add_alike(configuration: Element) -> None:
     for section in configuration.all("resources"):
         for primitive in list(section.all("primitive")):
             for number in range(2):
-                copy = deep(primitive)
+                copy = deep_copy(primitive)
                 for part in copy.walk():
                     if "id" in part.attributes:
                         part.attributes["id"] = Value(f"{part.id}-{number}")
@@ -59,10 +59,10 @@ def test_a_sample_hides_nothing() -> None:
         assert isinstance(pacemaker, Pacemaker)
         add_alike(pacemaker.configuration)
         for rule in RULES:
-            expected = list(apply(rule._replace(samples=()), subject.facts))
+            expected = list(apply_rule(rule._replace(samples=()), subject.facts))
             if any(isinstance(answer, Finding) for answer in expected):
                 found.add(rule.code)
-            if list(apply(rule, subject.facts)) != expected:
+            if list(apply_rule(rule, subject.facts)) != expected:
                 different.append((subject.input.path, rule.code))
     assert not different
     assert found == {rule.code for rule in RULES}

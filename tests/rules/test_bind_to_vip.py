@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine.registry import find
+from hadoctor.engine.registry import find_rule
 from tests.examples import check
 
 VIP = "primitive vip IPaddr2 params ip=10.0.0.9\n"
@@ -17,7 +17,7 @@ CONF = "/etc/haproxy/haproxy.cfg"
 
 def reasons(folder: Path, text: str, program: str = "haproxy", path: str = CONF) -> list[str]:
     """Why the service starts without the address, from the findings of the rule."""
-    rule = find("RES028")
+    rule = find_rule("RES028")
     assert rule is not None
     bind = {"program": program, "path": path, "line": "", "address": "10.0.0.9", "port": "443"}
     facts = {

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.engine.registry import find
+from hadoctor.engine.registry import find_rule
 from hadoctor.finding import Blocks, Finding
 from tests.examples import check
 
 
 def duplicate(ids: list[str], target: str = "3.1", transport: str = "knet") -> Finding | None:
     """The finding on nodes with these ids; an empty text means no nodeid."""
-    rule = find("COR023")
+    rule = find_rule("COR023")
     assert rule is not None
     text = f"totem {{\nversion: 2\ntransport: {transport}\n}}\nnodelist {{\n"
     for number, nodeid in enumerate(ids, 1):

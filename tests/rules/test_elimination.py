@@ -15,7 +15,7 @@ from hadoctor.facts.node.packet_paths import Trail, Trails
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.traffic import CLOSED, Flow, Refusal
-from rules.runtime.run004_membership_incomplete._elimination import Case
+from rules.runtime.run004_membership_incomplete._elimination import MissingNodeFacts
 from tests.extent import rounds
 
 PEER = "10.0.0.2"
@@ -53,7 +53,9 @@ GONE = st.builds(
 def reason(gone, trail=None, ping=None, keys=None):
     trails = Trails((trail,), seconds=2.0) if trail else Trails()
     pings = Pings((ping,)) if ping else ABSENT
-    return Case(RunningMap(keys or {}), trails, pings, ABSENT, ABSENT, ABSENT).reason([gone])
+    return MissingNodeFacts(RunningMap(keys or {}), trails, pings, ABSENT, ABSENT, ABSENT).reason(
+        [gone]
+    )
 
 
 def excluded(found):
@@ -121,7 +123,9 @@ def of_three(*peers, members=(1,)):
     keys |= {f"runtime.members.{n}.status": "joined" for n in members}
     trails = Trails(tuple(trail for _, trail in peers), seconds=2.0)
     missing = [gone for gone, trail in peers if trail.nodeid not in members]
-    return Case(RunningMap(keys), trails, ABSENT, ABSENT, ABSENT, ABSENT).reason(missing)
+    return MissingNodeFacts(RunningMap(keys), trails, ABSENT, ABSENT, ABSENT, ABSENT).reason(
+        missing
+    )
 
 
 @pytest.mark.parametrize(
@@ -178,7 +182,9 @@ def test_the_multicast_of_a_neighbour_says_nothing_about_the_router():
     gone, trail = peer(3)
     routed = trail._replace(route=trail.route._replace(gateway="10.0.0.254"))
     trails = Trails((peer(2, arrived=5, multicast=True)[1], routed), seconds=2.0)
-    found = Case(RunningMap(MULTICAST), trails, ABSENT, ABSENT, ABSENT, ABSENT).reason([gone])
+    found = MissingNodeFacts(RunningMap(MULTICAST), trails, ABSENT, ABSENT, ABSENT, ABSENT).reason(
+        [gone]
+    )
     assert found.guess.startswith("the router 10.0.0.254 does not forward")
 
 
@@ -194,7 +200,7 @@ def test_a_router_that_sends_to_corosync_is_not_taken_for_the_node():
     gone, trail = peer(2, silent=True)
     routed = trail._replace(route=trail.route._replace(gateway="10.0.0.254"))
     trails = Trails((routed,), (Flow("10.0.0.254", 5405, "10.0.0.1", 5405, 4),), 2.0)
-    found = Case(RunningMap({}), trails, ABSENT, ABSENT, ABSENT, ABSENT).reason([gone])
+    found = MissingNodeFacts(RunningMap({}), trails, ABSENT, ABSENT, ABSENT, ABSENT).reason([gone])
     assert found.guess.endswith("from n2 (NAT)")
     assert "has the address" not in found.why
 

@@ -12,7 +12,7 @@ from jsonschema import Draft202012Validator
 
 import hadoctor
 from hadoctor.collect.inputs.files import subjects
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.kinds import Fleet
@@ -72,7 +72,7 @@ def test_codes_from_before_the_split_still_count(code: str) -> None:
     report = report_on(*texts)
     assert report.suppressed == 1
     assert not report.unused
-    selected = chosen([code])
+    selected = select_rules([code])
     assert len(selected.names(FLEET)) == len(selected.names(COROSYNC)) == 1
 
 
@@ -118,7 +118,7 @@ def test_a_thousand_clusters(tmp_path: Path) -> None:
         text = conf(f"c{number}", f"10.1.{number // 250}.{number % 250 + 1}")
         (place / "corosync.conf").write_text(text)
     (tmp_path / "c500" / "corosync.conf").write_text(conf("c500", "10.1.0.8"))
-    report = run(subjects([str(tmp_path)], DEFAULTS), chosen())
+    report = run(subjects([str(tmp_path)], DEFAULTS), select_rules())
     assert not report.broken
     assert len(report.clusters) == 1000
     assert [code for code, _, _ in found(report)] == ["CLU014"]

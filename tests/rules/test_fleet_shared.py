@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.finding import Severity
-from hadoctor.model.clusters import derived, groups, unique
+from hadoctor.model.clusters import derived_mcastaddr, is_globally_unique, multicast_groups
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
@@ -57,11 +57,13 @@ def test_derived_addresses_are_those_of_the_daemon() -> None:
             file = Corosync(parse(Source(row["file"], data), TARGETS[target]), TARGETS[target])
             if row["started"] and file.transport == "udp":
                 looked += 1
-                assert {(str(g.what), g.port) for g in groups(file)} == theirs, row["file"]
+                assert {(str(g.what), g.port) for g in multicast_groups(file)} == theirs, row[
+                    "file"
+                ]
     assert looked > 50
-    assert str(derived("x", 0, 4)) == "239.192.0.120"
-    assert str(derived("x", 0, 6)) == "ff15::78"
-    assert derived("\xe4", 0, 4) is None
+    assert str(derived_mcastaddr("x", 0, 4)) == "239.192.0.120"
+    assert str(derived_mcastaddr("x", 0, 6)) == "ff15::78"
+    assert derived_mcastaddr("\xe4", 0, 4) is None
 
 
 @pytest.mark.parametrize(
@@ -127,4 +129,4 @@ def test_what_is_private() -> None:
     for text, is_unique in (("172.32.0.1", True), ("172.31.0.1", False), ("2001:db9::1", True)):
         parsed = read(text)
         assert isinstance(parsed, Literal)
-        assert unique(parsed) is is_unique
+        assert is_globally_unique(parsed) is is_unique

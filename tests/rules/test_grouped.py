@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.engine.registry import find
+from hadoctor.engine.registry import find_rule
 from hadoctor.finding import Severity
 from hadoctor.report.fold import fold
 from tests.examples import check
@@ -61,7 +61,7 @@ from tests.examples import check
     ],
 )
 def test_one_finding(code: str, text: str, message: str, notes: int) -> None:
-    rule = find(code)
+    rule = find_rule(code)
     assert rule is not None
     (found,) = check(text, name="web.crm", rules=(rule,)).findings
     assert found.finding.message == message
@@ -107,7 +107,7 @@ def test_one_cause(text: str, shown: list[str]) -> None:
 )
 def test_same_defect_of_several_resources(code: str, text: str) -> None:
     """Each has its own finding, which can be suppressed, but people see one."""
-    rule = find(code)
+    rule = find_rule(code)
     assert rule is not None
     found = check(text, name="web.crm", rules=(rule,)).findings
     assert len(found) == 2

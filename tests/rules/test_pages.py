@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine.registry import SECTIONS, all_rules, parse
-from hadoctor.facts import OF_NODES
+from hadoctor.engine.registry import SECTIONS, all_rules, parse_page
+from hadoctor.facts import NODE_FACTS_PREFIX
 from hadoctor.finding import Severity
 from hadoctor.rule import Rule, When
 from tests.examples import check, codes
@@ -19,12 +19,14 @@ RULES = pytest.mark.parametrize("rule", all_rules(), ids=lambda r: r.code)
 def about_a_node(rule: Rule) -> bool:
     """For a mistake in a file, the good example shows what to do. For the state of a node it cannot."""
     needed = (kind for name, kind in rule.needs.items() if name not in rule.optional)
-    return rule.when is not When.SETUP or any(k.__module__.startswith(OF_NODES) for k in needed)
+    return rule.when is not When.SETUP or any(
+        k.__module__.startswith(NODE_FACTS_PREFIX) for k in needed
+    )
 
 
 @RULES
 def test_page_is_complete(rule: Rule) -> None:
-    page = parse(rule.page)
+    page = parse_page(rule.page)
     assert page.title == f"{rule.code} {rule.name}"
     assert page.lead
     assert tuple(page.sections) == SECTIONS
@@ -36,7 +38,9 @@ def test_pages_show_one_bad_and_one_good_example() -> None:
     several = [
         rule.code
         for rule in all_rules()
-        if any(len(read(parse(rule.page).sections[heading])) > 1 for heading in ("Bad", "Good"))
+        if any(
+            len(read(parse_page(rule.page).sections[heading])) > 1 for heading in ("Bad", "Good")
+        )
     ]
     assert several == []
 

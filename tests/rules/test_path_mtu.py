@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 from hadoctor.rules.host._path_mtu import narrow
 
-from hadoctor.facts.interfaces import Interfaces, read
+from hadoctor.facts.interfaces import Interfaces, read_interfaces
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import LinkDowns, Log, Symptom
 from hadoctor.facts.node.network import Route, Routes
@@ -37,7 +37,7 @@ def interfaces(mtu: int) -> Interfaces:
         f'[{{"ifname": "eth0", "mtu": {mtu}, "addr_info": [{{"local": "10.0.0.1", "prefixlen": 24}},'
         ' {"local": "fd00::1", "prefixlen": 64}]}]'
     )
-    found = read(Source("ip -j addr", text.encode()))
+    found = read_interfaces(Source("ip -j addr", text.encode()))
     assert isinstance(found, Interfaces)
     return found
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.inputs.files import from_bytes
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Facts
 from hadoctor.facts.node.files import CONF, ClusterFiles, FileState, Proxmox
 from hadoctor.facts.subject import Subject
@@ -24,7 +24,7 @@ def findings(path: str, files: ClusterFiles) -> list[Finding]:
     subject = from_bytes(path, TEXT, Targets())
     assert isinstance(subject, Subject)
     facts = subject.facts.merged(Facts({ClusterFiles: files}))
-    (rule,) = (one for one in chosen(("QUO001",), ()).of("corosync") if one.code == "QUO001")
+    (rule,) = (one for one in select_rules(("QUO001",), ()).of("corosync") if one.code == "QUO001")
     found = rule.check(facts.get(Corosync), facts.get(Proxmox))
     return [one for one in found if isinstance(one, Finding)]
 

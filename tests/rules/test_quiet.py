@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.engine.registry import find
+from hadoctor.engine.registry import find_rule
 from hadoctor.finding import Severity
 from hadoctor.rule import Rule
 from tests.examples import check
@@ -26,7 +26,7 @@ nodelist {
 
 
 def rule(code: str) -> Rule:
-    found = find(code)
+    found = find_rule(code)
     assert found is not None
     return found
 

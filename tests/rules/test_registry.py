@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine.registry import chosen, files, in_folder, load
+from hadoctor.engine.registry import load, rule_files, rule_files_in, select_rules
 from hadoctor.facts.kinds import Fleet
 from hadoctor.facts.peers import Peers
 from hadoctor.facts.subject import FLEET, NODE, PEERS
@@ -21,7 +21,7 @@ def folder(path: Path, *names: str) -> str:
 
 
 def test_helpers_of_rules_are_not_rules(tmp_path: Path) -> None:
-    found = in_folder(folder(tmp_path, "_shared.py", "abc001_some_defect.py", "notes.txt"))
+    found = rule_files_in(folder(tmp_path, "_shared.py", "abc001_some_defect.py", "notes.txt"))
     assert [(file.code, file.scope) for file in found] == [("ABC001", NODE)]
 
 
@@ -30,7 +30,7 @@ def test_a_folder_with_a_code_is_a_group(tmp_path: Path) -> None:
     inner.mkdir()
     for name in ("__init__.py", "abc007_one_defect.py"):
         (inner / name).touch()
-    (file,) = in_folder(folder(tmp_path))
+    (file,) = rule_files_in(folder(tmp_path))
     assert (file.code, file.scope) == ("ABC007", NODE)
     assert file.group is not None
     assert (file.group.code, file.group.name) == ("ABC001", "old-name")
@@ -42,15 +42,15 @@ def test_a_folder_with_a_code_is_a_group(tmp_path: Path) -> None:
 def test_a_folder_has_to_name_its_scope(tmp_path: Path) -> None:
     (tmp_path / "__init__.py").write_text('SCOPE = "cluster"\n')
     with pytest.raises(ValueError, match="needs a line SCOPE"):
-        list(in_folder(str(tmp_path)))
+        list(rule_files_in(str(tmp_path)))
 
 
 def test_a_folder_without_a_module_has_no_rules(tmp_path: Path) -> None:
     (tmp_path / "abc001_some_defect.py").touch()
-    assert not list(in_folder(str(tmp_path)))
+    assert not list(rule_files_in(str(tmp_path)))
 
 
 def test_rules_on_several_inputs_are_in_their_folders() -> None:
     for kind, scope in ((Fleet, FLEET), (Peers, PEERS)):
-        asks = {file.code for file in files() if kind in load(file).needs.values()}
-        assert asks == {code for code, _ in chosen().names(scope)}
+        asks = {file.code for file in rule_files() if kind in load(file).needs.values()}
+        assert asks == {code for code, _ in select_rules().names(scope)}

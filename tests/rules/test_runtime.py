@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.collect.inputs.pacemaker import subject as of_cib
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, NodeState, ResourceState
@@ -40,7 +40,7 @@ def found(*facts: object) -> list[Reported]:
     """What the rules of a node's state report of these facts alone."""
     known = {type(fact): fact for fact in facts}
     subject = Subject(Input("a", "node"), Facts(known), language=NODE)
-    report = run([subject], chosen(["RUN"]))
+    report = run([subject], select_rules(["RUN"]))
     assert not report.broken
     return list(report.findings)
 
@@ -125,14 +125,14 @@ def test_a_daemon_that_is_suspended() -> None:
         subject = Subject(
             Input("a", "node"), Facts({Stack: with_fencer(state), **hangs}), language=NODE
         )
-        assert [r.code for r in run([subject], chosen(["RUN001"])).findings] == wanted
+        assert [r.code for r in run([subject], select_rules(["RUN001"])).findings] == wanted
 
 
 def test_a_daemon_that_is_silent() -> None:
     def with_map(kind: Missing) -> list[str]:
         known = {Stack: stack("corosync", pacemaker_used=False), RunningMap: Unknown("why", kind)}
         subject = Subject(Input("a", "node"), Facts(known), language=NODE)
-        return [r.code for r in run([subject], chosen(["RUN001"])).findings]
+        return [r.code for r in run([subject], select_rules(["RUN001"])).findings]
 
     assert with_map(Missing.NO_ANSWER) == ["RUN024"]
     assert with_map(Missing.NO_PERMISSION) == []

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine.registry import find
+from hadoctor.engine.registry import find_rule
 from hadoctor.finding import Severity
-from hadoctor.model.pacemaker.agent_info import dotted
+from hadoctor.model.pacemaker.agent_info import dotted_mask_length
 from tests.examples import check
 
 AGENT = Path("/usr/lib/ocf/resource.d/heartbeat/IPaddr2")
@@ -35,7 +35,7 @@ CASES = (
 
 
 def severities(ip: str, more: str = "") -> list[Severity]:
-    rule = find("RES005")
+    rule = find_rule("RES005")
     assert rule is not None
     text = f'primitive vip IPaddr2 params ip="{ip}"{more}\n'
     return [one.severity for one in check(text, name="vip.crm", rules=(rule,)).findings]
@@ -69,7 +69,7 @@ def test_what_somebody_made_unreadable_is_no_fault(ip: str) -> None:
 
 
 def test_masks() -> None:
-    assert dotted("255.255.255.0") == 24
-    assert dotted("255.255.255.255") == 32
-    assert dotted("255.0.255.0") is None
-    assert dotted("256.0.0.0") is None
+    assert dotted_mask_length("255.255.255.0") == 24
+    assert dotted_mask_length("255.255.255.255") == 32
+    assert dotted_mask_length("255.0.255.0") is None
+    assert dotted_mask_length("256.0.0.0") is None

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from hadoctor.diagnosis import pasted, pasted_nodes
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.scheduler import reasons, simulate
 from hadoctor.scheduler.preview import settle
@@ -30,7 +30,7 @@ OFF = "primitive off Dummy meta target-role=Stopped"
 @pytest.fixture(autouse=True)
 def scheduler(monkeypatch):
     available.require()
-    monkeypatch.setattr(pasted_nodes, "_asked", pasted_nodes._asked.__wrapped__)
+    monkeypatch.setattr(pasted_nodes, "_run_scheduler", pasted_nodes._run_scheduler.__wrapped__)
 
 
 def written(statements, properties=""):
@@ -45,9 +45,9 @@ def settled(text, *event):
 
 def diagnosed(cib):
     """The findings on resources, by their first resource."""
-    rules = chosen(["RUN006", "RUN104", "RUN108", "RES022"])
+    rules = select_rules(["RUN006", "RUN104", "RUN108", "RES022"])
     found = pasted.diagnose(
-        pasted_nodes.read(["-"], cib).parts, (), lambda t: t, rules, Settings()
+        pasted_nodes.read_inputs(["-"], cib).parts, (), lambda t: t, rules, Settings()
     ).report
     assert not found.broken
     return {(one.code, one.finding.about[0].name): one for one in found.findings}
@@ -176,7 +176,7 @@ def test_without_the_scheduler_only_what_is_certain(monkeypatch):
 
 def test_the_scheduler_is_not_even_loaded_while_all_resources_run():
     code = """import sys
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, subjects
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
@@ -184,7 +184,7 @@ from hadoctor.target import DEFAULTS
 web = ResourceState("web", "", *eval(sys.argv[1]))
 state = ClusterState("alice", nodes=(NodeState("alice", True),), resources=(web,))
 node = NodeSnapshot("alice", 0, {CIB: Text("cib", sys.stdin.buffer.read())}, {ClusterState: state})
-run(subjects(node, DEFAULTS), chosen(["RUN", "RES"]))
+run(subjects(node, DEFAULTS), select_rules(["RUN", "RES"]))
 print("hadoctor.scheduler" in sys.modules)"""
     cib = settled(written(NOWHERE))
     for state, loaded in (("'Started', ('alice',)", b"False"), ("'Stopped', ()", b"True")):
@@ -193,7 +193,7 @@ print("hadoctor.scheduler" in sys.modules)"""
 
 
 def test_it_says_what_it_left_out(monkeypatch):
-    monkeypatch.setattr(reasons, "RUNS", range(8, 9))
+    monkeypatch.setattr(reasons, "RUN_LIMIT_RANGE", range(8, 9))
     more = "".join(f"primitive p{n} Dummy; " for n in range(9))
     found = diagnosed(settled(written(more + "location l /./ rule -inf: defined site")))
     assert len(found) == 10

@@ -2,11 +2,11 @@
 
 import re
 
-from hadoctor.util.sandbox import MEMORY_MAX, SIZE_MAX, Job, Sandbox
+from hadoctor.util.sandbox import MEMORY_MAX, SIZE_MAX, Sandbox, SandboxJob
 
 
 def test_the_limits_are_in_force():
-    ran = Sandbox({}, ()).run(Job("/bin/cat", ["/proc/self/limits"], {}, (), 60))
+    ran = Sandbox({}, ()).run(SandboxJob("/bin/cat", ["/proc/self/limits"], {}, (), 60))
     limits = dict(re.findall(r"Max (\D+?) +(\d+) +\2 ", ran.out.decode()))
     expected = {
         "core file size": 0,
@@ -19,5 +19,5 @@ def test_the_limits_are_in_force():
 
 def test_arguments_stay_as_they_are():
     words = ["a b", "$(exit 1)", "*", "", "'"]
-    ran = Sandbox({}, ()).run(Job("/usr/bin/printf", ["[%s]", *words], {}, (), 60))
+    ran = Sandbox({}, ()).run(SandboxJob("/usr/bin/printf", ["[%s]", *words], {}, (), 60))
     assert ran.out.decode() == "".join(f"[{word}]" for word in words)

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.scheduler.transition import as_xml, read
+from hadoctor.scheduler.transition import read_transition, text_to_xml
 
 RECORDED = Path(__file__).parents[2] / "fixtures" / "pacemaker-2.0"
 """Printed by Pacemaker 2.0.5 of Debian 11 for the loss of alice, which ran a group and a database."""
@@ -15,7 +15,7 @@ STATUS = (RECORDED / "crm_mon.xml").read_bytes()
 
 
 def test_the_loss_of_a_node():
-    found = read(as_xml(TEXT, STATUS), b"", finished=True)
+    found = read_transition(text_to_xml(TEXT, STATUS), b"", finished=True)
     assert found.fenced == {"alice"}
     assert {"fence node 'alice'", "move web from alice to bob"} <= set(map(str, found.actions))
     assert [node.name for node in found.state.nodes if node.online] == ["bob"]
@@ -25,7 +25,7 @@ def test_the_loss_of_a_node():
 
 def test_no_action_is_overlooked():
     with pytest.raises(ValueError, match="unknown action"):
-        as_xml(TEXT.replace(b" * Fence (reboot)", b" * Evict"), STATUS)
+        text_to_xml(TEXT.replace(b" * Fence (reboot)", b" * Evict"), STATUS)
 
 
 def test_damaged_output_is_read_or_rejected():
@@ -33,6 +33,8 @@ def test_damaged_output_is_read_or_rejected():
     for _ in range(200):
         cut = chance.randrange(len(TEXT))
         with suppress(ValueError):
-            read(
-                as_xml(TEXT[:cut] + TEXT[cut + chance.randrange(40) :], STATUS), b"", finished=True
+            read_transition(
+                text_to_xml(TEXT[:cut] + TEXT[cut + chance.randrange(40) :], STATUS),
+                b"",
+                finished=True,
             )

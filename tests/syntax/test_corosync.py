@@ -12,13 +12,12 @@ from lark import Token, Tree
 from hadoctor.model.cmap import load
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.syntax.grammar import parser
-from hadoctor.syntax.grammar import tokens as tokenize
-from hadoctor.syntax.tree import Comment, Document, Junk, Kind, Node, Pair, Section
+from hadoctor.syntax.grammar import parser_for, tokenize
+from hadoctor.syntax.tree import Comment, Document, Junk, Node, Pair, Section, SyntaxProblemKind
 from hadoctor.target import DEFAULT, TARGETS, Target
 from tests.extent import further, rounds
 
-GRAMMAR = parser("corosync")
+GRAMMAR = parser_for("corosync")
 PARTS = [b"totem", b"node", b"{", b"}", b":", b"#", b" ", b"\t", b"\n", b"\r", b"\0", b"\xa0", b"a"]
 LINES = st.lists(st.sampled_from(PARTS), max_size=60).map(b"".join)
 TEXTS = st.one_of(st.binary(max_size=200), LINES, LINES.map(lambda data: data * 40))
@@ -113,7 +112,7 @@ def tree(text: str, target: str = "3.1") -> Document:
     return parse(Source("x", text.encode()), TARGETS[target])
 
 
-def kinds(text: str, target: str = "3.1") -> list[tuple[Kind, int]]:
+def kinds(text: str, target: str = "3.1") -> list[tuple[SyntaxProblemKind, int]]:
     return [(p.kind, p.at.line) for p in tree(text, target).problems]
 
 
@@ -145,13 +144,13 @@ def test_pairs(line: str, key: str, value: str) -> None:
         ("totem{", "totem", []),
         ("totem   {  ", "totem", []),
         ("totem : {", "totem", []),
-        ("totem { # note", "totem", [Kind.TEXT_AFTER_OPEN]),
-        ("totem {{", "totem", [Kind.TEXT_AFTER_OPEN]),
-        ("{", "", [Kind.NO_SECTION_NAME]),
+        ("totem { # note", "totem", [SyntaxProblemKind.TEXT_AFTER_OPEN]),
+        ("totem {{", "totem", [SyntaxProblemKind.TEXT_AFTER_OPEN]),
+        ("{", "", [SyntaxProblemKind.NO_SECTION_NAME]),
         ("version: 2 {", "version: 2", []),
     ],
 )
-def test_section_heads(line: str, name: str, problems: list[Kind]) -> None:
+def test_section_heads(line: str, name: str, problems: list[SyntaxProblemKind]) -> None:
     document = tree(line + "\n}\n")
     section = document.root.children[0]
     assert isinstance(section, Section)
@@ -178,7 +177,7 @@ def test_comments_and_junk() -> None:
 )
 def test_line_length(length: int, end: str, too_long: bool) -> None:
     found = kinds("#".ljust(length, "x") + end)
-    assert found == ([(Kind.LINE_TOO_LONG, 1)] if too_long else [])
+    assert found == ([(SyntaxProblemKind.LINE_TOO_LONG, 1)] if too_long else [])
 
 
 def test_two_x_reads_the_tail_of_a_long_line_as_a_line() -> None:
@@ -188,17 +187,17 @@ def test_two_x_reads_the_tail_of_a_long_line_as_a_line() -> None:
 
 def test_an_unclosed_section_is_reported_where_it_opens() -> None:
     text = "totem {\n    interface {\n        ttl: 1\n    token: 5\n}\nquorum {\n    x: 1\n}\n"
-    assert kinds(text) == [(Kind.UNCLOSED, 2)]
+    assert kinds(text) == [(SyntaxProblemKind.UNCLOSED, 2)]
 
 
 def test_an_unclosed_section_without_indentation() -> None:
     text = "totem {\ntoken: 5\nquorum {\nx: 1\n}\n"
-    assert kinds(text) == [(Kind.UNCLOSED, 1)]
+    assert kinds(text) == [(SyntaxProblemKind.UNCLOSED, 1)]
 
 
 def test_a_stray_brace_names_the_section_that_ended_too_early() -> None:
     text = "totem {\n    interface {\n        ttl: 1\n}\n    token: 5\n}\n}\n"
-    (problem,) = [p for p in tree(text).problems if p.kind is Kind.STRAY_CLOSE]
+    (problem,) = [p for p in tree(text).problems if p.kind is SyntaxProblemKind.STRAY_CLOSE]
     assert problem.at.line == 7
     assert problem.other is not None
     assert problem.other.text == "interface {"

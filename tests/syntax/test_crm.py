@@ -8,11 +8,11 @@ from hypothesis import strategies as st
 from lark import Token
 
 from hadoctor.source import Source
-from hadoctor.syntax.crm import Script, Statement, parse
-from hadoctor.syntax.grammar import parser
+from hadoctor.syntax.crm import CrmScript, Statement, parse
+from hadoctor.syntax.grammar import parser_for
 from tests.patience import ends
 
-GRAMMAR = parser("crm")
+GRAMMAR = parser_for("crm")
 PARTS = [
     *(b"a", b"b=", b"xml ", b"# c", b" ", b"\t", b"\n", b"\r", b"\\", b'"', b"'", b"\\\n", b"\0"),
     *(b"\x0b", b"\xc3\xa9", b"\xc2\xa0", b"\xe3\x80\x80", b"\xe9", b"<a/>", b"$", b"&#233;"),
@@ -21,7 +21,7 @@ LINES = st.lists(st.sampled_from(PARTS), max_size=40).map(b"".join)
 TEXTS = st.one_of(st.binary(max_size=120), LINES)
 
 
-def script(data: bytes) -> Script:
+def script(data: bytes) -> CrmScript:
     return parse(Source("x", data))
 
 

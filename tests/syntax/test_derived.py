@@ -5,11 +5,24 @@ from hypothesis import strategies as st
 
 from hadoctor.finding import Applicability, Edit, Finding, Fix
 from hadoctor.source import Source
-from hadoctor.syntax.derived import Derived, Piece, added, copy, origin, relocated
+from hadoctor.syntax.derived import (
+    DerivedSource,
+    Piece,
+    added_piece,
+    copied_piece,
+    origin,
+    relocate_finding,
+)
 
 FILE = Source("notes.md", b"run: $ set ip=$VIP mask=24 now\n")
-TEXT = Derived(
-    FILE, [copy(FILE, 7, 14), Piece("10.0.0.9", 14, 18), copy(FILE, 18, 26), added("\n", 26)]
+TEXT = DerivedSource(
+    FILE,
+    [
+        copied_piece(FILE, 7, 14),
+        Piece("10.0.0.9", 14, 18),
+        copied_piece(FILE, 18, 26),
+        added_piece("\n", 26),
+    ],
 )
 
 
@@ -19,7 +32,7 @@ def at(word, source=TEXT):
 
 
 def fixed(span, text):
-    return relocated(Finding("wrong", span, fix=Fix("change it", (Edit(span, text),)))).fix
+    return relocate_finding(Finding("wrong", span, fix=Fix("change it", (Edit(span, text),)))).fix
 
 
 def test_places():
@@ -42,8 +55,8 @@ RANGES = st.lists(st.integers(0, len(FILE.data)), min_size=2, max_size=2).map(so
 
 @given(st.lists(RANGES, max_size=5), RANGES, RANGES)
 def test_an_edit_changes_the_same_bytes_in_the_file(ranges, outer, inner):
-    first = Derived(FILE, [copy(FILE, *one) for one in ranges])
-    second = Derived(first, [copy(first, *(min(n, len(first.data)) for n in outer))])
+    first = DerivedSource(FILE, [copied_piece(FILE, *one) for one in ranges])
+    second = DerivedSource(first, [copied_piece(first, *(min(n, len(first.data)) for n in outer))])
     span = second.span(*(min(n, len(second.data)) for n in inner))
     place = origin(span)
     assert place.source is FILE

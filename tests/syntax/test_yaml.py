@@ -6,12 +6,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hadoctor.source import Source
-from hadoctor.syntax.derived import Derived
-from hadoctor.syntax.yaml import YamlError, documents
+from hadoctor.syntax.derived import DerivedSource
+from hadoctor.syntax.yaml import YamlError, parse_documents
 
 
 def root(text):
-    return documents(Source("a.yml", text.encode()))[0]
+    return parse_documents(Source("a.yml", text.encode()))[0]
 
 
 @settings(max_examples=150, deadline=None)
@@ -33,7 +33,7 @@ def test_words_keep_their_places(value, loader, monkeypatch):
     if loader == "none":
         monkeypatch.delattr(yaml, "CBaseLoader", raising=False)
     scalar = root(f"\ufeffä: ö\nk: {value}").get("k")
-    text = Derived(scalar.at.source, scalar.pieces)
+    text = DerivedSource(scalar.at.source, scalar.pieces)
     at = text.data.index(b"word")
     assert text.in_base(at, at + 4).text == "word"
 

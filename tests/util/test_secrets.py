@@ -11,7 +11,7 @@ from hadoctor.engine.fix import fix
 from hadoctor.finding import Applicability
 from hadoctor.report import FORMATS, renderer
 from hadoctor.report.text import difference
-from hadoctor.util.secrets import is_secret_name, masked
+from hadoctor.util.secrets import is_secret_name, mask_secrets
 from tests.cli.conftest import cli
 from tests.examples import check
 from tests.extent import EXPLORE, rounds
@@ -79,7 +79,9 @@ def outputs(name, data):
 def test_every_damaged_line_is_masked(form):
     _, frame, line = LINES[form]
     shown = [
-        one for one in damaged(line) if leaks(masked(frame.format(one).encode()).decode("latin-1"))
+        one
+        for one in damaged(line)
+        if leaks(mask_secrets(frame.format(one).encode()).decode("latin-1"))
     ]
     assert shown == []
 
@@ -133,13 +135,14 @@ def test_no_option_shows_a_secret(cli, name, text):
     ],
 )
 def test_what_is_no_secret_is_shown(text):
-    assert masked(text.encode()).decode() == text
+    assert mask_secrets(text.encode()).decode() == text
 
 
 def test_the_parameters_after_a_secret_are_shown():
     line = b'params options="user=a,password=b" passwd="c d" ip="1" token=e op monitor'
     assert (
-        masked(line) == b'params options="user=a,password=*" passwd=***** ip="1" token=* op monitor'
+        mask_secrets(line)
+        == b'params options="user=a,password=*" passwd=***** ip="1" token=* op monitor'
     )
 
 
@@ -175,4 +178,4 @@ def test_fingerprints_of_lines_with_secrets_are_those_of_the_last_release():
 )
 def test_a_long_text_ends(word):
     with ends():
-        assert len(masked(b"totem {" + word.encode() * 10_000)) == 7 + len(word) * 10_000
+        assert len(mask_secrets(b"totem {" + word.encode() * 10_000)) == 7 + len(word) * 10_000

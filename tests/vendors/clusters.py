@@ -6,7 +6,7 @@ from pathlib import Path
 
 import hadoctor
 from hadoctor.finding import Severity
-from hadoctor.scheduler.start import start
+from hadoctor.scheduler.start import build_initial_cib
 from hadoctor.target import DEFAULTS
 from tests.differential.scheduler import Text
 
@@ -36,7 +36,7 @@ class Simulation:
         self.stack = stack
         self.cib, self.graph = folder / "cib.xml", folder / "graph.xml"
         read = Text("cluster.crm", text.encode(), DEFAULTS)
-        self.cib.write_bytes(start(read.pacemaker, None, None).cib(read.schema))
+        self.cib.write_bytes(build_initial_cib(read.pacemaker, None, None).cib(read.schema))
         self.output = ""
 
     def set(self, name, *values):

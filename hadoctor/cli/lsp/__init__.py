@@ -20,22 +20,22 @@ from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.lsp import cursor, document
 from hadoctor.cli.lsp.cursor import Slot
 from hadoctor.cli.lsp.document import (
-    Connection,
     Diagnostic,
-    Document,
+    EditorConnection,
     Json,
+    OpenDocument,
     RequestError,
     diagnose,
-    field,
     notice,
-    optional,
+    optional_field,
     quick_fixes,
+    required_field,
     setup_of,
 )
 from hadoctor.collect.inputs.embedded import container, has_markup
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, too_large
 from hadoctor.engine import registry
-from hadoctor.engine.judge import describe
+from hadoctor.engine.judge import describe_exception
 from hadoctor.engine.registry import rule_of
 
 
@@ -55,7 +55,7 @@ def lsp(
     gc.set_threshold(100_000, 5, 5)
     gc.enable()
     try:
-        shut_down = Server(Connection(sys.stdin.buffer, sys.stdout.buffer)).serve()
+        shut_down = Server(EditorConnection(sys.stdin.buffer, sys.stdout.buffer)).serve()
     except FramingError as error:
         fail(str(error), Exit.INPUT)
     # The protocol defines these exit codes.
@@ -64,10 +64,14 @@ def lsp(
 
 # A session with an editor: the requests and notifications that hadoctor understands.
 
-WHOLE_TEXT = 1
+SYNC_FULL_TEXT = 1
 LOG_ERROR = 1
 CAPABILITIES = {
-    "textDocumentSync": {"openClose": True, "change": WHOLE_TEXT, "save": {"includeText": False}},
+    "textDocumentSync": {
+        "openClose": True,
+        "change": SYNC_FULL_TEXT,
+        "save": {"includeText": False},
+    },
     "hoverProvider": True,
     "completionProvider": {"triggerCharacters": [":", "=", '"', "<"]},
     "codeActionProvider": {"codeActionKinds": ["quickfix"]},
@@ -84,9 +88,9 @@ class Deferred(NamedTuple):
 class Server:
     """A session with one editor."""
 
-    def __init__(self, connection: Connection) -> None:
+    def __init__(self, connection: EditorConnection) -> None:
         self._connection = connection
-        self._checker = Checker(self._publish)
+        self._checker = BackgroundChecker(self._publish)
         self._client: Json | None = None
         self._shut_down = False
         self._handlers: dict[str, Callable[[object], object]] = {
@@ -127,7 +131,7 @@ class Server:
         except RequestError as error:
             self._fail(message, error)
         except Exception as error:
-            self._fail(message, RequestError(document.INTERNAL_ERROR, describe(error)))
+            self._fail(message, RequestError(document.INTERNAL_ERROR, describe_exception(error)))
         else:
             if isinstance(result, Deferred):
                 result.check.add_done_callback(lambda _: self._answer(message, result.answer))
@@ -141,7 +145,7 @@ class Server:
             entry = {"type": LOG_ERROR, "message": f"{message['method']}: {error}"}
             self._connection.send(method="window/logMessage", params=entry)
 
-    def _publish(self, document: Document, diagnostics: list[Diagnostic]) -> None:
+    def _publish(self, document: OpenDocument, diagnostics: list[Diagnostic]) -> None:
         params = {
             "uri": document.uri,
             "version": document.version,
@@ -150,7 +154,7 @@ class Server:
         self._connection.send(method="textDocument/publishDiagnostics", params=params)
 
     def _initialize(self, params: object) -> Json:
-        self._client = optional(params, "capabilities") or {}
+        self._client = optional_field(params, "capabilities") or {}
         about = {"name": "hadoctor", "version": __version__}
         return {"capabilities": CAPABILITIES, "serverInfo": about}
 
@@ -160,19 +164,21 @@ class Server:
             self._checker.close(job.document)
 
     def _open(self, params: object) -> None:
-        self._submit(params, field(params, "textDocument.text", str))
+        self._submit(params, required_field(params, "textDocument.text", str))
 
     def _change(self, params: object) -> None:
-        for change in field(params, "contentChanges", list)[-1:]:
-            if optional(change, "range"):
+        for change in required_field(params, "contentChanges", list)[-1:]:
+            if optional_field(change, "range"):
                 # Our copy is outdated from now on, and its fixes would damage the text.
                 self._close(params)
                 raise RequestError(document.INVALID_PARAMS, "expected the whole text, not a range")
-            self._submit(params, field(change, "text", str))
+            self._submit(params, required_field(change, "text", str))
 
     def _submit(self, params: object, text: str) -> None:
-        uri = field(params, "textDocument.uri", str)
-        self._checker.submit(Document(uri, field(params, "textDocument.version", int), text))
+        uri = required_field(params, "textDocument.uri", str)
+        self._checker.submit(
+            OpenDocument(uri, required_field(params, "textDocument.version", int), text)
+        )
 
     def _check_all(self, _params: object) -> None:
         """Checks all open documents again, as the settings or a related file may have changed."""
@@ -183,8 +189,8 @@ class Server:
     def _close(self, params: object) -> None:
         self._checker.close(self._job(params).document)
 
-    def _job(self, params: object) -> Job:
-        uri = field(params, "textDocument.uri", str)
+    def _job(self, params: object) -> CheckJob:
+        uri = required_field(params, "textDocument.uri", str)
         if uri not in self._checker.jobs:
             raise RequestError(document.INVALID_PARAMS, f"{uri} is not open")
         return self._checker.jobs[uri]
@@ -193,22 +199,22 @@ class Server:
         document, _, result = self._job(params)
         return hover(
             document,
-            document.offset(field(params, "position", dict)),
+            document.offset(required_field(params, "position", dict)),
             result.result() if result.done() else [],
             markdown="markdown"
-            in (optional(self._client, "textDocument.hover.contentFormat") or ()),
+            in (optional_field(self._client, "textDocument.hover.contentFormat") or ()),
         )
 
     def _complete(self, params: object) -> list[Json]:
         document = self._job(params).document
-        return completions(document, document.offset(field(params, "position", dict)))
+        return completions(document, document.offset(required_field(params, "position", dict)))
 
     def _code_actions(self, params: object) -> Deferred | list[Json]:
         document, _, result = self._job(params)
-        if "quickfix" not in (optional(params, "context.only") or ["quickfix"]):
+        if "quickfix" not in (optional_field(params, "context.only") or ["quickfix"]):
             return []
-        first, last = (field(params, f"range.{end}.line", int) for end in ("start", "end"))
-        versioned = bool(optional(self._client, "workspace.workspaceEdit.documentChanges"))
+        first, last = (required_field(params, f"range.{end}.line", int) for end in ("start", "end"))
+        versioned = bool(optional_field(self._client, "workspace.workspaceEdit.documentChanges"))
         return Deferred(
             result, lambda: quick_fixes(document, result.result(), first, last, versioned=versioned)
         )
@@ -216,15 +222,15 @@ class Server:
 
 # Hovers and completions.
 
-_FINDERS = {CONF: cursor.corosync_slot_at, CRM: cursor.crm_slot_at, CIB: cursor.cib_slot_at}
+_SLOT_FINDERS = {CONF: cursor.corosync_slot_at, CRM: cursor.crm_slot_at, CIB: cursor.cib_slot_at}
 
 
 def hover(
-    document: Document, offset: int, diagnostics: list[Diagnostic], *, markdown: bool
+    document: OpenDocument, offset: int, diagnostics: list[Diagnostic], *, markdown: bool
 ) -> Json | None:
     """Returns the page of the word at an offset, and the explanations of the rules that report it."""
     parts = []
-    slot = _slot(document, offset)
+    slot = _slot_at(document, offset)
     if slot and slot.page:
         text = slot.page.rstrip()
         parts.append(f"```text\n{text}\n```" if markdown else text)
@@ -234,7 +240,7 @@ def hover(
         if entry.reported and entry.start <= offset <= entry.end
     }
     for rule in filter(None, map(rule_of, sorted(codes))):
-        title, summary, sections = registry.parse(rule.page)
+        title, summary, sections = registry.parse_page(rule.page)
         parts += [f"**{title}**" if markdown else title, summary, sections.get("Why", "")]
     if not parts:
         return None
@@ -242,9 +248,9 @@ def hover(
     return {"contents": {"kind": kind, "value": "\n\n".join(parts)}}
 
 
-def completions(document: Document, offset: int) -> list[Json]:
+def completions(document: OpenDocument, offset: int) -> list[Json]:
     """Returns everything that is valid at an offset. The editor filters it by what was typed."""
-    slot = _slot(document, offset)
+    slot = _slot_at(document, offset)
     if slot is None:
         return []
     replaced = document.range(slot.start, slot.end)
@@ -265,61 +271,61 @@ def completions(document: Document, offset: int) -> list[Json]:
     ]
 
 
-def _slot(document: Document, offset: int) -> Slot | None:
+def _slot_at(document: OpenDocument, offset: int) -> Slot | None:
     language, source = document.language, document.source
     if not language or too_large(language, document.data):
         return None
     setup, _ = setup_of(document)
     # A script or document may have pcs commands after another kind of configuration.
     slot = cursor.pcs_slot_at(source, offset, setup.targets) if container(source) else None
-    if slot or language not in _FINDERS or has_markup(source):
+    if slot or language not in _SLOT_FINDERS or has_markup(source):
         return slot
-    return _FINDERS[language](source, offset, setup.targets)
+    return _SLOT_FINDERS[language](source, offset, setup.targets)
 
 
 # Checks the newest version of each open document in the background.
 
-QUICK = 0.05
+QUICK_CHECK_SECONDS = 0.05
 """A check that takes fewer CPU seconds than this runs after every change."""
-PAUSE = 0.25
+TYPING_PAUSE = 0.25
 """The seconds without typing that a slower check waits for. Otherwise its result would be outdated when it
 is ready."""
 
 
-class Job(NamedTuple):
+class CheckJob(NamedTuple):
     """The check of one version of a document. It starts at the monotonic time `due`."""
 
-    document: Document
+    document: OpenDocument
     due: float
     result: Future[list[Diagnostic]]
     """The diagnostics, which are empty if the document was changed or closed before the check finished."""
 
 
-class Checker:
+class BackgroundChecker:
     """Runs the checks in a background thread, and publishes their diagnostics."""
 
-    def __init__(self, publish: Callable[[Document, list[Diagnostic]], None]) -> None:
-        self.jobs: dict[str, Job] = {}
+    def __init__(self, publish: Callable[[OpenDocument, list[Diagnostic]], None]) -> None:
+        self.jobs: dict[str, CheckJob] = {}
         """The open documents by URI. Only the main thread changes this."""
         self._publish = publish
         # The CPU seconds of the last two checks by URI. One slow check means little, as the first one loads
         # the rules.
-        self._costs: dict[str, tuple[float, float]] = {}
+        self._cpu_seconds: dict[str, tuple[float, float]] = {}
         self._changed = Condition()
         Thread(target=self._work, daemon=True).start()
 
-    def submit(self, document: Document) -> None:
+    def submit(self, document: OpenDocument) -> None:
         with self._changed:
             self._drop(document.uri)
-            slow = min(self._costs.setdefault(document.uri, (0, 0))) > QUICK
-            due = time.monotonic() + (PAUSE if slow else 0)
-            self.jobs[document.uri] = Job(document, due, Future())
+            slow = min(self._cpu_seconds.setdefault(document.uri, (0, 0))) > QUICK_CHECK_SECONDS
+            due = time.monotonic() + (TYPING_PAUSE if slow else 0)
+            self.jobs[document.uri] = CheckJob(document, due, Future())
             self._changed.notify()
 
-    def close(self, document: Document) -> None:
+    def close(self, document: OpenDocument) -> None:
         with self._changed:
             self._drop(document.uri)
-            del self._costs[document.uri]
+            del self._cpu_seconds[document.uri]
             self._publish(document, [])
 
     def _drop(self, uri: str) -> None:
@@ -327,7 +333,7 @@ class Checker:
         if job and not job.result.done():
             job.result.set_result([])
 
-    def _wait_for_job(self) -> Job:
+    def _wait_for_job(self) -> CheckJob:
         with self._changed:
             while True:
                 waiting = (job for job in self.jobs.values() if not job.result.done())
@@ -344,11 +350,13 @@ class Checker:
                 diagnostics = diagnose(document)
             except Exception as error:
                 diagnostics = [
-                    notice(document, f"internal error; please report it: {describe(error)}")
+                    notice(
+                        document, f"internal error; please report it: {describe_exception(error)}"
+                    )
                 ]
             with self._changed:
-                if costs := self._costs.get(document.uri):
-                    self._costs[document.uri] = (costs[1], time.thread_time() - start)
+                if costs := self._cpu_seconds.get(document.uri):
+                    self._cpu_seconds[document.uri] = (costs[1], time.thread_time() - start)
                 if not result.done():
                     # In this order: the editor may ask about a finding as soon as it has it.
                     result.set_result(diagnostics)

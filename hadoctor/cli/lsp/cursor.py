@@ -13,14 +13,14 @@ from enum import IntEnum
 from typing import NamedTuple
 
 from hadoctor.model.cib import load
-from hadoctor.model.cib.schema.grammar import Form, forms_of
+from hadoctor.model.cib.schema.grammar import ElementForm, forms_of
 from hadoctor.model.cib.schema.shape import BOOLEAN, INFINITY, SCORE
-from hadoctor.model.crm.objects import CONSTRAINTS, CONTAINERS, KINDS, provider
+from hadoctor.model.crm.objects import CONSTRAINTS, CONTAINERS, KINDS, default_provider
 from hadoctor.model.pacemaker import agents, options
 from hadoctor.model.pacemaker.agents import Agent
-from hadoctor.model.pacemaker.option import Option, Place, Type
+from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pcs.resources import ocf_agent
-from hadoctor.model.schema import Schema, schema
+from hadoctor.model.schema import Schema, schema_for
 from hadoctor.report import explain
 from hadoctor.report.explain import agents as explain_agents
 from hadoctor.source import Source
@@ -29,10 +29,10 @@ from hadoctor.syntax.crm import parse as parse_crm
 from hadoctor.syntax.tree import Section
 from hadoctor.target import Target, Targets
 
-_LETTERS = string.ascii_letters + string.digits + "_-."
+_WORD_CHARACTERS = string.ascii_letters + string.digits + "_-."
 
 
-class Kind(IntEnum):
+class CompletionKind(IntEnum):
     """The values are the protocol's CompletionItemKind, by which editors choose an icon."""
 
     AGENT = 7
@@ -43,11 +43,11 @@ class Kind(IntEnum):
     REFERENCE = 18
 
 
-class Choice(NamedTuple):
+class Completion(NamedTuple):
     """A word that the editor can offer as a completion."""
 
     word: str
-    kind: Kind
+    kind: CompletionKind
     detail: str = ""
     separator: str = ""
     """What must follow the word, such as `=`."""
@@ -60,44 +60,48 @@ class Slot(NamedTuple):
     end: int
     word: str
     """The word that is there now, which may be empty."""
-    choices: Sequence[Choice] = ()
+    choices: Sequence[Completion] = ()
     page: str = ""
     """The explanation of the word; for a value, that of its option."""
 
-    def offering(self, choices: Iterable[Choice], page: str = "") -> Slot:
+    def with_choices(self, choices: Iterable[Completion], page: str = "") -> Slot:
         """Returns this slot with further completions, and with `page` if that is not empty."""
         return self._replace(choices=(*self.choices, *choices), page=page or self.page)
 
 
 def word_at(text: str, offset: int, extra: str = "") -> Slot:
     """Returns the slot of the word at an offset. `extra` has further characters that belong to a word."""
-    start = len(text[:offset].rstrip(_LETTERS + extra))
-    end = len(text) - len(text[offset:].lstrip(_LETTERS + extra))
+    start = len(text[:offset].rstrip(_WORD_CHARACTERS + extra))
+    end = len(text) - len(text[offset:].lstrip(_WORD_CHARACTERS + extra))
     return Slot(start, end, text[start:end])
 
 
-def choices(words: Iterable[str], kind: Kind = Kind.VALUE) -> list[Choice]:
-    return [Choice(word, kind) for word in dict.fromkeys(words)]
+def completions_of(
+    words: Iterable[str], kind: CompletionKind = CompletionKind.VALUE
+) -> list[Completion]:
+    return [Completion(word, kind) for word in dict.fromkeys(words)]
 
 
 # The cursor in a corosync.conf.
 
 
 def corosync_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
-    slot, known = word_at(source.text, offset), schema(targets.corosync)
+    slot, known = word_at(source.text, offset), schema_for(targets.corosync)
     line_start = source.text.rfind("\n", 0, offset) + 1
     key, colon, value = source.text[line_start : slot.start].strip().partition(":")
     if key.startswith("#") or (key and not colon):
         return None
-    section = ".".join(_sections(parse(source, targets.corosync).root, line_start))
+    section = ".".join(_enclosing_sections(parse(source, targets.corosync).root, line_start))
     if not colon:
-        return slot.offering(_names(known, section), _page(section, slot.word))
+        return slot.with_choices(
+            _corosync_names(known, section), _corosync_page(section, slot.word)
+        )
     option = known.option(section, key.strip())
     words = option.words if option and not value else ()
-    return slot.offering(choices(words), _page(section, key.strip()))
+    return slot.with_choices(completions_of(words), _corosync_page(section, key.strip()))
 
 
-def _sections(section: Section, line_start: int) -> Iterator[str]:
+def _enclosing_sections(section: Section, line_start: int) -> Iterator[str]:
     """Yields the names of the sections around a line, from the outside in."""
     while above := [child for child in section.children if child.start < line_start]:
         last = above[-1]
@@ -107,14 +111,16 @@ def _sections(section: Section, line_start: int) -> Iterator[str]:
         yield section.name
 
 
-def _page(section: str, name: str) -> str:
+def _corosync_page(section: str, name: str) -> str:
     if not name:
         return ""
     path = f"{section}.{name}"
-    return explain.corosync_text(explain.find_corosync(path)) or "".join(explain.sections(path))
+    return explain.corosync_text(explain.find_corosync(path)) or "".join(
+        explain.section_pages(path)
+    )
 
 
-def _names(options_schema: Schema, section: str) -> Iterator[Choice]:
+def _corosync_names(options_schema: Schema, section: str) -> Iterator[Completion]:
     for option in options_schema.options.values():
         if option.section != section or option.dead:
             continue
@@ -123,14 +129,14 @@ def _names(options_schema: Schema, section: str) -> Iterator[Choice]:
             keys = [
                 f"ring{link}_addr" for link in range(8 if options_schema.target.since("3.0") else 2)
             ]
-        yield from (Choice(key, Kind.OPTION, option.meaning, ": ") for key in keys)
+        yield from (Completion(key, CompletionKind.OPTION, option.meaning, ": ") for key in keys)
     effective = [option.path for option in options_schema.options.values() if not option.dead]
     for path in sorted(options_schema.sections):
         parent, _, name = path.rpartition(".")
         if parent == section and any(
             option_path.startswith(f"{path}.") for option_path in effective
         ):
-            yield Choice(name, Kind.SECTION, separator=" {")
+            yield Completion(name, CompletionKind.SECTION, separator=" {")
 
 
 # The names and values that crm text, pcs commands and CIB XML have in common.
@@ -170,8 +176,11 @@ class Vocabulary(NamedTuple):
 
     def name(self, slot: Slot, separator: str = "") -> Slot:
         """Returns the slot with the names as completions."""
-        names = (Choice(name, Kind.OPTION, detail, separator) for name, detail in self._names())
-        return slot.offering(names, self.page(slot.word))
+        names = (
+            Completion(name, CompletionKind.OPTION, detail, separator)
+            for name, detail in self._names()
+        )
+        return slot.with_choices(names, self.page(slot.word))
 
     def value(self, slot: Slot, name: str) -> Slot:
         """Returns the slot with the values of the option or parameter `name` as completions."""
@@ -179,8 +188,8 @@ class Vocabulary(NamedTuple):
         if self.agent and (parameter := self.agent.parameters.get(name)):
             words = BOOLEANS if parameter.type == "boolean" else parameter.words
         elif option := self._option(name):
-            words = BOOLEANS if option.type is Type.BOOLEAN else option.words
-        return slot.offering(choices(words), self.page(name))
+            words = BOOLEANS if option.type is OptionType.BOOLEAN else option.words
+        return slot.with_choices(completions_of(words), self.page(name))
 
     def offer_after_equals(self, slot: Slot, prefix: str) -> Slot | None:
         """Returns the slot for the value in NAME=VALUE. `prefix` is the part of that word before the
@@ -188,17 +197,17 @@ class Vocabulary(NamedTuple):
         name, equals, value = prefix.partition("=")
         if not equals:
             return None
-        return slot.offering((), self.page(name)) if value else self.value(slot, name)
+        return slot.with_choices((), self.page(name)) if value else self.value(slot, name)
 
     def page(self, name: str) -> str:
         if self.agent and (parameter := self.agent.parameters.get(name)):
             what = "a deprecated parameter" if parameter.deprecated else "a parameter"
-            return f"{name}\n  {what} of {self.agent.name}\n  {explain_agents.summary(parameter)}"
+            return f"{name}\n  {what} of {self.agent.name}\n  {explain_agents.summarize_parameter(parameter)}"
         option = self._option(name)
         place = option.place if option else self.place
         return "".join(explain.pacemaker_pages(f"{place.value}.{name}")) if place else ""
 
-    def _option(self, name: str) -> Option | None:
+    def _option(self, name: str) -> PacemakerOption | None:
         return options.option(self.place, name, self.release) if self.place else None
 
     def _names(self) -> Iterator[tuple[str, str]]:
@@ -207,14 +216,14 @@ class Vocabulary(NamedTuple):
             declared.values(), key=lambda declaration: not declaration.required
         ):
             if not parameter.deprecated:
-                yield parameter.name, explain_agents.summary(parameter)
+                yield parameter.name, explain_agents.summarize_parameter(parameter)
         names = options.names(self.place, self.release) if self.place else ()
         for option in filter(None, map(self._option, sorted(set(names) - set(declared)))):
             if not option.generated and not option.deprecated_for(self.release):
                 yield option.name, option.meaning
 
 
-def parameters(release: Target, agent: Agent | None, agent_class: str) -> Vocabulary:
+def agent_vocabulary(release: Target, agent: Agent | None, agent_class: str) -> Vocabulary:
     return Vocabulary(release, Place.FENCE if agent_class == "stonith" else None, agent)
 
 
@@ -222,19 +231,21 @@ def agent_page(agent: Agent | None) -> str:
     return "".join(explain_agents.pages(agent.original or agent.name)) if agent else ""
 
 
-def action(slot: Slot, agent: Agent | None) -> Slot:
+def offer_actions(slot: Slot, agent: Agent | None) -> Slot:
     """Returns the slot with the names of operations as completions. Its page is that of the agent, which
     has the recommended times."""
     others = (name for name in _OTHER_ACTIONS if agent and agent.advice(name))
-    return slot.offering(choices((*_BASIC_ACTIONS, *others)), agent_page(agent))
+    return slot.with_choices(completions_of((*_BASIC_ACTIONS, *others)), agent_page(agent))
 
 
 # The cursor in crm text. The words before it in its statement say what belongs there.
 
-_TAGS = {kind.keyword: kind.tag for kind in KINDS.values()}
-_WITH_AGENT = ("primitive", "template")
+_TAG_BY_KEYWORD = {kind.keyword: kind.tag for kind in KINDS.values()}
+_TAGS_WITH_AGENT = ("primitive", "template")
 _CRM_PARTS = {
-    **dict.fromkeys(_WITH_AGENT, ("params", "meta", "op", "utilization", "op_params", "op_meta")),
+    **dict.fromkeys(
+        _TAGS_WITH_AGENT, ("params", "meta", "op", "utilization", "op_params", "op_meta")
+    ),
     **dict.fromkeys(("group", "clone", "master"), ("meta", "params")),
     "bundle": (
         "docker",
@@ -263,8 +274,8 @@ _CRM_PLACES = {
     "storage-mapping": Place.STORAGE_MAPPING,
 }
 """The options that follow a keyword."""
-_RESOURCE = r"(?m)^[ \t]*(?:primitive|group|clone|ms|master|bundle)[ \t]+([\w.-]+)"
-_NODE = r"(?m)^[ \t]*node[ \t]+(?:\S+:[ \t]+|\$id=\S+[ \t]+)?([\w.-]+)"
+_CRM_RESOURCE_ID = r"(?m)^[ \t]*(?:primitive|group|clone|ms|master|bundle)[ \t]+([\w.-]+)"
+_CRM_NODE_NAME = r"(?m)^[ \t]*node[ \t]+(?:\S+:[ \t]+|\$id=\S+[ \t]+)?([\w.-]+)"
 
 
 def crm_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
@@ -275,26 +286,30 @@ def crm_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
         return None
     *before, prefix = words
     if not before:
-        return None if prefix else slot.offering(choices(_TAGS, Kind.KEYWORD))
-    tag = _TAGS.get(before[0], before[0])
+        return (
+            None
+            if prefix
+            else slot.with_choices(completions_of(_TAG_BY_KEYWORD, CompletionKind.KEYWORD))
+        )
+    tag = _TAG_BY_KEYWORD.get(before[0], before[0])
     if len(before) == 1 and before[0] not in _CRM_PLACES:
         return None  # The user chooses the id.
-    if tag in _WITH_AGENT and len(before) == 2:
+    if tag in _TAGS_WITH_AGENT and len(before) == 2:
         slot = word_at(text, offset, ":@")
         page = agent_page(agents.agent(*_crm_agent_name(text, slot.word)))
-        return slot.offering(choices(agents.names(), Kind.AGENT), page)
-    if tag in _WITH_AGENT and before[-1] == "op":
-        return action(slot, agents.agent(*_crm_agent_name(text, before[2])))
+        return slot.with_choices(completions_of(agents.names(), CompletionKind.AGENT), page)
+    if tag in _TAGS_WITH_AGENT and before[-1] == "op":
+        return offer_actions(slot, agents.agent(*_crm_agent_name(text, before[2])))
     parts = _CRM_PARTS.get(tag, ())
     part = next((word for word in reversed(before[2:]) if word in parts), before[0])
     vocabulary = _crm_vocabulary(text, before, part, targets.pacemaker)
     if prefix:
         return vocabulary.offer_after_equals(slot, prefix)
     if tag in CONTAINERS | CONSTRAINTS and part in (before[0], "primitive"):
-        pattern = _NODE if tag == "rsc_location" and len(before) > 2 else _RESOURCE
+        pattern = _CRM_NODE_NAME if tag == "rsc_location" and len(before) > 2 else _CRM_RESOURCE_ID
         ids = (name for name in re.findall(pattern, text, re.ASCII) if name not in before)
-        slot = slot.offering(choices(ids, Kind.REFERENCE))
-    return vocabulary.name(slot, "=").offering(choices(parts, Kind.KEYWORD))
+        slot = slot.with_choices(completions_of(ids, CompletionKind.REFERENCE))
+    return vocabulary.name(slot, "=").with_choices(completions_of(parts, CompletionKind.KEYWORD))
 
 
 def _crm_words_before(source: Source, offset: int) -> list[str]:
@@ -315,13 +330,13 @@ def _crm_words_before(source: Source, offset: int) -> list[str]:
 
 
 def _crm_vocabulary(text: str, before: list[str], part: str, release: Target) -> Vocabulary:
-    tag = _TAGS.get(before[0], before[0])
+    tag = _TAG_BY_KEYWORD.get(before[0], before[0])
     if part == "meta":
         return Vocabulary(release, META_PLACES.get(tag))
     # The keyword `params` is optional right after the agent.
-    if tag in _WITH_AGENT and part in ("params", before[0]):
+    if tag in _TAGS_WITH_AGENT and part in ("params", before[0]):
         name = _crm_agent_name(text, before[2])
-        return parameters(release, agents.agent(*name), name[0])
+        return agent_vocabulary(release, agents.agent(*name), name[0])
     return Vocabulary(release, _CRM_PLACES.get(part))
 
 
@@ -334,13 +349,13 @@ def _crm_agent_name(text: str, word: str) -> tuple[str, str, str]:
     if len(qualifiers) == 2:
         return qualifiers[0], qualifiers[1], name
     agent_class = qualifiers[0] if qualifiers else "stonith" if name.startswith("fence_") else "ocf"
-    return agent_class, provider(name) if agent_class == "ocf" else "", name
+    return agent_class, default_provider(name) if agent_class == "ocf" else "", name
 
 
 # The cursor in a pcs command, which may be part of a script or a document.
 
-_LONGEST = 4096
-_WITH_VALUE = ("-f", "--group", "--before", "--after")
+_MAX_PCS_COMMAND_LENGTH = 4096
+_PCS_OPTIONS_WITH_VALUE = ("-f", "--group", "--before", "--after")
 _PCS_PARTS = {
     "op": Place.OPERATION,
     "meta": Place.RESOURCE,
@@ -360,34 +375,34 @@ def pcs_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
         names = (
             agent_name.removeprefix("stonith:")
             for agent_name in agents.names()
-            if _is_device(agent_name)
+            if _is_fence_agent(agent_name)
         )
-        page = agent_page(_agent(topic, slot.word))
-        return slot.offering(choices(names, Kind.AGENT), page)
+        page = agent_page(_pcs_agent(topic, slot.word))
+        return slot.with_choices(completions_of(names, CompletionKind.AGENT), page)
     if (topic, verb, len(before)) == ("resource", "create", 3):
         slot = word_at(source.text, offset, ":@")
-        names = (agent_name for agent_name in agents.names() if not _is_device(agent_name))
-        page = agent_page(_agent(topic, slot.word))
-        return slot.offering(choices(names, Kind.AGENT), page)
-    vocabulary = Vocabulary(targets.pacemaker, _place(before))
+        names = (agent_name for agent_name in agents.names() if not _is_fence_agent(agent_name))
+        page = agent_page(_pcs_agent(topic, slot.word))
+        return slot.with_choices(completions_of(names, CompletionKind.AGENT), page)
+    vocabulary = Vocabulary(targets.pacemaker, _pcs_place(before))
     keywords: tuple[str, ...] = ()
     if topic in ("resource", "stonith") and verb in ("create", "update") and len(before) > 2:
         arguments = before[4:] if verb == "create" else before[3:]
-        name = before[3] if verb == "create" else _created(source.text, before[2])
-        agent = _agent(topic, name)
+        name = before[3] if verb == "create" else _agent_in_create_command(source.text, before[2])
+        agent = _pcs_agent(topic, name)
         if arguments[-1:] == ["op"]:
-            return action(slot, agent)
-        vocabulary = _of_resource(topic, arguments, agent, targets.pacemaker)
+            return offer_actions(slot, agent)
+        vocabulary = _pcs_resource_vocabulary(topic, arguments, agent, targets.pacemaker)
         keywords = tuple(_PCS_PARTS) if (topic, verb) == ("resource", "create") else ("op", "meta")
     if prefix:
         return vocabulary.offer_after_equals(slot, prefix)
-    return vocabulary.name(slot, "=").offering(choices(keywords, Kind.KEYWORD))
+    return vocabulary.name(slot, "=").with_choices(completions_of(keywords, CompletionKind.KEYWORD))
 
 
 def _pcs_words_before(source: Source, offset: int) -> list[str]:
     """Returns the arguments of pcs up to an offset, without options. The last one is the beginning of the
     word at the offset, and may be empty. Outside a pcs command, the result is one empty word."""
-    typed = re.sub(r"\\\r?\n", "", source.text[max(0, offset - _LONGEST) : offset])
+    typed = re.sub(r"\\\r?\n", "", source.text[max(0, offset - _MAX_PCS_COMMAND_LENGTH) : offset])
     command = re.split(r"(?<![\w.-])pcs[ \t]", typed.rpartition("\n")[2])[1:]
     # The x stands in for the rest of the word, which may be in quotes.
     for ending in ("x", 'x"', "x'") if command else ():
@@ -396,8 +411,10 @@ def _pcs_words_before(source: Source, offset: int) -> list[str]:
             if any(re.search(r"\A[#&|]|[;`]\Z", word) for word in words):
                 break
             pairs = zip(("", *words), (*words, last[:-1]), strict=True)
-            arguments = [word for previous, word in pairs if previous not in _WITH_VALUE]
-            if words and words[-1] not in _WITH_VALUE:
+            arguments = [
+                word for previous, word in pairs if previous not in _PCS_OPTIONS_WITH_VALUE
+            ]
+            if words and words[-1] not in _PCS_OPTIONS_WITH_VALUE:
                 return [
                     *(word for word in arguments[:-1] if not word.startswith("-")),
                     arguments[-1],
@@ -406,7 +423,7 @@ def _pcs_words_before(source: Source, offset: int) -> list[str]:
     return [""]
 
 
-def _place(words: list[str]) -> Place | None:
+def _pcs_place(words: list[str]) -> Place | None:
     """Returns which of Pacemaker's options a pcs command takes, if that does not depend on an agent."""
     match words:
         case ["property", "set" | "unset", *_]:
@@ -422,20 +439,22 @@ def _place(words: list[str]) -> Place | None:
     return None
 
 
-def _of_resource(
+def _pcs_resource_vocabulary(
     topic: str, words: list[str], agent: agents.Agent | None, release: Target
 ) -> Vocabulary:
     part = next((word for word in reversed(words) if word in _PCS_PARTS), None)
-    return Vocabulary(release, _PCS_PARTS[part]) if part else parameters(release, agent, topic)
+    return (
+        Vocabulary(release, _PCS_PARTS[part]) if part else agent_vocabulary(release, agent, topic)
+    )
 
 
-def _created(text: str, resource: str) -> str:
+def _agent_in_create_command(text: str, resource: str) -> str:
     """Returns the agent in the command that creates a resource."""
     match = re.search(rf" create[ \t]+{re.escape(resource)}[\s\\]+([\w:.-]+)", text)
     return match[1] if match else ""
 
 
-def _agent(topic: str, word: str) -> agents.Agent | None:
+def _pcs_agent(topic: str, word: str) -> agents.Agent | None:
     if topic == "stonith":
         return agents.agent(topic, "", word)
     *qualifiers, name = word.split(":", 2)
@@ -444,7 +463,7 @@ def _agent(topic: str, word: str) -> agents.Agent | None:
     return agents.agent("ocf", *ocf_agent(name))
 
 
-def _is_device(agent: str) -> bool:
+def _is_fence_agent(agent: str) -> bool:
     return agent.startswith("stonith:")
 
 
@@ -457,7 +476,7 @@ _TAG = re.compile(
     re.DOTALL,
 )
 _ATTRIBUTE = re.compile(r"""(?<![\w.-])([\w.-]+)\s*=\s*("[^"\n]*|'[^'\n]*)["']?""")
-_AGENT_NAME = ("class", "provider", "type")
+_AGENT_ATTRIBUTES = ("class", "provider", "type")
 
 _CIB_PLACES = {
     "op": Place.OPERATION,
@@ -482,20 +501,26 @@ class _Tag(NamedTuple):
 
 def cib_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     text, release = source.text, targets.pacemaker
-    path = _path(text, offset)
+    path = _tag_path(text, offset)
     if not path:
         return None
     tag, slot = path[-1], word_at(text, offset)
     if offset <= tag.start:
-        parent = _form(path[:-1], release)
-        return slot.offering(choices(parent.children if parent else (), Kind.SECTION))
+        parent = _schema_form(path[:-1], release)
+        return slot.with_choices(
+            completions_of(parent.children if parent else (), CompletionKind.SECTION)
+        )
     for match in _ATTRIBUTE.finditer(tag.body):
         if match.start(2) < offset - tag.start <= match.end(2):
-            return _value(text, word_at(text, offset, "+"), path, match[1], release)
-    form = _form(path, release)
+            return _offer_attribute_values(
+                text, word_at(text, offset, "+"), path, match[1], release
+            )
+    form = _schema_form(path, release)
     unset = (name for name in (form.attributes if form else ()) if not tag.get(name))
     page = Vocabulary(release, _CIB_PLACES.get(tag.name)).page(slot.word)
-    return slot.offering((Choice(name, Kind.OPTION, separator="=") for name in unset), page)
+    return slot.with_choices(
+        (Completion(name, CompletionKind.OPTION, separator="=") for name in unset), page
+    )
 
 
 def _tags(text: str) -> Iterator[tuple[_Tag, bool]]:
@@ -505,7 +530,7 @@ def _tags(text: str) -> Iterator[tuple[_Tag, bool]]:
             yield _Tag(match["name"], match["body"], match.end("name")), bool(match["closing"])
 
 
-def _path(text: str, offset: int) -> list[_Tag]:
+def _tag_path(text: str, offset: int) -> list[_Tag]:
     """Returns the start tag at an offset, after those of its ancestors. Outside a start tag, the list is
     empty."""
     path: list[_Tag] = []
@@ -520,13 +545,13 @@ def _path(text: str, offset: int) -> list[_Tag]:
     return []
 
 
-def _form(path: list[_Tag], release: Target) -> Form | None:
+def _schema_form(path: list[_Tag], release: Target) -> ElementForm | None:
     """Returns what the schema of the CIB allows in the last element of a path."""
     if not path:
         return None
     declared = path[0].get("validate-with")
-    schema = declared if declared in load.NAMES else load.newest(release)
-    forms = forms_of(load.number(schema))
+    schema = declared if declared in load.SCHEMA_NAMES else load.newest_schema(release)
+    forms = forms_of(load.schema_version(schema))
     form = forms.get(path[0].name)
     for tag in path[1:]:
         child = form.children.get(tag.name) if form else None
@@ -534,24 +559,28 @@ def _form(path: list[_Tag], release: Target) -> Form | None:
     return form
 
 
-def _value(text: str, slot: Slot, path: list[_Tag], attribute: str, release: Target) -> Slot:
+def _offer_attribute_values(
+    text: str, slot: Slot, path: list[_Tag], attribute: str, release: Target
+) -> Slot:
     """Returns the slot with the completions for the value of an XML attribute."""
     tag = path[-1]
     if tag.name == "nvpair" and attribute in ("name", "value"):
         pairs = _cib_vocabulary(text, path, release)
         return pairs.name(slot) if attribute == "name" else pairs.value(slot, tag.get("name"))
-    if tag.name in _WITH_AGENT and attribute in _AGENT_NAME:
+    if tag.name in _TAGS_WITH_AGENT and attribute in _AGENT_ATTRIBUTES:
         name = _cib_agent_name(text, path)
-        parts = _agent_parts(name[: _AGENT_NAME.index(attribute)])
-        return slot.offering(choices(parts, Kind.AGENT), agent_page(agents.agent(*name)))
+        parts = _next_agent_parts(name[: _AGENT_ATTRIBUTES.index(attribute)])
+        return slot.with_choices(
+            completions_of(parts, CompletionKind.AGENT), agent_page(agents.agent(*name))
+        )
     if (tag.name, attribute) == ("op", "name"):
-        return action(slot, agents.agent(*_cib_agent_name(text, path)))
-    form = _form(path, release)
+        return offer_actions(slot, agents.agent(*_cib_agent_name(text, path)))
+    form = _schema_form(path, release)
     if form and attribute in form.attributes:
         kind = form.attributes[attribute].type
         words = BOOLEANS if kind == BOOLEAN else INFINITY if kind == SCORE else kind.words
-        slot = slot.offering(choices(words))
-    return slot.offering((), Vocabulary(release, _CIB_PLACES.get(tag.name)).page(attribute))
+        slot = slot.with_choices(completions_of(words))
+    return slot.with_choices((), Vocabulary(release, _CIB_PLACES.get(tag.name)).page(attribute))
 
 
 def _cib_vocabulary(text: str, path: list[_Tag], release: Target) -> Vocabulary:
@@ -560,22 +589,22 @@ def _cib_vocabulary(text: str, path: list[_Tag], release: Target) -> Vocabulary:
         return Vocabulary(release, Place.PROPERTY)
     if nvset == "meta_attributes":
         return Vocabulary(release, META_PLACES.get(owner))
-    if nvset == "instance_attributes" and owner in _WITH_AGENT:
+    if nvset == "instance_attributes" and owner in _TAGS_WITH_AGENT:
         name = _cib_agent_name(text, path)
-        return parameters(release, agents.agent(*name), name[0])
+        return agent_vocabulary(release, agents.agent(*name), name[0])
     of_node = (owner, nvset) == ("node", "instance_attributes")
     return Vocabulary(release, Place.NODE if of_node else None)
 
 
 def _cib_agent_name(text: str, path: list[_Tag]) -> tuple[str, str, str]:
-    resource = next((tag for tag in reversed(path) if tag.name in _WITH_AGENT), path[-1])
+    resource = next((tag for tag in reversed(path) if tag.name in _TAGS_WITH_AGENT), path[-1])
     if template_id := resource.get("template"):
         templates = (tag for tag, _ in _tags(text) if tag.name == "template")
         resource = next((tag for tag in templates if tag.get("id") == template_id), resource)
     return resource.get("class"), resource.get("provider"), resource.get("type")
 
 
-def _agent_parts(leading: tuple[str, ...]) -> Iterator[str]:
+def _next_agent_parts(leading: tuple[str, ...]) -> Iterator[str]:
     """Yields the parts that can follow the `leading` parts of an agent's class, provider and type."""
     for name in agents.names():
         agent_class, *provider, agent_type = name.split(":")

@@ -13,7 +13,7 @@ from threading import Lock
 from typing import Any, BinaryIO, NamedTuple
 from urllib.parse import unquote, urlsplit
 
-from hadoctor.collect.inputs.language import CIB, NOTATIONS, SIZE_MAX, by_name, recognise
+from hadoctor.collect.inputs.language import CIB, NOTATIONS, SIZE_MAX, notation_by_name, recognise
 from hadoctor.edit import apply
 from hadoctor.engine import Report, buffer
 from hadoctor.finding import Applicability, Fix, Reported, Severity
@@ -21,7 +21,7 @@ from hadoctor.report.text import printable
 from hadoctor.source import Source, Span
 
 
-class Document:
+class OpenDocument:
     """One version of an open file. It converts positions: hadoctor counts bytes, but editors count lines
     and UTF-16 code units."""
 
@@ -32,7 +32,7 @@ class Document:
         self.path = unquote(parts.path, errors="surrogateescape")
         self.local = parts.scheme == "file" and os.path.isabs(self.path)
         """Whether the file has a folder on this machine, with settings and related files."""
-        self.data = _encoded(re.sub("[\ud800-\udc7f\udd00-\udfff]", "\ufffd", text))
+        self.data = _encode(re.sub("[\ud800-\udc7f\udd00-\udfff]", "\ufffd", text))
         self.source = Source(self.path, self.data)
 
     @cached_property
@@ -40,7 +40,7 @@ class Document:
         """Returns the language of the text, or an empty string if hadoctor does not check it. The file name
         decides while there is too little text."""
         kind, name = recognise(self.path, self.data).kind, os.path.basename(self.path)
-        named = by_name(name) or (CIB if name.endswith("cib.xml") else "")
+        named = notation_by_name(name) or (CIB if name.endswith("cib.xml") else "")
         return kind if kind in NOTATIONS else named
 
     @cached_property
@@ -62,14 +62,17 @@ class Document:
     def offset(self, position: Json) -> int:
         """Returns the byte offset of an editor's position. A position beyond the end of a line means its
         end."""
-        line, units = field(position, "line", int), field(position, "character", int)
+        line, units = (
+            required_field(position, "line", int),
+            required_field(position, "character", int),
+        )
         before = []
-        for character in _decoded(self._line(line)):
-            units -= _units(character)
+        for character in _decode(self._line(line)):
+            units -= _utf16_length(character)
             if units < 0:
                 break
             before.append(character)
-        return self.line_start(line) + len(_encoded("".join(before)))
+        return self.line_start(line) + len(_encode("".join(before)))
 
     def range(self, start: int, end: int) -> Json:
         return {"start": self._position(start), "end": self._position(end)}
@@ -77,7 +80,7 @@ class Document:
     def _position(self, offset: int) -> Json:
         line = self.line_of(offset)
         before = self.data[self.line_start(line) : offset].rstrip(b"\r")
-        return {"line": line, "character": _units(_decoded(before))}
+        return {"line": line, "character": _utf16_length(_decode(before))}
 
     def locate(self, span: Span) -> tuple[int, int]:
         """Returns the offsets of a span in this document, without a trailing line end."""
@@ -92,15 +95,15 @@ class Document:
         return start, start + len(marked)
 
 
-def _encoded(text: str) -> bytes:
+def _encode(text: str) -> bytes:
     return text.encode("utf-8", "surrogateescape")
 
 
-def _decoded(data: bytes) -> str:
+def _decode(data: bytes) -> str:
     return data.decode("utf-8", "surrogateescape")
 
 
-def _units(text: str) -> int:
+def _utf16_length(text: str) -> int:
     return len(text.encode("utf-16-le", "surrogatepass")) // 2
 
 
@@ -130,23 +133,23 @@ class RequestError(Exception):
         self.code = code
 
 
-def field(message: object, path: str, kind: type) -> Any:
+def required_field(message: object, path: str, kind: type) -> Any:
     """Returns the value at a path such as `textDocument.uri`. Raises RequestError if it has another
     type."""
-    value = optional(message, path)
+    value = optional_field(message, path)
     if not isinstance(value, kind):
         raise RequestError(INVALID_PARAMS, f"{path} is missing or has the wrong type")
     return value
 
 
-def optional(message: object, path: str) -> Any:
+def optional_field(message: object, path: str) -> Any:
     """Returns the value at a dotted path, or None if it is missing."""
     for key in path.split("."):
         message = message.get(key) if isinstance(message, dict) else None
     return message
 
 
-class Connection:
+class EditorConnection:
     """The JSON-RPC connection to the editor. One thread reads, and any thread may send."""
 
     def __init__(self, incoming: BinaryIO, outgoing: BinaryIO) -> None:
@@ -198,7 +201,7 @@ class Connection:
 # The findings of a document as diagnostics, and their fixes as code actions.
 
 SEVERITIES = {Severity.ERROR: 1, Severity.WARNING: 2, Severity.INFO: 3}
-UNSAFE = "Unsafe (changes what the cluster does): "
+UNSAFE_PREFIX = "Unsafe (changes what the cluster does): "
 
 
 class Diagnostic(NamedTuple):
@@ -210,7 +213,7 @@ class Diagnostic(NamedTuple):
     reported: Reported | None = None
 
 
-def diagnose(document: Document) -> list[Diagnostic]:
+def diagnose(document: OpenDocument) -> list[Diagnostic]:
     """Checks a document. Other kinds of files get no diagnostics: editors send all XML files, for
     example."""
     if not document.language or not document.data.strip():
@@ -223,7 +226,7 @@ def diagnose(document: Document) -> list[Diagnostic]:
     ]
 
 
-def setup_of(document: Document) -> tuple[buffer.Setup, str]:
+def setup_of(document: OpenDocument) -> tuple[buffer.Setup, str]:
     """Returns the rules and settings for a document, and the reason why the user's settings are not used,
     if any."""
     path = document.path if document.local else None
@@ -234,12 +237,12 @@ def setup_of(document: Document) -> tuple[buffer.Setup, str]:
     return setup, setup.unused and f"checked with the default settings: {setup.unused}"
 
 
-def notice(document: Document, text: str) -> Diagnostic:
+def notice(document: OpenDocument, text: str) -> Diagnostic:
     """Returns a warning about the check itself, placed at the top of the file."""
     return _diagnostic(document, (0, 0), Severity.WARNING, [text])
 
 
-def _from_report(document: Document, report: Report) -> Iterator[Diagnostic]:
+def _from_report(document: OpenDocument, report: Report) -> Iterator[Diagnostic]:
     for unreadable in report.unreadable:
         yield notice(document, f"not checked: {unreadable.error}")
     for broken in report.broken:
@@ -251,7 +254,7 @@ def _from_report(document: Document, report: Report) -> Iterator[Diagnostic]:
         yield _diagnostic(document, document.locate(unused.at), Severity.INFO, [unused.why])
 
 
-def _from_finding(document: Document, reported: Reported) -> Diagnostic:
+def _from_finding(document: OpenDocument, reported: Reported) -> Diagnostic:
     finding = reported.finding
     lines, related = [finding.message, finding.why], []
     for at, text in finding.notes:
@@ -268,7 +271,7 @@ def _from_finding(document: Document, reported: Reported) -> Diagnostic:
 
 
 def _diagnostic(
-    document: Document, offsets: tuple[int, int], severity: Severity, lines: list[str]
+    document: OpenDocument, offsets: tuple[int, int], severity: Severity, lines: list[str]
 ) -> Diagnostic:
     payload = {
         "range": document.range(*offsets),
@@ -280,7 +283,7 @@ def _diagnostic(
 
 
 def quick_fixes(
-    document: Document, diagnostics: list[Diagnostic], first: int, last: int, *, versioned: bool
+    document: OpenDocument, diagnostics: list[Diagnostic], first: int, last: int, *, versioned: bool
 ) -> list[Json]:
     """Returns the fixes for the lines from `first` to `last`, safe ones first. `versioned` says whether the
     editor can refuse an edit that was made for an older text."""
@@ -297,7 +300,7 @@ def quick_fixes(
         target = {"uri": document.uri, "version": document.version}
         actions.append(
             {
-                "title": f"{'' if safe else UNSAFE}{printable(fix.title)} ({reported.code})",
+                "title": f"{'' if safe else UNSAFE_PREFIX}{printable(fix.title)} ({reported.code})",
                 "kind": "quickfix",
                 "diagnostics": [payload],
                 "isPreferred": safe,
@@ -309,7 +312,7 @@ def quick_fixes(
     return sorted(actions, key=lambda action: not action["isPreferred"])
 
 
-def _text_edit(document: Document, fix: Fix) -> Json | None:
+def _text_edit(document: OpenDocument, fix: Fix) -> Json | None:
     """Returns a fix as one replacement of whole lines, as its edits may split a character or a CRLF."""
     before, spans = document.data, [edit.span for edit in fix.edits]
     if not spans or fix.applicability is Applicability.GUIDED:

@@ -15,26 +15,26 @@ from hadoctor.collect.bundle.tree import (
     CONF_FILE,
     COROSYNC_LOG,
     PACEMAKER_LOG,
-    Collected,
+    CollectedNode,
     File,
     Tree,
     command_name,
-    condensed,
+    condense_log,
     is_cleaned,
     output_names,
-    restored,
+    repair_cleaned_report,
     sections,
 )
 from hadoctor.collect.inputs.archive import UnpackError
-from hadoctor.collect.probe.file_history import INPUTS
+from hadoctor.collect.probe.file_history import SCHEDULER_INPUTS
 from hadoctor.collect.probe.gather import Recorded, declared
-from hadoctor.collect.probe.query import field
-from hadoctor.facts.logs.records import stated_zone, wall_time, zone_between
+from hadoctor.collect.probe.query import field_value
+from hadoctor.facts.logs.records import infer_zone, stated_zone, wall_time
 
 # crm report (formerly hb_report), and Pacemaker's crm_report, which pcs and sos run: a folder for
 # each node.
 
-MARKS = ("sysstats.txt", "RUNNING", "STOPPED")
+CLUSTER_REPORT_MARKERS = ("sysstats.txt", "RUNNING", "STOPPED")
 """Files that exist only in the folder of a node."""
 CLUSTER_REPORT_FILES = (
     r"RUNNING|STOPPED|\.env|sbd|cib\.xml(?:\.live)?|corosync\.(?:conf|dump|quorum)",
@@ -46,7 +46,7 @@ CLUSTER_REPORT_LOGS = (
     r"(?:pacemaker|corosync)\.log(?:\.extract\.txt)?",
     *map(re.escape, _JOURNALS),
 )
-_PATHS = {
+_NODE_PATH_BY_FILE = {
     "cib.xml": "var/lib/pacemaker/cib/cib.xml",
     "sbd": "etc/sysconfig/sbd",
     "pacemaker.log": PACEMAKER_LOG,
@@ -54,7 +54,7 @@ _PATHS = {
     "corosync.log": COROSYNC_LOG,
     "corosync.log.extract.txt": COROSYNC_LOG,
 }
-_OUTPUTS = {
+_COMMAND_BY_FILE = {
     "corosync.dump": "corosync-cmapctl",
     "corosync.quorum": "corosync-quorumtool_-s_-i",
     "cib.xml.live": "cibadmin_-Q",
@@ -62,7 +62,7 @@ _OUTPUTS = {
     "sbd.txt": "sbd_dump_list",
     "crm_mon.txt": "crm_mon",
 }
-_HEADINGS = (
+_COMMAND_HEADINGS = (
     ("sysstats.txt", r'##### [Rr]un "([^"\n]+)".*'),
     ("sysstats.txt", r"\++ (.+)"),
     ("corosync_status.txt", r"# (.+)"),
@@ -70,48 +70,54 @@ _HEADINGS = (
 )
 
 
-def read_cluster_report(tree: Tree, folder: str) -> Collected:
+def read_cluster_report(tree: Tree, folder: str) -> CollectedNode:
     """Reads the data of one node from a crm report or crm_report. `folder` is the node's folder in
     `tree`."""
 
     def text(name: str) -> str:
         return tree.text(f"{folder}/{name}")
 
-    outputs = {command: output for name, command in _OUTPUTS.items() if (output := text(name))}
-    for name, heading in _HEADINGS:
+    outputs = {
+        command: output for name, command in _COMMAND_BY_FILE.items() if (output := text(name))
+    }
+    for name, heading in _COMMAND_HEADINGS:
         outputs.update((command_name(title), body) for title, body in sections(text(name), heading))
     is_crmsh = not tree.get(".env") and "uname_-n" not in outputs
     if not tree.get(f"{folder}/STOPPED") and "<node_state" in text("cib.xml"):
         outputs.setdefault("cibadmin_-Q", text("cib.xml"))
-    copies = ((path, tree.get(f"{folder}/{name}")) for name, path in _PATHS.items())
+    copies = ((path, tree.get(f"{folder}/{name}")) for name, path in _NODE_PATH_BY_FILE.items())
     files = {path: File(file.data) for path, file in copies if file and file.data}
     inputs = tree.below(f"{folder}/pengine").files
-    files.update((f"{INPUTS[1:]}/{name}", file) for name, file in inputs.items())
-    if conf := _own(tree, folder, "corosync.conf") if is_crmsh else text("corosync.conf"):
+    files.update((f"{SCHEDULER_INPUTS[1:]}/{name}", file) for name, file in inputs.items())
+    if (
+        conf := _restore_linked_file(tree, folder, "corosync.conf")
+        if is_crmsh
+        else text("corosync.conf")
+    ):
         files[CONF_FILE] = File(conf.encode())
     if is_crmsh:
-        outputs["sysinfo"] = _own(tree, folder, "sysinfo.txt")
-        outputs["crm_mon"] = _own(tree, folder, "crm_mon.txt")
+        outputs["sysinfo"] = _restore_linked_file(tree, folder, "sysinfo.txt")
+        outputs["crm_mon"] = _restore_linked_file(tree, folder, "crm_mon.txt")
     journal = max(map(text, _JOURNALS), key=lambda log: "corosync[" in log)
-    return Collected(
+    return CollectedNode(
         (outputs.get("uname_-n") or outputs.get("hostname") or folder).strip(),
         "crm report" if is_crmsh else "crm_report",
-        *_clock(tree, folder, journal),
+        *_collection_time_and_zone(tree, folder, journal),
         Tree(files),
         outputs,
         journal,
     )
 
 
-def _clock(tree: Tree, folder: str, journal: str) -> tuple[float, int]:
+def _collection_time_and_zone(tree: Tree, folder: str, journal: str) -> tuple[float, int]:
     """Returns when the node's data was collected, and the node's time zone in seconds east of UTC.
 
     The modification times of files are the last resort, because copying changes them."""
     dates = (
-        field(tree.text(f"{folder}/corosync.quorum"), "Date"),
-        field(tree.text(f"{folder}/time.txt"), "Time"),
-        field(tree.text(f"{folder}/crm_mon.txt"), "Last updated"),
-        field(tree.text("description.txt"), "Date"),
+        field_value(tree.text(f"{folder}/corosync.quorum"), "Date"),
+        field_value(tree.text(f"{folder}/time.txt"), "Time"),
+        field_value(tree.text(f"{folder}/crm_mon.txt"), "Last updated"),
+        field_value(tree.text("description.txt"), "Date"),
     )
     local_time = next(filter(None, map(wall_time, dates)), None)
     file = tree.get(f"{folder}/sysstats.txt")
@@ -120,7 +126,7 @@ def _clock(tree: Tree, folder: str, journal: str) -> tuple[float, int]:
     end = int(match[1]) if match else 0
     zone = stated_zone("", journal)
     if zone is None:
-        zone = zone_between(local_time, written, end) if local_time else _uptime_zone(file, written)
+        zone = infer_zone(local_time, written, end) if local_time else _uptime_zone(file, written)
     return (local_time - zone if local_time else end or written), zone
 
 
@@ -131,10 +137,10 @@ def _uptime_zone(sysstats: File | None, written: float) -> int:
     if not match:
         return 0
     ahead = (int(match[1]) * 3600 + int(match[2]) * 60 - written + 39600) % 86400 - 39600
-    return zone_between(written + ahead, written)
+    return infer_zone(written + ahead, written)
 
 
-def _own(tree: Tree, folder: str, name: str) -> str:
+def _restore_linked_file(tree: Tree, folder: str, name: str) -> str:
     """Returns a node's own version of a file in a crm report, or an empty string if it cannot be restored.
 
     crmsh replaces files with links to the first node's file even if they differ. The differences are in
@@ -151,11 +157,11 @@ def _own(tree: Tree, folder: str, name: str) -> str:
         return ""
     for title, diff in sections(analysis, r"\+\+\+ (.*)"):
         if title.partition("\t")[0].strip('"').endswith(f"/{path}"):
-            return _patched(text, diff)
+            return _apply_diff(text, diff)
     return "" if f"/{path} does" in analysis else text
 
 
-def _patched(text: str, diff: str) -> str:
+def _apply_diff(text: str, diff: str) -> str:
     """Applies a unified diff that ignores white space. Returns an empty string if the diff does not fit."""
     old, new, position = text.splitlines(), [], 0
     for line in diff.splitlines():
@@ -177,16 +183,18 @@ def _patched(text: str, diff: str) -> str:
 
 # sos report: files at their own paths, and the output of commands in sos_commands/PLUGIN.
 
-_CONVERTED = (
+_OUTPUT_PREFIXES = (
     "corosync-cmapctl_ date df_ dpkg_-l hostname ip_-[d46s] ip_route ip_rule"
     " ip_addr ip6?tables_ mount_ nft_ pcs_stonith_history ps_auxw ps_axo_flags"
     " sh_-c_rpm systemctl_show_s systemctl_list-unit-files timedatectl uname_"
 ).split()
 """Patterns for the start of the names of the command outputs that this package reads itself."""
 _READS = declared("READS")
-_RECORDED = [name for read in _READS if isinstance(read, Recorded) for name in output_names(read)]
+_RECORDED_OUTPUTS = [
+    name for read in _READS if isinstance(read, Recorded) for name in output_names(read)
+]
 SOS_FILES = (
-    rf"sos_commands/\w+/(?:{'|'.join(_CONVERTED + _RECORDED)})[^/]*",
+    rf"sos_commands/\w+/(?:{'|'.join(_OUTPUT_PREFIXES + _RECORDED_OUTPUTS)})[^/]*",
     r"lib|version\.txt|proc/(?:self|net|meminfo|(?:\w+/)?net/ip6?_tables_names)",
     *(read[1:] for read in _READS if isinstance(read, str) and read.startswith("/")),
 )
@@ -195,21 +203,21 @@ SOS_LOGS = (
     r"var/log/(?:messages|syslog)",
     r"var\.log\.[\w.]*(?:messages|syslog|pacemaker\.log|corosync\.log)\.tailed",
 )
-REPORT = "sos_commands/pacemaker/crm_report"
-_ALSO_AT = {
+SOS_CLUSTER_REPORT = "sos_commands/pacemaker/crm_report"
+_ALTERNATIVE_LOG_PATHS = {
     PACEMAKER_LOG: "var/log/pacemaker.log",
     COROSYNC_LOG: "var/log/corosync/corosync.log",
 }
 
 
-def read_sos(tree: Tree, label: str) -> Collected:
+def read_sos(tree: Tree, label: str) -> CollectedNode:
     """Reads the node in a sos report. `label` has the names of the archive and of its top folder."""
     outputs = {
         path.partition("/")[2]: tree.text(f"sos_commands/{path}")
         for path in tree.below("sos_commands").paths
         if path.count("/") == 1
     }
-    report = tree.below(REPORT)
+    report = tree.below(SOS_CLUSTER_REPORT)
     inner = read_cluster_report(report, next(filter(report.names, report.names("")), ""))
     version = tree.get("version.txt")
     version_stat = version.stat if version else None
@@ -219,16 +227,20 @@ def read_sos(tree: Tree, label: str) -> Collected:
         path: file if has_original_owners else file._replace(stat=None)
         for path, file in tree.files.items()
     }
-    moved = {usual: file for usual, other in _ALSO_AT.items() if (file := tree.get(other))}
-    journal = _journal(tree, outputs) or inner.journal
+    moved = {
+        usual: file for usual, other in _ALTERNATIVE_LOG_PATHS.items() if (file := tree.get(other))
+    }
+    journal = _best_system_log(tree, outputs) or inner.journal
     status = outputs.get("timedatectl", "")
-    utc = wall_time(outputs.get("date_--utc", "")) or wall_time(field(status, "Universal time"))
+    utc = wall_time(outputs.get("date_--utc", "")) or wall_time(
+        field_value(status, "Universal time")
+    )
     taken = utc or inner.taken or (version_stat.modified if version_stat else 0)
     zone = stated_zone(status, journal)
     if zone is None:
-        zone = zone_between(wall_time(outputs.get("date", "")), taken) or inner.zone
+        zone = infer_zone(wall_time(outputs.get("date", "")), taken) or inner.zone
     names = (tree.text("proc/sys/kernel/hostname"), outputs.get("hostname", ""), inner.name)
-    node = Collected(
+    node = CollectedNode(
         next(filter(None, names), tree.text("etc/hostname")).strip(),
         "sos report",
         taken,
@@ -237,10 +249,10 @@ def read_sos(tree: Tree, label: str) -> Collected:
         {**inner.outputs, **outputs},
         journal,
     )
-    return restored(node) if is_cleaned(node, label) else node
+    return repair_cleaned_report(node) if is_cleaned(node, label) else node
 
 
-def _journal(tree: Tree, outputs: dict[str, str]) -> str:
+def _best_system_log(tree: Tree, outputs: dict[str, str]) -> str:
     """Returns the journal or system log that has the most lines of corosync."""
     journals = {name: text for name, text in outputs.items() if name.startswith("journalctl")}
     boots = sorted((name for name in journals if "--boot" in name), reverse=True)
@@ -256,43 +268,43 @@ def _journal(tree: Tree, outputs: dict[str, str]) -> str:
 
 # supportconfig: a text file for each topic, with a section for each command or file.
 
-MARK = "basic-environment.txt"
+SUPPORTCONFIG_MARKER = "basic-environment.txt"
 _TOPICS = (
     "basic-environment basic-health-check ha network net ntp systemd rpm sysconfig memory fs-diskio"
     " env drbd"
 ).split()
 SUPPORTCONFIG_FILES = (rf"(?:{'|'.join(_TOPICS)})\.txt",)
 SUPPORTCONFIG_LOGS = (r"messages\.txt",)
-_HEADING = b"#==[ "
-_OF_LOG = re.compile(rb"#==\[ (?:Log|.*\n# (?:/var/log/|\S*journalctl ))")
+_SECTION_START = b"#==[ "
+_LOG_SECTION = re.compile(rb"#==\[ (?:Log|.*\n# (?:/var/log/|\S*journalctl ))")
 
 
-def shortened(content: Iterable[bytes]) -> Iterator[bytes]:
+def condense_topic_file(content: Iterable[bytes]) -> Iterator[bytes]:
     """Yields the content of a supportconfig file with its logs condensed; `supportconfig -l` includes them
     in full."""
-    for _, numbered in groupby(_by_section(content), itemgetter(0)):
+    for _, numbered in groupby(_number_sections(content), itemgetter(0)):
         pieces = map(itemgetter(1), numbered)
         start = b"".join(islice(pieces, 2))
-        if _OF_LOG.match(start) and start.count(b"\n") > 1:
+        if _LOG_SECTION.match(start) and start.count(b"\n") > 1:
             heading, title, log = start.split(b"\n", 2)
-            yield b"\n".join((heading, title, condensed(chain([log], pieces))))
+            yield b"\n".join((heading, title, condense_log(chain([log], pieces))))
         else:
             yield from chain([start], pieces)
 
 
-def _by_section(content: Iterable[bytes]) -> Iterator[tuple[int, bytes]]:
+def _number_sections(content: Iterable[bytes]) -> Iterator[tuple[int, bytes]]:
     """Yields the content in pieces that end with a whole line, each with the number of its section."""
     number, partial_line = 0, b""
     for chunk in content:
         data = partial_line + chunk
         end = data.rfind(b"\n") + 1 or len(data)
         (continued, *new_sections), partial_line = (
-            (b"\n" + data[:end]).split(b"\n" + _HEADING),
+            (b"\n" + data[:end]).split(b"\n" + _SECTION_START),
             data[end:],
         )
         pieces = [
             (continued + b"\n")[1:],
-            *(_HEADING + section + b"\n" for section in new_sections),
+            *(_SECTION_START + section + b"\n" for section in new_sections),
         ]
         pieces[-1] = pieces[-1][:-1]
         yield from enumerate(pieces, number)
@@ -300,7 +312,7 @@ def _by_section(content: Iterable[bytes]) -> Iterator[tuple[int, bytes]]:
     yield number, partial_line
 
 
-def read_supportconfig(tree: Tree) -> Collected:
+def read_supportconfig(tree: Tree) -> CollectedNode:
     files: dict[str, File] = {}
     outputs: dict[str, str] = {}
     for topic in _TOPICS:
@@ -317,9 +329,9 @@ def read_supportconfig(tree: Tree) -> Collected:
     journal = tree.text("messages.txt")
     status = outputs.get("timedatectl") or outputs.get("timedatectl_--no-pager_status", "")
     zone = stated_zone(status, journal) or 0
-    local_time = wall_time(outputs.get("date", "")) or wall_time(field(status, "Local time"))
+    local_time = wall_time(outputs.get("date", "")) or wall_time(field_value(status, "Local time"))
     name = "".join(outputs.get("uname_-a", "").split()[1:2]) or outputs.get("hostname", "").strip()
-    return Collected(
+    return CollectedNode(
         name,
         "supportconfig",
         local_time - zone if local_time else 0,
@@ -330,15 +342,15 @@ def read_supportconfig(tree: Tree) -> Collected:
     )
 
 
-LAYOUTS_FILES = (*SOS_FILES, *CLUSTER_REPORT_FILES, *SUPPORTCONFIG_FILES)
-LAYOUTS_LOGS = (*SOS_LOGS, *CLUSTER_REPORT_LOGS, *SUPPORTCONFIG_LOGS)
+FILE_PATTERNS = (*SOS_FILES, *CLUSTER_REPORT_FILES, *SUPPORTCONFIG_FILES)
+LOG_PATTERNS = (*SOS_LOGS, *CLUSTER_REPORT_LOGS, *SUPPORTCONFIG_LOGS)
 """Patterns for the ends of the paths that are needed."""
 NODES_MAX = 128
-TOGETHER = 900
+SAME_STATE_SECONDS = 900
 """Seconds within which two bundles are taken to show the same state."""
 
 
-def collected(tree: Tree, path: str) -> Iterator[Collected]:
+def find_nodes(tree: Tree, path: str) -> Iterator[CollectedNode]:
     """Yields the data of each node in the tree. `path` is where the tree was read from."""
     sos_folders, supportconfig_folders, report_folders = set(), set(), set()
     for name in tree.paths:
@@ -346,9 +358,9 @@ def collected(tree: Tree, path: str) -> Iterator[Collected]:
         folder, base = split(name)
         if within_sos:
             sos_folders.add(top[1:])
-        elif base == MARK:
+        elif base == SUPPORTCONFIG_MARKER:
             supportconfig_folders.add(folder)
-        elif base in MARKS:
+        elif base in CLUSTER_REPORT_MARKERS:
             report_folders.add(folder)
     if len(sos_folders) + len(supportconfig_folders) + len(report_folders) > NODES_MAX:
         raise UnpackError(f"contains more than {NODES_MAX} nodes")
@@ -361,5 +373,5 @@ def collected(tree: Tree, path: str) -> Iterator[Collected]:
         node = read_cluster_report(tree.below(top), name)
         # supportconfig includes any crm report of the last 30 days.
         enclosing = supportconfigs.get(split(top)[0])
-        if enclosing is None or abs(enclosing.taken - node.taken) <= TOGETHER:
+        if enclosing is None or abs(enclosing.taken - node.taken) <= SAME_STATE_SECONDS:
             yield node

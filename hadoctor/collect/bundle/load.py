@@ -11,22 +11,22 @@ from collections.abc import Iterator
 from itertools import count
 
 from hadoctor.collect.bundle import layouts
-from hadoctor.collect.bundle.tree import LINKS_MAX, File, Tree, condensed
+from hadoctor.collect.bundle.tree import LINKS_MAX, File, Tree, condense_log
 from hadoctor.collect.inputs.archive import (
     MIB,
     SUFFIXES,
-    Budget,
-    Entry,
+    ArchiveEntry,
     TruncatedError,
+    UnpackBudget,
     UnpackError,
     entries,
-    in_folder,
-    inside,
+    folder_entries,
     is_archive,
     is_compressed,
+    safe_entry_name,
     tar_entries,
 )
-from hadoctor.collect.probe.file_history import INPUT
+from hadoctor.collect.probe.file_history import SCHEDULER_INPUT_NAME
 from hadoctor.collect.probe.world import FileStat
 
 FILE_MAX = 64 * MIB
@@ -38,12 +38,12 @@ INPUTS_MAX = 32 * MIB
 kept."""
 PATH_MAX = 1024
 NESTING_MAX = 2
-_OF_NODE = re.compile(r"/(?:etc|var|usr|sos_commands)/")
-_INPUT = re.compile(f"/pengine/{INPUT}$")
-_FACTS = re.compile(r"(?:[^/]+/)?[^/]+\.json")
+_NODE_FOLDER = re.compile(r"/(?:etc|var|usr|sos_commands)/")
+_SCHEDULER_INPUT = re.compile(f"/pengine/{SCHEDULER_INPUT_NAME}$")
+_SAVED_FACTS = re.compile(r"(?:[^/]+/)?[^/]+\.json")
 _FILES, _LOGS, _TOPICS = (
     re.compile(f"/(?:{'|'.join(patterns)})$")
-    for patterns in (layouts.LAYOUTS_FILES, layouts.LAYOUTS_LOGS, layouts.SUPPORTCONFIG_FILES)
+    for patterns in (layouts.FILE_PATTERNS, layouts.LOG_PATTERNS, layouts.SUPPORTCONFIG_FILES)
 )
 
 
@@ -51,9 +51,9 @@ def load(path: str) -> tuple[Tree, list[str]]:
     """Returns the useful files of an archive or folder, and messages about what could not be read.
 
     Raises UnpackError and OSError."""
-    kept = _Kept()
+    kept = _KeptFiles()
     if os.path.isdir(path):
-        kept.add(in_folder(path), "", None, 0)
+        kept.add(folder_entries(path), "", None, 0)
     elif not stat.S_ISREG(os.stat(path).st_mode):
         raise UnpackError("not a regular file")
     else:
@@ -61,7 +61,7 @@ def load(path: str) -> tuple[Tree, list[str]]:
             head, size = file.read(MIB), os.fstat(file.fileno()).st_size
             file.seek(0)
             if is_archive(head) or (is_compressed(head) and path.endswith(SUFFIXES)):
-                budget = Budget(size)
+                budget = UnpackBudget(size)
                 kept.add(entries(file, budget), "", budget, 0)
             elif path.endswith(".gpg"):
                 raise UnpackError("the file is encrypted: decrypt it with gpg first")
@@ -71,11 +71,11 @@ def load(path: str) -> tuple[Tree, list[str]]:
                 )
             elif size <= FILE_MAX:
                 kept.files[".json"] = File(file.read(FILE_MAX))
-    kept.count(_linked(kept.files))
+    kept.count(_max_link_growth(kept.files))
     return Tree(kept.files | {name: file for _, name, file in kept.inputs}), kept.problems
 
 
-class _Kept:
+class _KeptFiles:
     """The files that were kept so far, within the limits on their size."""
 
     def __init__(self) -> None:
@@ -86,7 +86,11 @@ class _Kept:
         self._size = self._inputs_size = 0
 
     def add(
-        self, source_entries: Iterator[Entry], prefix: str, budget: Budget | None, depth: int
+        self,
+        source_entries: Iterator[ArchiveEntry],
+        prefix: str,
+        budget: UnpackBudget | None,
+        depth: int,
     ) -> None:
         """Keeps the useful entries, also from nested archives. `budget` is None for a folder, in which each
         archive gets its own."""
@@ -95,14 +99,14 @@ class _Kept:
                 name = prefix + entry.name
                 if len(name) + len(entry.target) > PATH_MAX:
                     continue
-                if numbered := _INPUT.search(f"/{name}"):
+                if numbered := _SCHEDULER_INPUT.search(f"/{name}"):
                     self._keep_input(entry, name, int(numbered[1]))
                 elif not name.endswith(SUFFIXES):
                     self._keep(entry, prefix)
-                elif entry.kind == "file" and not _OF_NODE.search(f"/{name}"):
+                elif entry.kind == "file" and not _NODE_FOLDER.search(f"/{name}"):
                     if depth == NESTING_MAX:
                         raise UnpackError(f"{name} is nested too deeply: unpack the archive first")
-                    nested_budget = budget or Budget(entry.size)
+                    nested_budget = budget or UnpackBudget(entry.size)
                     self.add(
                         tar_entries(entry.content, nested_budget),
                         f"{name}/",
@@ -112,29 +116,29 @@ class _Kept:
         except TruncatedError as error:
             self.problems.append(f"{prefix[:-1]}: {error}" if prefix else str(error))
 
-    def _keep(self, entry: Entry, prefix: str) -> None:
+    def _keep(self, entry: ArchiveEntry, prefix: str) -> None:
         path = f"/{entry.name}"
-        wanted = _LOGS.search(path) or _FILES.search(path) or _FACTS.fullmatch(entry.name)
+        wanted = _LOGS.search(path) or _FILES.search(path) or _SAVED_FACTS.fullmatch(entry.name)
         if not wanted or entry.kind == "folder":
             return
         file: File | None
         if entry.kind == "hard link":
-            file = self.files.get(prefix + inside(entry.target))
+            file = self.files.get(prefix + safe_entry_name(entry.target))
         elif entry.kind == "link":
             file = File(link=entry.target)
-        elif (data := _needed(entry)) is None:
+        elif (data := _read_content(entry)) is None:
             self.problems.append(f"{entry.name} is larger than {FILE_MAX // MIB} MiB")
             return
         else:
-            file = _file(entry, data)
+            file = _make_file(entry, data)
         if file:
             self.count(OVERHEAD + len(file.data))
             self.files[prefix + entry.name] = file
 
-    def _keep_input(self, entry: Entry, name: str, number: int) -> None:
+    def _keep_input(self, entry: ArchiveEntry, name: str, number: int) -> None:
         if entry.kind != "file" or entry.size > MIB:
             return
-        file = _file(entry, b"".join(entry.content))
+        file = _make_file(entry, b"".join(entry.content))
         heapq.heappush(self.inputs, ((entry.modified, number, next(self._order)), name, file))
         self._inputs_size += OVERHEAD + len(file.data)
         while self._inputs_size > INPUTS_MAX:
@@ -147,26 +151,26 @@ class _Kept:
             raise UnpackError(f"has more than {KEPT_MAX // MIB} MiB of cluster data")
 
 
-def _file(entry: Entry, data: bytes) -> File:
+def _make_file(entry: ArchiveEntry, data: bytes) -> File:
     state = FileStat("file", entry.mode, entry.owner, entry.group, entry.size, entry.modified)
     return File(data, state)
 
 
-def _needed(entry: Entry) -> bytes | None:
+def _read_content(entry: ArchiveEntry) -> bytes | None:
     """Returns the content of a file with its logs condensed, or None if it is too large."""
     if _LOGS.search(f"/{entry.name}"):
-        return condensed(entry.content)
+        return condense_log(entry.content)
     if not _TOPICS.search(f"/{entry.name}"):
         return b"".join(entry.content) if entry.size <= FILE_MAX else None
     data = bytearray()
-    for piece in layouts.shortened(entry.content):
+    for piece in layouts.condense_topic_file(entry.content):
         data += piece
         if len(data) > FILE_MAX:
             return None
     return bytes(data)
 
 
-def _linked(files: dict[str, File]) -> int:
+def _max_link_growth(files: dict[str, File]) -> int:
     """Returns the most bytes that links can add, as each link may become a copy of a file with its target's
     name."""
     sizes: Counter[str] = Counter()

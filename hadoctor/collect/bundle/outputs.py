@@ -14,12 +14,12 @@ from contextlib import suppress
 from itertools import pairwise
 from typing import Any
 
-from hadoctor.collect.bundle.tree import NOT_COLLECTED, Collected, command_name, sections
+from hadoctor.collect.bundle.tree import NOT_COLLECTED, CollectedNode, command_name, sections
 from hadoctor.collect.probe.fencing import newest_first, read_history
-from hadoctor.collect.probe.query import field, reply
+from hadoctor.collect.probe.query import field_value, parse_xml_output
 from hadoctor.collect.probe.routes import IPV4_TABLE, IPV6_TABLE, REJECTING_TYPES, read_main_table
 from hadoctor.collect.probe.systemd import read_show, read_unit_files
-from hadoctor.collect.probe.world import NAME_MAX, PlainOutput, ProcessInfo, Ran, Space
+from hadoctor.collect.probe.world import NAME_MAX, CommandResult, PlainOutput, ProcessInfo, Space
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import Event
 from hadoctor.facts.logs.records import wall_time
@@ -31,14 +31,14 @@ from hadoctor.model.addresses import BITS, network
 
 # SBD disks and the history of fencing.
 
-EVENT = (
+FENCE_EVENT_PATTERN = (
     r"(reboot|turning off|off|unfencing|turning on|on) of (\S+)(?: by (\S+))?(?: for (\S+))?"
     r" (?:last )?(success|succeeded|failed|pending)"
 )
 _ACTIONS = {"turning off": "off", "unfencing": "on", "turning on": "on"}
 
 
-def sbd(node: Collected, device: str, action: str) -> Ran | None:
+def answer_sbd(node: CollectedNode, device: str, action: str) -> CommandResult | None:
     """Answers `sbd -d DEVICE ACTION`, where `action` is `dump` or `list`. Returns None if the bundle has no
     answer.
 
@@ -47,19 +47,19 @@ def sbd(node: Collected, device: str, action: str) -> Ran | None:
     text = device_output or node.outputs.get("sbd_dump_list", "").partition("\n# crm ")[0]
     dumps = dict(sections(text, r"==Dumping header on disk (\S+)"))
     if action == "list":
-        return Ran(0, text, "") if device_output or len(dumps) == 1 else None
+        return CommandResult(0, text, "") if device_output or len(dumps) == 1 else None
     if f"disk {device} unreadable" in "".join(node.all_outputs("sbd_.*")):
-        return Ran(1, "", "unreadable")
+        return CommandResult(1, "", "unreadable")
     if f"disk {device} NOT dumped" in text:
-        return Ran(1, "", "")
-    return Ran(0, dumps[device], "") if "msgwait" in dumps.get(device, "") else None
+        return CommandResult(1, "", "")
+    return CommandResult(0, dumps[device], "") if "msgwait" in dumps.get(device, "") else None
 
 
-def listed(lines: Iterable[str]) -> FenceHistory:
+def read_plain_fence_history(lines: Iterable[str]) -> FenceHistory:
     """Reads the fencing history from the plain text of crm_mon or stonith_admin. `lines` must have no
     bullets."""
     events = []
-    for match in filter(None, (re.match(EVENT, line) for line in lines)):
+    for match in filter(None, (re.match(FENCE_EVENT_PATTERN, line) for line in lines)):
         action, target, delegate, client, status = match.groups("")
         details = match.string[match.end() :]
         values = dict(re.findall(r" ([a-z-]+)='?([^,']*)", details))
@@ -82,15 +82,15 @@ def listed(lines: Iterable[str]) -> FenceHistory:
     return newest_first(dict.fromkeys(events))
 
 
-def history(node: Collected, logged: Sequence[Event]) -> FenceHistory | Unknown:
+def recorded_fence_history(node: CollectedNode, logged: Sequence[Event]) -> FenceHistory | Unknown:
     """Returns the fencing history from crm_mon's XML, else from pcs, else from what was logged since
     Pacemaker started."""
     _, start, xml_tail = node.outputs.get("crm_mon", "").partition("<pacemaker-result")
-    root = reply("crm_mon", start + xml_tail)
+    root = parse_xml_output("crm_mon", start + xml_tail)
     if root is not None and root.first("nodes") is not None:
         return read_history(root)
     text = node.outputs.get("pcs_stonith_history_show", "")
-    events = list(listed(line.lstrip(" *") for line in text.splitlines()).events)
+    events = list(read_plain_fence_history(line.lstrip(" *") for line in text.splitlines()).events)
     if events or text.startswith("0 events found"):
         return FenceHistory(tuple(events))
     for entry in sorted(logged, key=lambda event: event.time):
@@ -115,7 +115,7 @@ _SIZE = re.compile(r"(\d{1,18}(?:\.\d+)?)([KMGTP]?)")
 _MOUNT = re.compile(r"^\S+ on (\S+) type (\S+) \((r[ow])", re.M)
 
 
-def processes(node: Collected) -> Iterator[ProcessInfo]:
+def processes(node: CollectedNode) -> Iterator[ProcessInfo]:
     """Yields the processes in the recorded output of ps, without zombies."""
     text = node.output("ps_axo_flags.*", "ps_axwwo_user.*cmd", "ps_axf", "ps_auxw+m?", having="PID")
     head, *lines = (text or "").strip().split("\n")
@@ -133,7 +133,7 @@ def processes(node: Collected) -> Iterator[ProcessInfo]:
             )
 
 
-def versions(node: Collected, names: Sequence[str]) -> str:
+def package_version_lines(node: CollectedNode, names: Sequence[str]) -> str:
     """Answers `rpm -q` with a line of name and version for each of these packages that the bundle lists."""
     lists = ("dpkg_-l", "sh_-c_rpm.*", "rpm_-qa.*", "sysinfo")
     text = "\n".join(listing for pattern in lists for listing in node.all_outputs(pattern))
@@ -150,7 +150,7 @@ def versions(node: Collected, names: Sequence[str]) -> str:
     return "".join(version_lines)
 
 
-def mounts(node: Collected) -> dict[str, tuple[str, str]]:
+def mounts(node: CollectedNode) -> dict[str, tuple[str, str]]:
     """Returns the file system type and the mode (`ro` or `rw`), by mount point."""
     return {
         match[1]: (match[2], match[3])
@@ -158,17 +158,17 @@ def mounts(node: Collected) -> dict[str, tuple[str, str]]:
     }
 
 
-def spaces(node: Collected) -> dict[str, Space]:
+def spaces(node: CollectedNode) -> dict[str, Space]:
     """Returns the total and free space from the output of df, by mount point."""
-    inodes = dict(_df(node.output(r"df_-(al)?i.*")))
+    inodes = dict(_read_df(node.output(r"df_-(al)?i.*")))
     read_only = {path for path, (_, mode) in mounts(node).items() if mode == "ro"}
     return {
         path: Space(total * 1024, free * 1024, *inodes.get(path, (0, 0)), path in read_only)
-        for path, (total, free) in _df(node.output(r"df(_-al(_.*)?|_-hT?|_-Th)?"))
+        for path, (total, free) in _read_df(node.output(r"df(_-al(_.*)?|_-hT?|_-Th)?"))
     }
 
 
-def _df(text: str | None) -> Iterator[tuple[str, tuple[int, int]]]:
+def _read_df(text: str | None) -> Iterator[tuple[str, tuple[int, int]]]:
     """Yields each mount point in the output of df, with its total and free amount in KiB or inodes."""
     for words in map(str.split, (text or "").splitlines()):
         if len(words) >= 5 and words[-2].endswith("%"):
@@ -178,23 +178,25 @@ def _df(text: str | None) -> Iterator[tuple[str, tuple[int, int]]]:
                 yield words[-1], (sizes[0], sizes[1])
 
 
-def memory(node: Collected) -> Memory | None:
+def memory(node: CollectedNode) -> Memory | None:
     text = node.files.text("proc/meminfo")
-    values = [field(text, name) for name in ("MemTotal", "MemAvailable", "SwapTotal", "SwapFree")]
+    values = [
+        field_value(text, name) for name in ("MemTotal", "MemAvailable", "SwapTotal", "SwapFree")
+    ]
     return Memory(*(number(value.split()[0]) * 1024 for value in values)) if all(values) else None
 
 
 # Addresses and routes.
 
-_HEAD = re.compile(r"(\d+): ([^\s:@]+)(?:@[^\s:]+)?: <([^>]*)>")
+_INTERFACE_LINE = re.compile(r"(\d+): ([^\s:@]+)(?:@[^\s:]+)?: <([^>]*)>")
 _STANDARD_RULE = re.compile(r"\d+:\s+from all lookup (?:local|main|default) *")
 
 
-def addresses(node: Collected) -> str | None:
-    return as_json(node.output(r"ip_(-d_)?addr(ess)?(_list|_show)?", having=" mtu ") or "")
+def addresses_json(node: CollectedNode) -> str | None:
+    return ip_addr_to_json(node.output(r"ip_(-d_)?addr(ess)?(_list|_show)?", having=" mtu ") or "")
 
 
-def as_json(text: str) -> str | None:
+def ip_addr_to_json(text: str) -> str | None:
     """Converts the plain output of `ip addr` to the JSON of `ip -j addr`; None without interfaces.
 
     The conversion is needed because saved facts store that JSON itself, among a node's texts.
@@ -203,7 +205,7 @@ def as_json(text: str) -> str | None:
     for line in text.splitlines():
         words = line.split()
         next_word = dict(pairwise(words))
-        if head := _HEAD.match(line):
+        if head := _INTERFACE_LINE.match(line):
             named = {"ifindex": number(head[1]), "ifname": head[2], "flags": head[3].split(",")}
             settings = {"mtu": number(next_word.get("mtu")), "master": next_word.get("master")}
             interfaces.append({**named, **settings, "addr_info": [], "altnames": []})
@@ -223,7 +225,7 @@ def as_json(text: str) -> str | None:
     return json.dumps(interfaces) if interfaces else None
 
 
-def route(node: Collected, peer: str) -> Ran | None:
+def answer_route_get(node: CollectedNode, peer: str) -> CommandResult | None:
     """Answers `ip route get` with the line of the routing table that the kernel would choose, or
     with the kernel's error. Returns None if routing rules or several next hops take part."""
     address = parse(peer)
@@ -242,18 +244,18 @@ def route(node: Collected, peer: str) -> Ran | None:
         if not isinstance(base, Literal) or network(base, length) == network(address, length):
             candidates.append(((length, -entry.metric), entry))
     if not candidates:
-        return Ran(2, "", "RTNETLINK answers: Network is unreachable")
+        return CommandResult(2, "", "RTNETLINK answers: Network is unreachable")
     best = max(candidates, key=lambda pair: pair[0])[1]
     if best.rejecting_type:
-        return Ran(2, "", f"RTNETLINK answers: {REJECTING_TYPES[best.rejecting_type]}")
+        return CommandResult(2, "", f"RTNETLINK answers: {REJECTING_TYPES[best.rejecting_type]}")
     return PlainOutput(0, best.line, "") if best.interface else None
 
 
-class Units:
+class RecordedUnits:
     """Answers `systemctl` from the recorded properties of all loaded services and the recorded list of unit
     files."""
 
-    def __init__(self, node: Collected) -> None:
+    def __init__(self, node: CollectedNode) -> None:
         listed = node.output("systemctl_.*list-unit-files", having=".service") or ""
         self._files = read_unit_files(listed).states
         self._loaded = {

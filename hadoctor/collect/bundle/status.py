@@ -10,9 +10,9 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.collect.probe.pacemaker import UNFIT
+from hadoctor.collect.probe.pacemaker import UNFIT_CODES
 from hadoctor.facts.node.cluster import (
-    RESULTS,
+    EXIT_CODE_NAMES,
     Attribute,
     Ban,
     ClusterState,
@@ -20,7 +20,7 @@ from hadoctor.facts.node.cluster import (
     Failure,
     NodeState,
     ResourceState,
-    telling,
+    relevant_attributes,
 )
 from hadoctor.facts.node.membership import Absent, Membership
 from hadoctor.facts.node.running import number
@@ -31,30 +31,31 @@ from hadoctor.syntax.element import Element
 
 ORIGIN = "cibadmin --query"
 INFINITY = 1_000_000
-COPIES_MAX = 256
+INSTANCES_MAX = 256
 
 
-class Status:
+class CibStatus:
     """Derives the state of nodes and resources from a CIB, following the rules of Pacemaker's scheduler."""
 
     def __init__(self, cib: Element, pacemaker: Pacemaker) -> None:
         self._cib, self._pacemaker = cib, pacemaker
         self._fencing = pacemaker.fencing is not False
         self._states = {
-            state.get("uname") or state.id: state for state in _at(cib, "status", "node_state")
+            state.get("uname") or state.id: state
+            for state in _descendants(cib, "status", "node_state")
         }
         self._configured = {
             node.get("uname") or node.id: node
-            for node in _at(cib, "configuration", "nodes", "node")
+            for node in _descendants(cib, "configuration", "nodes", "node")
         }
         self._members = [
             name for name, node in self._configured.items() if node.get("type") != "remote"
         ]
-        self._histories: dict[str, list[tuple[str, Element, History]]] = {}
+        self._histories: dict[str, list[tuple[str, Element, ResourceHistory]]] = {}
         for name, state in self._states.items():
-            for resource in _at(state, "lrm", "lrm_resources", "lrm_resource"):
-                self._histories.setdefault(_plain(resource.id), []).append(
-                    (name, resource, replay(resource, name))
+            for resource in _descendants(state, "lrm", "lrm_resources", "lrm_resource"):
+                self._histories.setdefault(_strip_instance_number(resource.id), []).append(
+                    (name, resource, replay_operations(resource, name))
                 )
         self._nodes = {name: self._member_state(name) for name in self._members}
         self._nodes.update({node.name: node for node in self._remote_states()})
@@ -72,7 +73,7 @@ class Status:
                 False,
             )
             for name in self._members
-            if name not in self._states or not _since(self._states[name].get("in_ccm"))
+            if name not in self._states or not _is_set(self._states[name].get("in_ccm"))
         )
         return Membership(len(self._members), tuple(absent), ORIGIN)
 
@@ -117,14 +118,16 @@ class Status:
             fail_counts=tuple(self._fail_counts(now)),
             bans=tuple(
                 Ban(constraint.id, constraint.get("rsc") or "", node)
-                for constraint in _at(self._cib, "configuration", "constraints", "rsc_location")
+                for constraint in _descendants(
+                    self._cib, "configuration", "constraints", "rsc_location"
+                )
                 if (node := constraint.get("node"))
                 and (score(constraint.get("score") or "") or 0) < 0
             ),
             pending=pending,
             unfit=tuple(failure for _, history in histories for failure in history.unfit),
             at_work=bool(pending) and not all(resource.active for resource in resources),
-            attributes=telling(
+            attributes=relevant_attributes(
                 Attribute(node.name, *pair)
                 for node in nodes
                 for pair in sorted(self._attributes(node.name).items())
@@ -137,8 +140,15 @@ class Status:
         return (setting.value or "") if setting else ""
 
     def _attributes(self, name: str) -> dict[str, str]:
-        owners = (*_at(self._states.get(name), "transient_attributes"), self._configured.get(name))
-        pairs = (pair for owner in owners for pair in _at(owner, "instance_attributes", "nvpair"))
+        owners = (
+            *_descendants(self._states.get(name), "transient_attributes"),
+            self._configured.get(name),
+        )
+        pairs = (
+            pair
+            for owner in owners
+            for pair in _descendants(owner, "instance_attributes", "nvpair")
+        )
         return {pair.get("name") or "": pair.get("value") or "" for pair in pairs}
 
     def _base_node_state(self, name: str, id_: str) -> NodeState:
@@ -162,14 +172,14 @@ class Status:
         if state is None or state.get("in_ccm") is None:
             unseen_is_unclean = boolean(self._property("startup-fencing")) is not False
             return node._replace(unclean=self._fencing and unseen_is_unclean)
-        in_ring, running = _since(state.get("in_ccm")), _since(state.get("crmd"))
+        in_ring, running = _is_set(state.get("in_ccm")), _is_set(state.get("crmd"))
         joined, expected = (state.get(key) == "member" for key in ("join", "expected"))
         if not self._fencing:
             crashed = in_ring and not running and expected and not node.leaving
             return node._replace(online=in_ring and running and joined, unclean=crashed)
         if node.leaving:
             return node._replace(online=running)
-        requested = in_ring and _since(self._attributes(name).get("terminate"))
+        requested = in_ring and _is_set(self._attributes(name).get("terminate"))
         if requested or state.get("join") == "banned" or (expected and not (in_ring and running)):
             return node._replace(online=in_ring, unclean=True)
         pending = (in_ring or running) and not (joined and expected)
@@ -186,7 +196,7 @@ class Status:
                 lost = node.type == "member" or any(
                     connection.failed for _, _, connection in self._active_on(name)
                 )
-                fenced = _since(self._states[name].get("node_fenced"))
+                fenced = _is_set(self._states[name].get("node_fenced"))
                 if lost and not fenced and self._stopped_state(primitive, []).managed:
                     yield name
 
@@ -198,7 +208,7 @@ class Status:
                 online = any(not history.failed for _, _, history in self._active_on(name))
                 yield self._base_node_state(name, name)._replace(online=online, type="remote")
 
-    def _active_on(self, resource: str) -> Iterator[tuple[NodeState, Element, History]]:
+    def _active_on(self, resource: str) -> Iterator[tuple[NodeState, Element, ResourceHistory]]:
         """Yields each node on which a resource counts as active, with its lrm_resource element and its
         history there."""
         known = self._pacemaker.resources.get(resource)
@@ -213,7 +223,7 @@ class Status:
             ):
                 yield node, element, history
 
-    def _on_fail(self, resource: Resource | None, history: History) -> str:
+    def _on_fail(self, resource: Resource | None, history: ResourceHistory) -> str:
         """Returns the on-fail setting for the resource's current failure, or an empty string if it has
         none."""
         if resource is None or history.failed is None:
@@ -221,7 +231,7 @@ class Status:
         task = history.failed.task
         configured = (
             operation.get("on-fail")
-            for operation in _at(resource.element, "operations", "op")
+            for operation in _descendants(resource.element, "operations", "op")
             if operation.get("name") == task
         )
         default = "restart" if task != "stop" else "fence" if self._fencing else "block"
@@ -246,7 +256,7 @@ class Status:
     def _instances(self, resource: Resource) -> list[ResourceState]:
         """Returns a state for each instance of a cloned primitive, and a single state for any other
         primitive."""
-        ancestors = list(_around(resource))
+        ancestors = list(_ancestors(resource))
         if any(parent.kind == "bundle" for parent in ancestors):
             return []
         stopped, instances = self._stopped_state(resource, ancestors), []
@@ -266,7 +276,7 @@ class Status:
             )
         if resource.clone is not None:
             wanted = number(_meta(resource.clone, "clone-max") or str(len(self._nodes)))
-            return instances + [stopped] * (min(wanted, COPIES_MAX) - len(instances))
+            return instances + [stopped] * (min(wanted, INSTANCES_MAX) - len(instances))
         worst = max(instances, key=lambda instance: instance.failed, default=stopped)
         return [
             worst._replace(nodes=tuple(name for instance in instances for name in instance.nodes))
@@ -295,13 +305,15 @@ class Status:
                 if name.startswith("fail-count-"):
                     counts[name.removeprefix("fail-count-").partition("#")[0]] += score(value) or 0
             for name, count in counts.items():
-                if count and (resource := self._pacemaker.resources.get(_plain(name))):
+                if count and (
+                    resource := self._pacemaker.resources.get(_strip_instance_number(name))
+                ):
                     threshold = score(_meta(resource, "migration-threshold") or "INFINITY")
                     age = int(now) - last[name] if last.get(name) else None
                     yield FailCount(name, node, min(count, INFINITY), threshold or 0, age)
 
 
-def _at(element: Element | None, *path: str) -> list[Element]:
+def _descendants(element: Element | None, *path: str) -> list[Element]:
     """Returns the elements that are reached from `element` by following the tags in `path`."""
     elements = [] if element is None else [element]
     for tag in path:
@@ -309,10 +321,10 @@ def _at(element: Element | None, *path: str) -> list[Element]:
     return elements
 
 
-def _around(resource: Resource) -> Iterator[Resource]:
+def _ancestors(resource: Resource) -> Iterator[Resource]:
     """Yields the parents of a resource, the outermost first."""
     if resource.parent is not None:
-        yield from _around(resource.parent)
+        yield from _ancestors(resource.parent)
         yield resource.parent
 
 
@@ -321,11 +333,11 @@ def _meta(resource: Resource, name: str) -> str:
     return (setting.value or "") if setting else ""
 
 
-def _plain(instance: str) -> str:
+def _strip_instance_number(instance: str) -> str:
     return instance.partition(":")[0]
 
 
-def _since(value: str | None) -> bool:
+def _is_set(value: str | None) -> bool:
     """Returns whether a node's flag, such as in_ccm or crmd, is true. Pacemaker 2.1.7 and later write the
     time since when it is true."""
     return value == "online" or number(value) > 0 or bool(boolean(value or ""))
@@ -337,11 +349,16 @@ OK, NOT_RUNNING, PROMOTED, FAILED_PROMOTED = 0, 7, 8, 9
 _DEGRADED = {190: OK, 191: PROMOTED}
 _STATUSES = {"0": "complete", "2": "Timed Out", "3": "NOT SUPPORTED", "7": "Not installed"}
 _PENDING, _CANCELLED = "-1", "1"
-_AFTER = {"stop": "Stopped", "migrate_to": "Stopped", "promote": "Promoted"}
-_DURING = {"start": "Starting", "stop": "Stopping", "promote": "Promoting", "demote": "Demoting"}
+_ROLE_AFTER = {"stop": "Stopped", "migrate_to": "Stopped", "promote": "Promoted"}
+_ROLE_DURING = {
+    "start": "Starting",
+    "stop": "Stopping",
+    "promote": "Promoting",
+    "demote": "Demoting",
+}
 
 
-class History(NamedTuple):
+class ResourceHistory(NamedTuple):
     """The state of a resource on one node after its recorded operations."""
 
     role: str = "Stopped"
@@ -352,13 +369,13 @@ class History(NamedTuple):
     pending: bool = False
 
 
-def replay(resource: Element, node: str) -> History:
+def replay_operations(resource: Element, node: str) -> ResourceHistory:
     """Returns the state that results from the operations of `resource`, an lrm_resource element."""
-    state = History()
-    for operation in sorted(resource.all("lrm_rsc_op"), key=_order):
+    state = ResourceHistory()
+    for operation in sorted(resource.all("lrm_rsc_op"), key=_operation_order):
         task, status = operation.get("operation") or "", operation.get("op-status") or "0"
         if status == _PENDING:
-            state = state._replace(pending=True, role=_DURING.get(task, state.role))
+            state = state._replace(pending=True, role=_ROLE_DURING.get(task, state.role))
         elif status != _CANCELLED and task != "notify":
             code = number(operation.get("rc-code"))
             result = Failure(
@@ -366,29 +383,29 @@ def replay(resource: Element, node: str) -> History:
                 task,
                 node,
                 _DEGRADED.get(code, code),
-                RESULTS.get(code, ""),
+                EXIT_CODE_NAMES.get(code, ""),
                 operation.get("exit-reason") or "",
                 _STATUSES.get(status, "Error"),
                 number(operation.get("interval")),
             )
             expected = "".join((operation.get("transition-key") or "").split(":")[2:3])
-            state = _after(state, result, number(expected))
+            state = _apply_result(state, result, number(expected))
     return state
 
 
-def _order(operation: Element) -> tuple[bool, int, int, bool]:
+def _operation_order(operation: Element) -> tuple[bool, int, int, bool]:
     """Returns the key that sorts operations by time. The call ID is not enough, as a recurring monitor
     keeps it when it fails."""
     call, changed = operation.get("call-id"), operation.get("last-rc-change")
     return call == "-1", number(call), number(changed), "_last_failure_" in operation.id
 
 
-def _after(state: History, result: Failure, expected: int) -> History:
+def _apply_result(state: ResourceHistory, result: Failure, expected: int) -> ResourceHistory:
     """Returns the state after one more operation. `result` may be a success; `expected` is the return code
     that Pacemaker expected."""
     monitor = result.task == "monitor"
     probe = monitor and not result.interval
-    if probe and result.code in UNFIT:
+    if probe and result.code in UNFIT_CODES:
         unfit = Failure(result.resource, "probe", result.node, result.code, result.meaning)
         return state._replace(role="Stopped", unfit=(unfit,))
     good_codes = (OK, NOT_RUNNING, PROMOTED) if probe else (expected,)
@@ -401,7 +418,7 @@ def _after(state: History, result: Failure, expected: int) -> History:
         failures = tuple(dict.fromkeys((*state.failures[-9:], result)))
         return state._replace(role=role, failed=result, failures=failures)
     if not monitor:
-        return state._replace(role=_AFTER.get(result.task, "Started"), failed=None)
+        return state._replace(role=_ROLE_AFTER.get(result.task, "Started"), failed=None)
     if result.code == NOT_RUNNING:
         return state._replace(role="Stopped", failed=None)
     role = "Started" if state.role == "Stopped" else state.role

@@ -10,14 +10,14 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.archive import MIB
-from hadoctor.collect.probe.file_history import INPUTS
+from hadoctor.collect.probe.file_history import SCHEDULER_INPUTS
 from hadoctor.collect.probe.gather import Recorded
-from hadoctor.collect.probe.tasks import TAIL
+from hadoctor.collect.probe.tasks import TAIL_BYTES
 from hadoctor.collect.probe.world import FileStat
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs import events as log_events
 from hadoctor.facts.logs.catalogue import clues
-from hadoctor.facts.logs.records import LINE_MAX, Record, in_text
+from hadoctor.facts.logs.records import LINE_MAX, Record, read_text_log
 
 # Files in memory. Links are followed only inside the tree.
 
@@ -92,7 +92,7 @@ PACEMAKER_LOG = "var/log/pacemaker/pacemaker.log"
 COROSYNC_LOG = "var/log/cluster/corosync.log"
 
 
-class Collected(NamedTuple):
+class CollectedNode(NamedTuple):
     """What a tool has collected on one node, in the same form for all tools. `taken` is the time of
     collection."""
 
@@ -155,13 +155,13 @@ def sections(text: str, heading: str) -> Iterator[tuple[str, str]]:
 
 # Reports in which `sos clean` has replaced names and addresses. It also damages some of the addresses.
 
-_IP = r"\b\d{1,3}(?:\.\d{1,3}){3}"
-_ANY = rf"{_IP}|\b[0-9a-f]{{4}}:[0-9a-f]{{0,4}}:[0-9a-f:]{{0,30}}"
-_WITH_LENGTH = re.compile(rf"({_ANY})/\d{{1,3}}\b")
-_FILES = (CONF_FILE, "etc/hosts", "var/lib/pacemaker/cib/cib.xml")
+_IPV4 = r"\b\d{1,3}(?:\.\d{1,3}){3}"
+_ADDRESS = rf"{_IPV4}|\b[0-9a-f]{{4}}:[0-9a-f]{{0,4}}:[0-9a-f:]{{0,30}}"
+_WITH_LENGTH = re.compile(rf"({_ADDRESS})/\d{{1,3}}\b")
+_FILES_WITH_ADDRESSES = (CONF_FILE, "etc/hosts", "var/lib/pacemaker/cib/cib.xml")
 
 
-def is_cleaned(node: Collected, label: str) -> bool:
+def is_cleaned(node: CollectedNode, label: str) -> bool:
     """Returns whether `sos clean` has processed a report. Nothing inside the report says so, but the
     replacements follow a pattern."""
     text = node.files.text("etc/hosts") + node.files.text(CONF_FILE)
@@ -171,7 +171,7 @@ def is_cleaned(node: Collected, label: str) -> bool:
     return bool(re.fullmatch(r"host\d+", node.name) and re.search(r"\b10\d\.0\.\d+\.\d", addresses))
 
 
-def restored(node: Collected) -> Collected:
+def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
     """Returns the node without the prefix lengths that `sos clean` has added to addresses.
 
     The replaced networks do not keep their relations, so routes are dropped, and firewall rules with
@@ -179,45 +179,51 @@ def restored(node: Collected) -> Collected:
     outputs = {}
     for name, text in node.outputs.items():
         if re.match(r"nft|ip6?tables", name):
-            outputs[name] = re.sub(rf"(?!0\.0\.0\.0/0|127\.)(?:{_ANY})", "obfuscated", text)
+            outputs[name] = re.sub(rf"(?!0\.0\.0\.0/0|127\.)(?:{_ADDRESS})", "obfuscated", text)
         elif not name.startswith("ip_"):
             outputs[name] = _WITH_LENGTH.sub(r"\1", text)
-    texts = {path: _WITH_LENGTH.sub(r"\1", node.files.text(path)) for path in _FILES}
+    texts = {path: _WITH_LENGTH.sub(r"\1", node.files.text(path)) for path in _FILES_WITH_ADDRESSES}
     addresses = node.output("ip_-d_address") or ""
-    own_addresses = set(re.findall(rf"inet6? ({_ANY})/", addresses))
-    if own_addresses & set(re.findall(_ANY, texts[CONF_FILE] + texts["etc/hosts"])) - {"127.0.0.1"}:
+    own_addresses = set(re.findall(rf"inet6? ({_ADDRESS})/", addresses))
+    if own_addresses & set(re.findall(_ADDRESS, texts[CONF_FILE] + texts["etc/hosts"])) - {
+        "127.0.0.1"
+    }:
         outputs["ip_-d_address"] = addresses
     files = {path: File(text.encode()) for path, text in texts.items() if text}
     # If the scheduler's inputs are left, their real names and addresses would look like changes.
     kept = {
-        path: file for path, file in node.files.files.items() if not path.startswith(INPUTS[1:])
+        path: file
+        for path, file in node.files.files.items()
+        if not path.startswith(SCHEDULER_INPUTS[1:])
     }
     return node._replace(files=Tree({**kept, **files}), outputs=outputs, cleaned=True)
 
 
 # The logs in a bundle, which are text in several formats.
 
-SEARCHED = 32 * MIB
-OLDER = 2 * MIB
+SEARCHED_MAX = 32 * MIB
+OLDER_LINES_MAX = 2 * MIB
 _DAEMONS = "corosync|pacemaker|sbd|crmd|pengine|stonith-ng|lrmd|chronyd|kernel|audit"
 _RELEVANT = re.compile(_DAEMONS.encode())
-_OURS = re.compile(rf"{_DAEMONS}|[\w.-]+\([^ )]+\): |\S+: (?:corosync|pacemaker|sbd)\.service: ")
+_CLUSTER_LINE = re.compile(
+    rf"{_DAEMONS}|[\w.-]+\([^ )]+\): |\S+: (?:corosync|pacemaker|sbd)\.service: "
+)
 """The lines of the daemons, of resource agents, and of systemd about the daemons."""
 
 
-def condensed(content: Iterable[bytes]) -> bytes:
+def condense_log(content: Iterable[bytes]) -> bytes:
     """Returns the end of a log in full, preceded by only the cluster's notices from the time before."""
     chunks: deque[bytes] = deque()
     size = 0
     for chunk in content:
         chunks.append(chunk)
         size += len(chunk)
-        if size > SEARCHED:
+        if size > SEARCHED_MAX:
             size -= len(chunks.popleft())
     data = b"".join(chunks)
-    end = data.rfind(b"\n", 0, max(0, size - TAIL)) + 1
-    parts, size = [data[end:][-2 * TAIL :]], 0
-    while end and size < OLDER:
+    end = data.rfind(b"\n", 0, max(0, size - TAIL_BYTES)) + 1
+    parts, size = [data[end:][-2 * TAIL_BYTES :]], 0
+    while end and size < OLDER_LINES_MAX:
         start = data.rfind(b"\n", 0, max(0, end - MIB)) + 1
         lines = filter(_RELEVANT.search, data[start:end].splitlines(keepends=True))
         parts.append(
@@ -227,17 +233,21 @@ def condensed(content: Iterable[bytes]) -> bytes:
     return b"".join(reversed(parts))
 
 
-def events(node: Collected) -> list[log_events.Event]:
+def logged_events(node: CollectedNode) -> list[log_events.Event]:
     """Returns the known events in all logs of a node."""
     return [
         event
         for origin, text in node.logs.items()
-        for event in log_events.events(origin, records(node, text, clues()), node.zone)
+        for event in log_events.read_events(origin, cluster_records(node, text, clues()), node.zone)
     ]
 
 
-def records(node: Collected, log: str, log_clues: Mapping[str, int]) -> Iterator[Record]:
+def cluster_records(
+    node: CollectedNode, log: str, log_clues: Mapping[str, int]
+) -> Iterator[Record]:
     """Yields the records of a log that contain a clue, without the lines of unrelated programs, which are
     not read on a live node either."""
-    all_records = in_text(log, log_clues, node.taken, node.zone)
-    return (record for record in all_records if not record.shared or _OURS.match(record.line))
+    all_records = read_text_log(log, log_clues, node.taken, node.zone)
+    return (
+        record for record in all_records if not record.shared or _CLUSTER_LINE.match(record.line)
+    )

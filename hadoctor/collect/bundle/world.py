@@ -6,23 +6,23 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Any, TypeVar
 
 from hadoctor.collect.bundle import outputs, tree
-from hadoctor.collect.bundle.outputs import Units
-from hadoctor.collect.bundle.tree import NOT_COLLECTED, Collected, output_names
+from hadoctor.collect.bundle.outputs import RecordedUnits
+from hadoctor.collect.bundle.tree import NOT_COLLECTED, CollectedNode, output_names
 from hadoctor.collect.inputs.archive import UnpackError, decompressed
 from hadoctor.collect.probe import tasks
 from hadoctor.collect.probe.files import mount_of
 from hadoctor.collect.probe.gather import Recorded, declared
-from hadoctor.collect.probe.query import field
-from hadoctor.collect.probe.tasks import Excerpt, journal
+from hadoctor.collect.probe.query import field_value
+from hadoctor.collect.probe.tasks import LogExcerpt, read_journal
 from hadoctor.collect.probe.world import (
-    LIMIT,
+    COMMAND_TIMEOUT,
     SIZE_MAX,
-    Direct,
+    CommandResult,
+    DirectWorld,
     FileStat,
     Mounts,
     PlainOutput,
     ProcessInfo,
-    Ran,
     Space,
 )
 from hadoctor.facts import Unknown
@@ -31,18 +31,18 @@ from hadoctor.facts.logs.events import Event
 from hadoctor.source import Source
 
 T = TypeVar("T")
-_PROGRAMS = {"/usr/sbin/pacemakerd": "pacemaker", "/usr/sbin/pcs": "pcs"}
+_PACKAGE_BY_PROGRAM = {"/usr/sbin/pacemakerd": "pacemaker", "/usr/sbin/pcs": "pcs"}
 
 
-class BundleWorld(Direct):
+class BundleWorld(DirectWorld):
     """Answers the queries of probes from the data that was collected on one node."""
 
     root = True
     instant = True
 
-    def __init__(self, node: Collected, events: Sequence[Event]) -> None:
+    def __init__(self, node: CollectedNode, events: Sequence[Event]) -> None:
         self._node = node
-        self.units = Units(node)
+        self.units = RecordedUnits(node)
         starts = {event.kind: event.time for event in sorted(events, key=lambda event: event.time)}
         self._processes = sorted(
             (
@@ -58,8 +58,9 @@ class BundleWorld(Direct):
         kernel = "".join(node.outputs.get("uname_-a", "").split()[2:3])
         self._implied = {
             "/proc/sys/kernel/hostname": node.name,
-            "/proc/sys/kernel/osrelease": kernel or field(node.output("sysinfo"), "Kernel release"),
-            "/etc/machine-id": field(node.output("hostnamectl.*"), "Machine ID"),
+            "/proc/sys/kernel/osrelease": kernel
+            or field_value(node.output("sysinfo"), "Kernel release"),
+            "/etc/machine-id": field_value(node.output("hostnamectl.*"), "Machine ID"),
         }
 
     def read(self, path: str, size: int = SIZE_MAX) -> bytes | Unknown:
@@ -84,7 +85,9 @@ class BundleWorld(Direct):
         returned, and the diagnosis lists the affected rule as not fully checked."""
         if file := self._node.files.get(path):
             return file.stat or FileStat("file", 0o400, "root", "root", len(file.data), self.now())
-        installed = path in _PROGRAMS and outputs.versions(self._node, [_PROGRAMS[path]])
+        installed = path in _PACKAGE_BY_PROGRAM and outputs.package_version_lines(
+            self._node, [_PACKAGE_BY_PROGRAM[path]]
+        )
         # Probes look at these before they ask systemd or sbd, whose answers then decide.
         if installed or path == "/run/systemd/system" or path.startswith("/dev/"):
             return FileStat("other", 0, "root", "root", 0, self.now())
@@ -101,11 +104,11 @@ class BundleWorld(Direct):
     def space(self, path: str) -> Space | Unknown:
         return self._spaces.get(mount_of(path, self._mounts.types), NOT_COLLECTED)
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
         answer = self._answer(command)
-        return Ran(0, answer, "") if isinstance(answer, str) else answer or NOT_COLLECTED
+        return CommandResult(0, answer, "") if isinstance(answer, str) else answer or NOT_COLLECTED
 
-    def _answer(self, command: Sequence[str]) -> Ran | str | None:
+    def _answer(self, command: Sequence[str]) -> CommandResult | str | None:
         """Returns the result of a command, or only its output if it succeeded, or None if the bundle has no
         answer."""
         node, line = self._node, " ".join(command)
@@ -120,19 +123,19 @@ class BundleWorld(Direct):
                     row for row in text.splitlines() if row.startswith(tuple(prefixes))
                 )
             case ["ip", "-j", "addr"]:
-                return outputs.addresses(node)
+                return outputs.addresses_json(node)
             case ["ip", "-j", "route", "get", peer, *_]:
-                return outputs.route(node, peer)
+                return outputs.answer_route_get(node, peer)
             case ["rpm", "-q", "--qf", _, *names]:
-                return outputs.versions(node, names)
+                return outputs.package_version_lines(node, names)
             case ["sbd", "-d", device, action]:
-                return outputs.sbd(node, device, action)
+                return outputs.answer_sbd(node, device, action)
             case ["systemctl", "show", _, _, *names]:
                 return self.units.show(names)
             case ["systemctl", "list-unit-files", *names]:
                 return self.units.files(names)
             case ["systemd-detect-virt"]:
-                return field(node.output("hostnamectl.*"), "Virtualization")
+                return field_value(node.output("hostnamectl.*"), "Virtualization")
         return None
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
@@ -157,20 +160,20 @@ class BundleWorld(Direct):
 
     def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
         replaced: dict[object, Callable[..., Any]] = {
-            journal: self._last_run,
+            read_journal: self._last_run,
             tasks.timed_resolve: lambda _, name: (self.resolve(name), 0.0),
         }
         answer: Callable[..., T] = replaced.get(task, task)
         return answer(self, *arguments)
 
-    def _last_run(self, *arguments: Any) -> Excerpt | Unknown:
+    def _last_run(self, *arguments: Any) -> LogExcerpt | Unknown:
         """Returns what a unit logged in one invocation. This replaces the task `read_journal`, which probes
         call on a bundle only for that purpose."""
         *_, (match,), max_lines, _ = arguments
         node, pid = self._node, self.units.main_pid(match.partition("=")[2])
         if not pid or not node.journal:
             return NOT_COLLECTED
-        records = tree.records(node, node.journal, {f"[{pid}]: ": 0})
-        return Excerpt(
+        records = tree.cluster_records(node, node.journal, {f"[{pid}]: ": 0})
+        return LogExcerpt(
             tuple(record for record in records if record.pid == pid)[-max_lines:], node.zone
         )

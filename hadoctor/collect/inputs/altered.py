@@ -8,13 +8,13 @@ from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS
 from hadoctor.collect.inputs.restore import (
     SOFT_HYPHEN,
     Alteration,
-    Typeset,
+    LookAlikeReplacer,
     invisible_in_value,
     restore,
 )
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import AlteredConf, PacemakerFile
-from hadoctor.facts.subject import Subject, never
+from hadoctor.facts.subject import Subject, allow_no_edit
 from hadoctor.finding import Blocks, Edit, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.invalid_text import bad_names
@@ -23,22 +23,22 @@ from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.corosync import parse
 from hadoctor.target import Target, Targets
 
-_WHY = {CONF: REJECTED, CIB: "it is not valid XML"}
-_AROUND = {Alteration.PROMPT, Alteration.FENCE}
-_BY_HAND = {
+_REJECTION_REASONS = {CONF: REJECTED, CIB: "it is not valid XML"}
+_SURROUNDING_TEXT = {Alteration.PROMPT, Alteration.FENCE}
+_NEEDS_MANUAL_FIX = {
     *(Alteration.GREP, Alteration.DIFF, Alteration.QUOTED, Alteration.HOST, Alteration.HOSTS),
     *(Alteration.HTML, Alteration.FENCE, Alteration.SURROUNDED),
 }
 """The alterations that get no automatic fix: lines may be missing from the text, or a fix would delete what
 somebody wrote around it."""
-_TITLES = {
+_FIX_TITLES = {
     Alteration.UTF16: "save it as UTF-8 (iconv -f UTF-16 -t UTF-8)",
     Alteration.UTF32: "save it as UTF-8 (iconv -f UTF-32 -t UTF-8)",
     Alteration.CR: "use LF as the line end",
 }
 
 
-def rejected(source: Source, target: Target) -> bool:
+def is_rejected_by_corosync(source: Source, target: Target) -> bool:
     """Returns whether corosync rejects a text because of its syntax. If not, the text is checked as it
     is."""
     file = CorosyncFile(parse(source, target), target)
@@ -49,7 +49,7 @@ def rejected(source: Source, target: Target) -> bool:
     )
 
 
-def with_cause(
+def with_alteration_finding(
     subject: Subject, file: Source, alterations: tuple[Alteration, ...], characters: str = ""
 ) -> Subject:
     """Returns `subject` with a finding that says how `file` was altered.
@@ -60,16 +60,16 @@ def with_cause(
     kind, text = subject.input.kind, subject.source
     harmful = [alteration for alteration in dict.fromkeys(alterations) if alteration.harms(kind)]
     if not harmful and not characters:
-        return subject._replace(allows=never)
-    if _BY_HAND.intersection(harmful) or subject.allows is not None:
+        return subject._replace(allows=allow_no_edit)
+    if _NEEDS_MANUAL_FIX.intersection(harmful) or subject.allows is not None:
         fix = guided("use the original file, or restore its plain text")
-    elif advice := _doubt(file, text, harmful, characters):
+    elif advice := _manual_fix_advice(file, text, harmful, characters):
         fix = guided(advice)
     else:
-        title = _TITLES.get(harmful[0]) if len(harmful) == 1 else None
+        title = _FIX_TITLES.get(harmful[0]) if len(harmful) == 1 else None
         edit = Edit(file.whole, text.data.decode("latin-1").lstrip("\r\n"))
         fix = Fix(title or "restore the plain text", (edit,))
-    why = _WHY.get(kind) or f"{NOTATIONS[kind].rejects} the whole file"
+    why = _REJECTION_REASONS.get(kind) or f"{NOTATIONS[kind].rejects} the whole file"
     finding = Finding(
         "; ".join(filter(None, (*(alteration.value for alteration in harmful), characters))),
         _first_difference(file, text, shown=Alteration.PROMPT in harmful[:1]),
@@ -79,7 +79,7 @@ def with_cause(
         severity=Severity.ERROR,
         fix=fix,
     )
-    only_surrounded = _AROUND.issuperset(harmful) and not characters
+    only_surrounded = _SURROUNDING_TEXT.issuperset(harmful) and not characters
     fact = subject.facts.get(PacemakerFile)
     known: dict[type, object] = (
         {AlteredConf: AlteredConf("lines" if only_surrounded else "bytes", finding)}
@@ -93,7 +93,9 @@ def with_cause(
     )
 
 
-def _doubt(file: Source, text: Source, harmful: list[Alteration], characters: str) -> str:
+def _manual_fix_advice(
+    file: Source, text: Source, harmful: list[Alteration], characters: str
+) -> str:
     """Returns what to do by hand if the restored text may be wrong; empty if it is certain."""
     if Alteration.VISIBLE_ENDS in harmful and b"M-" in file.data:
         return "use the original file: cat -A has rewritten characters that are not ASCII"
@@ -128,7 +130,7 @@ def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes
     """Returns the text with ASCII characters in its syntax, and the names of the look-alikes replaced.
 
     The text is unchanged if the real program accepts them."""
-    text, typeset = data.decode("latin-1"), Typeset()
+    text, typeset = data.decode("latin-1"), LookAlikeReplacer()
     if kind == CONF:
         return typeset.corosync(text).encode("latin-1"), typeset.cause
     if kind == CIB:
@@ -139,8 +141,8 @@ def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes
     if not typeset.cause:
         return data, ""
     if SOFT_HYPHEN in text:
-        candidates.append(Typeset("").crm(text).encode("latin-1"))
-    best = min((data, *candidates), key=lambda candidate: _errors(candidate, targets))
+        candidates.append(LookAlikeReplacer("").crm(text).encode("latin-1"))
+    best = min((data, *candidates), key=lambda candidate: _count_crm_errors(candidate, targets))
     return best, "" if best is data else typeset.cause
 
 
@@ -155,7 +157,7 @@ def _is_well_formed(data: bytes) -> bool:
         return False
 
 
-def _errors(data: bytes, targets: Targets) -> int:
+def _count_crm_errors(data: bytes, targets: Targets) -> int:
     """Returns how many errors the crm shell would report, not counting references to undefined ids."""
     from hadoctor.model.crm.load import load
 

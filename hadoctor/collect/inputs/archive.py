@@ -73,13 +73,13 @@ def decompressed(source: Iterator[bytes]) -> Iterator[bytes]:
         (create for magic, create in DECOMPRESSORS.items() if re.match(magic, data)), None
     ):
         decompressor = factory()
-        yield from _stream(decompressor, data, source)
+        yield from _decompress_stream(decompressor, data, source)
         data = decompressor.unused_data
         if len(data) < MAGIC_MAX:
             data += next(source, b"")
 
 
-def _stream(decompressor: Any, data: bytes, source: Iterator[bytes]) -> Iterator[bytes]:
+def _decompress_stream(decompressor: Any, data: bytes, source: Iterator[bytes]) -> Iterator[bytes]:
     while not decompressor.eof:
         try:
             chunk = decompressor.decompress(data, CHUNK)
@@ -95,7 +95,7 @@ def _stream(decompressor: Any, data: bytes, source: Iterator[bytes]) -> Iterator
 
 PACKED_MAX = 4096 * MIB
 UNPACKED_MAX = 32768 * MIB
-UNPACKED_FREE = 512 * MIB
+UNPACKED_ALLOWANCE = 512 * MIB
 RATIO_MAX = 200
 """An archive may unpack to UNPACKED_ALLOWANCE plus this multiple of its size. Logs reach about 50."""
 ENTRIES_MAX = 1_000_000
@@ -103,11 +103,11 @@ HEADER_MAX = 16 * 1024
 """The maximum size of an entry's header with its long names and attributes, which tarfile keeps in
 memory."""
 ZIP_INDEX_MAX = 32 * MIB
-ZIP = b"PK\x03\x04"
+ZIP_MAGIC = b"PK\x03\x04"
 SUFFIXES = (".tar", ".tar.gz", ".tar.bz2", ".tar.xz", ".tgz", ".tbz", ".tbz2", ".txz")
 
 
-class Entry(NamedTuple):
+class ArchiveEntry(NamedTuple):
     """A file, folder or link in an archive."""
 
     name: str
@@ -126,13 +126,13 @@ class Entry(NamedTuple):
     modified: float = 0.0
 
 
-class Budget:
+class UnpackBudget:
     """What an archive of `size` bytes, together with those inside it, may still unpack."""
 
     def __init__(self, size: int) -> None:
         if size > PACKED_MAX:
             raise UnpackError(f"the archive is larger than {PACKED_MAX // MIB // 1024} GiB")
-        self._limit = min(UNPACKED_MAX, UNPACKED_FREE + RATIO_MAX * size)
+        self._limit = min(UNPACKED_MAX, UNPACKED_ALLOWANCE + RATIO_MAX * size)
         self._bytes = self._entries = 0
 
     @property
@@ -160,31 +160,33 @@ def is_archive(head: bytes) -> bool:
         start = next(decompressed(iter((head,))), b"")
     except UnpackError:
         return False
-    return head.startswith(ZIP) or start[257:263] in (b"ustar\0", b"ustar ")
+    return head.startswith(ZIP_MAGIC) or start[257:263] in (b"ustar\0", b"ustar ")
 
 
-def entries(file: IO[bytes], budget: Budget) -> Iterator[Entry]:
+def entries(file: IO[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry]:
     """Yields the entries of a tar or zip archive, except devices, pipes, and names that point outside
     it."""
-    zipped = file.read(len(ZIP)) == ZIP
+    zipped = file.read(len(ZIP_MAGIC)) == ZIP_MAGIC
     file.seek(0)
     return _zip_entries(file, budget) if zipped else tar_entries(chunks(file.read), budget)
 
 
-def tar_entries(source: Iterator[bytes], budget: Budget) -> Iterator[Entry]:
+def tar_entries(source: Iterator[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry]:
     """Yields the entries of a tar archive that is read as a stream, such as the content of another
     entry."""
-    stream = _Forward(decompressed(source))
+    stream = _ForwardOnlyFile(decompressed(source))
     with (
-        _damage(),
-        tarfile.TarFile(fileobj=cast("Any", stream), tarinfo=_Header, errors="replace") as tar,
+        _reporting_damage(),
+        tarfile.TarFile(
+            fileobj=cast("Any", stream), tarinfo=_StrictHeader, errors="replace"
+        ) as tar,
     ):
         while info := tar.next():
             budget.admit(info.size if info.size < 0 else tar.offset - info.offset)
             # tarfile would accumulate its members and the PAX headers until the end of the archive.
             cast("Any", tar).members.clear()
             tar.pax_headers = {}
-            name, kind = inside(info.name), _kind(info)
+            name, kind = safe_entry_name(info.name), _entry_kind(info)
             if name and kind:
                 size = info.size if kind == "file" else 0
                 access = (
@@ -193,14 +195,16 @@ def tar_entries(source: Iterator[bytes], budget: Budget) -> Iterator[Entry]:
                     info.gname or str(info.gid),
                 )
                 modified = info.mtime if 0 <= info.mtime < 2**33 else 0
-                yield Entry(name, kind, size, stream.take(size), info.linkname, *access, modified)
+                yield ArchiveEntry(
+                    name, kind, size, stream.take(size), info.linkname, *access, modified
+                )
             stream.header = 0
 
 
-def in_folder(top: str) -> Iterator[Entry]:
+def folder_entries(top: str) -> Iterator[ArchiveEntry]:
     """Yields the entries of an unpacked archive, without owners and modes: unpacking may have changed
     them."""
-    todo, budget = [""], Budget(0)
+    todo, budget = [""], UnpackBudget(0)
     while todo:
         folder = todo.pop()
         with os.scandir(os.path.join(top, folder)) as listing:
@@ -208,28 +212,30 @@ def in_folder(top: str) -> Iterator[Entry]:
                 budget.admit(0)
                 name, status = folder + child.name, child.stat(follow_symlinks=False)
                 if stat.S_ISLNK(status.st_mode):
-                    yield Entry(name, "link", 0, iter(()), os.readlink(child))
+                    yield ArchiveEntry(name, "link", 0, iter(()), os.readlink(child))
                 elif not os.access(child, os.R_OK):
                     continue
                 elif stat.S_ISDIR(status.st_mode):
                     todo.append(f"{name}/")
                 elif stat.S_ISREG(status.st_mode):
-                    content = _content(child.path) if status.st_size else iter(())
-                    yield Entry(name, "file", status.st_size, content, modified=status.st_mtime)
+                    content = _file_chunks(child.path) if status.st_size else iter(())
+                    yield ArchiveEntry(
+                        name, "file", status.st_size, content, modified=status.st_mtime
+                    )
 
 
-def _content(path: str) -> Iterator[bytes]:
+def _file_chunks(path: str) -> Iterator[bytes]:
     with open(os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as file:
         yield from chunks(file.read)
 
 
-def inside(name: str) -> str:
+def safe_entry_name(name: str) -> str:
     """Returns the normalised name of an entry; empty if it points outside the archive."""
     parts = [part for part in name.split("/") if part not in ("", ".")]
     return "" if ".." in parts else "/".join(parts)
 
 
-def _kind(info: tarfile.TarInfo) -> str:
+def _entry_kind(info: tarfile.TarInfo) -> str:
     if info.isreg():
         return "" if info.issparse() else "file"
     kinds = {tarfile.DIRTYPE: "folder", tarfile.SYMTYPE: "link", tarfile.LNKTYPE: "hard link"}
@@ -237,7 +243,7 @@ def _kind(info: tarfile.TarInfo) -> str:
 
 
 @contextmanager
-def _damage() -> Iterator[None]:
+def _reporting_damage() -> Iterator[None]:
     """Turns the errors that a damaged archive causes into UnpackError."""
     try:
         yield
@@ -248,19 +254,19 @@ def _damage() -> Iterator[None]:
         raise UnpackError("the archive is damaged or truncated") from error
 
 
-class _Header(tarfile.TarInfo):
+class _StrictHeader(tarfile.TarInfo):
     """A tar header that raises an error if it is invalid. tarfile would mistake it for the end of the
     archive, and silently drop the rest."""
 
     @classmethod
-    def fromtarfile(cls, tar: tarfile.TarFile) -> _Header:
+    def fromtarfile(cls, tar: tarfile.TarFile) -> _StrictHeader:
         try:
             return super().fromtarfile(tar)
         except cast("Any", tarfile).InvalidHeaderError as error:
             raise tarfile.ReadError from error
 
 
-class _Forward:
+class _ForwardOnlyFile:
     """The file that tarfile reads headers from. It cannot seek backwards, so no archive can cause a
     loop."""
 
@@ -298,7 +304,7 @@ class _Forward:
             yield chunk
 
 
-class _SmallReads:
+class _ReadLimitedFile:
     """A file that limits the size of each read. zipfile reads the whole index at once, and needs ten times
     its size in memory."""
 
@@ -312,16 +318,21 @@ class _SmallReads:
         return self._file.read(size)
 
 
-def _zip_entries(file: IO[bytes], budget: Budget) -> Iterator[Entry]:
-    with _damage(), zipfile.ZipFile(cast("Any", _SmallReads(file))) as archive:
+def _zip_entries(file: IO[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry]:
+    with _reporting_damage(), zipfile.ZipFile(cast("Any", _ReadLimitedFile(file))) as archive:
         for info in archive.infolist():
             budget.admit(info.file_size)
-            name, content = inside(info.filename.replace("\\", "/")), _zip_content(archive, info)
+            name, content = (
+                safe_entry_name(info.filename.replace("\\", "/")),
+                _zip_content(archive, info),
+            )
             if name and stat.S_ISLNK(info.external_attr >> 16):
                 target = next(content, b"")[:HEADER_MAX].decode(errors="replace")
-                yield Entry(name, "link", 0, iter(()), target)
+                yield ArchiveEntry(name, "link", 0, iter(()), target)
             elif name:
-                yield Entry(name, "folder" if info.is_dir() else "file", info.file_size, content)
+                yield ArchiveEntry(
+                    name, "folder" if info.is_dir() else "file", info.file_size, content
+                )
 
 
 def _zip_content(archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Iterator[bytes]:
@@ -330,15 +341,15 @@ def _zip_content(archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Iterator[by
     # With the other methods, zipfile does not limit what one read unpacks.
     if info.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
         raise UnpackError("the compression method is not supported: unpack the archive first")
-    with _damage(), archive.open(info) as member:
+    with _reporting_damage(), archive.open(info) as member:
         yield from chunks(member.read)
 
 
 # Configurations in compressed files, and in the archives of `pcs config backup`.
 
-ARCHIVE = "an archive; if it is a support bundle, run: hadoctor diagnose FILE"
-_CONFIGURATIONS = ("corosync.conf", "cib.xml")
-_BACKUP_ENTRIES = 100
+ARCHIVE_MESSAGE = "an archive; if it is a support bundle, run: hadoctor diagnose FILE"
+_BACKUP_FILES = ("corosync.conf", "cib.xml")
+_MAX_BACKUP_ENTRIES = 100
 
 
 def unpack(data: bytes, limit: int) -> bytes | dict[str, bytes] | str:
@@ -346,22 +357,22 @@ def unpack(data: bytes, limit: int) -> bytes | dict[str, bytes] | str:
     the data cannot be unpacked."""
     try:
         if is_archive(data[:MIB]):
-            return _backup(data, limit) or ARCHIVE
+            return _read_backup(data, limit) or ARCHIVE_MESSAGE
         return decompress(data, limit)
     except UnpackError as error:
         return str(error)
 
 
-def _backup(data: bytes, limit: int) -> dict[str, bytes]:
+def _read_backup(data: bytes, limit: int) -> dict[str, bytes]:
     """Returns the configurations in a pcs backup by name; empty for any other archive.
 
     A backup has its files at the top level. A support bundle has them in a folder, so reading stops at the
     first such entry."""
     contents = {}
-    for entry in islice(entries(io.BytesIO(data), Budget(len(data))), _BACKUP_ENTRIES):
+    for entry in islice(entries(io.BytesIO(data), UnpackBudget(len(data))), _MAX_BACKUP_ENTRIES):
         if "/" in entry.name and not entry.name.startswith("uidgid.d/"):
             return {}
-        if entry.kind == "file" and entry.name in _CONFIGURATIONS:
+        if entry.kind == "file" and entry.name in _BACKUP_FILES:
             if entry.size > limit:
                 raise UnpackError(f"{entry.name} in it is larger than {limit // MIB} MiB")
             contents[entry.name] = b"".join(entry.content)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 
 from hadoctor.collect.inputs import embedded
-from hadoctor.collect.inputs.embedded import Part
+from hadoctor.collect.inputs.embedded import EmbeddedPart
 from hadoctor.collect.inputs.language import (
     CONF,
     NOTATIONS,
@@ -17,14 +17,14 @@ from hadoctor.collect.inputs.language import (
     too_large,
 )
 from hadoctor.facts import Facts
-from hadoctor.facts.subject import Input, Subject, Template, never, with_parts
+from hadoctor.facts.subject import Input, Subject, Template, allow_no_edit, with_parts
 from hadoctor.finding import Unchecked
 from hadoctor.source import Source, TooLargeError
 from hadoctor.target import Targets
-from hadoctor.util.secrets import mentioned
+from hadoctor.util.secrets import mentions_secret
 
 
-def configuration(
+def read_configuration(
     name: str, recognised: Recognised, targets: Targets, beside: str | None
 ) -> Subject | Input:
     """Returns the subject for a recognised text, or an Input with the reason why it cannot be checked.
@@ -35,17 +35,17 @@ def configuration(
         )
     typeset = may_be_typeset(recognised) and not embedded.has_markup(Source(name, recognised.data))
     if recognised.alterations or typeset:
-        subject = _restored(name, recognised, targets, beside)
+        subject = _read_restored(name, recognised, targets, beside)
     else:
-        subject = _subject(Source(name, recognised.data), recognised.kind, targets, beside)
+        subject = _read_with_parts(Source(name, recognised.data), recognised.kind, targets, beside)
     if isinstance(subject, Input) or subject.source is None:
         return subject
     # The reader of crm text drops colour codes wherever they are.
     shifted = subject.read is None and subject.source.file.data != recognised.data
-    return subject._replace(allows=never) if shifted or recognised.compressed else subject
+    return subject._replace(allows=allow_no_edit) if shifted or recognised.compressed else subject
 
 
-def _restored(
+def _read_restored(
     name: str, recognised: Recognised, targets: Targets, beside: str | None
 ) -> Subject | Input:
     """Reads a text that was altered by copying, after restoring it."""
@@ -55,27 +55,29 @@ def _restored(
     if recognised.kind == CONF:
         if why := too_large(CONF, recognised.data):
             return Input(name, CONF, why)
-        if not altered.rejected(file, targets.corosync):
-            return _subject(file, CONF, targets, beside)
+        if not altered.is_rejected_by_corosync(file, targets.corosync):
+            return _read_with_parts(file, CONF, targets, beside)
     if not data.isascii():
         data, characters = altered.without_look_alikes(data, recognised.kind, targets)
-    subject = _subject(Source(name, data), recognised.kind, targets, beside)
+    subject = _read_with_parts(Source(name, data), recognised.kind, targets, beside)
     if isinstance(subject, Input) or data == recognised.data:
         return subject
     template = subject.facts.get(Template)
     if isinstance(template, Template) and (template.rendered or recognised.kind == CONF):
         # Tags may look like alterations, and placeholders are the first thing to fix.
         return subject
-    return altered.with_cause(subject, file, recognised.alterations, characters)
+    return altered.with_alteration_finding(subject, file, recognised.alterations, characters)
 
 
-def _subject(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
+def _read_with_parts(
+    source: Source, kind: str, targets: Targets, beside: str | None
+) -> Subject | Input:
     """Returns the first configuration in a text, with the others as its parts."""
     try:
         parts = embedded.parts_or_whole(source, kind)
     except TooLargeError as error:
         return Input(source.name, kind, str(error))
-    subjects = [_within_file(part, targets, beside) for part in parts]
+    subjects = [_read_embedded(part, targets, beside) for part in parts]
     first, *others = [
         subject for subject in with_parts(subjects) if isinstance(subject, Subject)
     ] or subjects
@@ -88,9 +90,9 @@ def _subject(source: Source, kind: str, targets: Targets, beside: str | None) ->
     return first._replace(parts=tuple(other for other in others if isinstance(other, Subject)))
 
 
-def _within_file(part: Part, targets: Targets, beside: str | None) -> Subject | Input:
+def _read_embedded(part: EmbeddedPart, targets: Targets, beside: str | None) -> Subject | Input:
     """Reads one configuration in a file, and adds the remarks and the filter from the text around it."""
-    subject = _part(part.source, part.kind, targets, None if part.example else beside)
+    subject = _read_part(part.source, part.kind, targets, None if part.example else beside)
     if isinstance(subject, Input) or not (part.keeps or part.example or part.remarks):
         return subject
     if part.example and part.kind != CONF:
@@ -104,11 +106,11 @@ def _within_file(part: Part, targets: Targets, beside: str | None) -> Subject | 
     return first._replace(parts=tuple(others), remarks=(*first.remarks, *part.remarks))
 
 
-def _part(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
+def _read_part(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
     """Reads one configuration, as a template if it has placeholders."""
 
     def read(text: Source) -> Subject | Input:
-        return _read(text, kind, targets, beside)
+        return _read_plain(text, kind, targets, beside)
 
     template = None
     if may_have_placeholders(source.data, kind):
@@ -118,12 +120,12 @@ def _part(source: Source, kind: str, targets: Targets, beside: str | None) -> Su
     subject = template or read(source)
     if isinstance(subject, Input) or (source.file is source and not template):
         return subject
-    from hadoctor.syntax.derived import relocated_remark
+    from hadoctor.syntax.derived import relocate_remark
 
-    return subject._replace(remarks=tuple(dict.fromkeys(map(relocated_remark, subject.remarks))))
+    return subject._replace(remarks=tuple(dict.fromkeys(map(relocate_remark, subject.remarks))))
 
 
-def _read(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
+def _read_plain(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
     if kind == CONF:
         from hadoctor.collect.inputs import corosync
 
@@ -132,31 +134,31 @@ def _read(source: Source, kind: str, targets: Targets, beside: str | None) -> Su
         conf = corosync.subject(source, targets.corosync, near)
         if near is None or not targets.distribution:
             return conf
-        from hadoctor.collect.inputs.pacemaker import with_names_beside
+        from hadoctor.collect.inputs.pacemaker import with_cib_names_beside
 
-        return with_names_beside(conf, near)
+        return with_cib_names_beside(conf, near)
     from hadoctor.collect.inputs import pacemaker
 
     subject = pacemaker.subject(source, kind, targets)
-    return subject if beside is None else _with_place(subject, beside)
+    return subject if beside is None else _with_folder_facts(subject, beside)
 
 
-def _with_place(subject: Subject | Input, folder: str) -> Subject | Input:
+def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input:
     """Returns a Pacemaker subject with the facts that depend on its folder, such as the SBD settings."""
     from hadoctor.collect.inputs import corosync
 
     if isinstance(subject, Input):
         return subject
     if subject.input.kind == PCS:
-        from hadoctor.collect.inputs.pacemaker import among_others
+        from hadoctor.collect.inputs.pacemaker import partial_if_continued
 
-        subject = among_others(subject, folder)
+        subject = partial_if_continued(subject, folder)
     known = corosync.sbd_beside(folder)
-    if subject.source is not None and mentioned(subject.source.data):
-        from hadoctor.collect.inputs.corosync import exposed
+    if subject.source is not None and mentions_secret(subject.source.data):
+        from hadoctor.collect.inputs.corosync import would_git_add
         from hadoctor.facts.kinds import SecretsFile
 
         path = os.path.join(folder, os.path.basename(subject.source.name))
-        known[SecretsFile] = SecretsFile(not os.path.islink(path) and exposed(path))
+        known[SecretsFile] = SecretsFile(not os.path.islink(path) and would_git_add(path))
     apart = any(os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATES))
     return subject._replace(facts=subject.facts.merged(Facts(known)), beside=folder, apart=apart)

@@ -15,11 +15,11 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.syntax.derived import of_document
+from hadoctor.syntax.derived import corosync_remarks
 from hadoctor.syntax.tree import Document
 from hadoctor.target import COROSYNC_2, DEFAULT, Target, Targets
 
-ABSENT = {
+MISSING_FILES = {
     AuthkeyFile: Unknown(
         "needs the node's key file, as 'authkey' next to corosync.conf", Missing.NOT_GIVEN
     ),
@@ -29,7 +29,7 @@ ABSENT = {
     ),
 }
 """The reason to give when there is no such file next to a configuration."""
-_OF_DEFAULTS = ("COR024", "NET008", "TOT015")
+_AGAINST_PCS_DEFAULTS = ("COR024", "NET008", "TOT015")
 """The rules that advise against the defaults of pcs: no node names (0.9), names as addresses, one link."""
 
 
@@ -37,7 +37,7 @@ def subject(source: Source, target: Target, beside: str | None = None) -> Subjec
     """Returns the facts of a corosync.conf. `beside` is the folder with the other files that belong to
     it."""
     document = parse(source, target)
-    known: dict[type, object] = {**ABSENT, CorosyncFile: CorosyncFile(document, target)}
+    known: dict[type, object] = {**MISSING_FILES, CorosyncFile: CorosyncFile(document, target)}
     if document.nesting_sure:
         corosync = Corosync(document, target)
         known[CorosyncFile] = known[Corosync] = corosync
@@ -49,7 +49,7 @@ def subject(source: Source, target: Target, beside: str | None = None) -> Subjec
         facts,
         beside,
         source=source,
-        remarks=of_document(document),
+        remarks=corosync_remarks(document),
     )
 
 
@@ -76,7 +76,7 @@ def changed_by_pcs(source: Source, targets: Targets) -> Subject:
 
 
 def _is_about_the_commands(code: str, _finding: Finding) -> bool:
-    return code not in _OF_DEFAULTS
+    return code not in _AGAINST_PCS_DEFAULTS
 
 
 def uidgid(source: Source, target: Target) -> Subject:
@@ -85,7 +85,7 @@ def uidgid(source: Source, target: Target) -> Subject:
     beside = (AuthkeyFile, DefaultsFile, Hosts, Interfaces, ServiceFiles)
     inapplicable = frozenset((Corosync, CorosyncFile, AlteredConf, Template, *beside))
     facts = Facts({UidgidFile: UidgidFile(document)}, inapplicable)
-    return Subject(Input(source.name, "uidgid.d"), facts, remarks=of_document(document))
+    return Subject(Input(source.name, "uidgid.d"), facts, remarks=corosync_remarks(document))
 
 
 # The files next to a corosync.conf: authkey, service.d, hosts, ip-addr.json, the old defaults file
@@ -97,14 +97,14 @@ def companions_beside(folder: str, target: Target) -> dict[type, object]:
     known: dict[type, object] = {}
     key = os.path.join(folder, "authkey")
     if os.path.isfile(key):
-        known[AuthkeyFile] = _authkey(key)
-    hosts = _hosts(folder)
+        known[AuthkeyFile] = _read_authkey(key)
+    hosts = _read_hosts(folder)
     if hosts is not None:
         known[Hosts] = hosts
     addresses = os.path.join(folder, "ip-addr.json")
     if os.path.isfile(addresses):
-        known[Interfaces] = _interfaces(addresses)
-    for name in settings_near(folder, "corosync"):
+        known[Interfaces] = _read_interfaces(addresses)
+    for name in settings_paths(folder, "corosync"):
         defaults = os.path.normpath(os.path.join(folder, name))
         data = read_bytes(defaults) if os.path.isfile(defaults) else None
         if isinstance(data, bytes):
@@ -113,11 +113,11 @@ def companions_beside(folder: str, target: Target) -> dict[type, object]:
     known.update(sbd_beside(folder))
     plugins = os.path.join(folder, "service.d")
     if os.path.isdir(plugins):
-        known[ServiceFiles] = _services(plugins, target)
+        known[ServiceFiles] = _read_service_files(plugins, target)
     return known
 
 
-def _services(folder: str, target: Target) -> ServiceFiles | Unknown:
+def _read_service_files(folder: str, target: Target) -> ServiceFiles | Unknown:
     try:
         files = [os.path.join(folder, name) for name in sorted(os.listdir(folder))]
     except OSError as error:
@@ -131,7 +131,7 @@ def _services(folder: str, target: Target) -> ServiceFiles | Unknown:
     return ServiceFiles(tuple(documents))
 
 
-SEALS = (
+ENCRYPTED_PREFIXES = (
     b"age-encryption.org/",
     b"-----BEGIN AGE ",
     b"-----BEGIN PGP ",
@@ -140,7 +140,7 @@ SEALS = (
 )
 
 
-def _authkey(path: str) -> AuthkeyFile:
+def _read_authkey(path: str) -> AuthkeyFile:
     """Returns the facts of a key file. Its first bytes show whether it is encrypted; they are not kept."""
 
     try:
@@ -149,25 +149,25 @@ def _authkey(path: str) -> AuthkeyFile:
             head = stream.read(4096)
     except OSError:
         return AuthkeyFile(Source(path, b""), 0, in_git=None)
-    sealed = head.startswith(SEALS) or b"ENC[AES256_GCM," in head
+    sealed = head.startswith(ENCRYPTED_PREFIXES) or b"ENC[AES256_GCM," in head
     # Git stores only the name of a symbolic link's target.
-    in_git = not os.path.islink(path) and exposed(path)
+    in_git = not os.path.islink(path) and would_git_add(path)
     return AuthkeyFile(Source(path, b""), size, sealed, in_git)
 
 
-def _interfaces(path: str) -> Interfaces | Unknown:
+def _read_interfaces(path: str) -> Interfaces | Unknown:
     data = read_bytes(path)
     if isinstance(data, Input):
         return Unknown(f"{path}: {data.error}")
-    return interfaces.read(Source(path, data))
+    return interfaces.read_interfaces(Source(path, data))
 
 
-def _hosts(folder: str) -> Hosts | None:
+def _read_hosts(folder: str) -> Hosts | None:
     """Reads `hosts` in this folder, or in the folder above if that is an (unpacked) /etc."""
     places = [os.path.join(folder, "hosts")]
     if os.path.basename(folder) == "corosync":
         places.append(os.path.join(os.path.dirname(folder), "hosts"))
-    elif folder in ("", ".") and _here() == "corosync":
+    elif folder in ("", ".") and _current_folder_name() == "corosync":
         places.append(os.path.join("..", "hosts"))
     for place in places:
         data = read_bytes(place) if os.path.isfile(place) else None
@@ -176,7 +176,7 @@ def _hosts(folder: str) -> Hosts | None:
     return None
 
 
-def _here() -> str:
+def _current_folder_name() -> str:
     try:
         return os.path.basename(os.getcwd())
     except OSError:
@@ -185,39 +185,39 @@ def _here() -> str:
 
 # The SBD settings, which are also read next to a Pacemaker configuration.
 
-SETTINGS = ("default", "sysconfig")
+SETTINGS_FOLDERS = ("default", "sysconfig")
 """The folders of `Distribution.settings`. Repeated so that a plain `check` need not import that
 table; a test compares them."""
 
 
-def settings_near(folder: str, service: str) -> list[str]:
+def settings_paths(folder: str, service: str) -> list[str]:
     """Returns the possible paths of a service's environment file, relative to a configuration's folder."""
-    names = [f"{name}/{service}" for name in SETTINGS]
+    names = [f"{name}/{service}" for name in SETTINGS_FOLDERS]
     inside_etc = os.path.basename(os.path.abspath(folder)) == "corosync"
     return names + [f"../{name}" for name in names if inside_etc]
 
 
 def sbd_beside(folder: str) -> dict[type, object]:
     """Reads the SBD settings next to a corosync.conf or a Pacemaker configuration."""
-    for name in ("sbd", *settings_near(folder, "sbd")):
+    for name in ("sbd", *settings_paths(folder, "sbd")):
         path = os.path.normpath(os.path.join(folder, name))
         data = read_bytes(path) if os.path.isfile(path) else None
         if isinstance(data, bytes):
             from hadoctor.facts.kinds import SbdFile
-            from hadoctor.model.pacemaker.fencing import read
+            from hadoctor.model.pacemaker.fencing import read_sbd_config
 
-            return {SbdFile: SbdFile(read(Source(path, data)))}
+            return {SbdFile: SbdFile(read_sbd_config(Source(path, data)))}
     return {}
 
 
 # Whether a file is in a Git working tree that would add it. Only looks at files; git itself is
 # never run.
 
-_MOST = 256 * 1024
+_MAX_IGNORE_FILE_SIZE = 256 * 1024
 """Larger ignore files are not evaluated."""
 
 
-def exposed(path: str) -> bool | None:
+def would_git_add(path: str) -> bool | None:
     """Returns True if git would add the file, False if it is ignored or not in a working tree.
 
     Returns None if that is uncertain: a pattern has a backslash, or a filter may encrypt the file."""
@@ -233,8 +233,10 @@ def exposed(path: str) -> bool | None:
         above.insert(0, part)
     parts = [*above, name]
     try:
-        ignored = _ignored(folder, parts)
-        filtered = any(b"filter=" in line for line, _ in _lines(folder, parts, ".gitattributes"))
+        ignored = _is_ignored(folder, parts)
+        filtered = any(
+            b"filter=" in line for line, _ in _git_pattern_lines(folder, parts, ".gitattributes")
+        )
     except OSError:
         return None
     if ignored is False and filtered:
@@ -242,26 +244,35 @@ def exposed(path: str) -> bool | None:
     return None if ignored is None else not ignored
 
 
-def _ignored(root: str, parts: list[str]) -> bool | None:
+def _is_ignored(root: str, parts: list[str]) -> bool | None:
     """Returns whether git ignores a path; None if uncertain. An excluded folder excludes its content;
     otherwise the last matching pattern decides."""
-    patterns = [(_text(line), depth) for line, depth in _lines(root, parts, ".gitignore")]
+    patterns = [
+        (_decode_pattern(line), depth)
+        for line, depth in _git_pattern_lines(root, parts, ".gitignore")
+    ]
     for end in range(1, len(parts) + 1):
         verdict: bool | None = False
         for pattern, depth in patterns:
             if depth < end:
                 negated = pattern.startswith("!")
-                fits = _fits(pattern.removeprefix("!"), parts[depth:end], end < len(parts))
+                fits = _matches_pattern(
+                    pattern.removeprefix("!"), parts[depth:end], end < len(parts)
+                )
                 verdict = None if fits is None else not negated if fits else verdict
         if verdict is not False:
             return verdict
     return False
 
 
-def _fits(pattern: str, parts: list[str], is_folder: bool) -> bool | None:
+def _matches_pattern(pattern: str, parts: list[str], is_folder: bool) -> bool | None:
     """Returns whether a pattern matches this path, relative to the folder of the pattern's file."""
     if "\\" in pattern:
-        return None if _fits(pattern.replace("\\", ""), parts, is_folder) is not False else False
+        return (
+            None
+            if _matches_pattern(pattern.replace("\\", ""), parts, is_folder) is not False
+            else False
+        )
     if pattern.endswith("/"):
         if not is_folder:
             return False
@@ -282,7 +293,7 @@ def _fits(pattern: str, parts: list[str], is_folder: bool) -> bool | None:
     )
 
 
-def _lines(root: str, parts: list[str], name: str) -> Iterator[tuple[bytes, int]]:
+def _git_pattern_lines(root: str, parts: list[str], name: str) -> Iterator[tuple[bytes, int]]:
     """Yields the lines of all .gitignore or .gitattributes files (`name`) that may apply to a path.
 
     The lines with the highest precedence come last. Each comes with the depth of its file below `root`."""
@@ -291,13 +302,13 @@ def _lines(root: str, parts: list[str], name: str) -> Iterator[tuple[bytes, int]
     for file, depth in [(os.path.join(root, ".git", "info", info_name), 0), *files]:
         if os.path.isfile(file):
             with open(file, "rb") as stream:
-                data = stream.read(_MOST + 1)
-            if len(data) > _MOST:
+                data = stream.read(_MAX_IGNORE_FILE_SIZE + 1)
+            if len(data) > _MAX_IGNORE_FILE_SIZE:
                 raise OSError("too large to decide")
             for line in data.splitlines():
                 if line.strip() and not line.startswith(b"#"):
                     yield line, depth
 
 
-def _text(line: bytes) -> str:
+def _decode_pattern(line: bytes) -> str:
     return os.fsdecode(line).rstrip(" \r")

@@ -8,19 +8,24 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 
 from hadoctor.collect.inputs import folders
-from hadoctor.collect.inputs.configuration import configuration
+from hadoctor.collect.inputs.configuration import read_configuration
 from hadoctor.collect.inputs.embedded import has_markup, is_script
 from hadoctor.collect.inputs.folders import (
-    Chosen,
-    Search,
+    ChosenFile,
+    SearchOptions,
     Unread,
-    look_at,
-    set_aside,
-    tracked,
+    classify_file,
+    skip_reason,
+    tracked_files,
     walk,
 )
-from hadoctor.collect.inputs.foreign import COMPANIONS, SOURCES, binary, structured
-from hadoctor.collect.inputs.heuristics import Guesser
+from hadoctor.collect.inputs.foreign import (
+    COMPANIONS,
+    SOURCES,
+    describe_binary,
+    describe_structured,
+)
+from hadoctor.collect.inputs.heuristics import FolderHeuristics
 from hadoctor.collect.inputs.language import (
     BACKUP,
     CIB,
@@ -28,13 +33,13 @@ from hadoctor.collect.inputs.language import (
     CRM,
     FACTS,
     NOTATIONS,
-    by_name,
     is_template,
+    notation_by_name,
     read_bytes,
     recognise,
     too_large,
 )
-from hadoctor.facts.subject import Input, Subject, counted, not_counting, with_guesses
+from hadoctor.facts.subject import Input, Subject, mark_uncounted, split_uncounted, with_assumptions
 from hadoctor.source import Source
 from hadoctor.target import Targets
 
@@ -50,16 +55,16 @@ def subjects(
     paths: list[str],
     targets: Targets,
     unread: list[Unread] | None = None,
-    search: Search = Search(),  # noqa: B008 an immutable value
+    search: SearchOptions = SearchOptions(),  # noqa: B008 an immutable value
 ) -> Iterator[Subject | Input]:
     """Yields the facts of each file, folder by folder; just an Input if there is nothing to check. `unread`
     collects files that look like configurations but were skipped."""
     unread = [] if unread is None else unread
     for path in paths:
         if os.path.isdir(path) or (search.hook and os.path.lexists(path)):
-            yield from found_in(path, partial(_file, targets=targets), unread, search)
+            yield from search_path(path, partial(_read_file, targets=targets), unread, search)
         else:
-            yield from _file(path, targets)
+            yield from _read_file(path, targets)
 
 
 def is_companion(path: str, paths: Sequence[str]) -> bool:
@@ -71,7 +76,7 @@ def is_companion(path: str, paths: Sequence[str]) -> bool:
     return any(os.path.dirname(other) == folder and other.endswith(owners) for other in paths)
 
 
-def given(
+def subjects_in_text(
     name: str, data: bytes, targets: Targets, beside: str | None = None
 ) -> Iterator[Subject | Input]:
     """Yields what a text contains: one configuration, those of a backup, or the saved facts of a node."""
@@ -79,13 +84,13 @@ def given(
     if recognised.kind == BACKUP:
         for member, content in recognised.members:
             inside = recognise(member, content)._replace(compressed=True)
-            yield configuration(f"{name}/{member}", inside, targets, None)
+            yield read_configuration(f"{name}/{member}", inside, targets, None)
         return
     if recognised.kind != FACTS:
-        yield configuration(name, recognised, targets, beside)
+        yield read_configuration(name, recognised, targets, beside)
         return
-    from hadoctor.collect.inputs.snapshot import installed, load
-    from hadoctor.collect.inputs.snapshot import subjects as of_node
+    from hadoctor.collect.inputs.snapshot import installed_targets, load
+    from hadoctor.collect.inputs.snapshot import subjects as node_subjects
     from hadoctor.facts.serialize import LoadError
 
     try:
@@ -96,7 +101,7 @@ def given(
     if why := too_large(CONF, getattr(node.texts.get(CONF), "data", b"")):
         yield Input(name, FACTS, why)
         return
-    yield from of_node(node, installed(node, targets), name)
+    yield from node_subjects(node, installed_targets(node, targets), name)
 
 
 def from_bytes(
@@ -104,15 +109,15 @@ def from_bytes(
 ) -> Subject | Input:
     """Reads one configuration from memory. `beside` is the folder with the other files that belong to it,
     and `kind` its notation, if already known."""
-    return configuration(name, recognise(name, data, kind), targets, beside)
+    return read_configuration(name, recognise(name, data, kind), targets, beside)
 
 
-def _file(path: str, targets: Targets) -> Iterator[Subject | Input]:
+def _read_file(path: str, targets: Targets) -> Iterator[Subject | Input]:
     data = read_bytes(path)
-    yield from [data] if isinstance(data, Input) else at_path(path, data, targets)
+    yield from [data] if isinstance(data, Input) else subjects_at_path(path, data, targets)
 
 
-def at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Input]:
+def subjects_at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Input]:
     """Yields what a file contains, or would contain if `data` were saved to it."""
     folder = os.path.dirname(path)
     if os.path.basename(folder) == "uidgid.d":
@@ -121,7 +126,7 @@ def at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Inpu
         why = too_large(CONF, data)
         yield Input(path, "uidgid.d", why) if why else uidgid(Source(path, data), targets.corosync)
     else:
-        yield from given(path, data, targets, folder)
+        yield from subjects_in_text(path, data, targets, folder)
 
 
 def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source | None:
@@ -130,7 +135,7 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
     This quick test saves a full search of other inputs. A file with the name of a configuration is treated
     as one, however damaged."""
     path, kind, _ = subject if isinstance(subject, Input) else subject.input
-    if by_name(os.path.basename(path)) or is_template(path) or path.endswith(SOURCES):
+    if notation_by_name(os.path.basename(path)) or is_template(path) or path.endswith(SOURCES):
         return None
     if isinstance(subject, Input):
         reread = kind == "unknown" and stdin is None and os.path.isfile(path)
@@ -139,10 +144,10 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
         return None
     else:
         data = stdin or subject.read or subject.source.file.data
-    if not isinstance(data, bytes) or len(data) > PASTED_MAX or binary(data):
+    if not isinstance(data, bytes) or len(data) > PASTED_MAX or describe_binary(data):
         return None
     text = Source(path, data)
-    if is_script(text) or has_markup(text) or structured(text.text):
+    if is_script(text) or has_markup(text) or describe_structured(text.text):
         return None
     return text if isinstance(subject, Input) or re.search(_PASTED, data) else None
 
@@ -157,64 +162,64 @@ _MAY_ONLY_QUOTE = (folders.DOCUMENTS, folders.SCRIPTS)
 configuration is found in one, it is not listed as skipped."""
 
 
-def found_in(
-    path: str, read: Read, unread: list[Unread], search: Search
+def search_path(
+    path: str, read: Read, unread: list[Unread], search: SearchOptions
 ) -> Iterator[Subject | Input]:
     """Yields the configurations in `path`, which is a folder, or a file that a pre-commit hook has
     passed."""
     if not os.path.isdir(path):
-        for subject in _sifted([path], read, ".", unread, search):
+        for subject in _read_selected([path], read, ".", unread, search):
             yield subject._replace(apart=True) if isinstance(subject, Subject) else subject
         return
     has_configuration, before = False, len(unread)
-    files = tracked(path) if search.hook else walk(path)
-    for subject in _sifted(files, read, path, unread, search):
-        has_configuration = has_configuration or _is_whole(subject)
+    files = tracked_files(path) if search.hook else walk(path)
+    for subject in _read_selected(files, read, path, unread, search):
+        has_configuration = has_configuration or _is_configuration(subject)
         yield subject
     if not has_configuration and not search.hook:
         which = " that can be checked" if unread[before:] else ""
         yield Input(path, "folder", f"no cluster configuration in this folder{which}")
 
 
-def _is_whole(subject: Subject | Input) -> bool:
+def _is_configuration(subject: Subject | Input) -> bool:
     return (subject.input if isinstance(subject, Subject) else subject).kind != "uidgid.d"
 
 
-def _sifted(
+def _read_selected(
     files: Iterable[str | Unread | Input],
     read: Read,
     root: str,
     unread: list[Unread],
-    search: Search,
+    search: SearchOptions,
 ) -> Iterator[Subject | Input]:
     """Yields the configurations in `files`, and adds the skipped files to `unread`. The files that always
     count come first, as they decide whether the others count."""
-    heuristics = Guesser(root)
+    heuristics = FolderHeuristics(root)
 
-    def read_chosen(chosen: Chosen) -> Iterator[Subject | Input]:
+    def read_chosen(chosen: ChosenFile) -> Iterator[Subject | Input]:
         for subject in read(chosen.path):
             yield (
-                _doubted(heuristics.with_assumptions(subject, chosen), chosen)
+                _with_heuristics(heuristics.with_assumptions(subject, chosen), chosen)
                 if isinstance(subject, Subject)
                 else subject
             )
 
-    def read_counted(chosen: Chosen) -> Iterator[Subject | Input]:
+    def read_counted(chosen: ChosenFile) -> Iterator[Subject | Input]:
         for subject in read_chosen(chosen):
             if isinstance(subject, Subject) and _quotes_conf(subject):
                 why = "notes with a corosync.conf; give it by name to check it"
                 unread.append(Unread(chosen.path, why))
             else:
-                yield from _partly(_on_its_own(subject, chosen), chosen, search)
+                yield from _mark_uncounted_parts(_mark_alternative(subject, chosen), chosen, search)
 
     named = {os.path.realpath(path) for path in search.named if os.path.isfile(path)}
     optional, unlikely = [], {}
     alone, empty = not search.hook, not search.hook
     for file in files:
-        chosen = look_at(file) if isinstance(file, str) else file
+        chosen = classify_file(file) if isinstance(file, str) else file
         if chosen is None:
             continue
-        alone = alone and not _was_read(chosen)
+        alone = alone and not _was_read_by_0_1(chosen)
         if isinstance(chosen, Unread):
             unread.append(chosen)
         elif isinstance(chosen, Input):
@@ -222,18 +227,18 @@ def _sifted(
         elif named and os.path.realpath(chosen.path) in named:
             empty = False
             yield from read(chosen.path)
-        elif why := set_aside(chosen.path, root):
+        elif why := skip_reason(chosen.path, root):
             unlikely[chosen] = why
         elif chosen.kind:
             optional.append(chosen)
         else:
             for subject in read_counted(chosen):
-                empty = empty and not _is_whole(subject)
+                empty = empty and not _is_configuration(subject)
                 yield subject
-    kinds = {*search.counted, *(folders.IF_ALONE if alone else ())}
+    kinds = {*search.counted, *(folders.COUNTED_IF_ALONE if alone else ())}
     for chosen in optional:
         if chosen.kind in kinds or search.uncounted:
-            for subject in _further(
+            for subject in _read_optional(
                 chosen, read_chosen(chosen), unread, counts=chosen.kind in kinds
             ):
                 empty = False
@@ -250,25 +255,27 @@ def _sifted(
             unread.append(Unread(chosen.path, why))
 
 
-def _doubted(subject: Subject, chosen: Chosen) -> Subject:
-    named = not chosen.kind and by_name(os.path.basename(chosen.path))
+def _with_heuristics(subject: Subject, chosen: ChosenFile) -> Subject:
+    named = not chosen.kind and notation_by_name(os.path.basename(chosen.path))
     if named or subject.saved or subject.source is None or subject.input.kind == "uidgid.d":
         return subject
-    from hadoctor.collect.inputs.heuristics import doubts
+    from hadoctor.collect.inputs.heuristics import script_heuristics
 
-    return with_guesses(subject, (*subject.guesses, *doubts(subject, chosen, subject.source.file)))
+    return with_assumptions(
+        subject, (*subject.guesses, *script_heuristics(subject, chosen, subject.source.file))
+    )
 
 
-def _was_read(file: Chosen | Unread | Input) -> bool:
+def _was_read_by_0_1(file: ChosenFile | Unread | Input) -> bool:
     """Returns whether release 0.1 read this file. The folder may then have passed, if only with a
     baseline."""
-    if isinstance(file, Chosen):
+    if isinstance(file, ChosenFile):
         return bool(file.notation)
     name = os.path.basename(file.path)
-    return name == CONF or by_name(name) == CRM
+    return name == CONF or notation_by_name(name) == CRM
 
 
-def _on_its_own(subject: Subject | Input, chosen: Chosen) -> Subject | Input:
+def _mark_alternative(subject: Subject | Input, chosen: ChosenFile) -> Subject | Input:
     """Marks a file such as `conf_templates/udpu.conf` as a separate example: such files are alternatives,
     not the copies of several nodes."""
     folder, name = os.path.split(chosen.path)
@@ -278,12 +285,14 @@ def _on_its_own(subject: Subject | Input, chosen: Chosen) -> Subject | Input:
     return subject
 
 
-def _partly(subject: Subject | Input, chosen: Chosen, search: Search) -> Iterable[Subject | Input]:
+def _mark_uncounted_parts(
+    subject: Subject | Input, chosen: ChosenFile, search: SearchOptions
+) -> Iterable[Subject | Input]:
     """Marks or drops the parts that do not count in a file that always counts."""
     if isinstance(subject, Input) or subject.saved or folders.SCRIPTS in search.counted:
         return [subject]
-    marked = [not_counting(subject, folders.further(subject, chosen.notation))]
-    return marked if search.uncounted else counted(marked, [])
+    marked = [mark_uncounted(subject, folders.uncounted_notations(subject, chosen.notation))]
+    return marked if search.uncounted else split_uncounted(marked, [])
 
 
 def _quotes_conf(subject: Subject) -> bool:
@@ -310,24 +319,28 @@ def _is_notes(subject: Subject) -> bool:
     return sum(refusal.stage is Stage.SYNTAX and not refusal.near for refusal in file.refusals) > 2
 
 
-def _by_content(subject: Subject, chosen: Chosen) -> bool:
+def _is_chosen_by_content(subject: Subject, chosen: ChosenFile) -> bool:
     """Returns whether only some lines suggest that the whole file is crm text."""
     if chosen.kind != folders.COUNTING_TEMPLATES:
         return chosen.kind == folders.CONFIGURATIONS
     plain = subject.source is not None and subject.source.file is subject.source
-    return plain and not by_name(os.path.splitext(os.path.basename(chosen.path))[0])
+    return plain and not notation_by_name(os.path.splitext(os.path.basename(chosen.path))[0])
 
 
-def _further(
-    chosen: Chosen, subjects: Iterable[Subject | Input], unread: list[Unread], *, counts: bool
+def _read_optional(
+    chosen: ChosenFile, subjects: Iterable[Subject | Input], unread: list[Unread], *, counts: bool
 ) -> Iterator[Subject | Input]:
     """Yields the configurations of a file that counts only on request, and lists in `unread` those that
     cannot be checked."""
     for subject in subjects:
-        if isinstance(subject, Subject) and _by_content(subject, chosen) and _is_notes(subject):
+        if (
+            isinstance(subject, Subject)
+            and _is_chosen_by_content(subject, chosen)
+            and _is_notes(subject)
+        ):
             unread.append(Unread(chosen.path, "notes with crm text; give it by name to check it"))
         elif isinstance(subject, Subject):
-            yield subject if counts else not_counting(subject, folders.notations(subject))
+            yield subject if counts else mark_uncounted(subject, folders.notations(subject))
         elif counts and subject.kind != "unknown":
             yield subject
         elif subject.kind != "unknown" or (chosen.sure and chosen.kind not in _MAY_ONLY_QUOTE):

@@ -25,32 +25,32 @@ CONFIGURATIONS = "configurations"
 DOCUMENTS = "documents"
 COUNTING_TEMPLATES = "templates"
 KINDS = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS, DOCUMENTS, COUNTING_TEMPLATES)
-IF_ALONE = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
+COUNTED_IF_ALONE = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
 """The kinds that count in a folder in which release 0.1 found nothing: there, the check has always
 failed."""
 
-ALWAYS = (CONF, CRM, CIB, FACTS)
+ALWAYS_COUNTED = (CONF, CRM, CIB, FACTS)
 """The notations of release 0.1."""
 
-_WAS_SKIPPED = (
+_SKIPPED_BY_0_1 = (
     rb"(?m)^[ \t]*(?:(?:sudo )?pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
     rb"|Resource: \S+ \(class=|Cluster Name:.*\n(?:.*\n){0,3}?.*Nodes:|Cluster Properties:"
     rb"|(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:)"
 )
 
 
-def was_read(name: str, kind: str, head: bytes) -> bool:
+def was_read_by_0_1(name: str, kind: str, head: bytes) -> bool:
     """Returns whether release 0.1 read a file that is found by its content. This must never accept more
     files than that release did."""
-    if kind not in ALWAYS or (name.lower().endswith(".sh") and kind != CRM):
+    if kind not in ALWAYS_COUNTED or (name.lower().endswith(".sh") and kind != CRM):
         return False
     if kind == CRM and re.search(rb"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", head):
         return False
     may_be_pcs = any(sign in head for sign in (b"pcs ", b"(class=", b"Cluster ", b" Constraints:"))
-    return kind in (CIB, FACTS) or not (may_be_pcs and re.search(_WAS_SKIPPED, head))
+    return kind in (CIB, FACTS) or not (may_be_pcs and re.search(_SKIPPED_BY_0_1, head))
 
 
-class Search(NamedTuple):
+class SearchOptions(NamedTuple):
     """How the files of a folder are chosen."""
 
     hook: bool = False
@@ -67,7 +67,7 @@ def notations(subject: Subject) -> frozenset[str]:
     return frozenset(part.input.kind for part in (subject, *subject.parts))
 
 
-def further(subject: Subject, known: str) -> frozenset[str]:
+def uncounted_notations(subject: Subject, known: str) -> frozenset[str]:
     """Returns the notations that do not count in a file that always counts because of the notation
     `known`."""
     if not subject.parts and (subject.source is None or subject.source.file is subject.source):
@@ -75,11 +75,11 @@ def further(subject: Subject, known: str) -> frozenset[str]:
     return notations(subject) - {known}
 
 
-_HEAD = 65536
-_LOOKED_INTO = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
-_SIZES = {".json": 1024} | dict.fromkeys((*embedded.DOCUMENTS, *embedded.YAML, ".sh"), 1 << 20)
-"""How much of a file is searched, if not `_HEAD`. In a long guide, the cluster may be the last chapter."""
-_NEVER = {
+_HEAD_SIZE = 65536
+_USUAL_SUFFIXES = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
+_HEAD_SIZES = {".json": 1024} | dict.fromkeys((*embedded.DOCUMENTS, *embedded.YAML, ".sh"), 1 << 20)
+"""How much of a file is searched, if not `_HEAD_SIZE`. In a long guide, the cluster may be the last chapter."""
+_IGNORED_SUFFIXES = {
     *foreign.SOURCES,
     *".log .patch .diff .cpp .cs .css .java .jsx .php .po .rs .tsx .vue .map .lock .svg".split(),
     *".pot .exp .feature .tex".split(),
@@ -97,16 +97,18 @@ _SIGNS_IF_USUAL = (
 )
 """`_SIGNS` for the lower-cased text of files with a usual suffix, plus the signs of fragments, saved facts,
 UTF-16 and the output of tools."""
-_SPECIAL = re.compile(r"(?i)corosync|cib|pe-|crm|configure_show|\A(?:ha|sysstats|version)\.txt")
-_OF_CONTAINERS = {
+_CLUSTER_FILE_NAME = re.compile(
+    r"(?i)corosync|cib|pe-|crm|configure_show|\A(?:ha|sysstats|version)\.txt"
+)
+_KIND_BY_CONTAINER = {
     "script": SCRIPTS,
     "playbook": PLAYBOOKS,
     "document": DOCUMENTS,
 }
-_COPIED = "a copy or an example"
-_PRIVATE = ("lost+found", "nssdb", "qdevice", "qnetd")
+_COPY_REASON = "a copy or an example"
+_PRIVATE_FOLDERS = ("lost+found", "nssdb", "qdevice", "qnetd")
 """Folders that only root can read, and that never hold a configuration."""
-_LIKELY = re.compile(
+_LIKELY_NAME = re.compile(
     # corosync.conf.node2, old-corosync.conf, cib-5.raw, cib.txt.gz, pe-input-12.bz2, web.crm.bak
     r"corosync[\w.-]*\.conf|(?:\b|_)cib\b[\w.-]*\.(?:xml|raw|txt|bz2|gz|xz)\b|\bpe-(?:input|warn|error)-\d"
     r"|\.crm\b",
@@ -121,7 +123,7 @@ COPY = re.compile(
     rf"{_PLAIN_COPY}|[._-](?:backups?|bak|bc?kp?|old|orig|original)[\d_.-]{{0,20}}(?:\.conf)?$"
     r"|(?<=\.conf)\.(?:example|sample)\.\w+$"
 )
-_OF_TESTS = (
+_TEST_PATH = (
     r"(?:^|/)(?:tests|(?:unit|func|pcs)[_-]?tests?|test[_-]?(?:data|cases|files)|_*fixtures?_*|spec"
     r"|test/(?:data|features|resources))/|(?:^|/)test/[^/]*(?:test|fake|mock)[^/]*$"
 )
@@ -131,7 +133,7 @@ _CONFIGURES = re.compile(
     rb"|\bpcs (?:-f \S+ )?(?:\w+ create|constraint \w+ \S|property set|cluster setup)"
 )
 _HISTORY = re.compile(r"(?:cib-\d+\.raw|pe-(?:input|warn|error)-\d+)\b", re.IGNORECASE)
-_OF_BUNDLES = {
+_BUNDLE_MARKERS = {
     "ha.txt": "basic-environment.txt",
     "sysstats.txt": "sysinfo.txt",
     "version.txt": "sos_commands",
@@ -146,7 +148,7 @@ class Unread(NamedTuple):
     why: str
 
 
-class Chosen(NamedTuple):
+class ChosenFile(NamedTuple):
     """A file to read."""
 
     path: str
@@ -171,11 +173,11 @@ def walk(path: str) -> Iterator[str | Unread | Input]:
                 yield Unread(link, "a link to another folder; give it by name to check it")
     for error in errors:
         name = str(error.filename)
-        private = name != path and os.path.basename(name) in _PRIVATE
+        private = name != path and os.path.basename(name) in _PRIVATE_FOLDERS
         yield Unread(name, reason(error)) if private else Input(name, "folder", reason(error))
 
 
-def tracked(path: str) -> Iterator[str | Input]:
+def tracked_files(path: str) -> Iterator[str | Input]:
     """Yields the files of `walk` that Git tracks, or would after the next commit."""
     import subprocess
 
@@ -196,92 +198,94 @@ def tracked(path: str) -> Iterator[str | Input]:
             yield file
 
 
-def look_at(file: str) -> Chosen | Unread | None:
+def classify_file(file: str) -> ChosenFile | Unread | None:
     """Decides whether to read a file in a folder. Returns None if it has nothing to do with a cluster."""
     name = file[file.rfind(os.sep) + 1 :]
-    if _SPECIAL.search(name) or "uidgid.d" in file:
-        return _by_name(file, name)
+    if _CLUSTER_FILE_NAME.search(name) or "uidgid.d" in file:
+        return _classify_by_name(file, name)
     ending = name[name.rfind(".") :].lower()
-    if ending in _NEVER:
+    if ending in _IGNORED_SUFFIXES:
         return None
-    usual = ending in _LOOKED_INTO
+    usual = ending in _USUAL_SUFFIXES
     try:
-        head = head_of(file, _SIZES.get(ending, _HEAD))
+        head = head_of(file, _HEAD_SIZES.get(ending, _HEAD_SIZE))
     except OSError as error:
         return Unread(file, reason(error)) if usual and isinstance(error, PermissionError) else None
     text = head.lower() if usual else head
     for sign in _SIGNS_IF_USUAL if usual else _SIGNS:  # faster than a regex, and than any()
         if text.find(sign) >= 0:
-            return _by_content(file, name, head, usual=usual)
+            return _classify_by_content(file, name, head, usual=usual)
     return None
 
 
-def set_aside(file: str, root: str) -> str:
+def skip_reason(file: str, root: str) -> str:
     """Returns why a file is probably not a configuration in use, by its path below `root`; may be empty."""
     name = os.path.basename(file)
-    if _LIKELY.search(name) and COPY.search(name) and not name.endswith(".crm"):
-        return _COPIED
+    if _LIKELY_NAME.search(name) and COPY.search(name) and not name.endswith(".crm"):
+        return _COPY_REASON
     path = os.path.relpath(file, root).lower()
     is_test = any(word in path for word in ("test", "fixture", "spec")) and re.search(
-        _OF_TESTS, path
+        _TEST_PATH, path
     )
     return "test data; give it by name to check it" if is_test else ""
 
 
-def _by_name(file: str, name: str) -> Chosen | Unread | None:
+def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
     """Classifies one of the few files whose name suggests a cluster."""
-    if name in _OF_BUNDLES and os.path.lexists(file.removesuffix(name) + _OF_BUNDLES[name]):
+    if name in _BUNDLE_MARKERS and os.path.lexists(file.removesuffix(name) + _BUNDLE_MARKERS[name]):
         return Unread(file, "part of a support bundle; run: hadoctor diagnose FOLDER")
     if os.path.basename(os.path.dirname(file)) == "uidgid.d":
-        return Unread(file, "a template") if name.endswith(TEMPLATES) else Chosen(file)
-    named = "" if name.startswith(CONF) and name != CONF else language.by_name(name)
-    named = named if named in ALWAYS else ""
-    likely = not named and _LIKELY.search(name) is not None
+        return Unread(file, "a template") if name.endswith(TEMPLATES) else ChosenFile(file)
+    named = "" if name.startswith(CONF) and name != CONF else language.notation_by_name(name)
+    named = named if named in ALWAYS_COUNTED else ""
+    likely = not named and _LIKELY_NAME.search(name) is not None
     if likely and _HISTORY.match(name):
         return Unread(file, "an earlier state of the cluster")
     if likely and re.search(_PLAIN_COPY, name):
-        return Unread(file, _COPIED)
+        return Unread(file, _COPY_REASON)
     if likely and name.endswith(TEMPLATES):
-        return Chosen(file, COUNTING_TEMPLATES)
-    usual = likely or name.lower().endswith(_LOOKED_INTO)
-    if not named and not usual and os.path.splitext(name)[1].lower() in _NEVER:
+        return ChosenFile(file, COUNTING_TEMPLATES)
+    usual = likely or name.lower().endswith(_USUAL_SUFFIXES)
+    if not named and not usual and os.path.splitext(name)[1].lower() in _IGNORED_SUFFIXES:
         return None
     try:
-        head = head_of(file, _SIZES.get(os.path.splitext(name)[1], _HEAD))
+        head = head_of(file, _HEAD_SIZES.get(os.path.splitext(name)[1], _HEAD_SIZE))
     except OSError as error:
         # Reading it will fail the run, as it does for a file that is given by name.
         if named or (likely and isinstance(error, PermissionError)):
-            return Chosen(file)
+            return ChosenFile(file)
         denied = usual and isinstance(error, PermissionError)
         return Unread(file, reason(error)) if likely or denied else None
     if named:
-        return _named(file, named, head)
+        return _classify_named(file, named, head)
     if likely and foreign.is_packed(head):
         return Unread(file, "compressed; give it by name to check it")
-    choice = _by_content(file, name, head, usual=usual)
+    choice = _classify_by_content(file, name, head, usual=usual)
     if choice or not likely:
         return choice
     return Unread(file, language.recognise("", head).why or "not clearly a configuration")
 
 
-def _named(file: str, kind: str, head: bytes) -> Chosen | Unread:
+def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
     """Classifies a file with the name of a configuration. This node's corosync.conf is always chosen, as
     the daemon reads it whatever it contains."""
-    if is_own_conf(file):
-        return Chosen(file, notation=kind)
-    if language.misnamed(kind, head):
+    if is_local_conf(file):
+        return ChosenFile(file, notation=kind)
+    if language.is_misnamed(kind, head):
         return Unread(file, "only named like a configuration; give it by name to check it")
-    return Chosen(file, COUNTING_TEMPLATES if _has_tags(file, kind, head) else "", kind)
+    return ChosenFile(file, COUNTING_TEMPLATES if _has_tags(file, kind, head) else "", kind)
 
 
-def _by_content(file: str, name: str, head: bytes, *, usual: bool) -> Chosen | Unread | None:
+def _classify_by_content(
+    file: str, name: str, head: bytes, *, usual: bool
+) -> ChosenFile | Unread | None:
     if foreign.is_packed(head) or (b"\0" in head and not usual):
         return None
-    kind = language.clearly(name, head[:_HEAD]) if usual else ""
-    if was_read(name, kind, head[:_HEAD]):
-        return Chosen(file, COUNTING_TEMPLATES if _has_tags(file, kind, head) else "", kind)
+    kind = language.certain_kind(name, head[:_HEAD_SIZE]) if usual else ""
+    if was_read_by_0_1(name, kind, head[:_HEAD_SIZE]):
+        return ChosenFile(file, COUNTING_TEMPLATES if _has_tags(file, kind, head) else "", kind)
     container = embedded.container(Source(name, head))
-    if container != "document" and foreign.structured(head[:_HEAD].decode("latin-1")):
+    if container != "document" and foreign.describe_structured(head[:_HEAD_SIZE].decode("latin-1")):
         return None
     if container in ("document", "playbook") or (container and _CONFIGURES.search(head)):
         kind = language.PCS
@@ -289,23 +293,25 @@ def _by_content(file: str, name: str, head: bytes, *, usual: bool) -> Chosen | U
         return None
     else:
         # Here the content decides: corosync.conf.sh is a script.
-        kind, why, *_ = language.recognise(name.removeprefix(CONF), head[:_HEAD])
+        kind, why, *_ = language.recognise(name.removeprefix(CONF), head[:_HEAD_SIZE])
         if not kind:
-            is_output = name.endswith(".txt") and foreign.printed(head.decode("latin-1"))
+            is_output = name.endswith(".txt") and foreign.describe_tool_output(
+                head.decode("latin-1")
+            )
             return Unread(file, why) if is_output else None
     if COPY.search(name):
-        return Unread(file, _COPIED)
+        return Unread(file, _COPY_REASON)
     if kind == language.CIB and embedded.is_script(Source(name, head)):
         return Unread(file, "a script with XML in it; give it by name to check that")
     if name.endswith(TEMPLATES) or (container in ("", "script") and _has_tags(name, kind, head)):
-        return Chosen(file, COUNTING_TEMPLATES)
+        return ChosenFile(file, COUNTING_TEMPLATES)
     if container:
-        category = DOCUMENTS if name.endswith(".html") else _OF_CONTAINERS.get(container)
+        category = DOCUMENTS if name.endswith(".html") else _KIND_BY_CONTAINER.get(container)
         sure = _CONFIGURES.search(head) is not None
-        return Chosen(file, category or CONFIGURATIONS, sure=sure)
-    if kind in (CONF, language.CRM) and not language.clearly(name, head[:_HEAD]):
+        return ChosenFile(file, category or CONFIGURATIONS, sure=sure)
+    if kind in (CONF, language.CRM) and not language.certain_kind(name, head[:_HEAD_SIZE]):
         return Unread(file, "may be a configuration; give it by name to check it")
-    return Chosen(file, CONFIGURATIONS)
+    return ChosenFile(file, CONFIGURATIONS)
 
 
 def _has_tags(file: str, kind: str, head: bytes) -> bool:
@@ -340,14 +346,14 @@ def head_of(file: str, size: int) -> bytes:
 
 # The files that this node's daemons read. They take them literally, whatever they contain.
 
-CONFS = ("/etc/corosync/corosync.conf", "/etc/pve/corosync.conf")
-_OF_PACEMAKER = "/var/lib/pacemaker/"
+LOCAL_CONFS = ("/etc/corosync/corosync.conf", "/etc/pve/corosync.conf")
+_PACEMAKER_FOLDER = "/var/lib/pacemaker/"
 
 
-def is_own_conf(path: str) -> bool:
-    return os.path.realpath(path) in map(os.path.realpath, CONFS)
+def is_local_conf(path: str) -> bool:
+    return os.path.realpath(path) in map(os.path.realpath, LOCAL_CONFS)
 
 
-def is_own(path: str) -> bool:
+def is_local_file(path: str) -> bool:
     """Returns whether a path is a configuration of this node, or a copy or an earlier state next to one."""
-    return os.path.realpath(path).startswith((*CONFS, _OF_PACEMAKER))
+    return os.path.realpath(path).startswith((*LOCAL_CONFS, _PACEMAKER_FOLDER))

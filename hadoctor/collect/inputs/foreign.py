@@ -16,7 +16,7 @@ ONLY_QUOTES = "a script that only mentions commands, or runs none that configure
 AS_VALUES = "crm text as a value in another file; check what it creates: crm configure show"
 EMPTY = "the file is empty"
 
-_HEAD = 65536
+_HEAD_SIZE = 65536
 COMPANIONS = ("sbd", "hosts", "authkey", "ip-addr.json")
 """Files that are read together with a configuration next to them."""
 SOURCES = (".c", ".go", ".h", ".js", ".pp", ".py", ".rb", ".tf", ".ts")
@@ -24,10 +24,10 @@ _PAGES = (".adoc", ".html", ".md", ".rst", ".sh", ".yaml", ".yml")
 """Files that may contain a configuration; crm shell commands are read from them."""
 _CIB = r"<(?:cib|configuration)[\s/>]"
 _CIB_PART = r"<(?:primitive|rsc_[a-z]+|nvpair|fencing-level) |<node [^<>]*uname=|<crm_config[\s/>]"
-_NO_CONTROLS = dict.fromkeys((*range(1, 9), *range(14, 27), *range(28, 32)))
+_DELETE_CONTROLS = dict.fromkeys((*range(1, 9), *range(14, 27), *range(28, 32)))
 BINARY = "binary data, not a configuration"
 _DIFF = r"(?m)^--- [^\n]*\n\+\+\+ [^\n]*\n@@ -"
-_OF_CRMSH = (("\n%generate", r"(?m)^%name "), ("\nactions:", r"(?m)^shortdesc:"))
+_CRMSH_FILE_SIGNS = (("\n%generate", r"(?m)^%name "), ("\nactions:", r"(?m)^shortdesc:"))
 _JSON = r"\s*(?:\{\s*(?:\"|\}\s*\Z)|\[\s*(?:[\"{\[\]]|-?\d+\s*[,\]]))"
 
 
@@ -58,7 +58,7 @@ _OUTPUTS = (
 )
 
 _PCS = r"\bpcs (?:-f \S+ )?(?:resource|stonith|constraint|property|cluster setup) "
-_OTHERS = (
+_WEAK_SIGNS = (
     (_PCS, f"pcs commands; {_GIVE_CIB}"),
     (
         r"\):\s+(?:Started|Stopped|FAILED)\b|^[ *]*Online: \[|^Failed (?:Resource )?Actions:",
@@ -85,7 +85,7 @@ def is_packed(data: bytes) -> bool:
     return data.startswith(magic) or data[257:263] in (b"ustar\0", b"ustar ")
 
 
-def binary(data: bytes) -> str:
+def describe_binary(data: bytes) -> str:
     """Returns the message for a binary file that is recognised by its first bytes."""
     if data.startswith(b"\x28\xb5\x2f\xfd"):
         return "zstd data; unpack it first: zstdcat FILE | hadoctor check -"
@@ -98,30 +98,30 @@ def binary(data: bytes) -> str:
     )
 
 
-def structured(text: str) -> str:
+def describe_structured(text: str) -> str:
     """Returns the message for JSON, a diff, or a script or template of the crm shell, whatever its
     content."""
     if text.lstrip()[:1] in ("{", "[") and re.match(_JSON, text):
-        if re.search(r'"(?:primitives|colocation_set|nvsets|cluster_uuid)":', text[:_HEAD]):
+        if re.search(r'"(?:primitives|colocation_set|nvsets|cluster_uuid)":', text[:_HEAD_SIZE]):
             return f"JSON output of pcs; {_GIVE_CIB}"
         return "JSON, but not facts saved by 'hadoctor show facts'"
-    if "\n@@ -" in text[:_HEAD] and re.search(_DIFF, text[:_HEAD]):
+    if "\n@@ -" in text[:_HEAD_SIZE] and re.search(_DIFF, text[:_HEAD_SIZE]):
         return "a diff; apply it with patch and check the result"
-    if any(hint in text and re.search(sign, text[:_HEAD]) for hint, sign in _OF_CRMSH):
+    if any(hint in text and re.search(sign, text[:_HEAD_SIZE]) for hint, sign in _CRMSH_FILE_SIGNS):
         return "a script or template of the crm shell; check what it creates: crm configure show"
     return ""
 
 
-def printed(text: str) -> str:
+def describe_tool_output(text: str) -> str:
     """Returns the message for the human-readable output of a cluster tool."""
-    head = text[:_HEAD]
+    head = text[:_HEAD_SIZE]
     for output in _OUTPUTS:
         if output.hint in head and re.search(output.pattern, head):
             return f"{output.what}; {output.instead}"
     return ""
 
 
-def unreadable(text: str) -> str:
+def describe_unreadable(text: str) -> str:
     """Returns the message for an empty file or binary data."""
     if not text.strip("\0 \t\r\n\f\v"):
         return EMPTY
@@ -134,11 +134,11 @@ def is_noise(text: str) -> bool:
     """Returns whether a text has many control characters. NUL bytes do not count: a crash can fill a real
     configuration with them."""
     head = text[:4096]
-    return len(head) - len(head.translate(_NO_CONTROLS)) > max(2, len(head) // 20)
+    return len(head) - len(head.translate(_DELETE_CONTROLS)) > max(2, len(head) // 20)
 
 
-def playbook(text: str) -> str:
-    head = text[:_HEAD]
+def describe_playbook(text: str) -> str:
+    head = text[:_HEAD_SIZE]
     if "- " in head and re.search(
         r"(?m)^ *- (?:hosts|name|(?:ansible\.builtin\.)?(?:shell|command)): ", head
     ):
@@ -146,15 +146,17 @@ def playbook(text: str) -> str:
     return ""
 
 
-def other_file(base: str, text: str) -> str:
+def describe_other_file(base: str, text: str) -> str:
     """Returns the message for any text that is not a configuration. `base` is the name of its file."""
     if base in COMPANIONS:
         return "only read together with a configuration next to it; check that, or the folder"
-    head = text[:_HEAD]
-    return next((what for sign, what in _OTHERS if re.search(sign, head, re.MULTILINE)), UNKNOWN)
+    head = text[:_HEAD_SIZE]
+    return next(
+        (what for sign, what in _WEAK_SIGNS if re.search(sign, head, re.MULTILINE)), UNKNOWN
+    )
 
 
-def xml(text: str) -> str:
+def describe_xml(text: str) -> str:
     """Returns the message for XML that is not a CIB."""
     if re.search(_CIB, text) or re.search(_CIB_PART, text):
         return ""
@@ -168,7 +170,7 @@ def without_comments(text: str) -> str:
     return re.sub(r"(?m)^[ \t]*#.*", "", text)
 
 
-def around(base: str, text: str, *, commands: bool = False) -> str:
+def describe_embedded(base: str, text: str, *, commands: bool = False) -> str:
     """Returns the message for a configuration inside a program, a web page or a playbook. If the text has
     `commands`, only programs get a message, as commands are read from the other files."""
     embedded = base.lower().endswith(SOURCES if commands else (*SOURCES, *_PAGES))
@@ -179,7 +181,7 @@ def around(base: str, text: str, *, commands: bool = False) -> str:
     return "a configuration embedded in another file; check the file that is generated from it"
 
 
-def surrounded(text: str) -> str:
+def describe_surrounded(text: str) -> str:
     """Returns the message for a CIB or saved facts with other text in front: a prompt, a mail, a code
     fence."""
     what = "a CIB" if re.search(_CIB, text) else ""

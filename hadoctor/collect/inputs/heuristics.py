@@ -13,21 +13,27 @@ from functools import cache
 
 from hadoctor.collect.inputs import embedded, folders
 from hadoctor.collect.inputs.embedded import is_script
-from hadoctor.collect.inputs.folders import COPY, Chosen, head_of, is_own
+from hadoctor.collect.inputs.folders import COPY, ChosenFile, head_of, is_local_file
 from hadoctor.collect.inputs.foreign import without_comments
-from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS, PCS_CONFIG, by_name
-from hadoctor.defect import Dated
-from hadoctor.facts.subject import Guess, Subject, holds_in_excerpt, never, with_guesses
+from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS, PCS_CONFIG, notation_by_name
+from hadoctor.defect import ForOlderRelease
+from hadoctor.facts.subject import (
+    Assumption,
+    Subject,
+    allow_no_edit,
+    holds_in_excerpt,
+    with_assumptions,
+)
 from hadoctor.finding import Finding, Reach, Reported
 from hadoctor.source import Source, Span, shown, suggest
 
-SYNTAX = frozenset({"COR002", "COR003", "COR019", "COR038", "PCM001"})
-WITHOUT_FENCING = frozenset({"FEN001", "FEN027", "QUO005"})
-_REMARK = "COR004"
-_OLD_PCS = "PCM271"
-_UNDEFINED = frozenset({"CON001", "PCM012"})
-_TOGETHER = "if both files are in use together"
-_AS_IT_IS = "if this text is complete and used as it is"
+SYNTAX_RULES = frozenset({"COR002", "COR003", "COR019", "COR038", "PCM001"})
+NO_FENCING_RULES = frozenset({"FEN001", "FEN027", "QUO005"})
+_INLINE_COMMENT_RULE = "COR004"
+_OLD_PCS_RULE = "PCM271"
+_UNDEFINED_ID_RULES = frozenset({"CON001", "PCM012"})
+_IF_USED_TOGETHER = "if both files are in use together"
+_IF_USED_AS_IS = "if this text is complete and used as it is"
 
 _NO_COMMAND = r"(?m)^(?!(?:sudo )?(?:pcs|crm) )[^\s#]"
 _TEMPLATE = r"(?i)te?mpl|tpl"
@@ -38,7 +44,7 @@ _SUBSTITUTION = re.compile(
     r"""(?:\bs[/|#@,!%~:]|\b(?:replace|g?sub!?)\( ?["']|\bregexp[:=] ?["']?)[\\<%@_{\[]{0,4}"""
     r"([A-Z][A-Z\d_]{2,80})(?![a-z])"
 )
-_GUESSES_PROGRAMS = (
+_PROGRAM_SUFFIXES = (
     ".sh",
     ".bash",
     ".yml",
@@ -48,32 +54,38 @@ _GUESSES_PROGRAMS = (
     "Makefile",
     "Vagrantfile",
 )
-_OF_PROGRAMS = ("", "bin", "scripts", "tasks")
-_MOST_PROGRAMS = 100
+_PROGRAM_FOLDERS = ("", "bin", "scripts", "tasks")
+_MAX_PROGRAMS = 100
 
 
-class Guesser:
+class FolderHeuristics:
     """Works out the assumptions about the files below one folder."""
 
     def __init__(self, root: str) -> None:
         self._root = os.path.join(os.path.abspath(root), "")
         self._programs: dict[str, list[tuple[str, str]]] = {}
 
-    def with_assumptions(self, subject: Subject, chosen: Chosen) -> Subject:
+    def with_assumptions(self, subject: Subject, chosen: ChosenFile) -> Subject:
         """Returns the subject with the assumptions about its file."""
-        if subject.saved or subject.source is None or is_own(chosen.path):
+        if subject.saved or subject.source is None or is_local_file(chosen.path):
             return subject
         file = subject.source.file
-        about_text = (*_excerpt(subject, file), *self._filled_in(file))
-        assumptions = (*about_text, *_by_kind(subject, chosen, file), *self._related(chosen))
+        about_text = (*_excerpt_assumptions(subject, file), *self._substitutions(file))
+        assumptions = (
+            *about_text,
+            *_assumptions_by_kind(subject, chosen, file),
+            *self._used_together(chosen),
+        )
         # A fix would depend on the same assumption.
-        return with_guesses(subject._replace(allows=never) if about_text else subject, assumptions)
+        return with_assumptions(
+            subject._replace(allows=allow_no_edit) if about_text else subject, assumptions
+        )
 
-    def _filled_in(self, file: Source) -> Iterator[Guess]:
+    def _substitutions(self, file: Source) -> Iterator[Assumption]:
         """Yields an assumption for each script that names the file and replaces some of its words, as with
         `sed s/NODES/…/`."""
         name = os.path.basename(file.name)
-        if name.endswith(_GUESSES_PROGRAMS) or not any(
+        if name.endswith(_PROGRAM_SUFFIXES) or not any(
             match[1] for match in _CAPITALS.finditer(file.text)
         ):
             return
@@ -83,7 +95,7 @@ class Guesser:
             if words := {word for word in replaced if word in code}:
                 why = f"{program} fills in {', '.join(sorted(words)[:5])}"
                 whole_lines = any(line.strip() in words for line in code.split("\n"))
-                yield Guess(why, _depends_on(words, whole_lines=whole_lines), refuted=True)
+                yield Assumption(why, _depends_on(words, whole_lines=whole_lines), refuted=True)
 
     def _nearby(self, path: str) -> Iterator[tuple[str, str]]:
         """Yields the name and text of each program with a substitution, up to two folders above `path`."""
@@ -93,13 +105,13 @@ class Guesser:
             if not os.path.join(folder, "").startswith(self._root):
                 return
             if folder not in self._programs:
-                places = (os.path.join(folder, name) for name in _OF_PROGRAMS)
+                places = (os.path.join(folder, name) for name in _PROGRAM_FOLDERS)
                 self._programs[folder] = [
-                    program for place in places for program in _programs(place)
+                    program for place in places for program in _substituting_programs(place)
                 ]
             yield from self._programs[folder]
 
-    def _related(self, chosen: Chosen) -> Iterator[Guess]:
+    def _used_together(self, chosen: ChosenFile) -> Iterator[Assumption]:
         """Yields the assumption that a file is in use together with others, if only its name and place
         suggest it."""
         *folders, name = os.path.abspath(chosen.path).removeprefix(self._root).split(os.sep)
@@ -107,12 +119,14 @@ class Guesser:
         # Unlike corosync-udpu.conf, corosync.conf.node2 is evidently the file of another node.
         variant = chosen.notation == CONF and name != CONF and not re.search(r"\d", name)
         if chosen.kind or (variant and os.path.lexists(plain)):
-            yield Guess(_TOGETHER, spans_files)
+            yield Assumption(_IF_USED_TOGETHER, spans_files)
         elif copies := {folder for folder in folders if COPY.search(f".{folder}")}:
-            yield Guess(_TOGETHER, _leaves(copies))
+            yield Assumption(_IF_USED_TOGETHER, _crosses_folders(copies))
 
 
-def _by_kind(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
+def _assumptions_by_kind(
+    subject: Subject, chosen: ChosenFile, file: Source
+) -> Iterator[Assumption]:
     """Yields the assumptions for this kind of file. The less is known about how a text is used, the more of
     its findings depend on one."""
     printed = subject.input.kind in (CIB, PCS_CONFIG)
@@ -120,33 +134,40 @@ def _by_kind(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
     is_template = re.search(_TEMPLATE, os.path.basename(chosen.path))
     if not is_template and (not chosen.kind or (printed and not is_document)):
         return
-    yield Guess(
+    yield Assumption(
         "written for pcs 0.9, and so for Pacemaker 1",
-        lambda code, finding: code != _OLD_PCS and _is_of_pacemaker_1(finding),
+        lambda code, finding: code != _OLD_PCS_RULE and _is_about_pacemaker_1(finding),
         refuted=True,
         shown_by=_has_oldest_pcs,
         of_release=True,
     )
-    yield Guess("unless it is for another release", lambda _code, _finding: True, of_release=True)
+    yield Assumption(
+        "unless it is for another release", lambda _code, _finding: True, of_release=True
+    )
     if is_document or (
         chosen.kind == folders.SCRIPTS and not is_script(file) and re.search(_NO_COMMAND, file.text)
     ):
-        yield Guess(_AS_IT_IS, lambda code, finding: not _is_wrong_in_any_guide(code, finding))
+        yield Assumption(
+            _IF_USED_AS_IS, lambda code, finding: not _is_wrong_in_any_guide(code, finding)
+        )
         return
-    yield Guess("if it is not defined elsewhere", lambda code, _: code in _UNDEFINED)
-    yield Guess(_AS_IT_IS, lambda code, finding: not _is_wrong_in_any_script(code, finding))
+    yield Assumption("if it is not defined elsewhere", lambda code, _: code in _UNDEFINED_ID_RULES)
+    yield Assumption(
+        _IF_USED_AS_IS, lambda code, finding: not _is_wrong_in_any_script(code, finding)
+    )
     if chosen.kind == folders.CONFIGURATIONS:
         # Only its content says that it is a configuration at all.
-        yield Guess(_AS_IT_IS, lambda _, finding: finding.reach is Reach.STATEMENT)
+        yield Assumption(_IF_USED_AS_IS, lambda _, finding: finding.reach is Reach.STATEMENT)
 
 
-def _is_of_pacemaker_1(finding: Finding) -> bool:
-    return isinstance(finding.data, Dated) and finding.data.program == "pacemaker"
+def _is_about_pacemaker_1(finding: Finding) -> bool:
+    return isinstance(finding.data, ForOlderRelease) and finding.data.program == "pacemaker"
 
 
 def _has_oldest_pcs(findings: Sequence[Reported]) -> bool:
     return any(
-        reported.code == _OLD_PCS and _is_of_pacemaker_1(reported.finding) for reported in findings
+        reported.code == _OLD_PCS_RULE and _is_about_pacemaker_1(reported.finding)
+        for reported in findings
     )
 
 
@@ -157,8 +178,8 @@ def _is_wrong_in_any_guide(code: str, finding: Finding) -> bool:
     None of those explains a word that has a correction, or two statements of one block that contradict each
     other."""
     if finding.reach is Reach.WORD:
-        return finding.fix is not None and code not in (*SYNTAX, _REMARK)
-    return finding.reach is Reach.PLACES and bool(finding.notes) and not _joins_commands(finding)
+        return finding.fix is not None and code not in (*SYNTAX_RULES, _INLINE_COMMENT_RULE)
+    return finding.reach is Reach.PLACES and bool(finding.notes) and not _spans_commands(finding)
 
 
 def _is_wrong_in_any_script(code: str, finding: Finding) -> bool:
@@ -166,32 +187,32 @@ def _is_wrong_in_any_script(code: str, finding: Finding) -> bool:
     run.
 
     Turning fencing off is always explicit; `script_heuristics` looks for a step that turns it on again."""
-    if code in WITHOUT_FENCING or finding.reach is Reach.WORD:
+    if code in NO_FENCING_RULES or finding.reach is Reach.WORD:
         return True
-    return holds_in_excerpt(code, finding) and not _joins_commands(finding)
+    return holds_in_excerpt(code, finding) and not _spans_commands(finding)
 
 
-def _joins_commands(finding: Finding) -> bool:
+def _spans_commands(finding: Finding) -> bool:
     """Returns whether another command or block begins between the places of a finding."""
     starts = [at.start for at in _places(finding)]
     between = finding.at.source.text[min(starts) : max(starts) + len("pcs ")]
     return re.search(_NEXT_COMMAND, between[1:]) is not None
 
 
-def _excerpt(subject: Subject, file: Source) -> Iterator[Guess]:
+def _excerpt_assumptions(subject: Subject, file: Source) -> Iterator[Assumption]:
     """Yields the assumptions for a file that marks omitted lines. The mark itself is still reported: the
     file cannot be used like this."""
     if subject.input.kind not in (CONF, CRM) or not (gap := _GAP.search(file.text)):
         return
     if subject.source is file:
         why = f"an excerpt: line {file.line_number(gap.start())} marks omitted lines"
-        yield Guess(why, _may_be_in_gap, refuted=True)
-        yield Guess("unless this is an excerpt", lambda code, _: code in SYNTAX)
+        yield Assumption(why, _may_be_in_gap, refuted=True)
+        yield Assumption("unless this is an excerpt", lambda code, _: code in SYNTAX_RULES)
 
 
 def _may_be_in_gap(code: str, finding: Finding) -> bool:
     """Returns whether omitted lines, which may be part of a statement, could explain a finding."""
-    is_explicit = code in SYNTAX or code in WITHOUT_FENCING
+    is_explicit = code in SYNTAX_RULES or code in NO_FENCING_RULES
     return not is_explicit and finding.reach in (Reach.STATEMENT, Reach.FILE)
 
 
@@ -216,7 +237,7 @@ def spans_files(_code: str, finding: Finding) -> bool:
     return len({at.source.name for at in _places(finding)}) > 1
 
 
-def _leaves(folders: set[str]) -> Callable[[str, Finding], bool]:
+def _crosses_folders(folders: set[str]) -> Callable[[str, Finding], bool]:
     """Returns a test for whether a finding has places inside and outside the folders with these names."""
 
     def leaves(_code: str, finding: Finding) -> bool:
@@ -226,12 +247,12 @@ def _leaves(folders: set[str]) -> Callable[[str, Finding], bool]:
     return leaves
 
 
-def _programs(folder: str) -> Iterator[tuple[str, str]]:
+def _substituting_programs(folder: str) -> Iterator[tuple[str, str]]:
     try:
-        names = sorted(name for name in os.listdir(folder) if name.endswith(_GUESSES_PROGRAMS))
+        names = sorted(name for name in os.listdir(folder) if name.endswith(_PROGRAM_SUFFIXES))
     except OSError:
         return
-    for name in names[:_MOST_PROGRAMS]:
+    for name in names[:_MAX_PROGRAMS]:
         try:
             text = head_of(os.path.join(folder, name), 65536).decode("latin-1")
         except OSError:
@@ -240,17 +261,17 @@ def _programs(folder: str) -> Iterator[tuple[str, str]]:
             yield name, text
 
 
-# Signs that a text in a folder is not what its author gives to the real program.\n\nThey apply to scripts,
+# Signs that a text in a folder is not what its author gives to the real program. They apply to scripts,
 # playbooks, templates, documents and notes, never to a plain configuration or to a file that the user
 # names. A finding that one of them affects is listed as not checked.
 
-FLOOD = 6
+MANY_SYNTAX_ERRORS = 6
 """Nobody leaves so many syntax errors in a file that is in use."""
 
-_PLAIN = (".conf", ".xml", ".cib", ".json", ".pcs")
-_OF_WHOLE_COMMAND = frozenset({"FEN043", "PCM001", "RES002"})
-_LONGEST = 2000
-_MOST_FILES = 1000
+_PLAIN_SUFFIXES = (".conf", ".xml", ".cib", ".json", ".pcs")
+_WHOLE_COMMAND_RULES = frozenset({"FEN043", "PCM001", "RES002"})
+_MAX_LINE_LENGTH = 2000
+_MAX_FILES = 1000
 
 _MARKUP = (
     r"&(?:quot|amp|lt|gt|nbsp);|</?(?:b|br|code|em|p|pre|span|strong)\b|\*\*\w|\w\\_|%\{|\$\$\w"
@@ -263,23 +284,25 @@ _STAND_IN = (
 )
 _REJECTED = r"\s*(?:Error|ERROR|usage): "
 _CALLED_WRONG = r"(?i)\W*(?:wrong|bad|incorrect|don't|do not)\b|\W*❌"
-_GOES_ON = r"\s*(?:[\w-]+=|(?:op|params|meta|-?inf:) |--\w)"
-_TURNS_ON = r"""stonith-enabled=["']?(?:(?i:true|yes|on)\b|[{$<])|property unset stonith-enabled"""
-_DOUBTS_PROGRAMS = (".sh", ".bash", ".pcs", ".yml", ".yaml", ".j2")
+_CONTINUATION = r"\s*(?:[\w-]+=|(?:op|params|meta|-?inf:) |--\w)"
+_ENABLES_FENCING = (
+    r"""stonith-enabled=["']?(?:(?i:true|yes|on)\b|[{$<])|property unset stonith-enabled"""
+)
+_SCRIPT_SUFFIXES = (".sh", ".bash", ".pcs", ".yml", ".yaml", ".j2")
 
 
-def doubts(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
+def script_heuristics(subject: Subject, chosen: ChosenFile, file: Source) -> Iterator[Assumption]:
     """Yields the reasons why findings in a script, playbook, template or document may be false."""
     name = os.path.basename(chosen.path)
     printed = subject.input.kind in (CIB, PCS_CONFIG) and not embedded.has_markup(file)
-    plain = by_name(name) or name.endswith(_PLAIN) or ".conf" in name
+    plain = notation_by_name(name) or name.endswith(_PLAIN_SUFFIXES) or ".conf" in name
     if printed or (
         plain and chosen.kind != folders.COUNTING_TEMPLATES and not embedded.container(file)
     ):
         return
 
-    def heuristic(why: str, affects: Callable[[str, Finding], object]) -> Guess:
-        return Guess(
+    def heuristic(why: str, affects: Callable[[str, Finding], object]) -> Assumption:
+        return Assumption(
             why,
             lambda code, finding: (
                 finding.at.source.name == file.name and bool(affects(code, finding))
@@ -287,17 +310,19 @@ def doubts(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
             True,
         )
 
-    yield heuristic("many lines are not understood", _any)._replace(shown_by=_is_flood)
+    yield heuristic("many lines are not understood", _always)._replace(
+        shown_by=_has_many_syntax_errors
+    )
     yield heuristic("the line has markup or another language in it", _has_markup)
     yield heuristic("the value looks like one to fill in", _is_stand_in)
-    elsewhere = cache(lambda: _turned_on_nearby(chosen.path))
+    elsewhere = cache(lambda: _enables_fencing_nearby(chosen.path))
     yield heuristic(
         "a later step turns fencing on",
         lambda code, finding: (
-            code in WITHOUT_FENCING and (_turned_on_below(finding.at) or elsewhere())
+            code in NO_FENCING_RULES and (_enables_fencing_below(finding.at) or elsewhere())
         ),
     )
-    yield heuristic("the text has several versions of a resource", _mixes_attempts)
+    yield heuristic("the text has several versions of a resource", _creates_resource_twice)
     yield heuristic("the commands only operate the cluster", _is_operation)
     if chosen.kind == folders.COUNTING_TEMPLATES:
         yield heuristic("a template is not compared with other files", spans_files)
@@ -306,7 +331,7 @@ def doubts(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
         folders.COUNTING_TEMPLATES,
     )
     if not is_run and not plain:
-        yield heuristic("the text also shows how to turn fencing on", _shows_both)
+        yield heuristic("the text also shows how to turn fencing on", _shows_fencing_too)
         yield heuristic("the line has a remark in it", _is_annotated)
         yield heuristic("the line is prose, or belongs to another program", _is_foreign)
         yield heuristic("the text shows this as a mistake", _is_known_mistake)
@@ -317,7 +342,7 @@ def _line(at: Span, offset: int = 0) -> str:
     """Returns the line of a place, or the one `offset` lines from it; empty if there is none."""
     number = at.line + offset
     exists = 0 < number <= len(at.source.line_starts)
-    return shown(at.source.line_bytes(number)[:_LONGEST]) if exists else ""
+    return shown(at.source.line_bytes(number)[:_MAX_LINE_LENGTH]) if exists else ""
 
 
 def _next_line(at: Span) -> str:
@@ -333,15 +358,17 @@ def _is_operation(code: str, finding: Finding) -> bool:
     return code in ("PCM004", "PCM005") and not re.search(defines, finding.at.source.text)
 
 
-def _any(_code: str, _finding: Finding) -> bool:
+def _always(_code: str, _finding: Finding) -> bool:
     return True
 
 
-def _is_flood(findings: Sequence[Reported]) -> bool:
+def _has_many_syntax_errors(findings: Sequence[Reported]) -> bool:
     """Returns whether many lines have syntax errors. Words that the shell removes (`$…`, `#…`) do not
     count."""
-    places = (reported.finding.at for reported in findings if reported.code in SYNTAX)
-    return len({at.line for at in places if not at.text.startswith(("$", "#"))}) >= FLOOD
+    places = (reported.finding.at for reported in findings if reported.code in SYNTAX_RULES)
+    return (
+        len({at.line for at in places if not at.text.startswith(("$", "#"))}) >= MANY_SYNTAX_ERRORS
+    )
 
 
 def _has_markup(_code: str, finding: Finding) -> object:
@@ -381,7 +408,7 @@ def _is_annotated(_code: str, finding: Finding) -> object:
 
 def _is_foreign(code: str, finding: Finding) -> bool:
     """Returns whether a line that does not parse was never meant for the program."""
-    if code not in SYNTAX or re.search(r"\bcrm\b", line := _line(finding.at)):
+    if code not in SYNTAX_RULES or re.search(r"\bcrm\b", line := _line(finding.at)):
         return False
     from hadoctor.model.crm.session import KEYWORDS
     from hadoctor.model.options import OPTIONS
@@ -390,7 +417,7 @@ def _is_foreign(code: str, finding: Finding) -> bool:
     first_word = re.split(r"[\s:{=]", line.strip())[0]
     if first_word in known or suggest(first_word, known):
         return code == "PCM001" and not _is_among_crm(finding.at)
-    return not re.fullmatch(r"\s*[a-z_\d{}]+\s*", line) and not re.match(_GOES_ON, line)
+    return not re.fullmatch(r"\s*[a-z_\d{}]+\s*", line) and not re.match(_CONTINUATION, line)
 
 
 def _is_among_crm(at: Span) -> bool:
@@ -412,25 +439,26 @@ def _is_known_mistake(_code: str, finding: Finding) -> object:
 
 
 def _is_wrapped(code: str, finding: Finding) -> object:
-    return code in _OF_WHOLE_COMMAND and re.match(_GOES_ON, _next_line(finding.at))
+    return code in _WHOLE_COMMAND_RULES and re.match(_CONTINUATION, _next_line(finding.at))
 
 
-def _turned_on_below(at: Span) -> object:
+def _enables_fencing_below(at: Span) -> object:
     """Returns whether fencing is turned on after a place. Setups turn it off until they have created the
     devices."""
-    return re.search(_TURNS_ON, at.source.text[at.end :])
+    return re.search(_ENABLES_FENCING, at.source.text[at.end :])
 
 
-def _shows_both(code: str, finding: Finding) -> object:
+def _shows_fencing_too(code: str, finding: Finding) -> object:
     """Returns whether a guide turns fencing off only as an alternative: it also turns fencing on, or has
     already created the devices."""
     text, start = finding.at.source.text, finding.at.start
-    return code in WITHOUT_FENCING and (
-        re.search(rf"property (?:set )?(?:{_TURNS_ON})", text) or "stonith create " in text[:start]
+    return code in NO_FENCING_RULES and (
+        re.search(rf"property (?:set )?(?:{_ENABLES_FENCING})", text)
+        or "stonith create " in text[:start]
     )
 
 
-def _mixes_attempts(code: str, finding: Finding) -> bool:
+def _creates_resource_twice(code: str, finding: Finding) -> bool:
     """Returns whether a contradiction is in a text that creates a resource twice. pcs rejects that, so such
     a text is not run from top to bottom."""
     if code not in ("CON005", "CON008"):
@@ -439,7 +467,7 @@ def _mixes_attempts(code: str, finding: Finding) -> bool:
     return len(set(ids)) < len(ids)
 
 
-def _turned_on_nearby(path: str) -> bool:
+def _enables_fencing_nearby(path: str) -> bool:
     """Returns whether another script in the same folder, or in one of the Ansible roles, turns fencing
     on."""
     from glob import escape, glob
@@ -448,11 +476,11 @@ def _turned_on_nearby(path: str) -> bool:
     roles = os.path.dirname(os.path.dirname(folder))
     pattern = f"{escape(roles)}/*/*/*" if roles.endswith("/roles") else f"{escape(folder)}/*"
     others = (file for file in sorted(glob(pattern)) if file != os.path.abspath(path))
-    for other in [file for file in others if file.endswith(_DOUBTS_PROGRAMS)][:_MOST_FILES]:
+    for other in [file for file in others if file.endswith(_SCRIPT_SUFFIXES)][:_MAX_FILES]:
         try:
             code = without_comments(head_of(other, 65536).decode("latin-1"))
         except OSError:
             continue
-        if "cluster setup" not in code and re.search(_TURNS_ON, code):
+        if "cluster setup" not in code and re.search(_ENABLES_FENCING, code):
             return True
     return False

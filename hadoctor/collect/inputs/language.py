@@ -17,7 +17,7 @@ from hadoctor.collect.inputs.foreign import is_packed
 from hadoctor.collect.inputs.restore import is_pcs_output
 from hadoctor.facts.subject import Input
 from hadoctor.source import Source, suggest
-from hadoctor.syntax.element import scaled
+from hadoctor.syntax.element import scale_limit
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.restore import Alteration
@@ -31,11 +31,11 @@ FACTS = "facts"
 BACKUP = "backup"
 SIZE_MAX = 64 * 1024 * 1024
 """Larger files are rejected: no configuration is that large, and input may be hostile."""
-SAVED = "hadoctor-facts"
+SAVED_FORMAT = "hadoctor-facts"
 """The beginning of the format name of saved facts."""
 
-_HEAD = 65536
-_ENDS = 512 * 1024
+_HEAD_SIZE = 65536
+_END_SIZE = 512 * 1024
 """The number of bytes at either end of a text that are searched to identify its notation."""
 # Patterns are compiled on demand: most inputs need only one or two.
 _KEYWORD = (
@@ -68,12 +68,12 @@ _SHARED_SECTION = (
 )
 _PAIR = r"(?m)^[ \t]*([a-z]+\d?_[a-z_]+)[ \t]*:"
 _BRACE = r"(?m)(?:[{]|^[ \t]*[}])[ \t\r]*$"
-_OWN_SECTIONS = ("totem", "nodelist", "quorum")
+_COROSYNC_SECTIONS = ("totem", "nodelist", "quorum")
 _ALTERED = (
     # No line of a plain configuration begins or ends like this.
     rb"\n[ \t]*[-+>|$`~\d\[(&]|\n[\w./-]+(?:@|:[~/]|\.\w+[:$#]| [A-Z]:)|\n\{[cn]o|\nlines \d"
 )
-_TRACES = (b"\0", b"\x1b", b"$\n", b"<pre", b"<code", b"<br", b"\xc2\xa0", b"\xe2\x94")
+_ALTERATION_SIGNS = (b"\0", b"\x1b", b"$\n", b"<pre", b"<code", b"<br", b"\xc2\xa0", b"\xe2\x94")
 TEMPLATES = (".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tmpl", ".tpl")
 
 
@@ -113,7 +113,7 @@ class Recognised(NamedTuple):
 def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
     """Detects what an input is. `kind` is its notation, if already known."""
     if not foreign.is_packed(data):
-        return _unpacked(name, data, kind)
+        return _recognise_unpacked(name, data, kind)
     from hadoctor.collect.inputs.archive import unpack
 
     content = unpack(data, SIZE_MAX)
@@ -121,17 +121,19 @@ def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
         return Recognised("", content)
     if isinstance(content, dict):
         return Recognised(BACKUP, members=tuple(content.items()))
-    return _unpacked(re.sub(r"\.(?:gz|bz2|xz)$", "", name), content, kind)._replace(compressed=True)
+    return _recognise_unpacked(re.sub(r"\.(?:gz|bz2|xz)$", "", name), content, kind)._replace(
+        compressed=True
+    )
 
 
-def _unpacked(name: str, data: bytes, kind: str) -> Recognised:
-    if why := foreign.binary(data) or too_large("", data):
+def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
+    if why := foreign.describe_binary(data) or too_large("", data):
         return Recognised("", why)
     recognised = Recognised(kind, "", data, data)
     if b"\0" not in data and embedded.has_markup(Source(name, data)):
-        kind = kind or _within(name, data.decode("latin-1"))
+        kind = kind or _embedded_notation(name, data.decode("latin-1"))
         return recognised._replace(kind=kind) if kind else Recognised("", foreign.NO_CODE)
-    if _may_be_altered(data) and not foreign.structured(_text(data[:_HEAD])):
+    if _may_be_altered(data) and not foreign.describe_structured(_decode(data[:_HEAD_SIZE])):
         from hadoctor.collect.inputs.restore import restore
 
         text, alterations = restore(data)
@@ -140,29 +142,29 @@ def _unpacked(name: str, data: bytes, kind: str) -> Recognised:
                 restored=text.encode("latin-1"), alterations=alterations
             )
     if not kind:
-        kind, why, *_ = _identify(name, _text(recognised.restored))
+        kind, why, *_ = _identify(name, _decode(recognised.restored))
     why = why or too_large(kind, recognised.restored)
     return Recognised("", why) if why else recognised._replace(kind=kind)
 
 
 def too_large(kind: str, data: bytes) -> str:
     """Returns a message about the limit that a text exceeds; empty if there is none."""
-    if len(data) < _HEAD:
+    if len(data) < _HEAD_SIZE:
         return ""
 
-    return exceeded(kind, data)
+    return exceeded_limit(kind, data)
 
 
 def _may_be_altered(data: bytes) -> bool:
     """Returns whether a text may have been altered by copying. This quick test saves restoring plain
     files."""
-    ends = data if len(data) < 2 * _HEAD else data[:_HEAD] + b" " + data[-_HEAD:]
+    ends = data if len(data) < 2 * _HEAD_SIZE else data[:_HEAD_SIZE] + b" " + data[-_HEAD_SIZE:]
     bare = ends.strip()
     return (
-        any(trace in ends for trace in _TRACES)
+        any(trace in ends for trace in _ALTERATION_SIGNS)
         or b"\n" not in bare
         or re.match(rb"[\w.-]+: ", bare) is not None
-        or (SAVED.encode() in ends and bare[:1] + bare[-1:] != b"{}")
+        or (SAVED_FORMAT.encode() in ends and bare[:1] + bare[-1:] != b"{}")
         or (b"<configuration" in ends and bare[:1] + bare[-1:] != b"<>")
         or re.search(_ALTERED, b"\n" + ends) is not None
     )
@@ -197,7 +199,7 @@ def may_have_placeholders(data: bytes, kind: str) -> bool:
     return data.count(b"{") > data.count(b"{\n") + data.count(b"{\r\n")
 
 
-def by_name(base: str) -> str:
+def notation_by_name(base: str) -> str:
     """Returns the notation that a file name suggests, if any."""
     kinds = (kind for kind, notation in NOTATIONS.items() if base.endswith(notation.names))
     return CONF if base.startswith(CONF) else next(kinds, "")
@@ -207,95 +209,102 @@ def _identify(name: str, text: str) -> Recognised:
     if is_saved(text):
         return Recognised(FACTS)
     base = name.rpartition("/")[2]
-    named = by_name(base)
+    named = notation_by_name(base)
     if _is_xml(text) and not (named == CONF and re.search(_SECTION, text)):
-        other = foreign.xml(text)
+        other = foreign.describe_xml(text)
         return Recognised("" if other else CIB, other)
-    if within := _within(name, text):
+    if within := _embedded_notation(name, text):
         return Recognised(within)
-    if other := _foreign(text, named):
+    if other := _describe_foreign(text, named):
         return Recognised("", other)
     code = foreign.without_comments(text) if base.endswith(embedded.WITH_COMMENTS) else text
-    kind = named or _language(code.replace("\xc2\xa0", " "))
+    kind = named or _notation_by_content(code.replace("\xc2\xa0", " "))
     # The content counts more than the name, where it leaves no doubt.
-    if named == CRM and "totem" in text and _language(text) == CONF and not _is_crm(text[:_ENDS]):
+    if (
+        named == CRM
+        and "totem" in text
+        and _notation_by_content(text) == CONF
+        and not _is_crm(text[:_END_SIZE])
+    ):
         kind = CONF
-    elif named == CONF and "{" not in text and _is_crm(text[:_ENDS]):
+    elif named == CONF and "{" not in text and _is_crm(text[:_END_SIZE]):
         kind = CRM
     elif named and is_pcs_output(text):
-        kind = _language(text) or named
+        kind = _notation_by_content(text) or named
     if not kind:
-        return Recognised("", foreign.other_file(base, text))
+        return Recognised("", foreign.describe_other_file(base, text))
     is_script = base != CONF and re.match(r"#!.*\b(?:ba|da|k|z)?sh\b", text)
-    if is_script and (not _language(text) if named else NOTATIONS[kind].commands):
+    if is_script and (not _notation_by_content(text) if named else NOTATIONS[kind].commands):
         return Recognised("", foreign.ONLY_QUOTES)
     if kind == CRM and not named and _only_holds_crm(base, code):
         return Recognised("", foreign.AS_VALUES)
-    other = "" if named else foreign.around(base, text, commands=NOTATIONS[kind].commands)
+    other = (
+        "" if named else foreign.describe_embedded(base, text, commands=NOTATIONS[kind].commands)
+    )
     return Recognised("" if other else kind, other)
 
 
 def _only_holds_crm(base: str, code: str) -> bool:
     """Returns whether a text is in another language, with crm commands or statements as its values."""
-    quoted = not _is_crm(re.sub(r"[\"']crm ", "", code[:_ENDS])) and _runs_crm(code)
+    quoted = not _is_crm(re.sub(r"[\"']crm ", "", code[:_END_SIZE])) and _runs_crm(code)
     return (quoted or base.endswith(embedded.WITH_COMMENTS)) and not _has_statements(code)
 
 
-def _within(name: str, text: str) -> str:
+def _embedded_notation(name: str, text: str) -> str:
     """Returns the notation of the first configuration in a script, a document or a playbook."""
-    if not name.lower().endswith(embedded.DOCUMENTS) and foreign.structured(text):
+    if not name.lower().endswith(embedded.DOCUMENTS) and foreign.describe_structured(text):
         return ""
     return next((part.kind for part in embedded.parts(Source(name, text.encode("latin-1")))), "")
 
 
-def _foreign(text: str, named: str) -> str:
+def _describe_foreign(text: str, named: str) -> str:
     """Returns the message for a text that is clearly not a configuration; otherwise empty. If its file name
     suggests the notation `named`, the content has to be even clearer."""
-    if other := foreign.structured(text):
+    if other := foreign.describe_structured(text):
         return other
-    other = "" if is_pcs_output(text) else foreign.printed(text)
+    other = "" if is_pcs_output(text) else foreign.describe_tool_output(text)
     if other and not re.search(_SECTION, text) and not _runs_crm(text):
         return other
     if named:
-        return foreign.BINARY if foreign.is_noise(text) and not _language(text) else ""
-    other = foreign.playbook(text) or foreign.surrounded(text)
+        return foreign.BINARY if foreign.is_noise(text) and not _notation_by_content(text) else ""
+    other = foreign.describe_playbook(text) or foreign.describe_surrounded(text)
     # Comments and descriptions in a configuration may quote other things.
-    bare = foreign.without_comments(text[:_ENDS]).lstrip() if other else ""
+    bare = foreign.without_comments(text[:_END_SIZE]).lstrip() if other else ""
     begins = other and (re.match(_SECTION, bare) or re.match(rf"{_KEYWORD} ", bare))
-    return foreign.unreadable(text) or ("" if begins else other)
+    return foreign.describe_unreadable(text) or ("" if begins else other)
 
 
-def misnamed(kind: str, head: bytes) -> bool:
+def is_misnamed(kind: str, head: bytes) -> bool:
     """Returns whether a file has the name of a configuration, but nothing else of one. An empty or damaged
     file is not misnamed."""
-    if _language(_text(head)) or foreign.is_packed(head) or b"\0" in head:
+    if _notation_by_content(_decode(head)) or foreign.is_packed(head) or b"\0" in head:
         return False
     from hadoctor.model.options import OPTIONS
 
     known = re.findall(r"\w+", _KEYWORD)
     if kind == CONF:
-        known = [*_OWN_SECTIONS, *(option.key for option in OPTIONS)]
-    text = _text(_unpacked("", head, kind).restored)
+        known = [*_COROSYNC_SECTIONS, *(option.key for option in OPTIONS)]
+    text = _decode(_recognise_unpacked("", head, kind).restored)
     pattern = r"(?m)^[ \t]*([\w.]+)[ \t\r]*(?:[:={]|$)" if kind == CONF else r"(?m)^[ \t]*(\w+)"
     words = re.findall(pattern, foreign.without_comments(text))[:100]
-    other = bool(foreign.without_comments(text).strip()) and not _language(text)
+    other = bool(foreign.without_comments(text).strip()) and not _notation_by_content(text)
     return other and not any(word in known or suggest(word, known) for word in words)
 
 
-def clearly(name: str, head: bytes) -> str:
+def certain_kind(name: str, head: bytes) -> str:
     """Returns the kind of a file in a folder, by its beginning; empty if it is not certain."""
     if foreign.is_packed(head):
         return ""
-    text = _text(_unpacked(name, head, CIB).restored)
+    text = _decode(_recognise_unpacked(name, head, CIB).restored)
     if _is_xml(text):
         return CIB if _is_cib(text) else ""
     # If the keys are sorted, the format comes last.
-    if re.match(rf'\s*\{{\s*"(?:format"\s*:\s*"{SAVED}|facts"\s*:\s*\{{)', text):
+    if re.match(rf'\s*\{{\s*"(?:format"\s*:\s*"{SAVED_FORMAT}|facts"\s*:\s*\{{)', text):
         return FACTS
-    if foreign.structured(text) or foreign.printed(text):
+    if foreign.describe_structured(text) or foreign.describe_tool_output(text):
         return ""
     if re.search(r"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", text):
-        return CONF if not foreign.around(name, text) else CRM if _runs_crm(text) else ""
+        return CONF if not foreign.describe_embedded(name, text) else CRM if _runs_crm(text) else ""
     plain = (
         (kind, notation)
         for kind, notation in NOTATIONS.items()
@@ -305,7 +314,7 @@ def clearly(name: str, head: bytes) -> str:
 
 
 def _is_xml(text: str) -> bool:
-    head = text[:_HEAD].lstrip()
+    head = text[:_HEAD_SIZE].lstrip()
     return head.startswith("<") and bool(re.match("<[?!A-Za-z_]", head))
 
 
@@ -315,17 +324,19 @@ def _is_cib(text: str) -> bool:
 
 def is_saved(text: str) -> bool:
     """Returns whether a text contains the saved facts of a node, in any order of keys."""
-    return text.lstrip().startswith("{") and bool(re.search(rf'"format"\s*:\s*"{SAVED}', text))
+    return text.lstrip().startswith("{") and bool(
+        re.search(rf'"format"\s*:\s*"{SAVED_FORMAT}', text)
+    )
 
 
-def _text(data: bytes) -> str:
+def _decode(data: bytes) -> str:
     """Decodes a text with one character per byte, so that offsets stay valid, and drops its byte order
     mark."""
     return data.removeprefix(b"\xef\xbb\xbf").decode("latin-1")
 
 
-def _language(text: str) -> str:
-    text = text if len(text) < 2 * _ENDS else f"{text[:_ENDS]}\n{text[-_ENDS:]}"
+def _notation_by_content(text: str) -> str:
+    text = text if len(text) < 2 * _END_SIZE else f"{text[:_END_SIZE]}\n{text[-_END_SIZE:]}"
     kind = next((kind for kind, notation in NOTATIONS.items() if notation.detect(text)), "")
     return kind or (CONF if _is_damaged_conf(text) else CRM if _has_statements(text) else "")
 
@@ -344,7 +355,7 @@ def _is_pcs(text: str) -> bool:
 
 def _runs_crm(text: str) -> bool:
     """Returns whether a text has `crm configure` commands outside comments."""
-    return "crm" in text and bool(re.search(_COMMAND, foreign.without_comments(text[:_ENDS])))
+    return "crm" in text and bool(re.search(_COMMAND, foreign.without_comments(text[:_END_SIZE])))
 
 
 def _is_damaged_conf(text: str) -> bool:
@@ -358,30 +369,30 @@ def _is_damaged_conf(text: str) -> bool:
         return False  # DRBD, nginx and others
     from hadoctor.model.options import OPTIONS
 
-    keys, text = {option.key for option in OPTIONS}, text[:_HEAD]
+    keys, text = {option.key for option in OPTIONS}, text[:_HEAD_SIZE]
     if any(key in keys for key in re.findall(_PAIR, text)) or re.search(r"\bring\d_addr\b", text):
         return True
     shared = re.findall(_SHARED_SECTION, text)[:10]
     if any(key in keys or ("_" in key and suggest(key, sorted(keys))) for key in shared):
         return True
     sections = set(re.findall(_ANY_SECTION, text))
-    return any(suggest(section, _OWN_SECTIONS) for section in sections)
+    return any(suggest(section, _COROSYNC_SECTIONS) for section in sections)
 
 
 def _has_statements(text: str) -> bool:
     """Returns whether most lines are statements of the crm shell."""
-    lines = re.sub(r"\\\r?\n", " ", text[:_HEAD]).splitlines()
+    lines = re.sub(r"\\\r?\n", " ", text[:_HEAD_SIZE]).splitlines()
     lines = [line for line in lines if line.strip() and not line.lstrip().startswith("#")]
     lines = [line for line in lines if line.strip() not in ("configure", "verify", "commit")]
     return bool(lines) and 2 * sum(bool(re.match(_STATEMENT, line)) for line in lines) >= len(lines)
 
 
 _CRM_NAMES = (".crm", "cib.txt", "configure_show.txt", "crm_configure_show")
-_SHELL = ("pacemaker", "crmsh")
+_CRM_PROGRAMS = ("pacemaker", "crmsh")
 NOTATIONS = {
     CONF: Notation(re.compile(_SECTION).search, ("corosync",), "corosync will not start with"),
     PCS_CONFIG: Notation(is_pcs_output, ("pacemaker",), "Pacemaker rejects", output=True),
-    CRM: Notation(_is_crm, _SHELL, "the crm shell rejects", _CRM_NAMES, True),
+    CRM: Notation(_is_crm, _CRM_PROGRAMS, "the crm shell rejects", _CRM_NAMES, True),
     CIB: Notation(_is_cib, ("pacemaker",), "Pacemaker rejects"),
     PCS: Notation(_is_pcs, ("pacemaker", "pcs"), "pcs rejects", (".pcs",), commands=True),
 }
@@ -392,49 +403,49 @@ NOTATIONS = {
 # Together with the budget in `syntax/element.py`, they keep 20 MB of any text below 300 MB of memory.
 
 MIB = 1024 * 1024
-LINES = 1_000_000
-_ORDINARY = bytes(range(32, 127)) + b"\0\t\r\n"
+MAX_LINES = 1_000_000
+_PLAIN_ASCII = bytes(range(32, 127)) + b"\0\t\r\n"
 
 Count = tuple[str, int, int]
 """What is counted, its number, and the limit."""
 
 
-def exceeded(kind: str, data: bytes) -> str:
+def exceeded_limit(kind: str, data: bytes) -> str:
     """Returns a message about the first limit that a text exceeds. Without a `kind`, it checks the limit
     for all texts."""
-    for what, count, limit in _COUNTS.get(kind, _any)(data):
+    for what, count, limit in _COUNTS.get(kind, _general_counts)(data):
         if count > limit:
             return f"too large: {count:,} {what}; the limit is {limit:,}"
     return ""
 
 
-def _lines(data: bytes) -> int:
+def _count_lines(data: bytes) -> int:
     return data.count(b"\n") + data.count(b"\r") - data.count(b"\r\n") - data.count(b"\r\0\n")
 
 
-def _any(data: bytes) -> Iterator[Count]:
-    yield "lines", _lines(data), scaled(LINES, len(data))
+def _general_counts(data: bytes) -> Iterator[Count]:
+    yield "lines", _count_lines(data), scale_limit(MAX_LINES, len(data))
 
 
-def _corosync(data: bytes) -> Iterator[Count]:
+def _corosync_counts(data: bytes) -> Iterator[Count]:
     yield "bytes in a corosync.conf", len(data), 8 * MIB
-    yield "lines in a corosync.conf", _lines(data), 120_000
+    yield "lines in a corosync.conf", _count_lines(data), 120_000
     yield "closing braces", data.count(b"}"), 120_000
-    yield "bytes that are not plain ASCII", len(data.translate(None, _ORDINARY)), 200_000
+    yield "bytes that are not plain ASCII", len(data.translate(None, _PLAIN_ASCII)), 200_000
 
 
-def _crm(data: bytes) -> Iterator[Count]:
+def _crm_counts(data: bytes) -> Iterator[Count]:
     count = longest = start = 0
     # A continued line, or the end of a statement. A set of characters in front makes the search fast.
     for end in re.finditer(rb"[\\\r\n](?:(?<=\\)[ \t]*[\r\n]+|(?<!\\)([\r\n]*))", data):
         if end.lastindex:
             count, longest, start = count + 1, max(longest, end.start() - start), end.end()
-    yield "statements and comments", count, scaled(150_000, len(data))
+    yield "statements and comments", count, scale_limit(150_000, len(data))
     yield "bytes in one statement", max(longest, len(data) - start), MIB // 2
-    yield "bytes that are not plain ASCII", len(data.translate(None, _ORDINARY)), 2_000_000
+    yield "bytes that are not plain ASCII", len(data.translate(None, _PLAIN_ASCII)), 2_000_000
 
 
-def _pcs(data: bytes) -> Iterator[Count]:
+def _pcs_counts(data: bytes) -> Iterator[Count]:
     yield "bytes in a text with pcs commands", len(data), 8 * MIB
     yield (
         "words in a text with pcs commands",
@@ -443,17 +454,23 @@ def _pcs(data: bytes) -> Iterator[Count]:
     )
 
 
-def _cib(data: bytes) -> Iterator[Count]:
+def _cib_counts(data: bytes) -> Iterator[Count]:
     # The XML parser collects all attributes of a tag before they can be counted.
     long = (tag[0].count(b"=") for tag in re.finditer(rb"<[^<]{400000,}", data))
     yield "attributes in one element", max(long, default=0), 100_000
 
 
-def _facts(data: bytes) -> Iterator[Count]:
-    yield "JSON values", sum(map(data.count, (b",", b"[", b"{"))), scaled(1_000_000, len(data))
+def _facts_counts(data: bytes) -> Iterator[Count]:
+    yield "JSON values", sum(map(data.count, (b",", b"[", b"{"))), scale_limit(1_000_000, len(data))
 
 
-_COUNTS = {"corosync.conf": _corosync, "crm": _crm, "pcs": _pcs, "cib": _cib, "facts": _facts}
+_COUNTS = {
+    "corosync.conf": _corosync_counts,
+    "crm": _crm_counts,
+    "pcs": _pcs_counts,
+    "cib": _cib_counts,
+    "facts": _facts_counts,
+}
 
 
 # Reads the bytes of an input, or says why not.
@@ -488,7 +505,9 @@ def read_stdin() -> bytes:
     return sys.stdin.buffer.read(SIZE_MAX + 1)
 
 
-def read(path: str, stdin_name: str = "<stdin>") -> tuple[Source, str, list[str]] | str:
+def read_for_conversion(
+    path: str, stdin_name: str = "<stdin>"
+) -> tuple[Source, str, list[str]] | str:
     """Returns the source to convert, its notation and the alterations that were undone; or the reason why
     it cannot be read."""
     name = stdin_name if path == "-" else path

@@ -13,23 +13,23 @@ from hadoctor.collect.inputs.foreign import without_comments
 from hadoctor.collect.inputs.language import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG, read_bytes
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import CibNames, PacemakerFile
-from hadoctor.facts.subject import PACEMAKER, Input, Subject, never
-from hadoctor.model.cib.load import newest, number_of
+from hadoctor.facts.subject import PACEMAKER, Input, Subject, allow_no_edit
+from hadoctor.model.cib.load import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import validate
-from hadoctor.model.pacemaker.cib_release import for_cib, for_crm
-from hadoctor.model.pacemaker.node_names import nodeid
-from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
+from hadoctor.model.pacemaker.cib_release import targets_for_cib, targets_for_crm
+from hadoctor.model.pacemaker.node_names import cib_nodeid
+from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pacemaker.placement import has_properties
-from hadoctor.model.pcs.load import Loaded, load
+from hadoctor.model.pcs.load import LoadedPcs, load
 from hadoctor.model.pcs.output import load as load_pcs_output
-from hadoctor.model.refusal import MOST_REFUSALS
+from hadoctor.model.refusal import MAX_REFUSALS
 from hadoctor.source import Source, TooLargeError
-from hadoctor.syntax.derived import MARK, Remark, changes_words
+from hadoctor.syntax.derived import REMARK_PREFIX, Remark, changes_only_words
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation
 from hadoctor.target import DEFAULTS, Targets
 
-Read = tuple[PacemakerFile, Pacemaker | None, Iterable[Remark]]
+ReadResult = tuple[PacemakerFile, Pacemaker | None, Iterable[Remark]]
 """What the reader of a notation returns. If the text is in another notation, it returns a message
 instead."""
 
@@ -37,7 +37,7 @@ instead."""
 def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
     reader = _READERS[kind]
     try:
-        read: Read | str = reader(source, targets)
+        read: ReadResult | str = reader(source, targets)
     except TooLargeError as error:
         return Input(source.name, kind, str(error))
     if isinstance(read, str):
@@ -51,12 +51,12 @@ def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
         source=file.source,
         remarks=tuple(remarks),
         targets=file.targets,
-        allows=never if NOTATIONS[kind].output else changes_words if typed else None,
-        parts=tuple(_written(file)),
+        allows=allow_no_edit if NOTATIONS[kind].output else changes_only_words if typed else None,
+        parts=tuple(_corosync_subjects(file)),
     )
 
 
-def _written(file: PacemakerFile) -> Iterator[Subject]:
+def _corosync_subjects(file: PacemakerFile) -> Iterator[Subject]:
     """Yields the corosync.conf files that the pcs commands of `file` would write or change."""
     for source, corosync_2 in file.confs:
         from hadoctor.collect.inputs.corosync import written_by_pcs
@@ -68,10 +68,10 @@ def _written(file: PacemakerFile) -> Iterator[Subject]:
         yield changed_by_pcs(file.excerpt, file.targets)
 
 
-def from_crm(source: Source, targets: Targets) -> Read:
+def from_crm(source: Source, targets: Targets) -> ReadResult:
     from hadoctor.model.crm.load import load
 
-    targets = for_crm(source.data, targets)
+    targets = targets_for_crm(source.data, targets)
     loaded = load(source, targets)
     file = PacemakerFile(
         loaded.source,
@@ -88,7 +88,7 @@ def from_crm(source: Source, targets: Targets) -> Read:
     partial = _is_partial(loaded.configuration)
     has_nodes = any(nodes.children for nodes in loaded.configuration.all("nodes"))
     if partial and not has_nodes:
-        file = fragment(file, loaded.configuration)
+        file = as_fragment(file, loaded.configuration)
     pacemaker = Pacemaker(
         loaded.configuration,
         targets.pacemaker,
@@ -97,7 +97,7 @@ def from_crm(source: Source, targets: Targets) -> Read:
         sure=loaded.understood,
     )
     remarks: list[Remark] = []
-    if MARK in loaded.source.data:
+    if REMARK_PREFIX in loaded.source.data:
         for statement in loaded.script.statements:
             first = loaded.source.line_number(statement.start)
             last = loaded.source.line_number(max(statement.start, statement.end - 1))
@@ -107,7 +107,7 @@ def from_crm(source: Source, targets: Targets) -> Read:
     return file, pacemaker, remarks
 
 
-def fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
+def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
     """Returns `file` without the errors that arise only if the text is loaded into an empty cluster."""
     elsewhere = tuple(refusal.at for refusal in file.refusals if refusal.elsewhere)
     if not elsewhere:
@@ -150,12 +150,12 @@ def _is_partial(configuration: Element) -> bool:
     return not has_properties(configuration) or not filled & {"nodes", "resources"}
 
 
-def from_xml(source: Source, requested: Targets) -> Read | str:
-    from hadoctor.model.cib.load import load, schema_name, translated
+def from_xml(source: Source, requested: Targets) -> ReadResult | str:
+    from hadoctor.model.cib.load import is_translated_schema, load, schema_version_of_cib
 
     loaded = load(source, requested)
-    targets = for_cib(loaded.cib, loaded.configuration, requested)
-    if schema_name(loaded.cib, targets) != schema_name(loaded.cib, requested):
+    targets = targets_for_cib(loaded.cib, loaded.configuration, requested)
+    if schema_version_of_cib(loaded.cib, targets) != schema_version_of_cib(loaded.cib, requested):
         del loaded  # Two trees of a large CIB would double the memory.
         loaded = load(source, targets)
     if loaded.foreign:
@@ -164,8 +164,8 @@ def from_xml(source: Source, requested: Targets) -> Read | str:
         source, "cib", loaded.refusals, targets, accepted=loaded.accepted, cib=loaded.cib
     )
     if loaded.fragment and loaded.configuration is not None:
-        file = fragment(file, loaded.configuration)
-    remarks = _cib_remarks(loaded.root) if MARK in source.data and loaded.root else ()
+        file = as_fragment(file, loaded.configuration)
+    remarks = _cib_remarks(loaded.root) if REMARK_PREFIX in source.data and loaded.root else ()
     if loaded.configuration is None:
         return file, None, remarks
     pacemaker = Pacemaker(
@@ -174,23 +174,25 @@ def from_xml(source: Source, requested: Targets) -> Read | str:
         notation="cib",
         partial=not loaded.complete or _is_partial(loaded.configuration),
         sure=loaded.complete,
-        translated=loaded.cib is not None and translated(loaded.cib.get("validate-with")),
+        translated=loaded.cib is not None and is_translated_schema(loaded.cib.get("validate-with")),
     )
     return file, pacemaker, remarks
 
 
-LONGEST = 5000
+MAX_REMARK_LINES = 5000
 """An XML comment applies to at most this many lines."""
 
 
 def _cib_remarks(root: Element) -> Iterator[Remark]:
     for element in root.walk():
         for comment in element.comments:
-            if comment.before < len(element.children) and MARK.decode() in comment.text:
+            if comment.before < len(element.children) and REMARK_PREFIX.decode() in comment.text:
                 target = element.children[comment.before]
                 source = element.source
                 first = source.line_number(target.start)
-                last = min(source.line_number(max(target.start, target.end - 1)), first + LONGEST)
+                last = min(
+                    source.line_number(max(target.start, target.end - 1)), first + MAX_REMARK_LINES
+                )
                 at = source.span(comment.start, comment.end)
                 yield Remark(comment.text.strip(), at, first, last)
 
@@ -198,20 +200,20 @@ def _cib_remarks(root: Element) -> Iterator[Remark]:
 # The node names in a CIB, which a corosync.conf of corosync 2 often lacks.
 
 
-def with_names(conf: Subject, *others: Subject) -> Subject:
+def with_cib_names(conf: Subject, *others: Subject) -> Subject:
     """Returns a corosync.conf subject with the node names from the first CIB among `others`."""
     for other in others:
         if isinstance(pacemaker := other.facts.get(Pacemaker), Pacemaker):
-            names = CibNames({nodeid(node): node.name for node in pacemaker.members})
+            names = CibNames({cib_nodeid(node): node.name for node in pacemaker.members})
             return conf._replace(facts=conf.facts.with_({CibNames: names}))
     return conf
 
 
-def with_names_beside(conf: Subject, folder: str) -> Subject:
+def with_cib_names_beside(conf: Subject, folder: str) -> Subject:
     path = os.path.join(folder, "cib.xml")
     data = read_bytes(path) if os.path.isfile(path) else None
     read = subject(Source(path, data), "cib", DEFAULTS) if isinstance(data, bytes) else None
-    return with_names(conf, read) if isinstance(read, Subject) else conf
+    return with_cib_names(conf, read) if isinstance(read, Subject) else conf
 
 
 # Facts from pcs commands.
@@ -220,10 +222,10 @@ _OTHER_LINE = rb"(?m)(?<!\\\n)(?<!\\\r\n)^[ \t]*(?:#[ \t]*pcs\s|(?!pcs\s)[^#\s])
 """A line that is not a plain pcs command. A prompt can look like a comment."""
 _DEFINES = r"\bpcs (?:-f \S+ )?(?:(?:resource|stonith) create|constraint (?:order|colocation) \w)"
 _SCRIPTS = (".sh", ".bash", ".pcs")
-_MOST_SCRIPTS = 100
+_MAX_SCRIPTS = 100
 
 
-def from_commands(source: Source, targets: Targets) -> Read:
+def from_commands(source: Source, targets: Targets) -> ReadResult:
     loaded = load(source, targets)
     file = PacemakerFile(
         source,
@@ -240,7 +242,7 @@ def from_commands(source: Source, targets: Targets) -> Read:
     )
     complete = _is_whole(source.file, loaded)
     if not complete or not loaded.understood:
-        file = fragment(file, loaded.configuration)
+        file = as_fragment(file, loaded.configuration)
     file = file._replace(elsewhere=(*file.elsewhere, *loaded.elsewhere))
     pacemaker = Pacemaker(
         loaded.configuration,
@@ -249,10 +251,10 @@ def from_commands(source: Source, targets: Targets) -> Read:
         partial=not complete,
         sure=loaded.understood,
     )
-    return file, pacemaker, _pcs_remarks(loaded.commands) if MARK in source.data else ()
+    return file, pacemaker, _pcs_remarks(loaded.commands) if REMARK_PREFIX in source.data else ()
 
 
-def _is_whole(file: Source, loaded: Loaded) -> bool:
+def _is_whole(file: Source, loaded: LoadedPcs) -> bool:
     """Returns whether the commands are the complete configuration of a cluster.
 
     Like crm text, they must then have properties and resources. A script must also set up the cluster;
@@ -269,7 +271,7 @@ def _is_whole(file: Source, loaded: Loaded) -> bool:
     return plain and "nodes" not in filled
 
 
-def among_others(subject: Subject, folder: str) -> Subject:
+def partial_if_continued(subject: Subject, folder: str) -> Subject:
     """Returns the subject of a script, marked as partial if another script in its folder adds to a
     cluster."""
     pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
@@ -280,14 +282,14 @@ def among_others(subject: Subject, folder: str) -> Subject:
         names = sorted(n for n in os.listdir(folder or ".") if n.endswith(_SCRIPTS) and n != script)
     except OSError:
         return subject
-    paths = (os.path.join(folder, name) for name in names[:_MOST_SCRIPTS])
-    if not any(_adds(path, set_up=bool(file.confs)) for path in paths):
+    paths = (os.path.join(folder, name) for name in names[:_MAX_SCRIPTS])
+    if not any(_adds_to_cluster(path, set_up=bool(file.confs)) for path in paths):
         return subject
-    part = fragment(file, pacemaker.configuration)
+    part = as_fragment(file, pacemaker.configuration)
     return as_partial(subject._replace(facts=subject.facts.with_({PacemakerFile: part})))
 
 
-def _adds(path: str, *, set_up: bool) -> bool:
+def _adds_to_cluster(path: str, *, set_up: bool) -> bool:
     """Returns whether a script defines something, but is not the configuration of another cluster."""
     try:
         code = without_comments(head_of(path, 65536).decode("latin-1"))
@@ -309,14 +311,14 @@ def _pcs_remarks(commands: Iterable[Invocation]) -> Iterator[Remark]:
 # Facts from the output of `pcs config` and its parts.
 
 
-def from_output(source: Source, targets: Targets) -> Read:
+def from_output(source: Source, targets: Targets) -> ReadResult:
     loaded = load_pcs_output(source, targets)
-    targets = for_cib(None, loaded.configuration, targets)
+    targets = targets_for_cib(None, loaded.configuration, targets)
     # Pacemaker has accepted this configuration. So nothing is rejected, and what a constraint names
     # exists, even if the text does not show it.
-    refusals = validate(loaded.configuration, number_of(newest(targets.pacemaker)))
-    elsewhere = tuple(refusal.at for refusal in islice(refusals, MOST_REFUSALS) if refusal.missing)
-    hidden = loaded.hidden | Hidden.STATEMENTS if elsewhere else loaded.hidden
+    refusals = validate(loaded.configuration, schema_version_text(newest_schema(targets.pacemaker)))
+    elsewhere = tuple(refusal.at for refusal in islice(refusals, MAX_REFUSALS) if refusal.missing)
+    hidden = loaded.hidden | HiddenParts.STATEMENTS if elsewhere else loaded.hidden
     file = PacemakerFile(
         source,
         PCS_CONFIG,
@@ -330,7 +332,7 @@ def from_output(source: Source, targets: Targets) -> Read:
         loaded.configuration,
         targets.pacemaker,
         notation=PCS_CONFIG,
-        partial=Hidden.STATEMENTS in hidden,
+        partial=HiddenParts.STATEMENTS in hidden,
         sure=loaded.sure,
         hidden=hidden,
     )

@@ -58,7 +58,7 @@ class Restored(NamedTuple):
         return self if text == self.text else Restored(text, (*self.alterations, alteration))
 
 
-_HEAD = 262144
+_HEAD_SIZE = 262144
 BOM = "\xef\xbb\xbf"
 _ENCODINGS = (
     (rb"\xff\xfe\0\0|(?:[^\0]\0\0\0){2}", "utf-32-le"),
@@ -94,48 +94,50 @@ _PREFIXES = (
 def as_displayed(data: bytes) -> Restored:
     """Returns the characters that a terminal or an editor shows for these bytes."""
     restored = _decoded(data)
-    restored = restored.then(Alteration.COLOURS, replaced(_ESCAPES, "", restored.text))
-    restored = restored.then(Alteration.PAGER, replaced(_PAGER, "", restored.text))
+    restored = restored.then(Alteration.COLOURS, substitute(_ESCAPES, "", restored.text))
+    restored = restored.then(Alteration.PAGER, substitute(_PAGER, "", restored.text))
     if "\n" not in restored.text.rstrip("\n"):
-        restored = restored.then(Alteration.CR, replaced(r"\r(?!\n)", "\n", restored.text))
+        restored = restored.then(Alteration.CR, substitute(r"\r(?!\n)", "\n", restored.text))
     if "\n" not in restored.text.rstrip("\n") and _has_separators(restored.text):
-        restored = restored.then(Alteration.SEPARATORS, replaced(_SEPARATOR, "\n", restored.text))
+        restored = restored.then(Alteration.SEPARATORS, substitute(_SEPARATOR, "\n", restored.text))
     return restored
 
 
 def restore(data: bytes) -> Restored:
     """Undoes the alterations that look the same in every language."""
     restored = _without_hosts(as_displayed(data))
-    if saved := re.search(r'(?m)^\{\s*"format": ?"hadoctor-facts', restored.text[:_HEAD]):
+    if saved := re.search(r'(?m)^\{\s*"format": ?"hadoctor-facts', restored.text[:_HEAD_SIZE]):
         # ssh and sudo add their warnings, and a login its banner.
         end = restored.text.rfind("}") + 1
         if restored.text[: saved.start()].strip() or restored.text[end:].strip():
-            return restored.then(Alteration.SURROUNDED, _only(restored.text, saved.start(), end))
+            return restored.then(
+                Alteration.SURROUNDED, _keep_range(restored.text, saved.start(), end)
+            )
         return restored
     # In a whole CIB, what looks like a prompt or a code fence is part of a comment or a value.
     if re.match(r"\s*<(?:\?xml|cib\b)", restored.text) and restored.text[-99:].rstrip().endswith(
         "</cib>"
     ):
-        return _xml(restored)
+        return _restore_xml(restored)
     restored = restored.then(Alteration.HTML, _from_html(restored.text))
     # The commands of a session are needed, in whichever block they are.
-    if not re.search(_SESSION, restored.text[:_HEAD]):
+    if not re.search(_SESSION, restored.text[:_HEAD_SIZE]):
         restored = restored.then(Alteration.FENCE, _unfenced(restored.text))
         # A command tells where its output begins, and what that is.
-        shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", restored.text[:_HEAD])
+        shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", restored.text[:_HEAD_SIZE])
         if not shown and not is_pcs_output(restored.text):
-            restored = restored.then(Alteration.PROMPT, replaced(_PROMPT, "", restored.text))
+            restored = restored.then(Alteration.PROMPT, substitute(_PROMPT, "", restored.text))
     if _on_every_line(r"[^\n]*\$\r?$", restored.text):
-        ends = replaced(r"(?m)\$(?=\r?$)", "", restored.text).replace("^M\n", "\r\n")
+        ends = substitute(r"(?m)\$(?=\r?$)", "", restored.text).replace("^M\n", "\r\n")
         restored = restored.then(Alteration.VISIBLE_ENDS, ends.replace("^I", "\t"))
     restored = restored.then(Alteration.QUOTED, _without_reply(restored.text))
     for alteration, prefix in _PREFIXES:
         if _on_every_line(prefix, restored.text):
-            restored = restored.then(alteration, replaced(f"(?m)^{prefix}", "", restored.text))
-    return _xml(restored)
+            restored = restored.then(alteration, substitute(f"(?m)^{prefix}", "", restored.text))
+    return _restore_xml(restored)
 
 
-def replaced(pattern: str, new: str | Callable[[re.Match[str]], str], text: str) -> str:
+def substitute(pattern: str, new: str | Callable[[re.Match[str]], str], text: str) -> str:
     """Returns the same as `re.sub`, which would keep millions of pieces in memory at once."""
     result, at = bytearray(), 0
     for match in re.finditer(pattern, text):
@@ -160,14 +162,14 @@ def _decoded(data: bytes) -> Restored:
 def _has_separators(text: str) -> bool:
     """Returns whether a text has Unicode line separators outside quotes. Between quotes, one is part of a
     value."""
-    return bool(re.search(_SEPARATOR, re.sub(r"\"[^\"]*\"|'[^']*'", "", text[:_HEAD])))
+    return bool(re.search(_SEPARATOR, re.sub(r"\"[^\"]*\"|'[^']*'", "", text[:_HEAD_SIZE])))
 
 
 def _on_every_line(pattern: str, text: str) -> bool:
     return "\n" in text.strip() and not re.search(rf"(?m)^(?!{pattern}|[ \t\r]*$)", text)
 
 
-def _only(text: str, start: int, end: int) -> str:
+def _keep_range(text: str, start: int, end: int) -> str:
     """Returns a part of the text, padded with line ends so that its lines keep their numbers."""
     return "\n" * text.count("\n", 0, start) + text[start:end]
 
@@ -175,7 +177,7 @@ def _only(text: str, start: int, end: int) -> str:
 def _without_reply(text: str) -> str:
     """Returns only the quoted lines if the text is a mail: they follow a line like "… wrote:", or are most
     of the text."""
-    head = text[:_HEAD]
+    head = text[:_HEAD_SIZE]
     quoted, others = (
         len(re.findall(pattern, head)) for pattern in (r"(?m)^>(?!>{6})", r"(?m)^[^>\r\n]")
     )
@@ -186,7 +188,7 @@ def _without_reply(text: str) -> str:
         typed or not (introduced or quoted > others + 1)
     ):
         return text
-    return replaced(r"(?m)^[^>\r\n][^\r\n]*", "", text)
+    return substitute(r"(?m)^[^>\r\n][^\r\n]*", "", text)
 
 
 def _without_hosts(restored: Restored) -> Restored:
@@ -194,11 +196,11 @@ def _without_hosts(restored: Restored) -> Restored:
     prefix = r"([\w.-]{1,255}):(?: |(?=\r?$))"
     if not _on_every_line(prefix, restored.text):
         return restored
-    hosts = re.findall(f"(?m)^{prefix}", restored.text[:_HEAD])
+    hosts = re.findall(f"(?m)^{prefix}", restored.text[:_HEAD_SIZE])
     # Lines of the form 'key: value' begin with different words.
     if len(hosts) < 3 * len(set(hosts)) or not hosts or hosts[0].isdigit():
         return restored
-    text = replaced(
+    text = substitute(
         f"(?m)^{prefix}([^\r\n]*)", lambda line: line[2] * (line[1] == hosts[0]), restored.text
     )
     return restored.then(Alteration.HOSTS if len(set(hosts)) > 1 else Alteration.HOST, text)
@@ -208,7 +210,9 @@ def _unfenced(text: str) -> str:
     """Returns the content of the code block if the text has exactly one; otherwise the text."""
     fences = re.finditer(r"(?m)^(?:```|~~~|\{code\b|\{noformat\}|\[/?(?i:code)\])[^\n]*", text)
     first, second, third = (next(fences, None) for _ in range(3))
-    return _only(text, first.end(), second.start()) if first and second and not third else text
+    return (
+        _keep_range(text, first.end(), second.start()) if first and second and not third else text
+    )
 
 
 def _from_html(text: str) -> str:
@@ -218,17 +222,17 @@ def _from_html(text: str) -> str:
     block = re.search(r"<(pre|code)\b[^<>]*>", text) if re.match(r"\s*<", text) else None
     if block and "<configuration" not in text[: block.start()]:
         end = text.find(f"</{block[1]}>", block.end())
-        text = _only(text, block.end(), end if end >= 0 else len(text))
+        text = _keep_range(text, block.end(), end if end >= 0 else len(text))
     elif not re.search(r"\A\s*&lt;|\n&nbsp;|[{\\]<br ?/?>", text):
         return text
-    text = replaced(r"<br ?/?>\r?\n?", "\n", text).replace("&nbsp;", " ")
-    text = replaced(r"</?(?:span|code|b|i|em|strong|a|p|div)\b[^<>\n]*>", "", text)
-    return replaced(
+    text = substitute(r"<br ?/?>\r?\n?", "\n", text).replace("&nbsp;", " ")
+    text = substitute(r"</?(?:span|code|b|i|em|strong|a|p|div)\b[^<>\n]*>", "", text)
+    return substitute(
         r"&#?\w{2,8};", lambda entity: unescape(entity[0]).encode().decode("latin-1"), text
     )
 
 
-def _xml(restored: Restored) -> Restored:
+def _restore_xml(restored: Restored) -> Restored:
     text = restored.text
     root = re.search(rf"(?m)^(?:{BOM})?[ \t]*<(cib|configuration)[\s>\xc2]", text)
     if root is None:
@@ -237,11 +241,13 @@ def _xml(restored: Restored) -> Restored:
     end = text.rfind(closing) + len(closing) if closing in text else len(text)
     outside = (text[: root.start()].removeprefix(BOM).strip(), text[end:].strip())
     if any(part and not part.startswith("<") for part in outside):
-        restored = restored.then(Alteration.SURROUNDED, _only(text, root.start(), end) + "\n")
+        restored = restored.then(Alteration.SURROUNDED, _keep_range(text, root.start(), end) + "\n")
     if "\xc2\xa0" in restored.text:
-        plain = replaced(r"(?m)^[ \t\xc2\xa0]+(?=<)", _spaces, restored.text)
+        plain = substitute(r"(?m)^[ \t\xc2\xa0]+(?=<)", _spaces, restored.text)
         restored = restored.then(Alteration.INDENTATION, plain)
-        restored = restored.then(Alteration.SPACES, replaced(r"\xc2\xa0(?=[\w-]+=\")", " ", plain))
+        restored = restored.then(
+            Alteration.SPACES, substitute(r"\xc2\xa0(?=[\w-]+=\")", " ", plain)
+        )
     if restored.alterations in ((), (Alteration.INDENTATION,)):
         return restored
     # A declaration must be on the first line, and name the right encoding.
@@ -253,20 +259,20 @@ def _spaces(match: re.Match[str]) -> str:
     return match[0].replace("\xc2\xa0", " ")
 
 
-# Undoes typesetting: the quotes, dashes, spaces and ligatures of word processors, web pages and
-# PDFs.\n\nOnly the syntax is restored. Comments and the inside of quoted values stay as they are, since
-# they may be meant that way.
+# Undoes typesetting: the quotes, dashes, spaces and ligatures of word processors, web pages and PDFs.
+# Only the syntax is restored. Comments and the inside of quoted values stay as they are, since they may
+# be meant that way.
 
 SOFT_HYPHEN = "\xc2\xad"
 _CHARACTER = r"\xc2[\x80-\xbf]|[\xe2\xe3\xef][\x80-\xbf]{2}"
 _SPACE = r"(?:\xc2\xa0|\xe2\x80[\x80-\x8a\xaf]|\xe3\x80\x80)"
 _DASH = r"\xe2\x80[\x90-\x95]|\xe2\x88\x92"
 _LIGATURE = r"\xef\xac[\x80-\x86]"
-_DOUBLE = r"\xe2\x80[\x9c-\x9e\xb3]|\xc2[\xab\xbb]"
-_SINGLE = r"\xe2\x80[\x98-\x9a\xb2]"
+_DOUBLE_QUOTE = r"\xe2\x80[\x9c-\x9e\xb3]|\xc2[\xab\xbb]"
+_SINGLE_QUOTE = r"\xe2\x80[\x98-\x9a\xb2]"
 
 
-class Typeset:
+class LookAlikeReplacer:
     """Replaces look-alikes of ASCII characters, and records their names. `soft_hyphen` is the replacement
     for a soft hyphen."""
 
@@ -321,7 +327,7 @@ class Typeset:
         forms = [comment, rf"\"[^\"\n]*\"(?={after_value})"]
         forms += (
             rf"({plain}|{odd})((?:(?!{plain}|{odd}).)*)({plain}|{odd})(?={after_value})"
-            for plain, odd in (('"', _DOUBLE), ("'", _SINGLE))
+            for plain, odd in (('"', _DOUBLE_QUOTE), ("'", _SINGLE_QUOTE))
         )
         forms += r"\"[^\"\n]*\"|'[^'\n]*'", _CHARACTER
         # If no hyphen is left at all, those in values were replaced too.
@@ -342,15 +348,15 @@ class Typeset:
             first, value, last = match.groups()[match.lastindex - 3 : match.lastindex]
             return self._replace_character(first) + inside(value) + self._replace_character(last)
 
-        return replaced("(?m)" + "|".join(forms), piece, text)
+        return substitute("(?m)" + "|".join(forms), piece, text)
 
     def _replace_all(self, text: str) -> str:
         return re.sub(_CHARACTER, lambda match: self._replace_character(match[0]), text)
 
     def _replace_character(self, character: str) -> str:
-        if character not in _known():
+        if character not in _replacements():
             return character
-        meant, name = _known()[character]
+        meant, name = _replacements()[character]
         self._names[name] = None
         return self._soft_hyphen if character == SOFT_HYPHEN else meant
 
@@ -359,13 +365,15 @@ def plain_pieces(command: Piece) -> Iterator[Piece]:
     """Yields a command line with ASCII characters outside its quoted values."""
     text, position = command.text, 0
     for match in re.finditer(rf"""\"[^"\n\xe2]*"|'[^'\n\xe2]*'|({_CHARACTER})""", text):
-        if match[1] in _known():
+        if match[1] in _replacements():
             start, end = match.span()
             # Word processors make one dash of the two hyphens of a long option.
             long = re.match(rf"\s(?:{_DASH})(?!inf)[a-z]{{2}}", text[start - 1 : end + 3])
             yield Piece(text[position:start], command.start + position, command.start + start)
             yield Piece(
-                "--" if long else _known()[match[1]][0], command.start + start, command.start + end
+                "--" if long else _replacements()[match[1]][0],
+                command.start + start,
+                command.start + end,
             )
             position = end
     yield Piece(text[position:], command.start + position, command.end)
@@ -379,7 +387,7 @@ def invisible_in_value(text: str) -> bool:
 
 
 @cache
-def _known() -> dict[str, tuple[str, str]]:
+def _replacements() -> dict[str, tuple[str, str]]:
     """Returns the ASCII replacement and the name of each look-alike, by its UTF-8 bytes read as Latin-1."""
     return {
         character.encode().decode("latin-1"): meant
@@ -390,14 +398,14 @@ def _known() -> dict[str, tuple[str, str]]:
 
 # Tells the output of `pcs config` and its parts from other texts.
 
-_CHANGE = (
+_CHANGING_COMMAND = (
     r"(?m)^(?![ \t]*(?:Description|Warning|ACLs)).{0,200}\b(?:crm conf\w* (?!show)"
     r"|pcs .{0,80} (?:create|set|setup|add|update|then|with|prefers|avoids) )"
 )
-_WHOLE = ("Pacemaker Nodes:", r"Cluster Name:.*\n\s{0,999}Corosync Nodes:")
+_WHOLE_OUTPUT_SIGN = ("Pacemaker Nodes:", r"Cluster Name:.*\n\s{0,999}Corosync Nodes:")
 """The sign of a complete output: a substring that is fast to search for, and a pattern for the beginning of
 a line."""
-_PARTS = (
+_PARTIAL_OUTPUT_SIGNS = (
     ("(class=", r"Resource: \S{1,999}\s{1,999}\(class="),
     (" Constraints:", r"(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:"),
     ("Cluster Properties:", "Cluster Properties:"),
@@ -420,9 +428,11 @@ _PARTS = (
 def is_pcs_output(text: str) -> bool:
     """Returns whether a text is the output of `pcs config` or one of its parts. If the text also has
     commands that change the cluster, only a complete output counts."""
-    head = text[:_HEAD].replace("\xc2\xa0", " ")
+    head = text[:_HEAD_SIZE].replace("\xc2\xa0", " ")
 
     def has(hint: str, sign: str) -> bool:
         return hint in head and bool(re.search(rf"(?m)^[ \t]*{sign}", head))
 
-    return has(*_WHOLE) or (any(has(*part) for part in _PARTS) and not re.search(_CHANGE, head))
+    return has(*_WHOLE_OUTPUT_SIGN) or (
+        any(has(*part) for part in _PARTIAL_OUTPUT_SIGNS) and not re.search(_CHANGING_COMMAND, head)
+    )

@@ -72,11 +72,11 @@ def subjects(
     for subject in _subjects(node, targets, f"{saved}:" if saved else "", readers or {}):
         if isinstance(subject, Subject):
             subject = subject._replace(saved=saved, targets=subject.targets or targets)
-            subject = subject._replace(facts=subject.facts.without(*_not_there(node)))
+            subject = subject._replace(facts=subject.facts.without(*_absent_files(node)))
         yield subject
 
 
-def _not_there(node: NodeSnapshot) -> Iterator[type]:
+def _absent_files(node: NodeSnapshot) -> Iterator[type]:
     """Yields the kinds of files that this node certainly does not have."""
     if SBD not in node.texts:
         yield SbdFile
@@ -89,7 +89,7 @@ def _subjects(
     node: NodeSnapshot, targets: Targets, prefix: str, readers: Readers
 ) -> Iterator[Subject | Input]:
     known: dict[type, Any] = {**node.facts, Taken: Taken(node.taken), NodeSnapshot: node}
-    known.update(_beside(node, targets, prefix))
+    known.update(_companion_facts(node, targets, prefix))
     conf = _configuration(node, CONF, targets, prefix, readers)
     if isinstance(conf, Subject):
         yield conf._replace(facts=conf.facts.merged(Facts(known)))
@@ -129,7 +129,7 @@ def _configuration(
     if read := readers.get(name):
         subject = read(Source(*text), targets)
     else:
-        subject = _cib(text.origin, text.data, targets)
+        subject = _read_cib(text.origin, text.data, targets)
     if isinstance(subject, Input):
         return subject._replace(path=source.name)
     if subject.source and subject.source.file is not subject.source:
@@ -142,13 +142,13 @@ def pacemaker_of(cib: Text, targets: Targets) -> Pacemaker | None:
     """Returns the Pacemaker configuration in a CIB; None if it cannot be read."""
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-    read = _cib(cib.origin, cib.data, targets)
+    read = _read_cib(cib.origin, cib.data, targets)
     pacemaker = read.facts.get(Pacemaker) if isinstance(read, Subject) else None
     return pacemaker if isinstance(pacemaker, Pacemaker) else None
 
 
 @lru_cache(maxsize=4)
-def _cib(origin: str, data: bytes, targets: Targets) -> Subject | Input:
+def _read_cib(origin: str, data: bytes, targets: Targets) -> Subject | Input:
     """Reads a CIB, with a cache because all nodes of a cluster have the same one. Its places do not name
     the file that a node was saved in; the engine adds that."""
     from hadoctor.collect.inputs import pacemaker
@@ -156,7 +156,7 @@ def _cib(origin: str, data: bytes, targets: Targets) -> Subject | Input:
     return pacemaker.subject(Source(origin, data), "cib", targets)
 
 
-def _beside(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[type, Any]:
+def _companion_facts(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[type, Any]:
     """Returns the facts of the files that belong to the node's corosync.conf, by type."""
     known: dict[type, Any] = {}
 
@@ -166,12 +166,16 @@ def _beside(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[type, Any
 
     hosts, addresses, defaults = source(HOSTS), source(ADDRESSES), source(SNAPSHOT_DEFAULTS)
     if SBD in node.texts:
-        from hadoctor.model.pacemaker.fencing import read
+        from hadoctor.model.pacemaker.fencing import read_sbd_config
 
         settings = source(SBD)
-        known[SbdFile] = settings if isinstance(settings, Unknown) else SbdFile(read(settings))
+        known[SbdFile] = (
+            settings if isinstance(settings, Unknown) else SbdFile(read_sbd_config(settings))
+        )
     known[Hosts] = hosts if isinstance(hosts, Unknown) else Hosts(hosts)
-    known[Interfaces] = addresses if isinstance(addresses, Unknown) else interfaces.read(addresses)
+    known[Interfaces] = (
+        addresses if isinstance(addresses, Unknown) else interfaces.read_interfaces(addresses)
+    )
     if isinstance(defaults, Source):
         known[DefaultsFile] = DefaultsFile(defaults)
     files = [
@@ -254,23 +258,24 @@ def load(data: bytes) -> NodeSnapshot:
     if mark != FACTS.mark:
         raise LoadError(f"is not '{FACTS.mark}'", "'format'")
     texts = {
-        name: _text(name, entry) for name, entry in _object(saved.get("texts", {}), "texts").items()
+        name: _load_text(name, entry)
+        for name, entry in _require_object(saved.get("texts", {}), "texts").items()
     }
     kinds = {kind.__name__: kind for kind in _kinds()}
     facts: dict[type, Any] = {}
-    for name, entry in _object(saved.get("facts", {}), "facts").items():
+    for name, entry in _require_object(saved.get("facts", {}), "facts").items():
         # A newer hadoctor may know more kinds.
         if name in kinds:
-            facts[kinds[name]] = _fact(kinds[name], entry)
+            facts[kinds[name]] = _load_fact(kinds[name], entry)
     taken = serialize.load(float, saved.get("taken", 0), "taken")
     name = serialize.load(str, saved.get("node", "?"), "node")
     return NodeSnapshot(name, taken, texts, facts, data)
 
 
-def _fact(kind: type, data: Any) -> Any:
+def _load_fact(kind: type, data: Any) -> Any:
     """Loads one fact. Raises LoadError with a path that begins with the name of the fact."""
     try:
-        return _shared(kind, marshal.dumps(data, 2))
+        return _load_shared(kind, marshal.dumps(data, 2))
     except UnknownValueError as error:
         return Unknown(f"probably saved by a newer hadoctor: {error}")
     except LoadError as error:
@@ -280,14 +285,14 @@ def _fact(kind: type, data: Any) -> Any:
 
 
 @lru_cache(maxsize=128)
-def _shared(kind: type, packed: bytes) -> Any:
+def _load_shared(kind: type, packed: bytes) -> Any:
     """Loads a fact with a cache, so that nodes share equal facts, and with them the results of the rules.
 
     `packed` is in version 2 of marshal, which is fast and gives equal bytes for equal data."""
     return serialize.load(kind, marshal.loads(packed))
 
 
-def _text(name: str, entry: Any) -> Text | Unknown:
+def _load_text(name: str, entry: Any) -> Text | Unknown:
     if (unknown := load_unknown(entry)) is not None:
         return unknown
     if not isinstance(entry, dict) or not all(
@@ -297,7 +302,7 @@ def _text(name: str, entry: Any) -> Text | Unknown:
     return Text(entry["origin"], entry["text"].encode("utf-8", "replace"))
 
 
-def _object(value: Any, at: str) -> dict[str, Any]:
+def _require_object(value: Any, at: str) -> dict[str, Any]:
     if not isinstance(value, dict):
         raise LoadError("is not an object", at)
     return value
@@ -312,7 +317,7 @@ def _kinds() -> tuple[type, ...]:
 # The releases installed on a node, as the targets to check it against.
 
 
-def installed(node: NodeSnapshot, requested: Targets = DEFAULTS) -> Targets:
+def installed_targets(node: NodeSnapshot, requested: Targets = DEFAULTS) -> Targets:
     """Returns the releases installed on the node, except where the user has chosen one in `requested`."""
     from hadoctor.facts.node.identity import Identity
 

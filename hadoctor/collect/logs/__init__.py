@@ -21,80 +21,84 @@ from typing import NamedTuple
 from hadoctor.collect.inputs import archive
 from hadoctor.collect.inputs.archive import (
     MIB,
-    Budget,
-    Entry,
+    ArchiveEntry,
+    UnpackBudget,
     UnpackError,
     chunks,
     decompressed,
     is_compressed,
 )
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.logs.hosts import ALL, Log, Logs, Period, by_node, node_names
+from hadoctor.collect.logs.hosts import ALL_TIME, Logs, Period, ScannedLog, node_names, sort_by_node
 from hadoctor.collect.probe.configuration import CONF_PATH
-from hadoctor.collect.probe.tasks import OldLogs, old_logs
+from hadoctor.collect.probe.tasks import OldLogs, read_old_logs
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import signs
-from hadoctor.facts.logs.events import NodeLog, events
+from hadoctor.facts.logs.catalogue import search_keys
+from hadoctor.facts.logs.events import NodeLog, read_events
 from hadoctor.facts.logs.records import Record, stated_zone
 from hadoctor.facts.logs.scan import Scanner, has_times
 from hadoctor.model.distributions import settings_files
 
 
-def in_folder(folder: Path) -> list[NodeLog]:
+def read_log_folder(folder: Path) -> list[NodeLog]:
     """Returns the log of each node in a folder."""
-    return list(in_files([str(folder)]).nodes)
+    return list(read_log_files([str(folder)]).nodes)
 
 
 # The logs in files, folders, bundles, saved facts and standard input. Each is read once, as a
 # stream, and nothing is unpacked to disk.
 
 STDIN = "<stdin>"
-EXPORT = "journalctl -o short-iso-precise"
-_LOG = re.compile(
+EXPORT_COMMAND = "journalctl -o short-iso-precise"
+_LOG_NAME = re.compile(
     r"(?:var\.log\.[\w.]*)?(?:messages|syslog|secure|(?:pacemaker|corosync|daemon|kern|auth|sbd)\.log)"
     r"(?:[.-].*)?|(?:ha-log|cluster-log|journal)(?:\.[\w.]*)?|(?:ha|boot)\.txt"
     r"|journalctl_--no-pager(?:_--catalog)?(?:_--(?:boot|since|unit_(?:corosync|pacemaker|sbd)).*)?(?:\.tailed)?"
 )
-_NO_LOG = re.compile(
+_NON_LOG_NAME = re.compile(
     r"(?:analysis|events|description)\.txt|pe-\w+-\d+.*|.*\.(?:md|html|xml|png|sig)"
 )
 """Reports that quote logs, and other files that are stored next to logs."""
-_WITH_ZONE = re.compile(r"timedatectl.*|(?:basic-environment|ntp|systemd)\.txt")
-_OF_NODE = re.compile(r"(?:^|/)(?:etc|var|usr|sos_commands|proc|sys|run)(?:/|$)")
-_BELOW_NODE = re.compile(
+_TIME_ZONE_FILE = re.compile(r"timedatectl.*|(?:basic-environment|ntp|systemd)\.txt")
+_SYSTEM_FOLDER = re.compile(r"(?:^|/)(?:etc|var|usr|sos_commands|proc|sys|run)(?:/|$)")
+_NODE_SUBFOLDER = re.compile(
     r"(?:^|/)(?:(?:var/log|etc|sos_commands)(?:/.*)?|logs?|pacemaker|corosync)$"
 )
-_SMALL = 8 * MIB
-_GAPS_MAX = 10
+_MAX_METADATA_SIZE = 8 * MIB
+_MAX_GAPS = 10
 
 
-def in_files(
+def read_log_files(
     paths: Sequence[str],
-    period: Period = ALL,
+    period: Period = ALL_TIME,
     progress: Callable[[int], None] = lambda size: None,
 ) -> Logs:
     """Reads the logs at `paths`. `progress` is called with the size of each chunk that is read."""
     now = time.time()
-    reader = _Reader(Scanner(signs(history=True), period.to_read(now, live=False), now), progress)
+    reader = _LogReader(
+        Scanner(search_keys(history=True), period.to_read(now, live=False), now), progress
+    )
     for path in dict.fromkeys(paths):
         reader.read(path, alone=len(set(paths)) == 1)
     scans = reader.scanner.scans()
     logs = [
-        Log(scan, basename(folder), [(now, reader.zones[folder])] if folder in reader.zones else ())
+        ScannedLog(
+            scan, basename(folder), [(now, reader.zones[folder])] if folder in reader.zones else ()
+        )
         for scan, (_, folder, _) in zip(scans, reader.places, strict=True)
     ]
-    node_logs = by_node(logs, reader.names, now)
+    node_logs = sort_by_node(logs, reader.names, now)
     with_lines = {place[0] for scan, place in zip(scans, reader.places, strict=True) if scan.text}
     for path in (path for path in dict.fromkeys(paths) if path not in with_lines | reader.done):
         if with_lines and basename(path) == "corosync.conf":
             continue
         heads = (head for input_path, _, head in reader.places if input_path == path)
-        reader.gaps.append(f"{STDIN if path == '-' else path}: {_no_log(path, heads)}")
+        reader.gaps.append(f"{STDIN if path == '-' else path}: {_explain_missing_log(path, heads)}")
     nodes = {log.node: log for log in (*reader.saved, *node_logs.nodes)}
-    gaps = [*reader.gaps[:_GAPS_MAX], *node_logs.gaps]
-    if len(reader.gaps) > _GAPS_MAX:
-        gaps.append(f"{len(reader.gaps) - _GAPS_MAX} more files could not be read")
+    gaps = [*reader.gaps[:_MAX_GAPS], *node_logs.gaps]
+    if len(reader.gaps) > _MAX_GAPS:
+        gaps.append(f"{len(reader.gaps) - _MAX_GAPS} more files could not be read")
     if nodes and not any(log.events for log in nodes.values()):
         gaps.append("these logs have no known message of a cluster")
     failed = len(reader.gaps) > len(reader.saved)
@@ -103,7 +107,7 @@ def in_files(
     )
 
 
-class _Reader:
+class _LogReader:
     """Walks through inputs, archives and folders, and passes each log to the scanner."""
 
     def __init__(self, scanner: Scanner, progress: Callable[[int], None]) -> None:
@@ -126,7 +130,7 @@ class _Reader:
         try:
             if os.path.isdir(path):
                 prefix = "" if alone else os.path.join(path, "")
-                self._entries(archive.in_folder(path), prefix, None, 0)
+                self._entries(archive.folder_entries(path), prefix, None, 0)
                 return
             # A pipe, such as <(journalctl), is read like standard input.
             with open(
@@ -136,12 +140,14 @@ class _Reader:
                 regular = stat.S_ISREG(status.st_mode)
                 if stat.S_ISCHR(status.st_mode) and path != "-":
                     raise UnpackError("not a regular file")
-                budget = Budget(min(status.st_size, archive.PACKED_MAX) if regular else 100 * MIB)
+                budget = UnpackBudget(
+                    min(status.st_size, archive.PACKED_MAX) if regular else 100 * MIB
+                )
                 content = chain(
                     chunks(BytesIO(head).read), chunks(file.read) if len(head) == MIB else ()
                 )
                 prefix = "" if alone else f"{name}/"
-                if regular and head.startswith(archive.ZIP):
+                if regular and head.startswith(archive.ZIP_MAGIC):
                     file.seek(0)
                     self._entries(archive.entries(file, budget), prefix, budget, 0)
                 elif archive.is_archive(head):
@@ -153,7 +159,7 @@ class _Reader:
             self._failed(name, error)
 
     def _entries(
-        self, entries: Iterator[Entry], prefix: str, budget: Budget | None, depth: int
+        self, entries: Iterator[ArchiveEntry], prefix: str, budget: UnpackBudget | None, depth: int
     ) -> None:
         """Reads the entries of an archive or folder. `budget` is None in a folder, where each file has its
         own."""
@@ -161,18 +167,24 @@ class _Reader:
             name, base = prefix + entry.name, basename(entry.name)
             if entry.kind != "file" or not entry.size or len(name) > 1024:
                 continue
-            file_budget = budget or Budget(min(entry.size, archive.PACKED_MAX))
-            in_node_tree = _OF_NODE.search(dirname(entry.name))
+            file_budget = budget or UnpackBudget(min(entry.size, archive.PACKED_MAX))
+            in_node_tree = _SYSTEM_FOLDER.search(dirname(entry.name))
             try:
                 if base.endswith(archive.SUFFIXES):
                     if not in_node_tree and depth < 2:
                         inner = archive.tar_entries(entry.content, file_budget)
                         self._entries(inner, f"{name}/", file_budget, depth + 1)
-                elif _LOG.fullmatch(base) and "/etc/" not in f"/{entry.name}":
+                elif _LOG_NAME.fullmatch(base) and "/etc/" not in f"/{entry.name}":
                     self._file(name, entry.content, entry.modified, file_budget, by_content=False)
-                elif base == "corosync.conf" or _WITH_ZONE.fullmatch(base):
-                    self._beside(name, b"".join(entry.content) if entry.size < _SMALL else b"")
-                elif not in_node_tree and entry.name.count("/") < 3 and not _NO_LOG.fullmatch(base):
+                elif base == "corosync.conf" or _TIME_ZONE_FILE.fullmatch(base):
+                    self._beside(
+                        name, b"".join(entry.content) if entry.size < _MAX_METADATA_SIZE else b""
+                    )
+                elif (
+                    not in_node_tree
+                    and entry.name.count("/") < 3
+                    and not _NON_LOG_NAME.fullmatch(base)
+                ):
                     self._file(name, entry.content, entry.modified, file_budget, by_content=True)
             except (OSError, UnpackError) as error:
                 if budget and budget.exceeded:
@@ -184,7 +196,7 @@ class _Reader:
         name: str,
         packed: Iterator[bytes],
         written: float,
-        budget: Budget,
+        budget: UnpackBudget,
         *,
         by_content: bool,
     ) -> None:
@@ -204,12 +216,12 @@ class _Reader:
             self.scanner.add(name, ())
         elif not by_content or has_times(head):
             self.places.append(
-                (self._input, _place(name, is_input=name == self._input), head[:2048])
+                (self._input, _node_folder(name, is_input=name == self._input), head[:2048])
             )
             self.files += [name, os.path.join(self._input, name)]
             self.scanner.add(name, content, written)
 
-    def _counted(self, packed: Iterator[bytes], budget: Budget) -> Iterator[bytes]:
+    def _counted(self, packed: Iterator[bytes], budget: UnpackBudget) -> Iterator[bytes]:
         """Yields the decompressed chunks, and counts them against the budget and as progress."""
         head = next(packed, b"")
         for chunk in decompressed(chain((head,), packed)):
@@ -224,13 +236,13 @@ class _Reader:
         if basename(name) == "corosync.conf":
             self.names.update(node_names(data))
         elif (zone := stated_zone(data.decode("utf-8", "replace"), "")) is not None:
-            self.zones[_place(name, is_input=False)] = zone
+            self.zones[_node_folder(name, is_input=False)] = zone
 
     def _saved(self, name: str, content: Iterable[bytes]) -> None:
         """Reads the log lines in a file of saved facts."""
         from hadoctor.collect.inputs import snapshot
         from hadoctor.collect.inputs.language import SIZE_MAX
-        from hadoctor.facts.node.log import Log as Fact
+        from hadoctor.facts.node.log import Log as LogFact
         from hadoctor.facts.serialize import LoadError
 
         data = bytearray()
@@ -242,9 +254,11 @@ class _Reader:
             node = snapshot.load(bytes(data))
         except LoadError as error:
             raise UnpackError(str(error)) from error
-        log = node.facts.get(Fact)
-        if not isinstance(log, Fact) or not log.events:
-            raise UnpackError(f"these saved facts have no log lines; give the output of '{EXPORT}'")
+        log = node.facts.get(LogFact)
+        if not isinstance(log, LogFact) or not log.events:
+            raise UnpackError(
+                f"these saved facts have no log lines; give the output of '{EXPORT_COMMAND}'"
+            )
         # The lines are read again, as their events lack values that tell causes apart.
         lines = {
             (
@@ -257,7 +271,7 @@ class _Reader:
         reparsed = (
             event
             for record, origin in sorted(lines, key=lambda line: line[0].time)
-            for event in events(origin, [record], 0, history=True)
+            for event in read_events(origin, [record], 0, history=True)
         )
         self.saved.append(NodeLog(node.name.partition(".")[0], tuple(reparsed), names=log.names))
         self.gaps.append(f"{name}: saved facts have only a few kinds of log lines")
@@ -269,73 +283,76 @@ class _Reader:
         self.done.add(self._input)
 
 
-def _place(name: str, *, is_input: bool) -> str:
+def _node_folder(name: str, *, is_input: bool) -> str:
     """Returns the folder of the node that a file belongs to.
 
     `is_input` means that the user named the file itself. Such a file may be named after its node."""
-    folder, base = _BELOW_NODE.sub("", dirname(name)), basename(name)
-    if name == STDIN or _LOG.fullmatch(base) or _WITH_ZONE.fullmatch(base):
+    folder, base = _NODE_SUBFOLDER.sub("", dirname(name)), basename(name)
+    if name == STDIN or _LOG_NAME.fullmatch(base) or _TIME_ZONE_FILE.fullmatch(base):
         return folder or "unnamed"
     return folder if folder and not is_input else base.partition(".")[0] or "unnamed"
 
 
-def _no_log(path: str, heads: Iterable[bytes]) -> str:
+def _explain_missing_log(path: str, heads: Iterable[bytes]) -> str:
     """Returns advice for an input that has no log line with a time."""
     head = next(filter(None, heads), b"")
     if os.path.isdir(path) and not head:
-        return f"no log in this folder; for the files of a journal, use '{EXPORT} -D FOLDER'"
+        return (
+            f"no log in this folder; for the files of a journal, use '{EXPORT_COMMAND} -D FOLDER'"
+        )
     if head.startswith(b"LPKSHHRH"):
-        return f"a binary journal; give the output of '{EXPORT} --file FILE'"
+        return f"a binary journal; give the output of '{EXPORT_COMMAND} --file FILE'"
     if re.search(rb"(?m)^\[ *\d+\.\d{6}\] ", head):
-        return f"its times count from the boot, and have no date; give the output of '{EXPORT}'"
+        return f"its times count from the boot, and have no date; give the output of '{EXPORT_COMMAND}'"
     if re.search(rb"(?m)^\s*(?:\w+ ?\{|<cib|<\?xml|primitive |property |node \d)", head):
         return "a configuration, not a log; use 'hadoctor check'"
     if re.search(rb"Cluster Summary|Current DC|Quorum information|Cluster name:", head):
         return "status output, not a log; give pacemaker.log, syslog or a bundle"
     return (
-        f"no log line with a time; give pacemaker.log, syslog, a bundle or the output of '{EXPORT}'"
+        f"no log line with a time; give pacemaker.log, syslog, a bundle"
+        f" or the output of '{EXPORT_COMMAND}'"
     )
 
 
 # The logs of running nodes.
 
 
-class Answer(NamedTuple):
+class LiveLogs(NamedTuple):
     """The logs of a running node, and the node names in its corosync.conf by node ID."""
 
     logs: OldLogs | Unknown
     names: Mapping[str, str]
 
 
-def asked(period: Period, world: World) -> NodeSnapshot:
+def fetch_logs(period: Period, world: World) -> NodeSnapshot:
     """Fetches the logs of a running node, as a snapshot with `LiveLogs` as its only fact. No probe runs."""
     settings = [CONF_PATH, *settings_files("pacemaker")]
     logs = world.on_node(
-        old_logs, signs(history=True), settings, *period.to_read(time.time(), live=True)
+        read_old_logs, search_keys(history=True), settings, *period.to_read(time.time(), live=True)
     )
     conf, host = world.reads([CONF_PATH, "/proc/sys/kernel/hostname"], 1024 * 1024)
     name = "unnamed" if isinstance(host, Unknown) else host.decode("utf-8", "replace").strip()
-    answer = Answer(logs, {} if isinstance(conf, Unknown) else node_names(conf))
-    return NodeSnapshot(name.partition(".")[0], world.now(), {}, {Answer: answer})
+    answer = LiveLogs(logs, {} if isinstance(conf, Unknown) else node_names(conf))
+    return NodeSnapshot(name.partition(".")[0], world.now(), {}, {LiveLogs: answer})
 
 
-def of_nodes(nodes: Mapping[str, NodeSnapshot]) -> Logs:
+def join_live_logs(nodes: Mapping[str, NodeSnapshot]) -> Logs:
     """Joins the logs of running nodes. `nodes` maps node names to the results of `fetch_logs`."""
-    logs: list[Log] = []
+    logs: list[ScannedLog] = []
     failures: list[str] = []
     notes: list[str] = []
     names: dict[str, str] = {}
     for name, node in nodes.items():
-        answer: Answer = node.facts[Answer]
+        answer: LiveLogs = node.facts[LiveLogs]
         names.update(answer.names)
         if isinstance(answer.logs, Unknown):
             failures.append(f"{name}: not read: {answer.logs.why}")
             continue
-        logs += (Log(scan, name, answer.logs.zones, live=True) for scan in answer.logs.scans)
+        logs += (ScannedLog(scan, name, answer.logs.zones, live=True) for scan in answer.logs.scans)
         failures += (f"{name}: {gap}" for gap in answer.logs.gaps)
         if answer.logs.volatile:
             notes.append(f"{name}: the journal is not persistent, so it begins with the last boot")
         if not any(scan.text for scan in answer.logs.scans):
             failures.append(f"{name}: found no log line in this period")
-    node_logs = by_node(logs, names, time.time())
+    node_logs = sort_by_node(logs, names, time.time())
     return node_logs._replace(gaps=[*failures, *notes, *node_logs.gaps], incomplete=bool(failures))

@@ -11,21 +11,21 @@ from datetime import datetime, timezone
 from itertools import groupby
 from typing import NamedTuple
 
-from hadoctor.facts.logs.events import Covered, Event, NodeLog, events
+from hadoctor.facts.logs.events import CoveredPeriod, Event, NodeLog, read_events
 from hadoctor.facts.logs.records import (
     DAY,
     LINE_MAX,
-    QUARTER,
+    QUARTER_HOUR,
     Record,
     Stamp,
     known_host,
-    record,
-    stamp,
+    parse_record,
+    parse_stamp,
     wall_time,
 )
-from hadoctor.facts.logs.scan import FIRST, FOUND, JOURNAL, LAST, SILENCE, SKIPPED, Scan
+from hadoctor.facts.logs.scan import FIRST, FOUND, JOURNAL, LAST, SILENCE_SECONDS, SKIPPED, Scan
 
-NODES_MAX = 128
+MAX_HOSTS = 128
 _DAEMONS = (
     "corosync",
     "pacemaker",
@@ -39,7 +39,7 @@ _DAEMONS = (
 )
 
 
-class Log(NamedTuple):
+class ScannedLog(NamedTuple):
     """One scanned log, with what is known about its node."""
 
     scan: Scan
@@ -55,7 +55,7 @@ class Logs(NamedTuple):
     nodes: Sequence[NodeLog]
     gaps: Sequence[str] = ()
     """What could not be read, as sentences."""
-    skipped: Mapping[str, Sequence[Covered]] = {}
+    skipped: Mapping[str, Sequence[CoveredPeriod]] = {}
     """By node: the parts of logs that were left out, because the logs had too many events."""
     incomplete: bool = False
     """Whether an input or a node could not be read."""
@@ -78,27 +78,29 @@ def node_names(conf: bytes) -> dict[str, str]:
     return names
 
 
-def by_node(logs: Sequence[Log], names: Mapping[str, str], now: float) -> Logs:
+def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: float) -> Logs:
     """Sorts the lines of the logs by node, and turns them into events. `names` maps node IDs to names."""
-    dated_logs = dated([log.scan for log in logs], now)
-    hosts = [_hosts(lines) for lines in dated_logs]
+    dated_logs = date_lines([log.scan for log in logs], now)
+    hosts = [_line_hosts(lines) for lines in dated_logs]
     members: dict[str, set[str]] = defaultdict(set)
     for log, lines, line_hosts in zip(logs, dated_logs, hosts, strict=True):
         members[log.place] |= {
-            host for host, line in zip(line_hosts, lines, strict=True) if host and _of_cluster(line)
+            host
+            for host, line in zip(line_hosts, lines, strict=True)
+            if host and _is_from_cluster(line)
         }
     outsiders = (
         set().union(*hosts).difference(*members.values()) if any(members.values()) else set()
     )
     if outsiders:
         cluster_text = " ".join(
-            line.record.line for lines in dated_logs for line in lines if _of_cluster(line)
+            line.record.line for lines in dated_logs for line in lines if _is_from_cluster(line)
         )
         outsiders -= set(cluster_text.split())
-    node_lines: dict[str, dict[str, list[Line]]] = defaultdict(lambda: defaultdict(list))
+    node_lines: dict[str, dict[str, list[ScannedLine]]] = defaultdict(lambda: defaultdict(list))
     node_zones: dict[str, Zones] = {}
     for log, lines, line_hosts in zip(logs, dated_logs, hosts, strict=True):
-        nodes = _nodes(
+        nodes = _nodes_by_host(
             log, dict.fromkeys(line_hosts), members[log.place], outsiders, names.values()
         )
         for host, line in zip(line_hosts, lines, strict=True):
@@ -106,12 +108,12 @@ def by_node(logs: Sequence[Log], names: Mapping[str, str], now: float) -> Logs:
                 node_lines[node][log.scan.origin].append(line)
                 node_zones[node] = node_zones.get(node) or log.zones
     results = [
-        _node(node, node_lines[node], node_zones[node], names)
-        for node in sorted(node_lines)[:NODES_MAX]
+        _build_node_log(node, node_lines[node], node_zones[node], names)
+        for node in sorted(node_lines)[:MAX_HOSTS]
     ]
     gaps = (
-        [f"only {NODES_MAX} of {len(node_lines)} hosts were read"]
-        if len(node_lines) > NODES_MAX
+        [f"only {MAX_HOSTS} of {len(node_lines)} hosts were read"]
+        if len(node_lines) > MAX_HOSTS
         else []
     )
     return Logs(
@@ -121,25 +123,25 @@ def by_node(logs: Sequence[Log], names: Mapping[str, str], now: float) -> Logs:
     )
 
 
-def _short(name: str) -> str:
+def _short_name(name: str) -> str:
     return name if name[:1].isdigit() else name.partition(".")[0]
 
 
-def _of_cluster(line: Line) -> bool:
+def _is_from_cluster(line: ScannedLine) -> bool:
     return line.record.program.startswith(_DAEMONS)
 
 
-def _hosts(lines: Sequence[Line]) -> list[str]:
+def _line_hosts(lines: Sequence[ScannedLine]) -> list[str]:
     """Returns the host of each line. A line without a host gets the host of the previous line."""
-    hosts = [_short(known_host(line.record.host))[:64] for line in lines]
+    hosts = [_short_name(known_host(line.record.host))[:64] for line in lines]
     host = next((name for name in hosts if name not in ("", "-")), "")
     for index, name in enumerate(hosts):
         hosts[index] = host = host if name in ("", "-") else name
     return hosts
 
 
-def _nodes(
-    log: Log,
+def _nodes_by_host(
+    log: ScannedLog,
     hosts: Iterable[str],
     members: Collection[str],
     outsiders: Container[str],
@@ -149,8 +151,8 @@ def _nodes(
 
     `members` are the cluster's hosts in the logs of the same folder or running node. `outsiders` are hosts
     outside the cluster, as in a central syslog. `listed` are the names in corosync.conf."""
-    spellings = {_short(name).lower(): name for name in listed}
-    place = spellings.get(_short(log.place).lower())
+    spellings = {_short_name(name).lower(): name for name in listed}
+    place = spellings.get(_short_name(log.place).lower())
     nodes = {}
     for host in hosts:
         hostname = host or (next(iter(members)) if len(members) == 1 else "")
@@ -161,65 +163,72 @@ def _nodes(
         ):
             name = place or log.place
         nodes[host] = name or (
-            "" if hostname in outsiders and hostname != _short(log.place) else hostname
+            "" if hostname in outsiders and hostname != _short_name(log.place) else hostname
         )
     return nodes
 
 
-def _node(
-    node: str, logs: Mapping[str, Sequence[Line]], node_zones: Zones, names: Mapping[str, str]
-) -> tuple[NodeLog, list[Covered]]:
+def _build_node_log(
+    node: str,
+    logs: Mapping[str, Sequence[ScannedLine]],
+    node_zones: Zones,
+    names: Mapping[str, str],
+) -> tuple[NodeLog, list[CoveredPeriod]]:
     """Returns the log of one node, and the time ranges that were skipped in it."""
-    node_zones = zones([line for lines in logs.values() for line in lines], node_zones)
+    node_zones = infer_zones([line for lines in logs.values() for line in lines], node_zones)
     zone = node_zones[-1][1] if node_zones else None
     node_events: list[Event] = []
-    covered: list[Covered] = []
-    skipped: list[Covered] = []
+    covered: list[CoveredPeriod] = []
+    skipped: list[CoveredPeriod] = []
     for origin, lines in logs.items():
         records_by_kind = [
-            (line.what, line.record._replace(time=in_utc(line, node_zones))) for line in lines
+            (line.what, line.record._replace(time=utc_time(line, node_zones))) for line in lines
         ]
         records = (record for kind, record in records_by_kind if kind == FOUND)
         if origin == JOURNAL:
             records = (record._replace(number=0) for record in records)
-        node_events += events(origin, records, zone or 0, history=True)
+        node_events += read_events(origin, records, zone or 0, history=True)
         marks = [(kind, record.time) for kind, record in records_by_kind if kind != FOUND]
-        covered += _stretches(origin, marks)
-        skipped += _skipped(origin, marks)
+        covered += _covered_ranges(origin, marks)
+        skipped += _skipped_ranges(origin, marks)
     node_events.sort(key=lambda event: event.time)
     return NodeLog(node, tuple(node_events), tuple(covered), zone, names), skipped
 
 
-def _stretches(origin: str, marks: Iterable[tuple[str, float]]) -> list[Covered]:
+def _covered_ranges(origin: str, marks: Iterable[tuple[str, float]]) -> list[CoveredPeriod]:
     """Returns the time ranges in which a log has lines without a long silence."""
-    ranges: list[Covered] = []
+    ranges: list[CoveredPeriod] = []
     for kind, time in marks:
-        if ranges and (kind == LAST or (kind == FIRST and abs(time - ranges[-1].last) <= SILENCE)):
-            ranges[-1] = Covered(origin, min(ranges[-1].first, time), max(ranges[-1].last, time))
+        if ranges and (
+            kind == LAST or (kind == FIRST and abs(time - ranges[-1].last) <= SILENCE_SECONDS)
+        ):
+            ranges[-1] = CoveredPeriod(
+                origin, min(ranges[-1].first, time), max(ranges[-1].last, time)
+            )
         elif kind == FIRST:
-            ranges.append(Covered(origin, time, time))
+            ranges.append(CoveredPeriod(origin, time, time))
     return ranges
 
 
-def _skipped(origin: str, marks: Sequence[tuple[str, float]]) -> Iterator[Covered]:
+def _skipped_ranges(origin: str, marks: Sequence[tuple[str, float]]) -> Iterator[CoveredPeriod]:
     """Yields the time ranges that the scanner dropped."""
     for dropped, group in groupby(marks, lambda mark: mark[0] == SKIPPED):
         if dropped:
             times = [time for _, time in group]
-            yield Covered(origin, min(times), max(times))
+            yield CoveredPeriod(origin, min(times), max(times))
 
 
 # Years and time zones for the lines that do not state them.
 
 Zones = Sequence[tuple[float, int]]
 """UTC offsets over time, sorted: pairs of a local time and the offset then, in seconds east of UTC."""
-_KEPT = re.compile(r"(\d{1,12})(.)(.*)")
-_DISORDER = 45 * DAY
+_SCANNED_LINE = re.compile(r"(\d{1,12})(.)(.*)")
+_MAX_DISORDER = 45 * DAY
 """How much later than the next line a line may be, and still be from the same year."""
 _YEAR = re.compile(r"\b2\d{3}\b")
 
 
-class Line(NamedTuple):
+class ScannedLine(NamedTuple):
     """A line that the scanner has kept."""
 
     what: str
@@ -229,18 +238,18 @@ class Line(NamedTuple):
     """The parsed line. Its time is the local time, read as if it were UTC."""
 
 
-def dated(scans: Sequence[Scan], now: float) -> list[list[Line]]:
+def date_lines(scans: Sequence[Scan], now: float) -> list[list[ScannedLine]]:
     """Returns the lines of each log, with the missing years added."""
-    logs = [list(_lines(scan)) for scan in scans]
-    stated_times = sorted(filter(None, map(_stated, logs)))
+    logs = [list(_parse_lines(scan)) for scan in scans]
+    stated_times = sorted(filter(None, map(_stated_time, logs)))
     anchor = stated_times[len(stated_times) // 2] if stated_times else 0
     return [
-        _with_years(lines, _latest(lines, scan.written, anchor, now))
+        _add_years(lines, _latest_possible_time(lines, scan.written, anchor, now))
         for scan, lines in zip(scans, logs, strict=True)
     ]
 
 
-def zones(lines: Sequence[Line], known: Zones) -> Zones:
+def infer_zones(lines: Sequence[ScannedLine], known: Zones) -> Zones:
     """Returns the time zones for those lines of one node that state none.
 
     A message that appears in two logs is the best evidence, because the journal can be printed in any zone.
@@ -249,12 +258,19 @@ def zones(lines: Sequence[Line], known: Zones) -> Zones:
     if len(with_zone) == len(lines) and known:
         return known
     messages = [line for line in with_zone if line.what == FOUND]
-    counts = Counter(map(_key, messages))
-    times = {_key(message): message.record.time - (message.stamp.zone or 0) for message in messages}
+    counts = Counter(map(_message_key, messages))
+    times = {
+        _message_key(message): message.record.time - (message.stamp.zone or 0)
+        for message in messages
+    }
     inferred = []
     for line in lines if messages else ():
-        if line.stamp.zone is None and line.what == FOUND and counts[key := _key(line)] == 1:
-            zone = round((line.record.time - times[key]) / QUARTER) * QUARTER
+        if (
+            line.stamp.zone is None
+            and line.what == FOUND
+            and counts[key := _message_key(line)] == 1
+        ):
+            zone = round((line.record.time - times[key]) / QUARTER_HOUR) * QUARTER_HOUR
             inferred += [(line.record.time, zone)] if abs(zone) <= 14 * 3600 else []
     # A periodic message that only one log has kept can match another of its kind.
     frequency = Counter(zone for _, zone in inferred)
@@ -270,7 +286,7 @@ def zones(lines: Sequence[Line], known: Zones) -> Zones:
     return sorted(inferred) or known or sorted(stated)
 
 
-def in_utc(line: Line, known: Zones) -> float:
+def utc_time(line: ScannedLine, known: Zones) -> float:
     """Returns the time of a line in UTC. Uses the nearest zone in time, as summer time may begin or end in
     a log."""
     wall, zone = line.record.time, line.stamp.zone
@@ -280,13 +296,13 @@ def in_utc(line: Line, known: Zones) -> float:
     return wall - (zone or 0)
 
 
-def _lines(scan: Scan) -> Iterator[Line]:
-    for number, kind, text in _KEPT.findall(scan.text.decode("utf-8", "replace")):
-        if timed := stamp(text):
-            yield Line(kind, timed, record(text[:LINE_MAX], 0, int(number)))
+def _parse_lines(scan: Scan) -> Iterator[ScannedLine]:
+    for number, kind, text in _SCANNED_LINE.findall(scan.text.decode("utf-8", "replace")):
+        if timed := parse_stamp(text):
+            yield ScannedLine(kind, timed, parse_record(text[:LINE_MAX], 0, int(number)))
 
 
-def _stated(lines: Sequence[Line]) -> float:
+def _stated_time(lines: Sequence[ScannedLine]) -> float:
     """Returns a time near the end of a log, if a timestamp or a date in a message has a year; otherwise
     0."""
     if full := next((line for line in reversed(lines) if line.stamp.year), None):
@@ -299,7 +315,9 @@ def _stated(lines: Sequence[Line]) -> float:
     return 0
 
 
-def _latest(lines: Sequence[Line], written: float, anchor: float, now: float) -> float:
+def _latest_possible_time(
+    lines: Sequence[ScannedLine], written: float, anchor: float, now: float
+) -> float:
     """Returns an upper bound for the time of a log's last line.
 
     Copying a file changes its modification time `written`. So `anchor`, a time from the other logs, takes
@@ -307,31 +325,31 @@ def _latest(lines: Sequence[Line], written: float, anchor: float, now: float) ->
     if not anchor:
         return (written or now) + DAY
     rotated = lines and written < anchor and written - lines[-1].stamp.wall(written + DAY) < DAY
-    return written + DAY if rotated else min(anchor + 183 * DAY, max(anchor, now) + _DISORDER)
+    return written + DAY if rotated else min(anchor + 183 * DAY, max(anchor, now) + _MAX_DISORDER)
 
 
-def _with_years(lines: Sequence[Line], latest: float) -> list[Line]:
+def _add_years(lines: Sequence[ScannedLine], latest: float) -> list[ScannedLine]:
     """Returns the lines with their years. Works backwards, so that it notices each New Year inside the
     log."""
     dated_lines = []
     for line in reversed(lines):
         if wall := line.stamp.wall(latest):
-            dated_lines.append(Line(line.what, line.stamp, line.record._replace(time=wall)))
-            latest = latest if line.stamp.year else wall + _DISORDER
+            dated_lines.append(ScannedLine(line.what, line.stamp, line.record._replace(time=wall)))
+            latest = latest if line.stamp.year else wall + _MAX_DISORDER
     return dated_lines[::-1]
 
 
-def _key(line: Line) -> tuple[int, str]:
+def _message_key(line: ScannedLine) -> tuple[int, str]:
     """Returns a key that is equal for the same message in all logs, whatever their time zones."""
-    return int(line.record.time) % QUARTER, line.record.line.partition(" | ")[0].rstrip()[-24:]
+    return int(line.record.time) % QUARTER_HOUR, line.record.line.partition(" | ")[0].rstrip()[-24:]
 
 
 # The period that the user selects with --since and --until.
 
-FORMS = (
+TIME_EXAMPLES = (
     "'2026-12-25', '2026-12-25 03:10', 'Dec 25 03:10', '03:10', 'yesterday', '2h' or '3 days ago'"
 )
-LIVE = 7 * DAY
+DEFAULT_LIVE_PERIOD = 7 * DAY
 """How far back the logs of running nodes are read without --since."""
 MARGIN = DAY
 """The extra time that is read: for the cause of the first incident, the end of the last one, and any time
@@ -341,13 +359,13 @@ _UNITS |= {"week w": 7 * DAY, "month": 31 * DAY, "year y": 366 * DAY}
 _SECONDS = {name: seconds for names, seconds in _UNITS.items() for name in names.split()}
 _SECONDS |= {f"{name}s": seconds for name, seconds in _SECONDS.items() if len(name) > 1}
 _AMOUNT = r"(\d{1,6}(?:\.\d{1,3})?) ?([a-z]+) ?"
-_WALL = re.compile(
+_WALL_CLOCK = re.compile(
     r"(?P<day>today|yesterday|\d{4}-\d\d-\d\d|[a-z]{3,9} \d\d?(?!\d|:))?[ t]?"
     r"(?:(?P<clock>\d\d?:\d\d)(?P<second>:\d\d)?(?:\.\d{1,9})? ?(?P<zone>z|utc|[+-]\d\d:?\d\d)?)?"
 )
 
 
-def moment(text: str, now: float, zone: int, last: float, *, end: bool = False) -> float:
+def parse_moment(text: str, now: float, zone: int, last: float, *, end: bool = False) -> float:
     """Parses a time into seconds since the epoch. Raises ValueError.
 
     `zone` is the UTC offset of the logs. `last` is the time at which they end, which supplies a missing
@@ -361,7 +379,7 @@ def moment(text: str, now: float, zone: int, last: float, *, end: bool = False) 
         amounts = re.findall(_AMOUNT, match[1])
         if all(unit in _SECONDS for _, unit in amounts):
             return max(1.0, now - sum(float(number) * _SECONDS[unit] for number, unit in amounts))
-    match = _WALL.fullmatch(text)
+    match = _WALL_CLOCK.fullmatch(text)
     if not match or not (match["day"] or match["clock"]):
         raise ValueError(text)
     clock = f"{(match['clock'] or '00:00').zfill(5)}{match['second'] or ':00'}"
@@ -370,7 +388,7 @@ def moment(text: str, now: float, zone: int, last: float, *, end: bool = False) 
     if day in (None, "today", "yesterday"):
         near = (now if day else last) + zone - DAY * (day == "yesterday")
         day = f"{datetime.fromtimestamp(near, timezone.utc):%Y-%m-%d}"
-    timed = stamp(f"{re.sub('(?<=[a-z]{3})[a-z]+', '', day)} {clock}{written} ")
+    timed = parse_stamp(f"{re.sub('(?<=[a-z]{3})[a-z]+', '', day)} {clock}{written} ")
     if not timed or not timed.wall(latest) or max(clock[3], clock[6]) > "5":
         raise ValueError(text)
     when = timed.wall(latest) - (zone if timed.zone is None else timed.zone)
@@ -389,15 +407,15 @@ class Period(NamedTuple):
 
     def limits(self, now: float, zone: int, last: float) -> tuple[float, float]:
         """Returns the start and the end in seconds since the epoch, with 0 for an open end."""
-        until = moment(self.until, now, zone, last, end=True) if self.until else 0
-        if self.since and _is_clock(self.until):
+        until = parse_moment(self.until, now, zone, last, end=True) if self.until else 0
+        if self.since and _is_time_of_day(self.until):
             # Two times of day belong to the same night.
-            since = moment(self.since, now, zone, last)
-            until = moment(self.until, now, zone, since, end=True)
+            since = parse_moment(self.since, now, zone, last)
+            until = parse_moment(self.until, now, zone, since, end=True)
             return since, until + DAY * (until < since)
         if not self.since:
             return self.length and (until or now) - self.length, until
-        return moment(self.since, now, zone, until or last), until
+        return parse_moment(self.since, now, zone, until or last), until
 
     def to_read(self, now: float, *, live: bool) -> tuple[float, float]:
         """Returns the limits for reading logs, with a margin.
@@ -407,12 +425,12 @@ class Period(NamedTuple):
         since, until = self.limits(now, 0, now)
         if not live and (since, until) != self.limits(now, 0, now - 400 * DAY):
             return 0, 0
-        margin = MARGIN * (2 if _is_clock(self.since) else 1)
+        margin = MARGIN * (2 if _is_time_of_day(self.since) else 1)
         return max(0, since - margin), until and until + margin
 
 
-ALL = Period()
+ALL_TIME = Period()
 
 
-def _is_clock(text: str) -> bool:
+def _is_time_of_day(text: str) -> bool:
     return re.match(r"\s*\d\d?:", text) is not None

@@ -9,11 +9,11 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.collect.bundle.outputs import EVENT
-from hadoctor.collect.probe.pacemaker import between
+from hadoctor.collect.bundle.outputs import FENCE_EVENT_PATTERN
+from hadoctor.collect.probe.pacemaker import seconds_between
 from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.facts.node.cluster import (
-    RESULTS,
+    EXIT_CODE_NAMES,
     Attribute,
     Ban,
     ClusterState,
@@ -22,36 +22,36 @@ from hadoctor.facts.node.cluster import (
     NodeState,
     ResourceState,
     plain,
-    telling,
+    relevant_attributes,
 )
 from hadoctor.facts.node.running import number
 from hadoctor.model.pacemaker.values import score
 
-_CLUSTER_TIME = r"(\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})"
+_CAPTURED_TIME = r"(\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})"
 
 
-def cluster(entries: list[Entry]) -> ClusterState:
+def parse_status(entries: list[StatusEntry]) -> ClusterState:
     """Returns the state of a cluster, as far as the text of its status shows it."""
     node_states: list[NodeState] = []
-    resources, failures, counts, attributes, bans = Resources(), [], [], [], []
+    resources, failures, counts, attributes, bans = ResourceListParser(), [], [], [], []
     status_text = "\n".join(entry.text for entry in entries)
-    updated = re.search(f"Last updated: {_CLUSTER_TIME}", status_text)
+    updated = re.search(f"Last updated: {_CAPTURED_TIME}", status_text)
     section = node = ""
     for text, indent in entries:
         if re.match(HEADING, text):
             section, node = text.lower(), ""
-        elif listed := nodes(text, remote="remote" in section):
+        elif listed := parse_nodes(text, remote="remote" in section):
             node = listed[0].name if text.startswith("Node") else ""
             node_states += () if "corosync" in section else listed
         elif resources.take(text, indent, node):
             continue
-        elif failed := failure(text):
+        elif failed := parse_failure(text):
             failures.append(failed)
         elif match := re.match(r"Node:? ([\w.-]+)", text):
             node = match[1]
-        elif node and (match := re.match(rf"{COUNT} fail-count=(\w+)", text)):
-            last = re.search(_CLUSTER_TIME, text)
-            age = between(last[1], updated[1]) if last and updated else None
+        elif node and (match := re.match(rf"{MIGRATION_THRESHOLD} fail-count=(\w+)", text)):
+            last = re.search(_CAPTURED_TIME, text)
+            age = seconds_between(last[1], updated[1]) if last and updated else None
             counts.append(
                 FailCount(match[1], node, score(match[3]) or 0, score(match[2]) or 0, age)
             )
@@ -75,15 +75,15 @@ def cluster(entries: list[Entry]) -> ClusterState:
         bans=tuple(bans),
         pending=tuple(plain(instance.id) for instance in instances if instance.changing),
         unfit=tuple(resources.unfit),
-        attributes=telling(attributes),
+        attributes=relevant_attributes(attributes),
         lacks_fence_device=bool(re.search(NO_FENCING, status_text)),
-        inactive=_inactive(status_text),
+        inactive=_count_inactive(status_text),
         unshown=("configuration", *(name for name, value in shown.items() if not value)),
     )
     return state.completed()
 
 
-def _inactive(text: str) -> int:
+def _count_inactive(text: str) -> int:
     """Returns the number of enabled resources if the status says "No active resources", otherwise 0."""
     match = re.search(
         r"\b(\d{1,6}) resources?(?: instances?)? configured(?: \((\d{1,6}) DISABLED)?", text
@@ -104,19 +104,19 @@ _TASK = (
     "(?P<task>start|stop|monitor|probe|promote|demote|notify|migrate_to|migrate_from"
     "|reload-agent|reload|asyncmon|meta-data|validate-all)"
 )
-_KEY = rf"{_ID}_{_TASK}_(?P<ms>\d{{1,12}})"
-_WORDINGS = (
-    rf"{_KEY} on (?P<node>\S+) '(?P<meaning>[^']*)' \((?P<code>-?\d+)\)",
-    rf"{_KEY} \(node=(?P<node>[^,]+), call=-?\d+, rc=(?P<code>-?\d+)",
+_OPERATION_KEY = rf"{_ID}_{_TASK}_(?P<ms>\d{{1,12}})"
+_FAILURE_FORMATS = (
+    rf"{_OPERATION_KEY} on (?P<node>\S+) '(?P<meaning>[^']*)' \((?P<code>-?\d+)\)",
+    rf"{_OPERATION_KEY} \(node=(?P<node>[^,]+), call=-?\d+, rc=(?P<code>-?\d+)",
     rf"{_ID} (?:(?P<every>[\w.]+)-interval )?{_TASK} on (?P<node>\S+)"
     r" (?:returned '(?P<meaning>[^']*)'|could not be executed \((?P<status>[^:)]*))",
 )
-BEGINS = (
+FAILURE_START = (
     r"[\w.:-]{1,200}(?:_\d{1,12} (?:on \S+(?: '|$)|\(node=)"
     r"| (?:\S{1,30}-interval )?[a-z_-]{4,12} on \S+ (?:returned '|could not be executed))"
 )
-_CODES = {
-    **{words: code for code, words in RESULTS.items()},
+_EXIT_CODES = {
+    **{words: code for code, words in EXIT_CODE_NAMES.items()},
     "unknown error": 1,
     "error occurred": 1,
     "unimplemented": 3,
@@ -124,29 +124,29 @@ _CODES = {
     "master (failed)": 9,
     "promoted and failed": 9,
 }
-_MS = {"d": 86_400_000, "h": 3_600_000, "m": 60_000, "s": 1000, "ms": 1}
-_FAILURES_TIME = r"\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4}"
+_MILLISECONDS = {"d": 86_400_000, "h": 3_600_000, "m": 60_000, "s": 1000, "ms": 1}
+_TIME = r"\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4}"
 
 
-def failure(entry: str) -> Failure | None:
+def parse_failure(entry: str) -> Failure | None:
     """Returns the failed action that an entry describes, or None."""
-    match = next(filter(None, (re.match(wording, entry) for wording in _WORDINGS)), None)
+    match = next(filter(None, (re.match(wording, entry) for wording in _FAILURE_FORMATS)), None)
     if match is None:
         return None
     fields, remainder = match.groupdict(""), entry[match.end() :]
-    when = re.search(_FAILURES_TIME, remainder)
+    when = re.search(_TIME, remainder)
     meaning, status = fields.get("meaning", ""), fields.get("status", "")
     if "ms" in fields:
         code, interval = number(fields["code"]), int(fields["ms"])
-        status = _value(remainder, r"status='?([A-Za-z ]+)")
-        reason = _value(remainder, r"exit-?reason='(.*)").partition("', last-rc-change")[0]
+        status = _first_group(remainder, r"status='?([A-Za-z ]+)")
+        reason = _first_group(remainder, r"exit-?reason='(.*)").partition("', last-rc-change")[0]
         reason = reason.removesuffix(",").removesuffix("'")
-        meaning = meaning or remainder.partition("): ")[2] or RESULTS.get(code, "")
+        meaning = meaning or remainder.partition("): ")[2] or EXIT_CODE_NAMES.get(code, "")
     else:
-        code = _CODES.get((meaning or status).lower(), 1)
+        code = _EXIT_CODES.get((meaning or status).lower(), 1)
         parts = re.findall(r"(\d{1,9}(?:\.\d+)?)(ms|[dhms])", fields["every"][:40])
-        interval = round(sum(float(amount) * _MS[unit] for amount, unit in parts))
-        reason = _reason(re.split(f" at {_FAILURES_TIME}", remainder)[0], enclosed=bool(status))
+        interval = round(sum(float(amount) * _MILLISECONDS[unit] for amount, unit in parts))
+        reason = _exit_reason(re.split(f" at {_TIME}", remainder)[0], enclosed=bool(status))
     return Failure(
         fields["id"],
         fields["task"].replace("probe", "monitor"),
@@ -161,36 +161,36 @@ def failure(entry: str) -> Failure | None:
     )
 
 
-def _value(text: str, pattern: str) -> str:
+def _first_group(text: str, pattern: str) -> str:
     """Returns the first group that the pattern captures, or an empty string."""
     match = re.search(pattern, text)
     return match[1] if match else ""
 
 
-def _reason(text: str, *, enclosed: bool) -> str:
+def _exit_reason(text: str, *, enclosed: bool) -> str:
     """Returns the exit reason of an action. Pacemaker 2.1.2 writes `because '…'`; later releases use
     parentheses."""
-    if because := _value(text, r"^\)? because '(.*)"):
+    if because := _first_group(text, r"^\)? because '(.*)"):
         return because.removesuffix("'")
-    return _value(text, "^: (.*)" if enclosed else r"^ \((.*)").removesuffix(")")
+    return _first_group(text, "^: (.*)" if enclosed else r"^ \((.*)").removesuffix(")")
 
 
 # The nodes, as crm_mon and `pcs status nodes` list them.
 
-LIST = (
+NODE_LIST = (
     r"(?P<kind>Remote|Guest)?(?P<state>Online|OFFLINE|Offline|Standby|Maintenance)"
     r"(?: with resource\(s\) running)?:(?P<names> ?\[.*|(?: [\w.@-]+)*$)"
 )
-ONE = (
+SINGLE_NODE = (
     r"(?P<kind>Remote|Guest|Container)?Node:? (?P<names>[\w.@-]+)(?: \((?P<id>[\w-]+)\))?: "
     r"(?P<state>(?:online|OFFLINE|UNCLEAN|standby|pending|maintenance).*)"
 )
 
 
-def nodes(entry: str, *, remote: bool) -> list[NodeState]:
+def parse_nodes(entry: str, *, remote: bool) -> list[NodeState]:
     """Returns the nodes that an entry lists. `remote` means that it is below pcs's heading for remote
     nodes."""
-    match = re.match(LIST, entry) or re.match(ONE, entry)
+    match = re.match(NODE_LIST, entry) or re.match(SINGLE_NODE, entry)
     if match is None:
         return []
     fields = match.groupdict("")
@@ -209,10 +209,10 @@ def nodes(entry: str, *, remote: bool) -> list[NodeState]:
         health=health[1] if health else "",
         leaving="shutting down" in state,
     )
-    return [node._replace(name=name) for name in names(fields["names"])]
+    return [node._replace(name=name) for name in parse_names(fields["names"])]
 
 
-def names(text: str) -> list[str]:
+def parse_names(text: str) -> list[str]:
     """Returns the node names in a list such as `[ a b (2) guest@host ]`."""
     words = text.partition("]")[0].replace("[", " ").split()
     return [word.partition("@")[0] for word in words if word[0].isalnum()]
@@ -228,8 +228,10 @@ CONTAINER = (
     r"(?P<kind>Resource Group|Clone Set|Master/Slave Set|Container bundle(?: set)?"
     r"|(?:[Dd]ocker|[Pp]odman|rkt) container(?: set)?): (?P<id>[\w.-]+(?::\d+)?)(?: \[(?P<child>[^]]*)\])?"
 )
-COPIES = r"(Started|Stopped|Masters|Slaves|Promoted|Unpromoted)(?: \(([a-z ]+)\))?: ?\[(.*)"
-SOMEWHERE = "?"
+CLONE_INSTANCES = (
+    r"(Started|Stopped|Masters|Slaves|Promoted|Unpromoted)(?: \(([a-z ]+)\))?: ?\[(.*)"
+)
+UNKNOWN_NODE = "?"
 """Used as the node of a resource that is only shown as started."""
 _ROLES = {
     **{role: role for role in ("Started", "Stopped", "Promoted", "Unpromoted")},
@@ -237,9 +239,9 @@ _ROLES = {
     **dict.fromkeys(("Master", "Masters"), "Promoted"),
     **dict.fromkeys(("Slave", "Slaves"), "Unpromoted"),
 }
-_UNFIT = {"not installed": 5, "invalid parameter": 2}
-_DEPTH_MAX = 2
-_MEMBERS_MAX = 50
+_PROBE_FAILURE_CODES = {"not installed": 5, "invalid parameter": 2}
+_MAX_DEPTH = 2
+_MAX_MEMBERS = 50
 
 
 class _Container(NamedTuple):
@@ -252,7 +254,7 @@ class _Container(NamedTuple):
     indent: int
 
 
-class Resources:
+class ResourceListParser:
     """Collects the resources from the entries of a status, one entry at a time."""
 
     def __init__(self) -> None:
@@ -266,8 +268,8 @@ class Resources:
         listed."""
         if match := re.match(CONTAINER, entry):
             self._enter(match, indent)
-        elif match := re.match(COPIES, entry):
-            self._copies(_ROLES[match[1]], match[2] or "", names(match[3]))
+        elif match := re.match(CLONE_INSTANCES, entry):
+            self._copies(_ROLES[match[1]], match[2] or "", parse_names(match[3]))
         elif match := re.match(PRIMITIVE, entry):
             self._primitive(match, indent, node)
         return match is not None
@@ -282,7 +284,7 @@ class Resources:
             if len(instance.parents) > 1:
                 members.setdefault(plain(instance.parents[-1]), {})[plain(instance.id)] = instance
         for instance in self._found:
-            inside = [*members.get(instance.id, {}).values()][:_MEMBERS_MAX]
+            inside = [*members.get(instance.id, {}).values()][:_MAX_MEMBERS]
             yield from (
                 instance._replace(
                     id=member.id, agent=member.agent, around=member.around, parents=member.parents
@@ -294,7 +296,7 @@ class Resources:
         words = match["kind"]
         kind = "group" if "Group" in words else "clone" if words.endswith("Set") else "bundle"
         cloned = kind == "group" and plain(match["id"]) != match["id"]
-        self._open = self._open[: _DEPTH_MAX - 1] if cloned else []
+        self._open = self._open[: _MAX_DEPTH - 1] if cloned else []
         flags = _flags(match.string[match.end() :])
         self._open.append(_Container(match["id"], kind, match["child"] or "", flags, indent))
         self._empty = True
@@ -308,22 +310,22 @@ class Resources:
         for node in nodes:
             name = clone.child or clone.id
             self._add(name, "", role, () if role == "Stopped" else (node,), frozenset({flag}))
-            if flag in _UNFIT:
-                self.unfit.append(Failure(name, "probe", node, _UNFIT[flag], flag))
+            if flag in _PROBE_FAILURE_CODES:
+                self.unfit.append(Failure(name, "probe", node, _PROBE_FAILURE_CODES[flag], flag))
 
     def _primitive(self, match: re.Match[str], indent: int, node: str) -> None:
         name, remainder = match["id"], match.string[match.end() :]
-        while self._open and not self._empty and not _within(self._open[-1], name, indent):
+        while self._open and not self._empty and not _is_member(self._open[-1], name, indent):
             self._open.pop()
         self._empty = False
-        words = names(re.sub(r"\([^()]*\)|[][]", " ", remainder))
+        words = parse_names(re.sub(r"\([^()]*\)|[][]", " ", remainder))
         marks = {word for word in words if word in ("FAILED", "ORPHANED", "REMOVED")}
         role = next((_ROLES[word] for word in words if word in _ROLES), "")
         if not role and "FAILED" not in marks:
             return  # The end of the line is cut off.
         nodes = [word for word in words if word not in _ROLES and word not in marks]
         nodes = nodes if "[" in remainder else nodes[:1]
-        nodes = [] if role == "Stopped" else nodes or [node or SOMEWHERE]
+        nodes = [] if role == "Stopped" else nodes or [node or UNKNOWN_NODE]
         if self._open and re.fullmatch(r"\d+", name.removeprefix(f"{self._open[0].id}-")):
             replica = self._open[0].kind == "bundle" and "pacemaker:remote" not in match["agent"]
             name = self._open[0].id if replica else name
@@ -331,7 +333,9 @@ class Resources:
         agent = match["agent"].replace("::", ":").replace(" ", "")
         self._add(name, agent, role or "Started", tuple(nodes), flags)
         self.unfit += (
-            Failure(name, "probe", "a node", _UNFIT[flag], flag) for flag in flags if flag in _UNFIT
+            Failure(name, "probe", "a node", _PROBE_FAILURE_CODES[flag], flag)
+            for flag in flags
+            if flag in _PROBE_FAILURE_CODES
         )
 
     def _add(
@@ -360,7 +364,7 @@ class Resources:
         )
 
 
-def _within(container: _Container, name: str, indent: int) -> bool:
+def _is_member(container: _Container, name: str, indent: int) -> bool:
     """Returns whether a resource belongs to a container. If the indentation is lost, only the names show
     it."""
     replica = container.kind == "bundle" and name.startswith(f"{container.id}-")
@@ -383,23 +387,23 @@ HEADING = (
     r"|Negative Location Constraints):"
 )
 NO_FENCING = r"(?:WARNING: )?[Nn]o stonith devices and stonith-enabled is not false"
-COUNT = r"([\w.:-]{1,200}): migration-threshold=(\w+)"
-_FIRST = (
+MIGRATION_THRESHOLD = r"([\w.:-]{1,200}): migration-threshold=(\w+)"
+_OPENING_ENTRIES = (
     HEADING,
     NO_FENCING,
-    COUNT,
-    EVENT,
+    MIGRATION_THRESHOLD,
+    FENCE_EVENT_PATTERN,
     r"Cluster name: \S+$|Stack: (?:corosync|cman|openais|classic|[Hh]eartbeat|unknown)",
     r"Current DC: |Last updated: \w{3} \w{3} |\d+ (?i:nodes?)(?: and \d+ resources?)? configured",
     r"(?:Remote|Guest)?(?:Online|OFFLINE): ?\[|\*{0,3} ?Resource management is DISABLED",
-    ONE,
+    SINGLE_NODE,
     PRIMITIVE,
     CONTAINER,
-    BEGINS,
+    FAILURE_START,
 )
-_OTHER = (
-    LIST,
-    COPIES,
+_LATER_ENTRIES = (
+    NODE_LIST,
+    CLONE_INSTANCES,
     r"Node:? [\w.@-]+(?: \([\w-]+\))?:|Replica\[\d|Resources:$|WARNINGS?:|Tickets:|Operations:$",
     r"Last change:|Version: \d|\d+ (?i:resources?)(?: instances?)? configured|={6}|No (?:\w+ )?resources",
     r"error: (?:Resource start-up dis|Either configure|NOTE: Clusters|CIB did not)|Configuration invalid",
@@ -415,24 +419,24 @@ _WRAPPED = (
 )
 
 
-def _any(*patterns: str) -> str:
+def _any_of(*patterns: str) -> str:
     """Returns a pattern that matches any of the patterns, without their named groups."""
     return "(?:" + re.sub(r"\(\?P<\w+>", "(?:", "|".join(patterns)) + ")"
 
 
-FIRST = BULLET + _any(*_FIRST)
-FURTHER = BULLET + _any(*_OTHER, _WRAPPED, _AGENT)
-_ENTRY = _any(*_FIRST, *_OTHER)
+FIRST_LINE = BULLET + _any_of(*_OPENING_ENTRIES)
+FURTHER_LINE = BULLET + _any_of(*_LATER_ENTRIES, _WRAPPED, _AGENT)
+_ENTRY = _any_of(*_OPENING_ENTRIES, *_LATER_ENTRIES)
 
 
-class Entry(NamedTuple):
+class StatusEntry(NamedTuple):
     """One logical line of a status."""
 
     text: str
     indent: int
 
 
-def entries(text: str) -> Iterator[Entry]:
+def status_entries(text: str) -> Iterator[StatusEntry]:
     """Yields the entries of a status. A line that does not begin an entry continues the previous one."""
     last = None
     for line in re.sub(rf"\n[ \t]{{0,80}}(?={_AGENT})", " ", text).splitlines():
@@ -445,6 +449,6 @@ def entries(text: str) -> Iterator[Entry]:
             continue
         if last:
             yield last
-        last = Entry(words, indent) if words else None
+        last = StatusEntry(words, indent) if words else None
     if last:
         yield last

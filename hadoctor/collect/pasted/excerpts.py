@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.configuration import configuration
+from hadoctor.collect.inputs.configuration import read_configuration
 from hadoctor.collect.inputs.foreign import UNKNOWN
 from hadoctor.collect.inputs.language import (
     CONF,
@@ -19,17 +19,17 @@ from hadoctor.collect.inputs.language import (
 )
 from hadoctor.collect.inputs.pacemaker import as_partial
 from hadoctor.collect.inputs.snapshot import HOSTS, SBD
-from hadoctor.collect.pasted.part import GAP, PROSE, Found, Part, Reader, plain
+from hadoctor.collect.pasted.part import GAP, PROSE, LocatedPart, Part, Reader, plain_lines
 from hadoctor.collect.pasted.readers.pacemaker import CONFIGURE, SECTIONS, STATEMENTS
-from hadoctor.collect.pasted.split import split, typed
+from hadoctor.collect.pasted.split import split, typed_command
 from hadoctor.command import sh
-from hadoctor.facts.subject import Input, Subject, holds_in_excerpt, never, with_parts
+from hadoctor.facts.subject import Input, Subject, allow_no_edit, holds_in_excerpt, with_parts
 from hadoctor.finding import Finding
 from hadoctor.phrase import listed
 from hadoctor.source import Source
 from hadoctor.target import Targets
 
-_HEADS = {
+_UNIQUE_LINES = {
     CONF: rf"(?m)^[ \t]*({SECTIONS}) ?\{{",
     CRM: rf"(?m)^((?:{STATEMENTS}) +\S+)",
     PCS_CONFIG: r"(?m)^[ \t]*(Resource: \S+|Cluster Properties|Location Constraints)",
@@ -38,13 +38,13 @@ _HEADS = {
     HOSTS: r"(?m)^(127\.0\.0\.1)\s",
 }
 """Patterns for the lines that a configuration has only once. A part that repeats one is another version."""
-_CUTS = re.compile(r"\||\b(?:head|tail|e?grep)\b|\bshow +\S")
+_FILTERING_COMMAND = re.compile(r"\||\b(?:head|tail|e?grep)\b|\bshow +\S")
 _ENDS_IN_A_NAME = re.compile(r"\s*(?:property|rsc_defaults|op_defaults) .*\s[\w-]+\s*")
 """A statement that was cut off after a name. In these statements, the crm shell prints a value after each
 name."""
 
 
-class Excerpt(NamedTuple):
+class PastedConfig(NamedTuple):
     """A pasted configuration. Blank lines pad it, so that it keeps its line numbers from the pasted
     text."""
 
@@ -58,70 +58,73 @@ class Excerpt(NamedTuple):
         kind, data = self.notation, source.data
         if why := too_large(kind, data.lstrip(b"\n")):
             return Input(source.name, kind, why)
-        subject = configuration(source.name, Recognised(kind, "", data, data), targets, None)
+        subject = read_configuration(source.name, Recognised(kind, "", data, data), targets, None)
         if isinstance(subject, Input):
             return subject
         if self.whole:
-            return subject._replace(allows=never)
+            return subject._replace(allows=allow_no_edit)
         if kind == CONF:
-            return subject._replace(allows=never, keeps=holds_in_excerpt, example=source.name)
-        return as_partial(subject)._replace(allows=never, keeps=_not_of_syntax)
+            return subject._replace(
+                allows=allow_no_edit, keeps=holds_in_excerpt, example=source.name
+            )
+        return as_partial(subject)._replace(allows=allow_no_edit, keeps=_is_not_blocking)
 
 
-def _not_of_syntax(_code: str, finding: Finding) -> bool:
+def _is_not_blocking(_code: str, finding: Finding) -> bool:
     return finding.blocks is None
 
 
-def excerpts(located_parts: Sequence[Found]) -> dict[str, Excerpt]:
+def extract_configs(located_parts: Sequence[LocatedPart]) -> dict[str, PastedConfig]:
     """Returns one excerpt for each notation: a complete one if there is any, otherwise the first."""
     parts: dict[tuple[str, Reader], list[Part]] = {}
     candidates = []
     for path, reader, part, is_file in located_parts:
         if is_file:
             data = part.text.encode(errors="surrogateescape")
-            candidates.append(Excerpt(path, reader.notation, data, whole=True))
+            candidates.append(PastedConfig(path, reader.notation, data, whole=True))
         elif reader.notation:
             parts.setdefault((path, reader), []).append(part)
-    candidates += (_joined(*key, group) for key, group in parts.items())
+    candidates += (_join_parts(*key, group) for key, group in parts.items())
     candidates.sort(key=lambda excerpt: not excerpt.whole)
     return {excerpt.notation: excerpt for excerpt in reversed(candidates)}
 
 
-def _joined(path: str, reader: Reader, parts: Sequence[Part]) -> Excerpt:
+def _join_parts(path: str, reader: Reader, parts: Sequence[Part]) -> PastedConfig:
     """Joins the parts of one file that have the same notation."""
     lines: list[str] = []
     seen: set[str] = set()
     notation, is_cut, commands = reader.notation, reader.typed, []
     for part in parts:
-        heads = set(re.findall(_HEADS[notation], part.text))
+        heads = set(re.findall(_UNIQUE_LINES[notation], part.text))
         if heads & seen:
             continue
         seen |= heads
         part_lines = re.sub(rf"\A{CONFIGURE}", "", part.text).split("\n")[:-1]
-        repaired, has_gaps = _MENDERS.get(notation, _as_they_are)(part_lines)
-        is_cut = is_cut or has_gaps or bool(_CUTS.search(part.command))
+        repaired, has_gaps = _REPAIR_FUNCTIONS.get(notation, _keep_lines)(part_lines)
+        is_cut = is_cut or has_gaps or bool(_FILTERING_COMMAND.search(part.command))
         commands.append(part.command)
         lines += [""] * (part.line - 1 - len(lines)) + repaired
     if notation == CONF and not (all(commands) and "totem" in seen):
         is_cut = is_cut or not seen >= {"totem", "nodelist", "quorum"}
     # Without the command that printed it, a crm configuration may be incomplete.
     is_cut = is_cut or (notation == CRM and not all(commands))
-    return Excerpt(path, notation, "\n".join((*lines, "")).encode(), not is_cut)
+    return PastedConfig(path, notation, "\n".join((*lines, "")).encode(), not is_cut)
 
 
-def _sections(lines: list[str]) -> tuple[list[str], bool]:
+def _repair_corosync(lines: list[str]) -> tuple[list[str], bool]:
     """Returns the lines of a corosync.conf in a form that parses, and whether some are missing.
 
     Blanks out gap markers and the text around the sections, and adds the closing braces that were cut
     off."""
     has_gaps = any(
-        GAP.match(line) or line.endswith(("...", "… }", "... }")) for line in map(_code, lines)
+        GAP.match(line) or line.endswith(("...", "… }", "... }"))
+        for line in map(_strip_comment, lines)
     )
-    starts = [number for number, line in enumerate(lines) if re.match(_HEADS[CONF], line)]
+    starts = [number for number, line in enumerate(lines) if re.match(_UNIQUE_LINES[CONF], line)]
     first = starts[0] if starts else len(lines)
     kept, depth, last = [""] * first, 0, ""
     for number, line in enumerate(lines[first:], first):
-        code, begins = _code(line), bool(re.match(_HEADS[CONF], line))
+        code, begins = _strip_comment(line), bool(re.match(_UNIQUE_LINES[CONF], line))
         if has_gaps and begins and depth > 0:
             break  # A brace was left out.
         outside = depth <= 0 and not begins and (has_gaps or number > starts[-1]) and code.strip()
@@ -137,12 +140,12 @@ def _sections(lines: list[str]) -> tuple[list[str], bool]:
         last = code or last
     # If the last section is closed, a missing brace is damage.
     open_ended = depth > 0 and (has_gaps or last != "}")
-    lacks_start = any(re.search(r"[{}]|\w: \S+$", _code(line)) for line in lines[:first])
+    lacks_start = any(re.search(r"[{}]|\w: \S+$", _strip_comment(line)) for line in lines[:first])
     is_cut = has_gaps or open_ended or lacks_start or any(map(GAP.match, lines))
     return kept + ["}"] * (min(depth, 9) if open_ended else 0), is_cut
 
 
-def _code(line: str) -> str:
+def _strip_comment(line: str) -> str:
     return line.partition("#")[0].rstrip()
 
 
@@ -150,7 +153,7 @@ def _is_prose(line: str) -> bool:
     return not re.search(r"[{}]|\A\s*[a-z_\d]+: \S+\Z", line)
 
 
-def _statements(lines: list[str]) -> tuple[list[str], bool]:
+def _repair_crm(lines: list[str]) -> tuple[list[str], bool]:
     """Returns the lines of a crm configuration in a form that parses, and whether they had to be changed.
 
     Blanks out incomplete statements, and adds the backslashes that wrapped lines lack."""
@@ -178,18 +181,18 @@ def _is_whole(statement: list[str]) -> bool:
     return not cut and bool(re.match(rf"\s*(?:{STATEMENTS}) |#", statement[0]))
 
 
-def _as_they_are(lines: list[str]) -> tuple[list[str], bool]:
+def _keep_lines(lines: list[str]) -> tuple[list[str], bool]:
     return lines, any(map(GAP.match, lines))
 
 
-_MENDERS = {CONF: _sections, CRM: _statements}
+_REPAIR_FUNCTIONS = {CONF: _repair_corosync, CRM: _repair_crm}
 """By notation, a function that returns lines that parse, and whether some are missing."""
 
 
 # How `hadoctor check` treats a text that has more than a configuration, or only a part of one.
 
 
-class Mixed(NamedTuple):
+class MixedInput(NamedTuple):
     """The configuration to check in a text that may also have other content."""
 
     subject: Subject | Input
@@ -197,14 +200,16 @@ class Mixed(NamedTuple):
     """What was not checked, for the user."""
 
 
-def checked(parsed: Subject | Input, data: bytes, argument: str, targets: Targets) -> Mixed:
+def config_to_check(
+    parsed: Subject | Input, data: bytes, argument: str, targets: Targets
+) -> MixedInput:
     """Returns the configuration to check in a text.
 
     `parsed` is the result of reading the whole text as one configuration. `argument` is the text's name on
     a command line."""
     path = parsed.path if isinstance(parsed, Input) else parsed.input.path
-    lines = plain(data)
-    parts = [Found(path, reader, part) for reader, part in split(lines)]
+    lines = plain_lines(data)
+    parts = [LocatedPart(path, reader, part) for reader, part in split(lines)]
     unchecked = listed(
         dict.fromkeys(part.reader.name for part in parts if not part.reader.notation)
     )
@@ -212,18 +217,24 @@ def checked(parsed: Subject | Input, data: bytes, argument: str, targets: Target
     note = f"{path}: not checked: {unchecked}; run: {advice}" if unchecked else ""
     if isinstance(parsed, Subject) and _has_commands(parsed, lines):
         # The parser for shell sessions has already left out the output of the commands.
-        return Mixed(parsed._replace(allows=never), note) if unchecked else Mixed(parsed)
+        return (
+            MixedInput(parsed._replace(allows=allow_no_edit), note)
+            if unchecked
+            else MixedInput(parsed)
+        )
     if not unchecked and not (isinstance(parsed, Subject) and _is_post(parsed, lines, parts)):
-        return Mixed(parsed)
-    configs = [excerpt for notation, excerpt in excerpts(parts).items() if notation in NOTATIONS]
+        return MixedInput(parsed)
+    configs = [
+        excerpt for notation, excerpt in extract_configs(parts).items() if notation in NOTATIONS
+    ]
     results = with_parts(excerpt.read(Source(path, excerpt.data), targets) for excerpt in configs)
     if subjects := [result._replace(parts=()) for result in results if isinstance(result, Subject)]:
         if not note and not all(excerpt.whole for excerpt in configs):
             note = f"{path}: an excerpt, so only the lines that it has were checked"
-        return Mixed(subjects[0]._replace(parts=tuple(subjects[1:])), note)
+        return MixedInput(subjects[0]._replace(parts=tuple(subjects[1:])), note)
     if unchecked and (isinstance(parsed, Subject) or parsed.error == UNKNOWN):
-        return Mixed(Input(path, "unknown", f"{unchecked}; run: {advice}"))
-    return Mixed(parsed)
+        return MixedInput(Input(path, "unknown", f"{unchecked}; run: {advice}"))
+    return MixedInput(parsed)
 
 
 def _has_commands(subject: Subject, lines: Sequence[str]) -> bool:
@@ -234,7 +245,7 @@ def _has_commands(subject: Subject, lines: Sequence[str]) -> bool:
     return "pcs" in NOTATIONS[subject.input.kind].programs or any(map(changes.search, lines))
 
 
-def _is_post(subject: Subject, lines: Sequence[str], parts: Sequence[Found]) -> bool:
+def _is_post(subject: Subject, lines: Sequence[str], parts: Sequence[LocatedPart]) -> bool:
     """Returns whether the text looks like a forum post: it has gaps, prose or the output of other commands.
 
     A single odd line does not count, because it may be damage in a real file."""
@@ -246,8 +257,8 @@ def _is_post(subject: Subject, lines: Sequence[str], parts: Sequence[Found]) -> 
         for number in range(part.part.line, part.part.line + part.part.text.count("\n"))
     }
     outside = [line for number, line in enumerate(lines, 1) if line and number not in inside]
-    commands = [line for line in outside if typed(line)]
-    if len(commands) > 1 and any(not typed(line) and line[0] != "#" for line in outside):
+    commands = [line for line in outside if typed_command(line)]
+    if len(commands) > 1 and any(not typed_command(line) and line[0] != "#" for line in outside):
         return True
     sentences = [line for line in outside if PROSE.match(line)]
     if sentences and commands:

@@ -25,7 +25,7 @@ class Part(NamedTuple):
     """The line on which the part begins in the pasted text."""
 
 
-class Answers(NamedTuple):
+class PartData(NamedTuple):
     """What a part shows about a node. Whatever it leaves out counts as unknown, never as missing."""
 
     node: str = ""
@@ -50,7 +50,7 @@ class Reader(NamedTuple):
     """A pattern for the lines with which such a part can begin, even if its beginning is cut off."""
     further: str
     """A pattern for the other lines of such a part. Blank lines and `...` belong to every part."""
-    read: Callable[[Part], Iterable[Answers]]
+    read: Callable[[Part], Iterable[PartData]]
     commands: str = ""
     """A pattern for the commands that print such a part. Everything up to the next prompt is then their
     output."""
@@ -60,7 +60,7 @@ class Reader(NamedTuple):
     """Whether such a part is a command, and not the output of one."""
 
 
-class Found(NamedTuple):
+class LocatedPart(NamedTuple):
     """A part, with the path of its file and the reader that recognised it."""
 
     path: str
@@ -87,8 +87,8 @@ _FENCE = re.compile(
     r"(?i)\s{0,40}(?:(?:```|~~~)[\w -]{0,20}|\{(?:code|noformat)[^{}]{0,40}\}|\[/?code[^\]]{0,40}\]"
     r"|</?(?:pre|code)>|code:)\Z"
 )
-_INLINE = re.compile(r"(?i)\A(?:\[code(?:=\w{1,20})?\]|```|<pre>)|(?:\[/code\]|```|</pre>)\Z")
-_MARKED = re.compile(r"(\*\*|\*|`)(?=[\w\[])[^*`]+\1\Z")
+_INLINE_FENCE = re.compile(r"(?i)\A(?:\[code(?:=\w{1,20})?\]|```|<pre>)|(?:\[/code\]|```|</pre>)\Z")
+_EMPHASIZED = re.compile(r"(\*\*|\*|`)(?=[\w\[])[^*`]+\1\Z")
 """A whole line in bold, in italics or as code."""
 _SPACES = {0xA0: " ", 0x202F: " ", 0x200B: None, 0xFEFF: None, 0: None}
 _HOST = re.compile(r"@(\w[\w.-]*)|^\[?(\w[\w.-]*)(?::[~/]| [~/])")
@@ -110,23 +110,23 @@ class Prompt(NamedTuple):
     command: str
 
 
-def plain(data: bytes) -> list[str]:
+def plain_lines(data: bytes) -> list[str]:
     """Returns the lines of a text without colours, quoting and markup. Every line keeps its number."""
     text = shown(as_displayed(data).text.encode("latin-1")).translate(_SPACES)
-    return [_plain(line.rstrip()) for line in text.split("\n")]
+    return [_strip_markup(line.rstrip()) for line in text.split("\n")]
 
 
-def _plain(line: str) -> str:
+def _strip_markup(line: str) -> str:
     if quote := _QUOTE.match(line):
         line = line[quote.end() :]
     if _FENCE.match(line):
         return FENCE
-    line = _INLINE.sub("", line).rstrip()
-    marked = _MARKED.match(line)
+    line = _INLINE_FENCE.sub("", line).rstrip()
+    marked = _EMPHASIZED.match(line)
     return line[marked.end(1) : -len(marked[1])] if marked else line
 
 
-def prompt(line: str, is_known: Callable[[str], object]) -> Prompt | None:
+def parse_prompt(line: str, is_known: Callable[[str], object]) -> Prompt | None:
     """Parses a line with a prompt, or with only a command. `is_known` tells whether a reader knows a
     command."""
     line = line.lstrip()

@@ -8,22 +8,22 @@ from functools import cache, lru_cache
 from textwrap import dedent
 from typing import NamedTuple
 
-from hadoctor.collect.pasted.part import FENCE, GAP, PROSE, Part, Prompt, Reader, prompt
+from hadoctor.collect.pasted.part import FENCE, GAP, PROSE, Part, Prompt, Reader, parse_prompt
 from hadoctor.collect.pasted.readers import READERS
 
-HEAD = 400
+PREFIX_LENGTH = 400
 """How many characters of a line decide its kind."""
-WIDTH = 70
+MIN_WRAP_WIDTH = 70
 """No mail program or forum wraps lines at a smaller width."""
-TERMINALS = (80, 132)
+TERMINAL_WIDTHS = (80, 132)
 """At these widths, a terminal breaks a line within a word."""
-STRAYS = 3
+MAX_STRAY_LINES = 3
 """How many unknown lines in a row a part may have, if it continues after them."""
-RECENT = 4096
+CACHE_SIZE = 4096
 """How many lines are cached. Short lines cost the most for their size, and repeat often."""
 
 
-class _Kind(NamedTuple):
+class _PartKind(NamedTuple):
     """A reader with its compiled patterns."""
 
     reader: Reader
@@ -32,19 +32,23 @@ class _Kind(NamedTuple):
 
     def begins(self, line: str) -> bool:
         """Returns whether a part of this kind can begin with the line."""
-        return bool(self.first.match(line[:HEAD]) or self.first.match(line.lstrip()[:HEAD]))
+        return bool(
+            self.first.match(line[:PREFIX_LENGTH])
+            or self.first.match(line.lstrip()[:PREFIX_LENGTH])
+        )
 
     def has(self, line: str) -> bool:
         """Returns whether the line can belong to a part of this kind."""
-        bare = line.lstrip()[:HEAD]
-        continues = self.further.match(line[:HEAD]) or self.further.match(bare)
+        bare = line.lstrip()[:PREFIX_LENGTH]
+        continues = self.further.match(line[:PREFIX_LENGTH]) or self.further.match(bare)
         return bool(continues or self.begins(line) or GAP.match(bare))
 
 
 @cache
-def _kinds() -> tuple[_Kind, ...]:
+def _kinds() -> tuple[_PartKind, ...]:
     return tuple(
-        _Kind(reader, re.compile(reader.first), re.compile(reader.further)) for reader in READERS
+        _PartKind(reader, re.compile(reader.first), re.compile(reader.further))
+        for reader in READERS
     )
 
 
@@ -53,7 +57,7 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
     index, node, command = 0, "", ""
     while index < len(lines):
         line = lines[index]
-        if prompt_line := typed(line):
+        if prompt_line := typed_command(line):
             node, command = prompt_line
             if kind := next(
                 (kind for kind in _kinds() if kind.reader.typed and kind.begins(command)), None
@@ -66,10 +70,10 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
                 yield kind.reader, Part(text, node, command, index + 1)
                 index, command = end - 1, ""
         elif line and line != FENCE:
-            expected = _printed_by(command)
-            kind = expected if expected and expected.has(line) else _begun_by(line) or expected
+            expected = _kind_printed_by(command)
+            kind = expected if expected and expected.has(line) else _kind_begun_by(line) or expected
             if kind:
-                part_lines, end = _part(kind, lines, index, asked=kind is expected)
+                part_lines, end = _take_part(kind, lines, index, asked=kind is expected)
                 text = dedent("\n".join(part_lines)).rstrip("\n") + "\n"
                 yield kind.reader, Part(text, node, command, index + 1)
                 index, command = end - 1, "" if expected else command
@@ -79,51 +83,55 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
         index += 1
 
 
-def prints(reader: Reader, command: str) -> bool:
+def is_command_of(reader: Reader, command: str) -> bool:
     """Returns whether a command prints the kind of part that the reader reads."""
-    return bool(reader.commands and re.match(reader.commands, command[:HEAD]))
+    return bool(reader.commands and re.match(reader.commands, command[:PREFIX_LENGTH]))
 
 
-def _printed_by(command: str) -> _Kind | None:
-    return next((kind for kind in _kinds() if command and prints(kind.reader, command)), None)
+def _kind_printed_by(command: str) -> _PartKind | None:
+    return next(
+        (kind for kind in _kinds() if command and is_command_of(kind.reader, command)), None
+    )
 
 
-@lru_cache(maxsize=RECENT)
-def _begun_by(line: str) -> _Kind | None:
+@lru_cache(maxsize=CACHE_SIZE)
+def _kind_begun_by(line: str) -> _PartKind | None:
     return next((kind for kind in _kinds() if kind.begins(line)), None)
 
 
-@lru_cache(maxsize=RECENT)
-def typed(line: str) -> Prompt | None:
+@lru_cache(maxsize=CACHE_SIZE)
+def typed_command(line: str) -> Prompt | None:
     """Returns the host and the command on a line, or None if it has no command."""
-    parsed = prompt(line[:HEAD], _printed_by)
-    return parsed and parsed._replace(command=parsed.command + line[HEAD:])
+    parsed = parse_prompt(line[:PREFIX_LENGTH], _kind_printed_by)
+    return parsed and parsed._replace(command=parsed.command + line[PREFIX_LENGTH:])
 
 
-def _ends(line: str) -> bool:
-    return line == FENCE or typed(line) is not None
+def _ends_part(line: str) -> bool:
+    return line == FENCE or typed_command(line) is not None
 
 
-def _part(kind: _Kind, lines: Sequence[str], start: int, *, asked: bool) -> tuple[list[str], int]:
+def _take_part(
+    kind: _PartKind, lines: Sequence[str], start: int, *, asked: bool
+) -> tuple[list[str], int]:
     """Returns the lines of the part that begins at `start`, and the index at which the next part may begin.
 
     `asked` means that the command that printed the part is known, so the part may have any line."""
     part_lines, end = [lines[start]], start + 1
     joined = padding = 0
-    while end < len(lines) and not _ends(line := lines[end]):
+    while end < len(lines) and not _ends_part(line := lines[end]):
         before, wrapped = lines[end - 1], False
         if line and not kind.has(line):
-            if _begun_by(line):
-                if not asked or not before or not _goes_on(kind, lines, end):
+            if _kind_begun_by(line):
+                if not asked or not before or not _continues_after(kind, lines, end):
                     break
             elif kind.reader.notation and before in ("", "}") and PROSE.match(line):
                 break
             else:
-                wrapped = joined < STRAYS and _is_wrapped(before, line)
-                if not (wrapped or asked or (before and _goes_on(kind, lines, end))):
+                wrapped = joined < MAX_STRAY_LINES and _is_wrapped(before, line)
+                if not (wrapped or asked or (before and _continues_after(kind, lines, end))):
                     break
         if wrapped:
-            part_lines[-1] += ("" if len(before) in TERMINALS else " ") + line
+            part_lines[-1] += ("" if len(before) in TERMINAL_WIDTHS else " ") + line
             joined, padding = joined + 1, padding + 1
         else:
             if kind.reader.notation and not part_lines[-1].endswith("\\"):
@@ -140,13 +148,17 @@ def _is_wrapped(before: str, line: str) -> bool:
     """Returns whether the first word of a line would not have fitted into the line before it."""
     word = line.partition(" ")[0]
     ends = before.endswith(("\\", "{", "}")) or not before
-    return bool(word.strip()) and not ends and len(before.expandtabs()) + 1 + len(word) > WIDTH
+    return (
+        bool(word.strip())
+        and not ends
+        and len(before.expandtabs()) + 1 + len(word) > MIN_WRAP_WIDTH
+    )
 
 
-def _goes_on(kind: _Kind, lines: Sequence[str], stray: int) -> bool:
+def _continues_after(kind: _PartKind, lines: Sequence[str], stray: int) -> bool:
     """Returns whether the part continues soon after the unknown line at index `stray`."""
-    for line in lines[stray + 1 : stray + 1 + STRAYS]:
-        if not line or _ends(line):
+    for line in lines[stray + 1 : stray + 1 + MAX_STRAY_LINES]:
+        if not line or _ends_part(line):
             break
         if kind.has(line):
             return True

@@ -7,22 +7,22 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
-from hadoctor.collect.probe.configuration import CIB_PATH, cib, ini
-from hadoctor.collect.probe.gather import Probe, optional, unanswered
-from hadoctor.collect.probe.query import ask, complaint
+from hadoctor.collect.probe.configuration import CIB_PATH, parse_ini, read_cib
+from hadoctor.collect.probe.gather import Probe, is_unanswered, optional
+from hadoctor.collect.probe.query import error_line, run_checked
 from hadoctor.collect.probe.routes import own_interfaces
-from hadoctor.collect.probe.systemd import PRIMITIVE
+from hadoctor.collect.probe.systemd import PRIMITIVE_TAG
 from hadoctor.collect.probe.tasks import (
     RedisReplication,
-    digests,
-    excerpts,
+    file_digests,
+    file_excerpts,
     redis_replication,
     refused_by_sudo,
 )
-from hadoctor.collect.probe.world import World, absent
+from hadoctor.collect.probe.world import World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.applications import (
-    CLIENT,
+    DRBD_CLIENT,
     BrokenAgent,
     Drbd,
     DrbdPeer,
@@ -38,30 +38,30 @@ from hadoctor.facts.node.applications import (
 )
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.cluster import plain as primitive_id
-from hadoctor.model.host_files import FILES, NEEDED, binds
-from hadoctor.model.pacemaker.agent_info import DATABASES, is_agent, plain
+from hadoctor.model.host_files import BIND_LINE_PATTERNS, SERVICE_CONFIG_FILES, read_binds
+from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
-from hadoctor.model.pacemaker.services import FILES as SERVICE_CONFIG_FILES
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.services import CONFIG_FILES
 from hadoctor.target import DEFAULTS
 
 # The installed resource and fence agents, from the folders that Pacemaker searches.
 
-OCF = "/usr/lib/ocf/resource.d"
-FENCE = "/usr/sbin"
+OCF_FOLDER = "/usr/lib/ocf/resource.d"
+FENCE_AGENT_FOLDER = "/usr/sbin"
 _ATTRIBUTE = re.compile(r'\b(class|provider|type)="([^"]*)"')
 _INTERPRETER = re.compile(rb"#![ \t]*(/[^ \t\n\0]{1,250})")
 
 
-def agents(world: World) -> InstalledAgents | Unknown:
-    providers, programs = world.names(OCF), world.names(FENCE)
+def installed_agents(world: World) -> InstalledAgents | Unknown:
+    providers, programs = world.names(OCF_FOLDER), world.names(FENCE_AGENT_FOLDER)
     if isinstance(providers, Unknown):
         return providers
     if isinstance(programs, Unknown):
         return programs
     ocf_agents = []
     for provider in providers:
-        types = world.names(f"{OCF}/{provider}")
+        types = world.names(f"{OCF_FOLDER}/{provider}")
         ocf_agents += [
             f"{provider}:{type_}" for type_ in (() if isinstance(types, Unknown) else types)
         ]
@@ -69,23 +69,23 @@ def agents(world: World) -> InstalledAgents | Unknown:
         tuple(ocf_agents), tuple(program for program in programs if program.startswith("fence_"))
     )
     stored = optional(world).read(CIB_PATH)
-    used = {} if isinstance(stored, Unknown) else dict(_used(stored, installed))
-    broken = (_broken(optional(world), agent, path) for agent, path in used.items())
+    used = {} if isinstance(stored, Unknown) else dict(_used_agents(stored, installed))
+    broken = (_find_agent_defect(optional(world), agent, path) for agent, path in used.items())
     return installed._replace(broken=tuple(agent for agent in broken if agent))
 
 
-def _used(stored: bytes, installed: InstalledAgents) -> Iterator[tuple[str, str]]:
+def _used_agents(stored: bytes, installed: InstalledAgents) -> Iterator[tuple[str, str]]:
     """Yields the name and path of each installed agent that a stored CIB uses."""
-    for element in PRIMITIVE.finditer(stored):
+    for element in PRIMITIVE_TAG.finditer(stored):
         attributes = dict(_ATTRIBUTE.findall(element[0].decode("utf-8", "replace")))
         class_, provider, type_ = (attributes.get(key, "") for key in ("class", "provider", "type"))
         if class_ == "ocf" and installed.has(class_, provider, type_):
-            yield f"ocf:{provider}:{type_}", f"{OCF}/{provider}/{type_}"
+            yield f"ocf:{provider}:{type_}", f"{OCF_FOLDER}/{provider}/{type_}"
         elif class_ == "stonith" and type_ in installed.fence:
-            yield f"stonith:{type_}", f"{FENCE}/{type_}"
+            yield f"stonith:{type_}", f"{FENCE_AGENT_FOLDER}/{type_}"
 
 
-def _broken(world: World, agent: str, path: str) -> BrokenAgent | None:
+def _find_agent_defect(world: World, agent: str, path: str) -> BrokenAgent | None:
     """Returns why an agent cannot run: it is not executable, or its interpreter is missing. Returns None
     otherwise."""
     state = world.stat(world.real(path))
@@ -97,7 +97,7 @@ def _broken(world: World, agent: str, path: str) -> BrokenAgent | None:
     script = world.read(path, 512)
     shebang = None if isinstance(script, Unknown) else _INTERPRETER.match(script)
     program = shebang[1].decode("utf-8", "replace") if shebang else ""
-    if program and absent(world, world.real(program)):
+    if program and is_absent(world, world.real(program)):
         return BrokenAgent(agent, path, state.mode, program)
     return None
 
@@ -110,17 +110,17 @@ _MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
 def drbd(world: World) -> Drbd | Unknown:
     data = world.read("/proc/drbd", 1 << 20)
     if isinstance(data, Unknown):
-        return data if unanswered(data) else Unknown("the kernel module of DRBD is not loaded")
+        return data if is_unanswered(data) else Unknown("the kernel module of DRBD is not loaded")
     text = data.decode("utf-8", "replace")
     if re.match(r"version: 8\.", text):
-        return read_minors(text)
-    result = ask(world, "drbdsetup", "status", "--json")
+        return read_proc_drbd(text)
+    result = run_checked(world, "drbdsetup", "status", "--json")
     if isinstance(result, Unknown):
         return result
-    return read_status(result.out) or Unknown("drbdsetup status --json: no JSON")
+    return read_drbd_status(result.out) or Unknown("drbdsetup status --json: no JSON")
 
 
-def read_minors(text: str) -> Drbd:
+def read_proc_drbd(text: str) -> Drbd:
     """Reads /proc/drbd of DRBD 8.4, which has minor numbers instead of names, and only one peer."""
     return Drbd(
         tuple(
@@ -133,7 +133,7 @@ def read_minors(text: str) -> Drbd:
     )
 
 
-def read_status(text: str) -> Drbd | None:
+def read_drbd_status(text: str) -> Drbd | None:
     """Reads the output of `drbdsetup status --json`. Returns None if it is not JSON."""
     import json
 
@@ -141,48 +141,48 @@ def read_status(text: str) -> Drbd | None:
         document = json.loads(text)
     except (ValueError, RecursionError):
         return None
-    return Drbd(tuple(_resource(resource) for resource in _objects(document)))
+    return Drbd(tuple(_read_drbd_resource(resource) for resource in _json_objects(document)))
 
 
-def _objects(value: Any) -> list[dict[str, Any]]:
+def _json_objects(value: Any) -> list[dict[str, Any]]:
     return [item for item in value if isinstance(item, dict)] if isinstance(value, list) else []
 
 
-def _word(value: Any) -> str:
+def _json_string(value: Any) -> str:
     return value if isinstance(value, str) else ""
 
 
-def _resource(resource: dict[str, Any]) -> DrbdResource:
+def _read_drbd_resource(resource: dict[str, Any]) -> DrbdResource:
     return DrbdResource(
-        _word(resource.get("name")),
-        _word(resource.get("role")),
-        tuple(_disk(device) for device in _objects(resource.get("devices"))),
-        tuple(_peer(peer) for peer in _objects(resource.get("connections"))),
+        _json_string(resource.get("name")),
+        _json_string(resource.get("role")),
+        tuple(_disk_state(device) for device in _json_objects(resource.get("devices"))),
+        tuple(_read_drbd_peer(peer) for peer in _json_objects(resource.get("connections"))),
     )
 
 
-def _disk(device: dict[str, Any]) -> str:
+def _disk_state(device: dict[str, Any]) -> str:
     """Returns the state of a device's disk, or CLIENT if the node intentionally has no disk."""
-    return CLIENT if device.get("client") is True else _word(device.get("disk-state"))
+    return DRBD_CLIENT if device.get("client") is True else _json_string(device.get("disk-state"))
 
 
-def _peer(connection: dict[str, Any]) -> DrbdPeer:
+def _read_drbd_peer(connection: dict[str, Any]) -> DrbdPeer:
     states = (
-        _word(device.get("replication-state"))
-        for device in _objects(connection.get("peer_devices"))
+        _json_string(device.get("replication-state"))
+        for device in _json_objects(connection.get("peer_devices"))
     )
     return DrbdPeer(
-        _word(connection.get("name")),
+        _json_string(connection.get("name")),
         # A running resynchronization replaces the connection state, as in 8.4, which has a single state for
         # both.
         next(
             (state for state in states if state.startswith("Sync")),
-            _word(connection.get("connection-state")),
+            _json_string(connection.get("connection-state")),
         ),
-        _word(connection.get("peer-role")),
+        _json_string(connection.get("peer-role")),
         tuple(
-            _word(device.get("peer-disk-state"))
-            for device in _objects(connection.get("peer_devices"))
+            _json_string(device.get("peer-disk-state"))
+            for device in _json_objects(connection.get("peer_devices"))
         ),
     )
 
@@ -190,36 +190,37 @@ def _peer(connection: dict[str, Any]) -> DrbdPeer:
 # The replication hook of each HANA database that has a resource. HANA's files are often on NFS, so
 # only commands with a time limit touch them.
 
-HANA_MOST = 8
+HANA_MAX = 8
 """Maximum number of databases, and of the hooks and sites of each."""
-WANTED = r"^[[:blank:]]*(\[|(provider|path)[[:blank:]]*=)"
+HOOK_LINES = r"^[[:blank:]]*(\[|(provider|path)[[:blank:]]*=)"
 """A pattern for the lines of global.ini that define hooks. The other lines may contain secrets."""
 _SCRIPT = r"/[\w./+-]{1,250}"
 _NO_FILE = "No such file or directory"
 
 
-def hana(world: World) -> HanaDatabases | Unknown:
+def hana_databases(world: World) -> HanaDatabases | Unknown:
     world = optional(world)
-    text = cib(world)
+    text = read_cib(world)
     if not isinstance(text, Text):
         return text
     if b"SAPHana" not in text.data:
         return HanaDatabases()
-    from hadoctor.model.pacemaker.agent_info import databases, sites
+    from hadoctor.model.pacemaker.agent_info import hana_databases as find_databases
+    from hadoctor.model.pacemaker.agent_info import hana_sites
 
     pacemaker = pacemaker_of(text, DEFAULTS)
     if pacemaker is None:
         return Unknown("the CIB cannot be read")
-    sids = list(databases(pacemaker))[:HANA_MOST]
+    sids = list(find_databases(pacemaker))[:HANA_MAX]
     return HanaDatabases(
-        tuple(_database(world, sid, sites(pacemaker, sid)[:HANA_MOST]) for sid in sids)
+        tuple(_check_database(world, sid, hana_sites(pacemaker, sid)[:HANA_MAX]) for sid in sids)
     )
 
 
-def _database(world: World, sid: str, sites: list[str]) -> HanaDatabase:
+def _check_database(world: World, sid: str, sites: list[str]) -> HanaDatabase:
     """Returns the hooks of a database, and the commands of its hook that sudo would refuse."""
     database = HanaDatabase(sid)
-    hooks = _hooks(world, database.settings)
+    hooks = _read_hooks(world, database.settings)
     if not isinstance(hooks, Unknown):
         database = database._replace(hooks=hooks)
     elif hooks.kind is Missing.NO_FILE:
@@ -239,26 +240,26 @@ def _database(world: World, sid: str, sites: list[str]) -> HanaDatabase:
     return database._replace(refused=refused)
 
 
-def _hooks(world: World, path: str) -> tuple[HanaHook, ...] | Unknown:
-    result = world.run("grep", "-a", "-i", "-E", WANTED, path)
+def _read_hooks(world: World, path: str) -> tuple[HanaHook, ...] | Unknown:
+    result = world.run("grep", "-a", "-i", "-E", HOOK_LINES, path)
     if isinstance(result, Unknown):
         return result
     if result.code not in (0, 1) or result.err:
         return Unknown(
-            complaint(result), Missing.NO_FILE if _NO_FILE in result.err else Missing.OTHER
+            error_line(result), Missing.NO_FILE if _NO_FILE in result.err else Missing.OTHER
         )
     hooks = [
         HanaHook(keys["provider"], keys.get("path", ""))
-        for name, keys in ini(result.out.splitlines()).items()
+        for name, keys in parse_ini(result.out.splitlines()).items()
         if name.startswith("ha_dr_provider_") and keys.get("provider")
     ]
     return tuple(
-        hook._replace(missing=index < HANA_MOST and _missing(world, hook))
+        hook._replace(missing=index < HANA_MAX and _is_script_missing(world, hook))
         for index, hook in enumerate(hooks)
     )
 
 
-def _missing(world: World, hook: HanaHook) -> bool:
+def _is_script_missing(world: World, hook: HanaHook) -> bool:
     """Returns whether a hook's script certainly does not exist. HANA also loads a compiled script, and
     replaces variables in the path."""
     if not re.fullmatch(_SCRIPT, hook.script) or not hook.path:
@@ -267,33 +268,37 @@ def _missing(world: World, hook: HanaHook) -> bool:
     return not isinstance(result, Unknown) and result.err.count(_NO_FILE) == 2
 
 
-_ARGUMENTS = f"{re.escape(WANTED)} {HanaDatabase('[A-Z0-9]{3}').settings}"
+_GREP_ARGUMENTS = f"{re.escape(HOOK_LINES)} {HanaDatabase('[A-Z0-9]{3}').settings}"
 
 
 # Finds the addresses that services bind.
 
 SERVICE_BINDS_SIZE_MAX = 1 << 20
 """Maximum number of bytes to read from a file."""
-SERVICE_BINDS_MOST = 200
+SERVICE_BINDS_FILES_MAX = 200
 """Maximum number of files to read for a program."""
 
 
 def service_binds(world: World) -> ServiceBinds:
     addresses = []
-    for program in FILES:
-        for bind in binds(program, _files(optional(world), program)):
+    for program in SERVICE_CONFIG_FILES:
+        for bind in read_binds(program, _config_texts(optional(world), program)):
             addresses.append(
                 ServiceBind(program, bind.path, bind.line, str(bind.literal), bind.port)
             )
     return ServiceBinds(tuple(addresses))
 
 
-def _files(world: World, program: str) -> Iterator[tuple[str, str]]:
+def _config_texts(world: World, program: str) -> Iterator[tuple[str, str]]:
     """Yields the path and the relevant lines of a program's main configuration files, and of the files that
     they include."""
-    main = dict(_read(world, program, [path for path in FILES[program] if "*" not in path]))
+    main = dict(
+        _read_bind_lines(
+            world, program, [path for path in SERVICE_CONFIG_FILES[program] if "*" not in path]
+        )
+    )
     yield from main.items()
-    for path in FILES[program]:
+    for path in SERVICE_CONFIG_FILES[program]:
         folder, _, name = path.rpartition("/")
         if "*" not in name or f"{folder.rpartition('/')[2]}/{name}" not in "".join(main.values()):
             continue
@@ -301,14 +306,16 @@ def _files(world: World, program: str) -> Iterator[tuple[str, str]]:
         if not isinstance(names, Unknown):
             included = (
                 entry
-                for entry in names[:SERVICE_BINDS_MOST]
+                for entry in names[:SERVICE_BINDS_FILES_MAX]
                 if entry.endswith(name[1:]) and not entry.startswith(".")
             )
-            yield from _read(world, program, [f"{folder}/{entry}" for entry in included])
+            yield from _read_bind_lines(world, program, [f"{folder}/{entry}" for entry in included])
 
 
-def _read(world: World, program: str, paths: list[str]) -> Iterator[tuple[str, str]]:
-    contents = world.on_node(excerpts, paths, SERVICE_BINDS_SIZE_MAX, NEEDED[program])
+def _read_bind_lines(world: World, program: str, paths: list[str]) -> Iterator[tuple[str, str]]:
+    contents = world.on_node(
+        file_excerpts, paths, SERVICE_BINDS_SIZE_MAX, BIND_LINE_PATTERNS[program]
+    )
     for path, data in () if isinstance(contents, Unknown) else contents.items():
         yield path, data.decode("latin-1")
 
@@ -317,23 +324,26 @@ def _read(world: World, program: str, paths: list[str]) -> Iterator[tuple[str, s
 
 SERVICE_CONFIGS_SIZE_MAX = 1 << 20
 """Maximum number of bytes to read from a file."""
-SERVICE_CONFIGS_MOST = 200
+SERVICE_CONFIGS_FILES_MAX = 200
 """Maximum number of files to read."""
 
 
 def service_configs(world: World) -> ServiceConfigs | Unknown:
-    locations = sorted({path for paths in SERVICE_CONFIG_FILES.values() for path in paths.split()})
+    locations = sorted({path for paths in CONFIG_FILES.values() for path in paths.split()})
     # A file that does not exist gets no digest.
-    paths = [path for location in locations for path in _paths(world, location)]
+    paths = [path for location in locations for path in _expand_folder(world, location)]
     hashes = world.on_node(
-        digests, paths[:SERVICE_CONFIGS_MOST], SERVICE_CONFIGS_SIZE_MAX, tuple(own_words(world))
+        file_digests,
+        paths[:SERVICE_CONFIGS_FILES_MAX],
+        SERVICE_CONFIGS_SIZE_MAX,
+        tuple(host_names_and_addresses(world)),
     )
     if isinstance(hashes, Unknown):
         return hashes
     return ServiceConfigs(tuple(ServiceConfig(*pair) for pair in hashes.items()))
 
 
-def _paths(world: World, location: str) -> list[str]:
+def _expand_folder(world: World, location: str) -> list[str]:
     """Returns the configuration files in `location` if it ends with a slash, and otherwise `location`
     itself."""
     if not location.endswith("/"):
@@ -344,7 +354,7 @@ def _paths(world: World, location: str) -> list[str]:
     return [location + name for name in names if name.endswith((".conf", ".res", ".exports"))]
 
 
-def own_words(world: World) -> Iterator[bytes]:
+def host_names_and_addresses(world: World) -> Iterator[bytes]:
     """Yields the names and addresses of this host, longest first."""
     hostname = world.read("/proc/sys/kernel/hostname", 256)
     interfaces = own_interfaces(world)
@@ -369,7 +379,7 @@ PRIMARY_SILENCE_MAX = 12
 """An idle Redis primary pings every 10 s by default, but a dead link counts as up for 60 s."""
 REPLICA_SILENCE_MAX = 2
 """A Redis replica reports to its primary every second."""
-CATCH_UP = 1.0
+CATCH_UP_SECONDS = 1.0
 """Replication is asynchronous, so a replica gets this many seconds to reach its primary's offset."""
 
 
@@ -384,28 +394,28 @@ def unfit_replicas(
         (resource.id, node): why
         for resource in pacemaker.services
         if is_agent(resource, "ocf:heartbeat:redis") and resource.promotable is not False
-        for node, why in _redis_replicas(resource, cluster, worlds)
+        for node, why in _check_redis_replicas(resource, cluster, worlds)
         if why
     }
 
 
-def stays_down(resource: Resource) -> str:
+def why_not_rejoining(resource: Resource) -> str:
     """Returns why a former primary does not come back as a replica by itself after a switchover, or an
     empty string if it does."""
     if resource.promotable is False:
         return ""
-    registers = plain(resource.param("AUTOMATED_REGISTER")) in OCF_TRUE
-    if is_agent(resource, *DATABASES) and not registers:
+    registers = setting_text(resource.param("AUTOMATED_REGISTER")) in OCF_TRUE
+    if is_agent(resource, *HANA_AGENTS) and not registers:
         return "AUTOMATED_REGISTER is not true, so it must be registered with hdbnsutil first"
-    replicates = plain(resource.param("rep_mode")) not in ("", "none", "slave")
+    replicates = setting_text(resource.param("rep_mode")) not in ("", "none", "slave")
     if is_agent(resource, "ocf:heartbeat:pgsql") and replicates:
         # Even an orderly demotion removes the lock only if no replica is running.
-        folder = plain(resource.param("tmpdir")) or "/var/lib/pgsql/tmp"
+        folder = setting_text(resource.param("tmpdir")) or "/var/lib/pgsql/tmp"
         return f"it must be resynchronized first, and {folder}/PGSQL.lock removed"
     return ""
 
 
-def _nodes(cluster: ClusterState, resource: Resource, roles: tuple[str, ...]) -> list[str]:
+def _nodes_in_role(cluster: ClusterState, resource: Resource, roles: tuple[str, ...]) -> list[str]:
     return [
         node
         for instance in cluster.resources
@@ -414,38 +424,42 @@ def _nodes(cluster: ClusterState, resource: Resource, roles: tuple[str, ...]) ->
     ]
 
 
-def _redis_replicas(
+def _check_redis_replicas(
     resource: Resource, cluster: ClusterState, worlds: Mapping[str, World]
 ) -> Iterator[tuple[str, str]]:
     """Yields the node of each replica, with the reason not to promote it or an empty string."""
-    replicas = _nodes(cluster, resource, UNPROMOTED)
-    leader = next((node for node in _nodes(cluster, resource, PROMOTED) if node in worlds), "")
+    replicas = _nodes_in_role(cluster, resource, UNPROMOTED_ROLES)
+    leader = next(
+        (node for node in _nodes_in_role(cluster, resource, PROMOTED_ROLES) if node in worlds), ""
+    )
     primary = _ask_redis(resource, worlds[leader]) if leader and replicas else None
     if isinstance(primary, RedisReplication) and not primary.primary:
         primary = Unknown("it does not run as a primary")
     for node in replicas:
         if node in worlds:
             known = primary if isinstance(primary, RedisReplication) else None
-            yield node, _seen_on_replica(resource, worlds[node], known)
+            yield node, _check_on_replica(resource, worlds[node], known)
         elif primary is None:
             yield node, "its data may be old: neither it nor its primary can be asked from here"
         elif isinstance(primary, Unknown):
             yield node, f"its data may be old: Redis on {leader} cannot be asked ({primary.why})"
         else:
-            yield node, _seen_on_primary(node, worlds[leader], primary)
+            yield node, _check_on_primary(node, worlds[leader], primary)
 
 
 def _ask_redis(resource: Resource, world: World) -> RedisReplication | Unknown:
-    folder = plain(resource.param("rundir")) or "/var/run/redis"
-    name = plain(resource.param("socket_name")) or "redis.sock"
-    return world.on_node(redis_replication, f"{folder}/{name}", plain(resource.param("config")))
+    folder = setting_text(resource.param("rundir")) or "/var/run/redis"
+    name = setting_text(resource.param("socket_name")) or "redis.sock"
+    return world.on_node(
+        redis_replication, f"{folder}/{name}", setting_text(resource.param("config"))
+    )
 
 
-def _seen_on_replica(resource: Resource, world: World, primary: RedisReplication | None) -> str:
+def _check_on_replica(resource: Resource, world: World, primary: RedisReplication | None) -> str:
     """Returns why a replica is unfit according to its own status, or an empty string."""
     replica = _ask_redis(resource, world)
     if primary and not isinstance(replica, Unknown) and replica.offset < primary.offset:
-        world.pause(CATCH_UP)
+        world.pause(CATCH_UP_SECONDS)
         replica = _ask_redis(resource, world)
     if isinstance(replica, Unknown):
         return f"its data may be old: Redis cannot be asked ({replica.why})"
@@ -464,7 +478,7 @@ def _seen_on_replica(resource: Resource, world: World, primary: RedisReplication
     return f"it is {behind} bytes behind the primary" if behind > 0 else ""
 
 
-def _seen_on_primary(node: str, world: World, primary: RedisReplication) -> str:
+def _check_on_primary(node: str, world: World, primary: RedisReplication) -> str:
     """Returns why the replica on `node` is unfit according to the primary's status, or an empty string.
 
     Counting the replicas is not enough, as some may run outside the cluster."""
@@ -481,9 +495,9 @@ def _seen_on_primary(node: str, world: World, primary: RedisReplication) -> str:
 
 
 PROBES = (
-    Probe(InstalledAgents, "agents", agents),
+    Probe(InstalledAgents, "agents", installed_agents),
     Probe(Drbd, "DRBD", drbd, in_bundle=True),
-    Probe(HanaDatabases, "HANA's hooks", hana),
+    Probe(HanaDatabases, "HANA's hooks", hana_databases),
     Probe(ServiceBinds, "addresses of services", service_binds),
     Probe(ServiceConfigs, "services' files", service_configs),
 )
@@ -492,7 +506,7 @@ PROBES = (
 READS = (
     "/proc/drbd",
     "drbdsetup status --json",
-    f"grep -a -i -E {_ARGUMENTS}",
+    f"grep -a -i -E {_GREP_ARGUMENTS}",
     f"ls -L {_SCRIPT} {_SCRIPT}",
     "sudo -n -ll -U [a-z0-9]{3}adm",
 )

@@ -16,30 +16,37 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node import traffic
 from hadoctor.facts.node.traffic import Capture, Flow, Passed, Refusal
 
-LONGEST = 2.5
+SECONDS_MAX = 2.5
 """The longest time to listen."""
-MOST = 5000
+PACKETS_MAX = 5000
 """The number of packets after which listening stops."""
-KEPT = 600
+FLOWS_MAX = 600
 """The number of different flows that are reported."""
-HEADERS = 96
+HEADER_BYTES = 96
 """The bytes of a packet that the kernel hands over: enough for an ICMPv6 error and the headers that it
 quotes."""
 UDP, SCTP = 17, 132
 _OTHER_HOST, _OUTGOING = 3, 4
-_ERRORS = {
+_ICMP_ERRORS = {
     (1, 3): {3: traffic.CLOSED, 0: traffic.UNREACHABLE, 1: traffic.UNREACHABLE},
     (1, 11): {0: traffic.LOOP},
     (58, 1): {4: traffic.CLOSED, 0: traffic.UNREACHABLE, 3: traffic.UNREACHABLE},
     (58, 3): {0: traffic.LOOP},
 }
 """The kind of each error, by protocol (1 is ICMP, 58 is ICMPv6) and type, and then by code."""
-_ERRORS[1, 3].update(dict.fromkeys((9, 10, 13), traffic.PROHIBITED))
-_ERRORS[58, 1].update(dict.fromkeys((1, 5, 6), traffic.PROHIBITED))
+_ICMP_ERRORS[1, 3].update(dict.fromkeys((9, 10, 13), traffic.PROHIBITED))
+_ICMP_ERRORS[58, 1].update(dict.fromkeys((1, 5, 6), traffic.PROHIBITED))
 
 # Classic BPF, see filter(2) of BSD. An instruction is (code, jump if true, jump if false, value).
-_WORD, _HALF, _BYTE, _HALF_AFTER, _BYTE_AFTER, _LENGTH = 0x20, 0x28, 0x30, 0x48, 0x50, 0xB1
-_SET_LENGTH, _JUMP, _EQUAL, _RETURN = 0x01, 0x05, 0x15, 0x06
+_LOAD_WORD, _LOAD_HALF, _LOAD_BYTE, _LOAD_PAYLOAD_HALF, _LOAD_PAYLOAD_BYTE, _LOAD_HEADER_LENGTH = (
+    0x20,
+    0x28,
+    0x30,
+    0x48,
+    0x50,
+    0xB1,
+)
+_SET_HEADER_LENGTH, _JUMP, _JUMP_IF_EQUAL, _RETURN = 0x01, 0x05, 0x15, 0x06
 _ETHERTYPE = 0xFFFFF000
 _REJECT = [(_RETURN, 0, 0, 0)]
 
@@ -49,76 +56,85 @@ def listen(peers: list[str], ports: list[int], seconds: float) -> Capture | Unkn
     import socket
     from contextlib import ExitStack
 
-    packed = {socket.inet_pton(_family(":" in peer), peer) for peer in peers}
+    packed = {socket.inet_pton(_address_family(":" in peer), peer) for peer in peers}
     try:
         with ExitStack() as stack:
             # The raw sockets are opened first and read last, so that no packet seems to be dropped in
             # between.
-            raw_sockets = [stack.enter_context(sock) for sock in _inner_sockets(ports)]
+            raw_sockets = [stack.enter_context(sock) for sock in _open_raw_sockets(ports)]
             packet_socket = stack.enter_context(
                 socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, 3 << 8)
             )
-            _attach(packet_socket, _program(packed, ports))
-            return _count(packet_socket, raw_sockets, _Tally(packed, ports), min(seconds, LONGEST))
+            _attach_filter(packet_socket, _build_filter(packed, ports))
+            return _count_packets(
+                packet_socket, raw_sockets, _PacketCounts(packed, ports), min(seconds, SECONDS_MAX)
+            )
     except PermissionError:
         return Unknown("listening to corosync's packets needs root", Missing.NO_PERMISSION)
     except OSError as error:
         return Unknown(f"cannot listen to corosync's packets: {error}", Missing.NOT_SUPPORTED)
 
 
-def _family(ipv6: bool) -> int:
+def _address_family(ipv6: bool) -> int:
     """Returns the value of AF_INET6 or AF_INET on Linux."""
     return 10 if ipv6 else 2
 
 
-def _inner_sockets(ports: list[int]) -> Iterator[Any]:
+def _open_raw_sockets(ports: list[int]) -> Iterator[Any]:
     """Yields a raw socket for each IP version, which receives the UDP packets to `ports`."""
     import errno
     import socket
 
     for ipv6 in (False, True):
         try:
-            sock = socket.socket(_family(ipv6), socket.SOCK_RAW, UDP)
+            sock = socket.socket(_address_family(ipv6), socket.SOCK_RAW, UDP)
         except OSError as error:
             if error.errno == errno.EAFNOSUPPORT:
                 continue
             raise
         # Only for IPv4 does the packet begin with the IP header.
-        start = (_SET_LENGTH if ipv6 else _LENGTH, 0, 0, 0)
-        _attach(sock, [start, *_accept(_HALF_AFTER, 2, ports), *_REJECT])
+        start = (_SET_HEADER_LENGTH if ipv6 else _LOAD_HEADER_LENGTH, 0, 0, 0)
+        _attach_filter(sock, [start, *_accept_if(_LOAD_PAYLOAD_HALF, 2, ports), *_REJECT])
         yield sock
 
 
-def _accept(load: int, offset: int, values: Iterable[int]) -> list[Any]:
+def _accept_if(load: int, offset: int, values: Iterable[int]) -> list[Any]:
     """Returns BPF instructions that accept the packet if the field at `offset` has one of the values."""
-    tests = (((_EQUAL, 0, 1, value), (_RETURN, 0, 0, HEADERS)) for value in sorted(set(values)))
+    tests = (
+        ((_JUMP_IF_EQUAL, 0, 1, value), (_RETURN, 0, 0, HEADER_BYTES))
+        for value in sorted(set(values))
+    )
     return [(load, 0, 0, offset), *(step for pair in tests for step in pair)]
 
 
-def _only(load: int, offset: int, values: tuple[int, ...], block: list[Any]) -> list[Any]:
+def _run_if(load: int, offset: int, values: tuple[int, ...], block: list[Any]) -> list[Any]:
     """Returns BPF instructions that run `block` only if the field at `offset` has one of the values."""
-    tests = [(_EQUAL, len(values) - n, 0, value) for n, value in enumerate(values)]
+    tests = [(_JUMP_IF_EQUAL, len(values) - n, 0, value) for n, value in enumerate(values)]
     return [(load, 0, 0, offset), *tests, (_JUMP, 0, 0, len(block)), *block]
 
 
-def _program(peers: set[bytes], ports: list[int]) -> list[Any]:
+def _build_filter(peers: set[bytes], ports: list[int]) -> list[Any]:
     """Returns the BPF program for the packet socket. It compares only the last four bytes of an address;
     `_PacketCounts` compares the rest."""
     program: list[Any] = []
     for ethertype, size, start, protocol, icmp, source in (
-        (0x0800, 4, (_LENGTH, 0, 0, 0), 9, 1, 12),
-        (0x86DD, 16, (_SET_LENGTH, 0, 0, 40), 6, 58, 20),
+        (0x0800, 4, (_LOAD_HEADER_LENGTH, 0, 0, 0), 9, 1, 12),
+        (0x86DD, 16, (_SET_HEADER_LENGTH, 0, 0, 40), 6, 58, 20),
     ):
         suffixes = [int.from_bytes(peer[-4:], "big") for peer in peers if len(peer) == size]
-        data = _accept(_HALF_AFTER, 2, ports) + _accept(_WORD, source, suffixes)
-        data += _accept(_WORD, source + size, suffixes)
-        errors = _accept(_BYTE_AFTER, 0, (kind for number, kind in _ERRORS if number == icmp))
-        block = _only(_BYTE, protocol, (UDP, SCTP), data) + _only(_BYTE, protocol, (icmp,), errors)
-        program += _only(_HALF, _ETHERTYPE, (ethertype,), [start, *block, *_REJECT])
+        data = _accept_if(_LOAD_PAYLOAD_HALF, 2, ports) + _accept_if(_LOAD_WORD, source, suffixes)
+        data += _accept_if(_LOAD_WORD, source + size, suffixes)
+        errors = _accept_if(
+            _LOAD_PAYLOAD_BYTE, 0, (kind for number, kind in _ICMP_ERRORS if number == icmp)
+        )
+        block = _run_if(_LOAD_BYTE, protocol, (UDP, SCTP), data) + _run_if(
+            _LOAD_BYTE, protocol, (icmp,), errors
+        )
+        program += _run_if(_LOAD_HALF, _ETHERTYPE, (ethertype,), [start, *block, *_REJECT])
     return program + _REJECT
 
 
-def _attach(sock: Any, program: list[Any]) -> None:
+def _attach_filter(sock: Any, program: list[Any]) -> None:
     """Attaches a BPF program to a socket, enlarges its buffer if permitted, and makes it non-blocking."""
     import struct
     from array import array
@@ -132,25 +148,27 @@ def _attach(sock: Any, program: list[Any]) -> None:
     sock.setblocking(False)
 
 
-def _waiting(sock: Any) -> Iterator[tuple[bytes, Any]]:
-    for _ in range(MOST):
+def _receive_queued(sock: Any) -> Iterator[tuple[bytes, Any]]:
+    for _ in range(PACKETS_MAX):
         try:
-            yield sock.recvfrom(HEADERS)
+            yield sock.recvfrom(HEADER_BYTES)
         except BlockingIOError:
             return
 
 
-def _count(packet_socket: Any, raw_sockets: list[Any], counts: _Tally, seconds: float) -> Capture:
+def _count_packets(
+    packet_socket: Any, raw_sockets: list[Any], counts: _PacketCounts, seconds: float
+) -> Capture:
     start, seen = time.monotonic(), 0
     passed: Counter[tuple[str, int]] = Counter()
-    while seen < MOST and time.monotonic() < start + seconds:
+    while seen < PACKETS_MAX and time.monotonic() < start + seconds:
         # The sockets buffer the packets; reading them in batches saves CPU time on a busy node.
         time.sleep(0.05)
-        for data, origin in _waiting(packet_socket):
+        for data, origin in _receive_queued(packet_socket):
             seen += 1
             counts.add(data, origin)
         for sock in raw_sockets:
-            for data, origin in _waiting(sock):
+            for data, origin in _receive_queued(sock):
                 seen += 1
                 header = data if ":" in origin[0] else data[4 * (data[0] & 15) :]
                 passed[origin[0].partition("%")[0], int.from_bytes(header[2:4], "big")] += 1
@@ -159,14 +177,16 @@ def _count(packet_socket: Any, raw_sockets: list[Any], counts: _Tally, seconds: 
     flows = counts.flows()
     return Capture(
         round(time.monotonic() - start, 2),
-        flows[:KEPT],
-        tuple(Passed(*key, n) for key, n in passed.most_common(KEPT) if key[1] in counts.ports),
-        counts.refusals()[:KEPT],
-        seen < MOST and max(len(flows), len(passed)) <= KEPT and not overflow,
+        flows[:FLOWS_MAX],
+        tuple(
+            Passed(*key, n) for key, n in passed.most_common(FLOWS_MAX) if key[1] in counts.ports
+        ),
+        counts.refusals()[:FLOWS_MAX],
+        seen < PACKETS_MAX and max(len(flows), len(passed)) <= FLOWS_MAX and not overflow,
     )
 
 
-def _split(data: bytes) -> tuple[int, bytes, bytes, bytes]:
+def _split_ip_packet(data: bytes) -> tuple[int, bytes, bytes, bytes]:
     """Returns the protocol, source, target and payload of an IP packet. The protocol is 0 if the payload
     has no header."""
     if len(data) >= 44 and data[0] >> 4 == 6:
@@ -177,13 +197,13 @@ def _split(data: bytes) -> tuple[int, bytes, bytes, bytes]:
     return 0, b"", b"", b""
 
 
-def _text(address: bytes) -> str:
+def _format_address(address: bytes) -> str:
     import socket
 
-    return socket.inet_ntop(_family(len(address) == 16), address)
+    return socket.inet_ntop(_address_family(len(address) == 16), address)
 
 
-class _Tally:
+class _PacketCounts:
     """Counts the packets that the packet socket sees, by flow, and collects the ICMP errors about them."""
 
     def __init__(self, peers: set[bytes], ports: list[int]) -> None:
@@ -195,7 +215,7 @@ class _Tally:
 
     def add(self, data: bytes, origin: Any) -> None:
         interface, _, packet_type, _, mac = origin
-        protocol, source, target, payload = _split(data)
+        protocol, source, target, payload = _split_ip_packet(data)
         outgoing = packet_type == _OUTGOING
         if packet_type == _OTHER_HOST or not protocol:
             return
@@ -203,17 +223,17 @@ class _Tally:
             ports = int.from_bytes(payload[:2], "big"), int.from_bytes(payload[2:4], "big")
             if ports[1] in self.ports or (target if outgoing else source) in self.peers:
                 sender = "" if outgoing else ":".join(f"{byte:02x}" for byte in mac)
-                endpoints = _text(source), ports[0], _text(target), ports[1]
+                endpoints = _format_address(source), ports[0], _format_address(target), ports[1]
                 self._packets[
                     Flow(*endpoints, 0, outgoing, interface, sender, protocol == SCTP)
                 ] += 1
                 self._heard[endpoints[0], ports[1]] += 1
             return
-        kind = _ERRORS.get((protocol, payload[0]), {}).get(payload[1])
-        protocol, _, target, payload = _split(payload[8:])
+        kind = _ICMP_ERRORS.get((protocol, payload[0]), {}).get(payload[1])
+        protocol, _, target, payload = _split_ip_packet(payload[8:])
         port = int.from_bytes(payload[2:4], "big")
         if kind and not outgoing and protocol in (UDP, SCTP) and port in self.ports:
-            refusal = Refusal(kind, _text(source), _text(target), port)
+            refusal = Refusal(kind, _format_address(source), _format_address(target), port)
             self._refusals.setdefault(refusal, []).append(self._heard[refusal.sender, port])
 
     def refusals(self) -> tuple[Refusal, ...]:

@@ -5,16 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from hadoctor.collect.probe.configuration import lines
+from hadoctor.collect.probe.configuration import decode_lines
 from hadoctor.collect.probe.gather import Probe, Recorded, optional
 from hadoctor.collect.probe.identity import CONTAINERS, virtualization
-from hadoctor.collect.probe.query import ask, field, running
-from hadoctor.collect.probe.systemd import enabled, read_show, show
-from hadoctor.collect.probe.tasks import excerpts
+from hadoctor.collect.probe.query import field_value, run_checked, running_programs
+from hadoctor.collect.probe.systemd import read_show, show_units, starts_at_boot
+from hadoctor.collect.probe.tasks import file_excerpts
 from hadoctor.collect.probe.world import PlainOutput, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.host import Clock, ClockStep, Synchronization, TimeDaemon
-from hadoctor.model.distributions import CHRONY_FILES, CHRONY_UNITS, anywhere
+from hadoctor.model.distributions import CHRONY_FILES, CHRONY_UNITS, from_all_distributions
 
 UNITS = {
     "chrony": CHRONY_UNITS,
@@ -24,25 +24,27 @@ UNITS = {
 }
 """The units of each time service, under the names that the distributions use."""
 PROCESSES = {"chronyd": "chrony", "ntpd": "ntp", "systemd-timesyncd": "timesyncd"}
-HELPERS = ("ptp4l", "phc2sys", "vmtoolsd", "VBoxService", "qemu-ga")
+OTHER_CLOCK_SETTERS = ("ptp4l", "phc2sys", "vmtoolsd", "VBoxService", "qemu-ga")
 """Programs that can set the clock; whether they do is unknown."""
 _PROPERTIES = ("UnitFileState", "ActiveState", "Conflicts")
 
 
 def clock(world: World) -> Clock | Unknown:
-    processes = running(world, (*PROCESSES, *HELPERS))
+    processes = running_programs(world, (*PROCESSES, *OTHER_CLOCK_SETTERS))
     if isinstance(processes, Unknown):
         return processes
-    daemons = _daemons(world, {PROCESSES[process] for process in processes if process in PROCESSES})
-    state = _state(optional(world), [daemon.kind for daemon in daemons if daemon.running])
+    daemons = _time_daemons(
+        world, {PROCESSES[process] for process in processes if process in PROCESSES}
+    )
+    state = _best_state(optional(world), [daemon.kind for daemon in daemons if daemon.running])
     platform = virtualization(world)
     starts = [process.started for name, process in processes.items() if name in PROCESSES]
     return Clock(
         daemons,
-        tuple(sorted(process for process in processes if process in HELPERS)),
+        tuple(sorted(process for process in processes if process in OTHER_CLOCK_SETTERS)),
         state if isinstance(state, Synchronization) else None,
         state.why if isinstance(state, Unknown) else "",
-        steps(
+        find_clock_steps(
             optional(world), [daemon.kind for daemon in daemons if daemon.running or daemon.enabled]
         ),
         min((world.now() - start for start in starts if start is not None), default=None),
@@ -51,21 +53,21 @@ def clock(world: World) -> Clock | Unknown:
     )
 
 
-def _daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
-    shown = show(
+def _time_daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
+    shown = show_units(
         world, (f"{unit}.service" for units in UNITS.values() for unit in units), _PROPERTIES
     )
     properties = {} if isinstance(shown, Unknown) else shown
     daemons = []
     for kind, units in UNITS.items():
         # chronyd.service may be an alias of chrony.service: the first existing one counts.
-        unit = next((unit for unit in units if _usable(properties, unit)), "")
+        unit = next((unit for unit in units if _is_usable(properties, unit)), "")
         values = properties.get(f"{unit}.service", {})
         active = values.get("ActiveState") == "active"
         failed = values.get("ActiveState") == "failed"
         # OpenNTPD's process is also called ntpd; only systemd can tell them apart.
         runs = active if kind == "openntpd" else kind in processes
-        if kind == "ntp" and runs and not active and _active(properties, "openntpd"):
+        if kind == "ntp" and runs and not active and _is_active(properties, "openntpd"):
             runs = False
         if unit or runs:
             daemons.append(
@@ -73,20 +75,20 @@ def _daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
                     kind,
                     unit,
                     runs,
-                    enabled(values.get("UnitFileState", "")) if unit else None,
+                    starts_at_boot(values.get("UnitFileState", "")) if unit else None,
                     tuple(
                         other
                         for other in values.get("Conflicts", "").split()
                         if other != "shutdown.target"
                     ),
                     failed,
-                    refusal(world) if failed and kind == "chrony" else "",
+                    chrony_config_error(world) if failed and kind == "chrony" else "",
                 )
             )
     return tuple(daemons)
 
 
-def _usable(properties: dict[str, dict[str, str]], unit: str) -> bool:
+def _is_usable(properties: dict[str, dict[str, str]], unit: str) -> bool:
     """Returns whether a unit is installed and not masked."""
     # systemd does not report an alias of a masked unit as masked: its LoadState is `error`.
     values = properties.get(f"{unit}.service", {})
@@ -94,11 +96,11 @@ def _usable(properties: dict[str, dict[str, str]], unit: str) -> bool:
     return values.get("LoadState") in ("loaded", "merged") and not masked
 
 
-def _active(properties: dict[str, dict[str, str]], unit: str) -> bool:
+def _is_active(properties: dict[str, dict[str, str]], unit: str) -> bool:
     return properties.get(f"{unit}.service", {}).get("ActiveState") == "active"
 
 
-def _state(world: World, kinds: list[str]) -> Synchronization | Unknown:
+def _best_state(world: World, kinds: list[str]) -> Synchronization | Unknown:
     """Returns the status of the running time daemon; if several run, the best status."""
     readers = {"chrony": chrony_state, "ntp": ntp_state, "timesyncd": timesyncd_state}
     best: Synchronization | Unknown = Unknown("no time service is running", Missing.NOT_RUNNING)
@@ -125,7 +127,7 @@ _FATAL = "Fatal error : "
 
 
 def chrony_state(world: World) -> Synchronization | Unknown:
-    result = ask(world, *TRACKING)
+    result = run_checked(world, *TRACKING)
     if isinstance(result, Unknown):
         return result
     state = (
@@ -133,13 +135,13 @@ def chrony_state(world: World) -> Synchronization | Unknown:
         if isinstance(result, PlainOutput)
         else read_tracking(result.out)
     )
-    sources = ask(world, "chronyc", "-n", "-c", "sources", having=",")
+    sources = run_checked(world, "chronyc", "-n", "-c", "sources", having=",")
     if isinstance(state, Unknown) or isinstance(sources, Unknown):
         return state
     return state.with_sources(read_sources(sources.out, plain=isinstance(sources, PlainOutput)))
 
 
-def refusal(world: World) -> str:
+def chrony_config_error(world: World) -> str:
     """Returns the error in chronyd's configuration. Returns an empty string if there is none, or if chronyd
     cannot check it (before 4.1)."""
     result = optional(world).run("chronyd", "-p")
@@ -156,14 +158,14 @@ def read_tracking(output: str) -> Synchronization | Unknown:
 
 def read_plain_tracking(output: str) -> Synchronization | Unknown:
     """Reads the output of `chronyc tracking`."""
-    reference, _, address = field(output, "Reference ID").partition(" ")
-    seconds, _, direction = field(output, "System time").partition(" ")
+    reference, _, address = field_value(output, "Reference ID").partition(" ")
+    seconds, _, direction = field_value(output, "System time").partition(" ")
     fields = [""] * (_LEAP + 1)
     fields[_REFERENCE] = reference
     fields[_ADDRESS] = address.strip("()")
-    fields[_CHRONY_STRATUM] = field(output, "Stratum")
+    fields[_CHRONY_STRATUM] = field_value(output, "Stratum")
     fields[_OFFSET] = f"-{seconds}" if "fast" in direction else seconds
-    fields[_LEAP] = field(output, "Leap status")
+    fields[_LEAP] = field_value(output, "Leap status")
     return _tracking_state(fields)
 
 
@@ -204,25 +206,25 @@ def read_sources(output: str, *, plain: bool = False) -> list[tuple[str, bool]]:
 
 # Reads the status of ntpd (ntp and ntpsec) from the variables that `ntpq` prints.
 
-VARIABLES = ("ntpq", "-n", "-c", "rv 0 leap,stratum,offset,refid")
-UNSYNCHRONIZED = 16
+NTPQ_VARIABLES = ("ntpq", "-n", "-c", "rv 0 leap,stratum,offset,refid")
+UNSYNCHRONIZED_STRATUM = 16
 """The stratum of a clock without a source."""
 _PAIR = re.compile(r"(\w+)=([^,\s]+)")
 
 
 def ntp_state(world: World) -> Synchronization | Unknown:
-    result = ask(world, *VARIABLES)
+    result = run_checked(world, *NTPQ_VARIABLES)
     if isinstance(result, Unknown):
         return result
-    state = read_variables(result.out)
-    peers = ask(world, "ntpq", "-n", "-p")
+    state = read_ntp_variables(result.out)
+    peers = run_checked(world, "ntpq", "-n", "-p")
     if isinstance(state, Unknown) or isinstance(peers, Unknown):
         return state
-    sources = read_peers(peers.out)
+    sources = read_ntp_peers(peers.out)
     return state.with_sources(sources)
 
 
-def read_variables(output: str) -> Synchronization | Unknown:
+def read_ntp_variables(output: str) -> Synchronization | Unknown:
     values = dict(_PAIR.findall(output))
     try:
         stratum = int(values["stratum"])
@@ -232,16 +234,16 @@ def read_variables(output: str) -> Synchronization | Unknown:
         return Unknown("unexpected output of ntpq")
     leap = values.get("leap", "00")
     return Synchronization(
-        " ".join(VARIABLES),
+        " ".join(NTPQ_VARIABLES),
         " ".join(output.split()),
-        leap not in ("3", "11") and stratum < UNSYNCHRONIZED,
+        leap not in ("3", "11") and stratum < UNSYNCHRONIZED_STRATUM,
         values.get("refid", ""),
         stratum,
         -offset,
     )
 
 
-def read_peers(output: str) -> list[tuple[str, bool]]:
+def read_ntp_peers(output: str) -> list[tuple[str, bool]]:
     """Returns the address of each source in the output of `ntpq -p`, and whether it is reachable.
 
     The columns below the line of `=` are remote, refid, st, t, when, poll and reach (octal). The line of a
@@ -258,24 +260,24 @@ def read_peers(output: str) -> list[tuple[str, bool]]:
 # Reads the status of systemd-timesyncd: `timedatectl show-timesync`, and the file that exists while the
 # clock is synchronised, systemd-timesyncd.service(8).
 
-SYNCHRONIZED = "/run/systemd/timesync/synchronized"
-COMMAND = ("timedatectl", "show-timesync", "--all")
+SYNCHRONIZED_FILE = "/run/systemd/timesync/synchronized"
+SHOW_TIMESYNC = ("timedatectl", "show-timesync", "--all")
 _TIMESYNCD_STRATUM = re.compile(r"\bStratum=(\d+)")
 
 
 def timesyncd_state(world: World) -> Synchronization | Unknown:
-    marker = world.stat(SYNCHRONIZED)
+    marker = world.stat(SYNCHRONIZED_FILE)
     synchronized = not isinstance(marker, Unknown)
     if isinstance(marker, Unknown) and marker.kind is not Missing.NO_FILE:
         return marker
-    result = world.run(*COMMAND)
+    result = world.run(*SHOW_TIMESYNC)
     if isinstance(result, Unknown) or not result.ok:
-        line = SYNCHRONIZED if synchronized else ""
-        return Synchronization(f"stat {SYNCHRONIZED}", line, synchronized)
+        line = SYNCHRONIZED_FILE if synchronized else ""
+        return Synchronization(f"stat {SYNCHRONIZED_FILE}", line, synchronized)
     values = next(iter(read_show(result.out)), {})
     stratum = _TIMESYNCD_STRATUM.search(values.get("NTPMessage", ""))
     return Synchronization(
-        " ".join(COMMAND),
+        " ".join(SHOW_TIMESYNC),
         f"ServerName={values.get('ServerName', '')}",
         synchronized,
         values.get("ServerName", ""),
@@ -286,8 +288,8 @@ def timesyncd_state(world: World) -> Synchronization | Unknown:
 
 # Settings and jobs that can make the clock jump.
 
-CHRONY_FOLDERS = anywhere(lambda row: row.chrony.folders)
-NTP = ("/etc/ntp.conf", "/etc/ntpsec/ntp.conf", "/etc/ntp/ntp.conf")
+CHRONY_FOLDERS = from_all_distributions(lambda row: row.chrony.folders)
+NTP_FILES = ("/etc/ntp.conf", "/etc/ntpsec/ntp.conf", "/etc/ntp/ntp.conf")
 CRONTABS = ("/etc/crontab", "/etc/anacrontab")
 CRON_FOLDERS = (
     *(f"/etc/cron.{name}" for name in ("d", "hourly", "daily", "weekly")),
@@ -295,7 +297,7 @@ CRON_FOLDERS = (
     "/var/spool/cron/crontabs",
 )
 FILES_MAX = 200
-_SIZE = 256 * 1024
+_FILE_SIZE_MAX = 256 * 1024
 _MAKESTEP = re.compile(r"\s*makestep\s+\S+\s+-\d", re.I)
 _PANIC = re.compile(r"\s*tinker\b.*\bpanic\s+0\b", re.I)
 # As a job's command: at the beginning, after the times, or in a list of commands.
@@ -303,46 +305,59 @@ _JOB = re.compile(
     r"(?:^|[\s;&|(/])(?:ntpdate(?:-debian)?|rdate|ntpd\s+(?:-\w+\s+)*-\w*q|sntp\s+-\w*[sS]"
     r"|chronyd\s+(?:-\w+\s+)*-q|chronyc\s+(?:-\w+\s+)*makestep)\b"
 )
-_OF_TIME = rb"^.*(?:ntp|rdate|chrony).*"
+_TIME_JOB_LINE = rb"^.*(?:ntp|rdate|chrony).*"
 """The lines of crontabs that may set the time. Other lines stay on the node, as they may contain
 passwords."""
-_TEST = re.compile(r"\s-[xefs]\s+\S+")
+_FILE_TEST = re.compile(r"\s-[xefs]\s+\S+")
 """A test for a file, such as `test -x /usr/sbin/ntpdate`, which does not start the program."""
 
 
-def steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...]:
+def find_clock_steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...]:
     """Returns the settings and cron jobs that can make the clock jump. `kinds` are the daemons whose
     settings matter."""
     kinds = set(kinds)
     clock_steps: list[ClockStep] = []
     if "chrony" in kinds:
-        for path in (*CHRONY_FILES, *_below(world, CHRONY_FOLDERS, ".conf")):
-            clock_steps += read(path, lines(world.read(path, _SIZE)), _MAKESTEP, "makestep")
+        for path in (*CHRONY_FILES, *_files_in(world, CHRONY_FOLDERS, ".conf")):
+            clock_steps += matching_steps(
+                path, decode_lines(world.read(path, _FILE_SIZE_MAX)), _MAKESTEP, "makestep"
+            )
     if "ntp" in kinds:
-        for path in NTP:
-            clock_steps += read(path, lines(world.read(path, _SIZE)), _PANIC, "panic")
-    jobs = world.on_node(excerpts, [*CRONTABS, *_below(world, CRON_FOLDERS, "")], _SIZE, _OF_TIME)
+        for path in NTP_FILES:
+            clock_steps += matching_steps(
+                path, decode_lines(world.read(path, _FILE_SIZE_MAX)), _PANIC, "panic"
+            )
+    jobs = world.on_node(
+        file_excerpts,
+        [*CRONTABS, *_files_in(world, CRON_FOLDERS, "")],
+        _FILE_SIZE_MAX,
+        _TIME_JOB_LINE,
+    )
     for path, data in () if isinstance(jobs, Unknown) else jobs.items():
-        clock_steps += read(path, lines(data), _JOB, "job")
+        clock_steps += matching_steps(path, decode_lines(data), _JOB, "job")
     return tuple(clock_steps)
 
 
-def _below(world: World, folders: Sequence[str], ending: str) -> Iterator[str]:
+def _files_in(world: World, folders: Sequence[str], ending: str) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
         if not isinstance(names, Unknown):
             matching = [name for name in names if name.endswith(ending) and name[0] != "."]
             yield from (f"{folder}/{name}" for name in matching[:FILES_MAX])
 
 
-def read(path: str, text: list[str], pattern: re.Pattern[str], kind: str) -> Iterator[ClockStep]:
+def matching_steps(
+    path: str, text: list[str], pattern: re.Pattern[str], kind: str
+) -> Iterator[ClockStep]:
     """Yields a step for each line that matches `pattern` and is not a comment."""
     for number, line in enumerate(text, 1):
-        stripped = _TEST.sub("", line[:1000])
+        stripped = _FILE_TEST.sub("", line[:1000])
         if line.lstrip()[:1] not in ("#", "!", "%", ";") and pattern.search(stripped):
             yield ClockStep(path, number, line.strip()[:200], kind)
 
 
-PROBES = (Probe(Clock, "clock", clock, in_bundle=lambda world: show(world, ("ntpd.service",), ())),)
+PROBES = (
+    Probe(Clock, "clock", clock, in_bundle=lambda world: show_units(world, ("ntpd.service",), ())),
+)
 
 
 READS = (
@@ -354,10 +369,10 @@ READS = (
         plain=True,
     ),
     "chronyd -p",
-    " ".join(VARIABLES),
+    " ".join(NTPQ_VARIABLES),
     "ntpq -n -p",
-    " ".join(COMMAND),
+    " ".join(SHOW_TIMESYNC),
     *CHRONY_FILES,
-    *NTP,
+    *NTP_FILES,
     *(f"{folder}/.*" for folder in CHRONY_FOLDERS),
 )

@@ -17,9 +17,9 @@ from hadoctor.collect.inputs.snapshot import (
     SNAPSHOT_DEFAULTS,
     Text,
 )
-from hadoctor.collect.probe.gather import Probe, optional, unanswered
+from hadoctor.collect.probe.gather import Probe, is_unanswered, optional
 from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.collect.probe.query import ask
+from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.model.corosync import Corosync
@@ -38,74 +38,76 @@ class Texts(NamedTuple):
     by_name: dict[str, Text | Unknown]
 
 
-def texts(world: World) -> Texts:
+def read_texts(world: World) -> Texts:
     """Reads all configuration texts. A text that cannot be read is Unknown, without affecting the
     others."""
     world = optional(world)
     by_name: dict[str, Text | Unknown] = {
-        CONF: _file(world, CONF_PATH),
-        HOSTS: _file(world, "/etc/hosts"),
-        SNAPSHOT_DEFAULTS: _file(world, _first(world, DEFAULTS_PATHS) or DEFAULTS_PATHS[0]),
-        ADDRESSES: _addresses(world),
-        CIB: cib(world),
+        CONF: _read_text(world, CONF_PATH),
+        HOSTS: _read_text(world, "/etc/hosts"),
+        SNAPSHOT_DEFAULTS: _read_text(
+            world, _first_existing(world, DEFAULTS_PATHS) or DEFAULTS_PATHS[0]
+        ),
+        ADDRESSES: _read_addresses(world),
+        CIB: read_cib(world),
     }
-    if path := _first(world, SBD_PATHS):
-        by_name[SBD] = _file(world, path)
+    if path := _first_existing(world, SBD_PATHS):
+        by_name[SBD] = _read_text(world, path)
     names = world.names(SERVICES_PATH)
     if not isinstance(names, Unknown):
-        by_name |= {SERVICES + name: _file(world, f"{SERVICES_PATH}/{name}") for name in names}
+        by_name |= {SERVICES + name: _read_text(world, f"{SERVICES_PATH}/{name}") for name in names}
     return Texts(by_name)
 
 
-def _first(world: World, paths: tuple[str, ...]) -> str | None:
+def _first_existing(world: World, paths: tuple[str, ...]) -> str | None:
     """Returns the first path that exists, or else the first one that could not be checked."""
     stats = {path: world.stat(path) for path in paths}
     existing = [path for path in paths if not isinstance(stats[path], Unknown)]
-    return next(iter(existing or [path for path in paths if unanswered(stats[path])]), None)
+    return next(iter(existing or [path for path in paths if is_unanswered(stats[path])]), None)
 
 
-def _file(world: World, path: str) -> Text | Unknown:
+def _read_text(world: World, path: str) -> Text | Unknown:
     data = world.read(path)
     return data if isinstance(data, Unknown) else Text(path, data)
 
 
-def _addresses(world: World) -> Text | Unknown:
-    result = ask(world, "ip", "-j", "addr")
+def _read_addresses(world: World) -> Text | Unknown:
+    result = run_checked(world, "ip", "-j", "addr")
     return result if isinstance(result, Unknown) else Text("ip -j addr", result.out.encode())
 
 
-def cib(world: World) -> Text | Unknown:
+def read_cib(world: World) -> Text | Unknown:
     """Returns the live CIB, or the copy on disk if Pacemaker is not running."""
     live = live_cib(world)
     if not isinstance(live, Unknown):
         return Text("cibadmin --query", live)
-    stored = _file(world, CIB_PATH)
+    stored = _read_text(world, CIB_PATH)
     return stored if isinstance(stored, Text) else live
 
 
-TEXTS_PROBES = (Probe(Texts, "configurations", texts),)
+TEXTS_PROBES = (Probe(Texts, "configurations", read_texts),)
 
 
 # The node's corosync.conf, for probes that need its names, files or ports.
 
-_READING = threading.Lock()
+_PARSE_LOCK = threading.Lock()
 
 
-def corosync(world: World) -> Corosync | Unknown:
+def read_corosync_conf(world: World) -> Corosync | Unknown:
     data = world.read(CONF_PATH)
     if isinstance(data, Unknown):
         return data
-    return parsed(data)
+    return parse_corosync_conf(data)
 
 
-def parsed(data: bytes) -> Corosync | Unknown:
+def parse_corosync_conf(data: bytes) -> Corosync | Unknown:
     # A dozen probes on each node ask at the same moment.
-    with _READING:
-        return _read(data)
+    with _PARSE_LOCK:
+        return _parse_cached(data)
 
 
 @lru_cache(maxsize=4)
-def _read(data: bytes) -> Corosync | Unknown:
+def _parse_cached(data: bytes) -> Corosync | Unknown:
     """Parses corosync.conf for the default release; what probes need is the same in all releases."""
     from hadoctor.collect.inputs import corosync as corosync_input
     from hadoctor.facts.subject import Subject
@@ -118,12 +120,12 @@ def _read(data: bytes) -> Corosync | Unknown:
     return subject.facts.get(Corosync)
 
 
-def lines(data: bytes | Unknown) -> list[str]:
+def decode_lines(data: bytes | Unknown) -> list[str]:
     """Returns the lines of a small text, or no lines if it is unknown."""
     return [] if isinstance(data, Unknown) else data.decode("utf-8", "replace").splitlines()
 
 
-def ini(text: list[str]) -> dict[str, dict[str, str]]:
+def parse_ini(text: list[str]) -> dict[str, dict[str, str]]:
     """Returns the values of an INI file by section and key, both in lower case. The last value of a key
     counts."""
     sections: dict[str, dict[str, str]] = {}

@@ -7,22 +7,33 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.probe.gather import Probe, Recorded, optional
-from hadoctor.collect.probe.query import ask, complaint, grown, refused, twice
+from hadoctor.collect.probe.query import (
+    command_failure,
+    counter_increases,
+    error_line,
+    run_checked,
+    sample_twice,
+)
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring, RingAddress, RingAddresses
 from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap, Voter, number
 
-LEFT_OUT = ("internal_configuration.", "runtime.services.", "runtime.connections.", "stats.")
-SECRETS = ("totem.key",)
+IGNORED_PREFIXES = (
+    "internal_configuration.",
+    "runtime.services.",
+    "runtime.connections.",
+    "stats.",
+)
+SECRET_KEYS = ("totem.key",)
 _LINE = re.compile(r"(\S+) \(\w+\) = ?(.*)")
 _KNET = re.compile(r"stats\.knet\.node(\d+)\.link(\d+)\.(\w+)")
 _VOTER = re.compile(r" *(\d+) +(\d+)(?: +([AVMNWR,]+)(?= ))?(?: .*)?")
-_MEMBERS = "Membership information"
+_MEMBERS_HEADING = "Membership information"
 _RING = re.compile(r"(?:LINK|RING) ID (\d+)\b")
 _PROBLEMS = re.compile(r"problem counter .* to \[(\d+) of")
-RINGS = ("corosync-cfgtool", "-s")
-PING = 0.8
+CFGTOOL_STATUS = ("corosync-cfgtool", "-s")
+PING_INTERVAL = 0.8
 """Seconds between two pings of knet with corosync's default timeouts."""
 LOOPBACK_MTU = 65535
 """The MTU that knet reports for a node's link to itself."""
@@ -31,9 +42,9 @@ STATISTICS = ("corosync-cmapctl", "-m", "stats", "stats.knet.node", "stats.srp."
 does."""
 
 
-def running(world: World) -> RunningMap | Unknown:
+def running_map(world: World) -> RunningMap | Unknown:
     """Returns the keys and values in the running daemon's cmap."""
-    result = ask(world, "corosync-cmapctl")
+    result = run_checked(world, "corosync-cmapctl")
     if isinstance(result, Unknown):
         return result
     cmap = read_map(result.out)
@@ -45,14 +56,14 @@ def read_map(text: str) -> RunningMap:
     """Reads the output of corosync-cmapctl, with secrets masked."""
     return RunningMap(
         {
-            key: "*" * 8 if key in SECRETS else value
-            for key, value in _lines(text)
-            if not key.startswith(LEFT_OUT)
+            key: "*" * 8 if key in SECRET_KEYS else value
+            for key, value in _cmap_entries(text)
+            if not key.startswith(IGNORED_PREFIXES)
         }
     )
 
 
-def _lines(text: str) -> Iterator[tuple[str, str]]:
+def _cmap_entries(text: str) -> Iterator[tuple[str, str]]:
     """Yields the key and value of each line of the form `key (type) = value`."""
     for line in text.splitlines():
         match = _LINE.fullmatch(line)
@@ -60,9 +71,9 @@ def _lines(text: str) -> Iterator[tuple[str, str]]:
             yield match[1], match[2]
 
 
-def quorum(world: World) -> QuorumState | Unknown:
+def quorum_state(world: World) -> QuorumState | Unknown:
     # A node without quorum gives exit code 2.
-    result = ask(world, "corosync-quorumtool", "-s", "-i", codes=(0, 2))
+    result = run_checked(world, "corosync-quorumtool", "-s", "-i", codes=(0, 2))
     if isinstance(result, Unknown):
         return result
     state = read_quorum(result.out)
@@ -70,7 +81,7 @@ def quorum(world: World) -> QuorumState | Unknown:
 
 
 def read_quorum(text: str) -> QuorumState | None:
-    values = _values(text.partition(_MEMBERS)[0])
+    values = _colon_fields(text.partition(_MEMBERS_HEADING)[0])
     if "Quorate" not in values:
         return None
     needed, _, remark = values.get("Quorum", "").partition(" ")
@@ -90,31 +101,31 @@ def read_quorum(text: str) -> QuorumState | None:
 
 
 def read_voters(text: str) -> tuple[Voter, ...]:
-    rows = map(_VOTER.fullmatch, text.partition(_MEMBERS)[2].splitlines())
+    rows = map(_VOTER.fullmatch, text.partition(_MEMBERS_HEADING)[2].splitlines())
     return tuple(Voter(number(row[1]), number(row[2]), row[3] or "") for row in rows if row)
 
 
-def _values(text: str) -> dict[str, str]:
+def _colon_fields(text: str) -> dict[str, str]:
     pairs = (line.partition(":")[::2] for line in text.splitlines() if ":" in line)
     return {name.strip(): value.strip() for name, value in pairs}
 
 
-def links(world: World) -> KnetLinks | Unknown:
+def knet_links(world: World) -> KnetLinks | Unknown:
     """Returns the state of each knet link. It reads the counters twice, to find the current latency and
     links that work in one direction only."""
-    before, after, _ = twice(world, lambda: link_states(optional(world)))
+    before, after, _ = sample_twice(world, lambda: link_states(optional(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
     earlier = {(link.nodeid, link.link): link for link in before.links}
     if not all(link.connected for link in after.links):
-        world.pause(PING)
+        world.pause(PING_INTERVAL)
         later = link_states(optional(world))
         after = after if isinstance(later, Unknown) else later
     return KnetLinks(
         tuple(
             link._replace(
                 latency_now=latency_between(earlier[link.nodeid, link.link], link),
-                one_way=_one_way(earlier[link.nodeid, link.link], link),
+                one_way=_is_one_way(earlier[link.nodeid, link.link], link),
             )
             if (link.nodeid, link.link) in earlier
             else link
@@ -123,13 +134,13 @@ def links(world: World) -> KnetLinks | Unknown:
     )
 
 
-def _one_way(before: LinkState, after: LinkState) -> bool:
+def _is_one_way(before: LinkState, after: LinkState) -> bool:
     """Returns whether the peer's pings arrive on a link that is down, while our pings get no answer."""
     return not after.connected and after.heard > before.heard and after.pongs == before.pongs
 
 
 def link_states(world: World) -> KnetLinks | Unknown:
-    result = ask(world, *STATISTICS)
+    result = run_checked(world, *STATISTICS)
     if isinstance(result, Unknown):
         old = result.kind is Missing.NOT_SUPPORTED
         return (
@@ -156,7 +167,7 @@ def latency_between(before: LinkState, after: LinkState) -> int:
 
 def read_links(text: str) -> KnetLinks | None:
     counters: dict[tuple[int, int], dict[str, int]] = {}
-    for key, value in _lines(text):
+    for key, value in _cmap_entries(text):
         match = _KNET.fullmatch(key)
         if match:
             counters.setdefault((int(match[1]), int(match[2])), {})[match[3]] = number(value)
@@ -184,26 +195,26 @@ def read_links(text: str) -> KnetLinks | None:
     return KnetLinks(tuple(states))
 
 
-def ring(world: World) -> Ring | Unknown:
+def ring_counters(world: World) -> Ring | Unknown:
     """Returns totem's counters, with the number of retransmissions between two readings."""
-    before, after, seconds = twice(world, lambda: _counters(optional(world)))
+    before, after, seconds = sample_twice(world, lambda: _sample_ring(optional(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
-    increase = grown({"": before.retransmitted}, {"": after.retransmitted})
+    increase = counter_increases({"": before.retransmitted}, {"": after.retransmitted})
     return after._replace(again=increase[""], seconds=seconds)
 
 
-def _counters(world: World) -> Ring | Unknown:
-    output = statistics(world)
+def _sample_ring(world: World) -> Ring | Unknown:
+    output = query_statistics(world)
     return output if isinstance(output, Unknown) else read_ring(output)
 
 
-def statistics(world: World) -> str | Unknown:
+def query_statistics(world: World) -> str | Unknown:
     """Returns the output with the statistics of totem, and of knet's links if there are any."""
-    result = ask(world, *STATISTICS)
+    result = run_checked(world, *STATISTICS)
     if isinstance(result, Unknown) and result.kind is Missing.NOT_SUPPORTED:
         # Corosync 2 stores them in the map itself.
-        result = ask(world, "corosync-cmapctl", "runtime.totem.pg.mrp.srp.")
+        result = run_checked(world, "corosync-cmapctl", "runtime.totem.pg.mrp.srp.")
     if isinstance(result, Unknown):
         return result
     return result.out if ".srp." in result.out else Unknown("corosync has no totem counters")
@@ -211,7 +222,9 @@ def statistics(world: World) -> str | Unknown:
 
 def read_ring(text: str) -> Ring:
     values = {
-        key.rpartition(".")[2]: number(value) for key, value in _lines(text) if ".srp." in key
+        key.rpartition(".")[2]: number(value)
+        for key, value in _cmap_entries(text)
+        if ".srp." in key
     }
     return Ring(
         values.get("continuous_gather", 0),
@@ -222,14 +235,14 @@ def read_ring(text: str) -> Ring:
     )
 
 
-def addresses(world: World) -> RingAddresses | Unknown:
+def ring_addresses(world: World) -> RingAddresses | Unknown:
     # Corosync 2 exits with 1 if a ring is faulty.
-    result = ask(world, *RINGS, codes=(0, 1))
+    result = run_checked(world, *CFGTOOL_STATUS, codes=(0, 1))
     if isinstance(result, Unknown):
         return result
     status = read_addresses(result.out)
     if not result.ok and not any(link.faulty for link in status.links):
-        return refused(world, RINGS, complaint(result))
+        return command_failure(world, CFGTOOL_STATUS, error_line(result))
     return status if any(status) else Unknown("unexpected output of corosync-cfgtool")
 
 
@@ -250,8 +263,8 @@ def read_addresses(text: str) -> RingAddresses:
     return RingAddresses(tuple(entries))
 
 
-def qdevice(world: World) -> QdeviceState | Unknown:
-    result = ask(world, "corosync-qdevice-tool", "-s")
+def qdevice_state(world: World) -> QdeviceState | Unknown:
+    result = run_checked(world, "corosync-qdevice-tool", "-s")
     if isinstance(result, Unknown):
         return result
     state = read_qdevice(result.out)
@@ -259,7 +272,7 @@ def qdevice(world: World) -> QdeviceState | Unknown:
 
 
 def read_qdevice(text: str) -> QdeviceState:
-    values = _values(text)
+    values = _colon_fields(text)
     return QdeviceState(
         values.get("Model", ""),
         values.get("State", ""),
@@ -283,10 +296,10 @@ READS = (
     ),
 )
 PROBES = (
-    Probe(RunningMap, "corosync's map", running, in_bundle=True),
-    Probe(QuorumState, "quorum", quorum, in_bundle=True),
-    Probe(KnetLinks, "links", links, waits=True, in_bundle=True),
-    Probe(Ring, "ring", ring, waits=True, in_bundle=True),
-    Probe(RingAddresses, "addresses of the links", addresses, in_bundle=True),
-    Probe(QdeviceState, "quorum device", qdevice, in_bundle=True),
+    Probe(RunningMap, "corosync's map", running_map, in_bundle=True),
+    Probe(QuorumState, "quorum", quorum_state, in_bundle=True),
+    Probe(KnetLinks, "links", knet_links, waits=True, in_bundle=True),
+    Probe(Ring, "ring", ring_counters, waits=True, in_bundle=True),
+    Probe(RingAddresses, "addresses of the links", ring_addresses, in_bundle=True),
+    Probe(QdeviceState, "quorum device", qdevice_state, in_bundle=True),
 )

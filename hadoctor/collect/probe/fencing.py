@@ -5,10 +5,18 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from hadoctor.collect.probe.configuration import SBD_PATHS, lines
-from hadoctor.collect.probe.gather import Probe, expecting, missed, optional
-from hadoctor.collect.probe.query import FOLDERS, ask, error, files, refused, reply, text
-from hadoctor.collect.probe.systemd import show
+from hadoctor.collect.probe.configuration import SBD_PATHS, decode_lines
+from hadoctor.collect.probe.gather import Probe, expecting, note_failure, optional
+from hadoctor.collect.probe.query import (
+    CONFIG_ROOTS,
+    command_failure,
+    drop_in_files,
+    element_text,
+    parse_xml_output,
+    run_checked,
+    xml_error_message,
+)
+from hadoctor.collect.probe.systemd import show_units
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
@@ -26,44 +34,46 @@ from hadoctor.facts.node.fencing import (
     Watchdogs,
 )
 from hadoctor.facts.node.running import number
-from hadoctor.model.pacemaker.fencing import read
+from hadoctor.model.pacemaker.fencing import read_sbd_config
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
 
 # Asks the fencer for its devices and history. Never fences a node.
 
-XML = "--output-as=xml"
-FENCING_MOST = 16
-PATIENCE = 8.0
+XML_OPTION = "--output-as=xml"
+TARGETS_MAX = 16
+COVERAGE_TIMEOUT = 8.0
 """Limits on the nodes and the seconds for asking which devices can fence each node, as the fencer may query
 the devices for that."""
-OK = ("0", "105")
+SUCCESS_CODES = ("0", "105")
 """The status codes of stonith_admin that come with an answer. 105 is "no such object", which means an empty
 list."""
 
 
-def devices(world: World) -> FenceDevices | Unknown:
+def fence_devices(world: World) -> FenceDevices | Unknown:
     """Returns the registered fence devices, and the devices that can fence each node."""
-    root = _ask(world, "--list-registered")
+    root = _run_stonith_admin(world, "--list-registered")
     if isinstance(root, Unknown):
         return root
-    registered = _items(root)
+    registered = _list_items(root)
     coverage: list[Coverage] = []
     world, start = optional(world), world.now()
-    for node in _members(world) if registered else ():
-        if world.now() - start > PATIENCE:
-            missed(world, Unknown(f"no time left to ask who can fence {node}", Missing.NO_ANSWER))
+    for node in _member_names(world) if registered else ():
+        if world.now() - start > COVERAGE_TIMEOUT:
+            note_failure(
+                world, Unknown(f"no time left to ask who can fence {node}", Missing.NO_ANSWER)
+            )
             break
-        capable = _ask(world, "-l", node)
+        capable = _run_stonith_admin(world, "-l", node)
         if isinstance(capable, Unknown):
             break  # A device that does not answer now would not answer for the next node.
-        coverage.append(Coverage(node, _items(capable)))
+        coverage.append(Coverage(node, _list_items(capable)))
     return FenceDevices(registered, tuple(coverage))
 
 
-def _members(world: World) -> tuple[str, ...]:
-    result = ask(world, "crm_node", "-l", having=" ")
-    return () if isinstance(result, Unknown) else read_members(result.out)[:FENCING_MOST]
+def _member_names(world: World) -> tuple[str, ...]:
+    result = run_checked(world, "crm_node", "-l", having=" ")
+    return () if isinstance(result, Unknown) else read_members(result.out)[:TARGETS_MAX]
 
 
 def read_members(output: str) -> tuple[str, ...]:
@@ -72,28 +82,28 @@ def read_members(output: str) -> tuple[str, ...]:
     return tuple(words[1] for words in lines if len(words) >= 2 and words[1] != "(null)")
 
 
-def _ask(world: World, *arguments: str) -> Element | Unknown:
-    command = ("stonith_admin", *arguments, XML)
+def _run_stonith_admin(world: World, *arguments: str) -> Element | Unknown:
+    command = ("stonith_admin", *arguments, XML_OPTION)
     result = world.run(*command, limit=6.0)
     if isinstance(result, Unknown):
         return result
-    root = reply(sh("{}", command), result.out)
+    root = parse_xml_output(sh("{}", command), result.out)
     if root is None:
         why = result.err.strip().splitlines() or ["no XML"]
-        return refused(world, command, why[-1])
+        return command_failure(world, command, why[-1])
     status = root.first("status")
-    if status is None or status.get("code") not in OK:
-        return refused(world, command, error(root))
+    if status is None or status.get("code") not in SUCCESS_CODES:
+        return command_failure(world, command, xml_error_message(root))
     return root
 
 
-def _items(root: Element) -> tuple[str, ...]:
-    return tuple(text(item) for listing in root.all("list") for item in listing.all("item"))
+def _list_items(root: Element) -> tuple[str, ...]:
+    return tuple(element_text(item) for listing in root.all("list") for item in listing.all("item"))
 
 
-def history(world: World) -> FenceHistory | Unknown:
+def fence_history(world: World) -> FenceHistory | Unknown:
     # Without --verbose, 2.1 prints an empty list.
-    root = _ask(world, "--history", "*", "--verbose")
+    root = _run_stonith_admin(world, "--history", "*", "--verbose")
     return root if isinstance(root, Unknown) else read_history(root)
 
 
@@ -125,40 +135,40 @@ def newest_first(events: Iterable[FenceEvent]) -> FenceHistory:
 
 # Reads the SBD disks. Never sends a message, allocates a slot or opens a watchdog.
 
-SBD_MOST = 3
+SBD_DISKS_MAX = 3
 """The maximum number of disks that sbd accepts."""
-LIMIT = 4.0
+SBD_TIMEOUT = 4.0
 """Timeout of a command in seconds; sbd itself waits 3 s for a block of a disk."""
 UNREADABLE = "it cannot be opened"
 BLANK = "it has no header of sbd for blocks of its size"
-_FIELD = re.compile(r"(UUID|Timeout \((\w+)\)) *: *(\S+)")
+_DUMP_FIELD = re.compile(r"(UUID|Timeout \((\w+)\)) *: *(\S+)")
 
 
 def sbd_disks(world: World) -> SbdDisks | Unknown:
-    path = _settings(world)
+    path = _sbd_config_path(world)
     if isinstance(path, Unknown):
         return SbdDisks()
     data = world.read(path)
     if isinstance(data, Unknown):
         return data
-    devices = read(Source(path, data)).devices
+    devices = read_sbd_config(Source(path, data)).devices
     if devices and not world.root:
         return Unknown("needs root to read the SBD disks", Missing.NO_PERMISSION)
     disks = []
-    for device in dict.fromkeys(devices[:SBD_MOST]):
-        disk = _disk(world, device)
+    for device in dict.fromkeys(devices[:SBD_DISKS_MAX]):
+        disk = _read_disk(world, device)
         if isinstance(disk, Unknown):
             return disk
         disks.append(disk)
     return SbdDisks(tuple(disks))
 
 
-def _settings(world: World) -> str | Unknown:
+def _sbd_config_path(world: World) -> str | Unknown:
     existing = (path for path in SBD_PATHS if not isinstance(world.stat(path), Unknown))
     return next(existing, Unknown("sbd has no settings"))
 
 
-def _disk(world: World, device: str) -> SbdDisk | Unknown:
+def _read_disk(world: World, device: str) -> SbdDisk | Unknown:
     if not device.startswith("/"):
         return SbdDisk(device, "it is not an absolute path")
     state = expecting(world, Missing.OTHER).stat(device)
@@ -167,7 +177,7 @@ def _disk(world: World, device: str) -> SbdDisk | Unknown:
         return SbdDisk(
             device, "it does not exist" if absent else f"it cannot be found: {state.why}"
         )
-    result = expecting(world, Missing.NO_ANSWER).run("sbd", "-d", device, "dump", limit=LIMIT)
+    result = expecting(world, Missing.NO_ANSWER).run("sbd", "-d", device, "dump", limit=SBD_TIMEOUT)
     if isinstance(result, Unknown):
         # Without sbd, nothing is known about the disk.
         return SbdDisk(device, result.why) if result.kind is Missing.NO_ANSWER else result
@@ -176,14 +186,16 @@ def _disk(world: World, device: str) -> SbdDisk | Unknown:
         if "unreadable" in result.err:
             return SbdDisk(device, UNREADABLE)
         return SbdDisk(device, BLANK, blank=True)
-    disk = read_dump(device, result.out)
-    result = ask(optional(world), "sbd", "-d", device, "list", limit=LIMIT)
-    return disk if isinstance(result, Unknown) else disk._replace(slots=read_list(result.out))
+    disk = read_sbd_dump(device, result.out)
+    result = run_checked(optional(world), "sbd", "-d", device, "list", limit=SBD_TIMEOUT)
+    return disk if isinstance(result, Unknown) else disk._replace(slots=read_sbd_slots(result.out))
 
 
-def read_dump(device: str, output: str) -> SbdDisk:
+def read_sbd_dump(device: str, output: str) -> SbdDisk:
     fields = {
-        match[2] or "uuid": match[3] for match in map(_FIELD.match, output.splitlines()) if match
+        match[2] or "uuid": match[3]
+        for match in map(_DUMP_FIELD.match, output.splitlines())
+        if match
     }
     return SbdDisk(
         device,
@@ -195,7 +207,7 @@ def read_dump(device: str, output: str) -> SbdDisk:
     )
 
 
-def read_list(output: str) -> tuple[SbdSlot, ...]:
+def read_sbd_slots(output: str) -> tuple[SbdSlot, ...]:
     """Reads the output of `sbd list`: lines with number, node, message and sender, separated by tabs."""
     lines = (line.split("\t") for line in output.splitlines())
     return tuple(SbdSlot(*fields[1:4]) for fields in lines if len(fields) == 4)
@@ -203,22 +215,22 @@ def read_list(output: str) -> tuple[SbdSlot, ...]:
 
 # Reads the watchdogs from /sys only, as opening a watchdog arms it.
 
-FOLDER = "/sys/class/watchdog"
+WATCHDOG_FOLDER = "/sys/class/watchdog"
 SOFTDOG = "softdog"
 CMDLINE = "/proc/cmdline"
 
 
 def watchdogs(world: World) -> Watchdogs | Unknown:
-    names = world.names(FOLDER)
+    names = world.names(WATCHDOG_FOLDER)
     if isinstance(names, Unknown):
         # Without a watchdog driver, the kernel does not have this folder.
         return Watchdogs() if names.kind is Missing.NO_FILE else names
-    return Watchdogs(tuple(_watchdog(world, name) for name in names))
+    return Watchdogs(tuple(_read_watchdog(world, name) for name in names))
 
 
-def _watchdog(world: World, name: str) -> Watchdog:
+def _read_watchdog(world: World, name: str) -> Watchdog:
     def attribute(key: str) -> str:
-        data = world.read(f"{FOLDER}/{name}/{key}", 256)
+        data = world.read(f"{WATCHDOG_FOLDER}/{name}/{key}", 256)
         return "" if isinstance(data, Unknown) else data.decode("utf-8", "replace").strip()
 
     state = attribute("state")
@@ -235,17 +247,23 @@ def softdog(world: World) -> Softdog | Unknown:
     modules = world.read("/proc/modules")
     if isinstance(modules, Unknown):
         return modules
-    loaded = any(line.split(" ")[0] == SOFTDOG for line in lines(modules))
-    return Softdog(loaded, _at_boot(world), _denied(world)) if loaded else Softdog()
+    loaded = any(line.split(" ")[0] == SOFTDOG for line in decode_lines(modules))
+    return (
+        Softdog(loaded, _softdog_boot_setting(world), _softdog_blacklist_file(world))
+        if loaded
+        else Softdog()
+    )
 
 
-def _at_boot(world: World) -> str:
+def _softdog_boot_setting(world: World) -> str:
     """Returns the file that loads softdog at boot, from modules-load.d(5) or the kernel command line, or an
     empty string."""
-    for path in files(world, "modules-load.d"):
-        if any(line.strip().replace("-", "_") == SOFTDOG for line in lines(world.read(path))):
+    for path in drop_in_files(world, "modules-load.d"):
+        if any(
+            line.strip().replace("-", "_") == SOFTDOG for line in decode_lines(world.read(path))
+        ):
             return path
-    for line in lines(world.read(CMDLINE, 65536)):
+    for line in decode_lines(world.read(CMDLINE, 65536)):
         for word in line.split():
             name, _, value = word.replace("-", "_").partition("=")
             if name.removeprefix("rd.") == "modules_load" and SOFTDOG in value.split(","):
@@ -253,9 +271,9 @@ def _at_boot(world: World) -> str:
     return ""
 
 
-def _denied(world: World) -> str:
-    for path in files(world, "modprobe.d"):
-        for line in lines(world.read(path)):
+def _softdog_blacklist_file(world: World) -> str:
+    for path in drop_in_files(world, "modprobe.d"):
+        for line in decode_lines(world.read(path)):
             if line.replace("-", "_").split()[:2] == ["blacklist", SOFTDOG]:
                 return path
     return ""
@@ -263,13 +281,13 @@ def _denied(world: World) -> str:
 
 # The action of systemd-logind when the power button is pressed: its settings and its current state.
 
-UNIT = "systemd-logind.service"
-CONF = "systemd/logind.conf"
-ASK = (
+LOGIND_UNIT = "systemd-logind.service"
+LOGIND_CONF = "systemd/logind.conf"
+POWER_KEY_QUERY = (
     "busctl --auto-start=no get-property org.freedesktop.login1 /org/freedesktop/login1"
     " org.freedesktop.login1.Manager HandlePowerKey"
 ).split()
-ACTIONS = frozenset(
+POWER_KEY_ACTIONS = frozenset(
     "ignore poweroff reboot halt kexec suspend hibernate hybrid-sleep suspend-then-hibernate sleep"
     " soft-reboot lock factory-reset".split()
 )
@@ -278,29 +296,35 @@ case."""
 
 
 def power_key(world: World) -> PowerKey | Unknown:
-    shown = show(world, (UNIT,), ("ActiveState",))
+    shown = show_units(world, (LOGIND_UNIT,), ("ActiveState",))
     if isinstance(shown, Unknown):
         return shown
-    active = shown.get(UNIT, {}).get("ActiveState") == "active"
+    active = shown.get(LOGIND_UNIT, {}).get("ActiveState") == "active"
     setting = PowerKey(active=active)
-    main = next((path for path in _main() if not isinstance(world.stat(path), Unknown)), None)
-    for path in (*((main,) if main else ()), *files(world, f"{CONF}.d")):
+    main = next(
+        (path for path in _logind_conf_paths() if not isinstance(world.stat(path), Unknown)), None
+    )
+    for path in (*((main,) if main else ()), *drop_in_files(world, f"{LOGIND_CONF}.d")):
         data = world.read(path, 1 << 20)
-        for line, action in read_actions(
+        for line, action in read_power_key_actions(
             "" if isinstance(data, Unknown) else data.decode("latin-1")
         ):
             setting = PowerKey(action, path, line, active)
-    result = ask(optional(world), *ASK, having='s "') if active else Unknown("it is not running")
+    result = (
+        run_checked(optional(world), *POWER_KEY_QUERY, having='s "')
+        if active
+        else Unknown("it is not running")
+    )
     match = None if isinstance(result, Unknown) else re.fullmatch(r's "([\w-]+)"\s*', result.out)
     return setting._replace(running=match[1]) if match else setting
 
 
-def _main() -> tuple[str, ...]:
+def _logind_conf_paths() -> tuple[str, ...]:
     """Returns the possible paths of logind.conf. The first one that exists is used."""
-    return tuple(f"{top}/{CONF}" for top in FOLDERS)
+    return tuple(f"{top}/{LOGIND_CONF}" for top in CONFIG_ROOTS)
 
 
-def read_actions(text: str) -> Iterator[tuple[str, str]]:
+def read_power_key_actions(text: str) -> Iterator[tuple[str, str]]:
     """Yields the lines that set HandlePowerKey, with their values. See systemd.syntax(7)."""
     section = ""
     for line in text.replace("\\\n", " ").splitlines():
@@ -308,24 +332,30 @@ def read_actions(text: str) -> Iterator[tuple[str, str]]:
         if line.startswith("["):
             section = line
         name, _, value = line.partition("=")
-        if section == "[Login]" and name.strip() == "HandlePowerKey" and value.strip() in ACTIONS:
+        if (
+            section == "[Login]"
+            and name.strip() == "HandlePowerKey"
+            and value.strip() in POWER_KEY_ACTIONS
+        ):
             yield line, value.strip()
 
 
 PROBES = (
-    Probe(FenceDevices, "fence devices", devices),
-    Probe(FenceHistory, "history of fencing", history),
-    Probe(SbdDisks, "SBD disks", sbd_disks, in_bundle=_settings),
+    Probe(FenceDevices, "fence devices", fence_devices),
+    Probe(FenceHistory, "history of fencing", fence_history),
+    Probe(SbdDisks, "SBD disks", sbd_disks, in_bundle=_sbd_config_path),
     Probe(Watchdogs, "watchdogs", watchdogs),
     Probe(Softdog, "softdog", softdog),
-    Probe(PowerKey, "power key", power_key, in_bundle=lambda world: world.stat(f"/etc/{CONF}")),
+    Probe(
+        PowerKey, "power key", power_key, in_bundle=lambda world: world.stat(f"/etc/{LOGIND_CONF}")
+    ),
 )
 
 
 READS = (
     "crm_node -l",
-    rf"stonith_admin (--list-registered|-l .+|--history \* --verbose) {XML}",
+    rf"stonith_admin (--list-registered|-l .+|--history \* --verbose) {XML_OPTION}",
     "sbd -d /.* (dump|list)",
-    " ".join(ASK),
-    f"/{CONF}.*",
+    " ".join(POWER_KEY_QUERY),
+    f"/{LOGIND_CONF}.*",
 )

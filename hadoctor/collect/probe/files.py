@@ -6,11 +6,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 
-from hadoctor.collect.probe.configuration import corosync, lines
+from hadoctor.collect.probe.configuration import decode_lines, read_corosync_conf
 from hadoctor.collect.probe.gather import Probe, optional
-from hadoctor.collect.probe.query import ask
+from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.tasks import KeySummary, key_summary
-from hadoctor.collect.probe.world import FileStat, Mounts, World, absent
+from hadoctor.collect.probe.world import FileStat, Mounts, World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import (
     AUTHKEY,
@@ -32,7 +32,7 @@ from hadoctor.model.distributions import LOG_FOLDERS, settings_files
 
 # Owners and permissions of the cluster's files and folders.
 
-FOLDERS = (
+CLUSTER_FOLDERS = (
     "/etc/corosync",
     "/etc/corosync/service.d",
     "/etc/corosync/uidgid.d",
@@ -46,41 +46,46 @@ FOLDERS = (
     *LOG_FOLDERS,
     "/var/log/pacemaker",
 )
-PLAIN = (
+CLUSTER_FILES = (
     PROXMOX_CONF,
     "/etc/corosync/corosync.conf",
     *settings_files("corosync", "pacemaker", "sbd"),
     "/var/lib/pacemaker/cib/cib.xml",
     "/var/lib/pacemaker/cib/cib.xml.sig",
 )
-STATE = "/var/lib/corosync"
-AGENTS = "/run/resource-agents"
+COROSYNC_STATE_FOLDER = "/var/lib/corosync"
+AGENT_STATE_FOLDER = "/run/resource-agents"
 """The folder in which agents keep their state."""
-BELOW = ("/etc/corosync/service.d", "/etc/corosync/uidgid.d", "/etc/booth")
+LISTED_FOLDERS = ("/etc/corosync/service.d", "/etc/corosync/uidgid.d", "/etc/booth")
 """Folders in which every file is checked."""
-SHARED = "/dev/shm"
-MOST = 100
-WANTED = {
+SHARED_MEMORY = "/dev/shm"
+FILES_MAX = 100
+PACKAGE_FOLDERS = {
     "/var/lib/pacemaker": tuple(
         f"/var/lib/pacemaker/{name}" for name in ("blackbox", "cib", "cores", "pengine")
     ),
-    "/etc/corosync": (STATE,),
-    "/usr/lib/tmpfiles.d/resource-agents.conf": (AGENTS,),
+    "/etc/corosync": (COROSYNC_STATE_FOLDER,),
+    "/usr/lib/tmpfiles.d/resource-agents.conf": (AGENT_STATE_FOLDER,),
 }
 """The folders that the packages create, by a path that shows whether the package is installed."""
 
 
 def cluster_files(world: World) -> ClusterFiles:
     states: list[FileState] = []
-    paths = [*FOLDERS, *PLAIN, *log_folders(world)]
+    paths = [*CLUSTER_FOLDERS, *CLUSTER_FILES, *log_folders(world)]
     absent_paths = []
-    for folder, names in zip(BELOW, optional(world).listings(BELOW), strict=True):
+    for folder, names in zip(LISTED_FOLDERS, optional(world).listings(LISTED_FOLDERS), strict=True):
         paths += [f"{folder}/{name}" for name in (() if isinstance(names, Unknown) else names)][
-            :MOST
+            :FILES_MAX
         ]
     paths = list(dict.fromkeys(paths))
     asked = list(
-        {*paths, SHARED, *WANTED, *(path for folders in WANTED.values() for path in folders)}
+        {
+            *paths,
+            SHARED_MEMORY,
+            *PACKAGE_FOLDERS,
+            *(path for folders in PACKAGE_FOLDERS.values() for path in folders),
+        }
     )
     stats = dict(zip(asked, optional(world).stats(asked), strict=True))
     lacking = {
@@ -91,45 +96,45 @@ def cluster_files(world: World) -> ClusterFiles:
     for path in paths:
         stat = stats[path]
         if not isinstance(stat, Unknown):
-            states.append(_state(path, stat))
+            states.append(_file_state(path, stat))
         elif path in lacking:
             absent_paths.append(path)
-    key = remote_key(world)
-    remote = _key(optional(world), key)
+    key = remote_key_path(world)
+    remote = _summarize_key(optional(world), key)
     if not isinstance(remote, Unknown):
         states.append(remote[0])
     elif remote.kind is Missing.NO_FILE:
         absent_paths.append(key)
     missing = [
         path
-        for package, paths in WANTED.items()
+        for package, paths in PACKAGE_FOLDERS.items()
         if not isinstance(stats[package], Unknown)
         for path in paths
-        if path in lacking and not (path == STATE and _state_elsewhere(world))
+        if path in lacking and not (path == COROSYNC_STATE_FOLDER and _has_custom_state_dir(world))
     ]
-    shared = stats[SHARED]
+    shared = stats[SHARED_MEMORY]
     return ClusterFiles(
         tuple(states),
         tuple(missing),
         tuple(absent_paths),
-        _users(world),
+        _existing_accounts(world),
         key,
-        None if isinstance(shared, Unknown) else _state(SHARED, shared),
+        None if isinstance(shared, Unknown) else _file_state(SHARED_MEMORY, shared),
         pmxcfs(optional(world)),
     )
 
 
-def _state_elsewhere(world: World) -> bool:
-    conf = corosync(world)
+def _has_custom_state_dir(world: World) -> bool:
+    conf = read_corosync_conf(world)
     return not isinstance(conf, Unknown) and conf.entry("system.state_dir") is not None
 
 
-def remote_key(world: World) -> str:
+def remote_key_path(world: World) -> str:
     """Returns the path of Pacemaker Remote's key. Pacemaker's settings file is read like a shell script, so
     the last assignment counts."""
     key_path = REMOTE_KEY
     for path in settings_files("pacemaker"):
-        for line in lines(world.read(path, 65536)):
+        for line in decode_lines(world.read(path, 65536)):
             setting = re.match(r"\s*(?:export\s+)?PCMK_authkey_location=[\"']?([^\s\"'#]+)", line)
             key_path = setting[1] if setting else key_path
     return key_path
@@ -139,30 +144,30 @@ def log_folders(world: World) -> list[str]:
     """Returns the folders of corosync's log files."""
     from hadoctor.model.corosync import logfiles
 
-    conf = corosync(optional(world))
+    conf = read_corosync_conf(optional(world))
     if isinstance(conf, Unknown):
         return []
     paths = [entry.text for entry in logfiles(conf) if entry.text.startswith("/")]
-    return [folder for path in paths[:MOST] if (folder := path.rpartition("/")[0])]
+    return [folder for path in paths[:FILES_MAX] if (folder := path.rpartition("/")[0])]
 
 
-def _users(world: World) -> tuple[str, ...]:
+def _existing_accounts(world: World) -> tuple[str, ...]:
     accounts = []
     for path, name, kind in (
         ("/etc/passwd", "hacluster", "user"),
         ("/etc/group", "haclient", "group"),
     ):
-        if any(line.startswith(f"{name}:") for line in lines(world.read(path))):
+        if any(line.startswith(f"{name}:") for line in decode_lines(world.read(path))):
             accounts.append(f"{kind} {name}")
     return tuple(accounts)
 
 
 def authkey(world: World) -> Authkey | Unknown:
-    conf = corosync(world)
+    conf = read_corosync_conf(world)
     entry = None if isinstance(conf, Unknown) else conf.entry("totem.keyfile")
     # corosync follows links, so the permissions of the target count.
     path = world.real(entry.text if entry and entry.text.startswith("/") else AUTHKEY)
-    summary = _key(world, path)
+    summary = _summarize_key(world, path)
     if isinstance(summary, Unknown):
         return summary
     state, key = summary
@@ -170,7 +175,7 @@ def authkey(world: World) -> Authkey | Unknown:
     folder_stat = world.stat(folder)
     return Authkey(
         state,
-        None if isinstance(folder_stat, Unknown) else _state(folder, folder_stat),
+        None if isinstance(folder_stat, Unknown) else _file_state(folder, folder_stat),
         key.distinct,
         key.printable,
         entry is not None,
@@ -178,7 +183,7 @@ def authkey(world: World) -> Authkey | Unknown:
     )
 
 
-def _key(world: World, path: str) -> tuple[FileState, KeySummary] | Unknown:
+def _summarize_key(world: World, path: str) -> tuple[FileState, KeySummary] | Unknown:
     stat = world.stat(path)
     if isinstance(stat, Unknown):
         return stat
@@ -186,11 +191,13 @@ def _key(world: World, path: str) -> tuple[FileState, KeySummary] | Unknown:
         return Unknown(f"{path} is not a regular file", Missing.NOT_A_FILE)
     key = optional(world).on_node(key_summary, path)
     return (
-        key if isinstance(key, Unknown) else (_state(path, stat)._replace(digest=key.digest), key)
+        key
+        if isinstance(key, Unknown)
+        else (_file_state(path, stat)._replace(digest=key.digest), key)
     )
 
 
-def _state(path: str, stat: FileStat) -> FileState:
+def _file_state(path: str, stat: FileStat) -> FileState:
     return FileState(path, stat.kind, stat.mode, stat.owner, stat.group, stat.size)
 
 
@@ -209,17 +216,17 @@ def pmxcfs(world: World) -> Pmxcfs | None:
     shared, local = world.read(PROXMOX_CONF), world.read(LOCAL)
     if isinstance(shared, Unknown):
         # Processes can be hidden from other users than root; the mounted folder cannot.
-        visible = world.root or absent(world, "/etc/pve/.version")
+        visible = world.root or is_absent(world, "/etc/pve/.version")
         return Pmxcfs(down=visible and world.processes(("pmxcfs",)) == ())
     if isinstance(local, Unknown):
-        return Pmxcfs(differs=absent(world, LOCAL), version=config_version(shared))
+        return Pmxcfs(differs=is_absent(world, LOCAL), version=config_version(shared))
     return Pmxcfs(False, shared != local, config_version(shared), config_version(local))
 
 
 def ha_status(world: World) -> HaStatus | Unknown:
     if isinstance(world.stat("/usr/bin/pmxcfs"), Unknown):
         return HaStatus()
-    result = ask(world, "ha-manager", "status")
+    result = run_checked(world, "ha-manager", "status")
     return result if isinstance(result, Unknown) else read_ha_status(result.out)
 
 
@@ -232,7 +239,7 @@ def read_ha_status(text: str) -> HaStatus:
 
 # Free space on the file systems that the cluster writes to, and free memory.
 
-PATHS = (
+STORAGE_PATHS = (
     "/var/lib/pacemaker/cib",
     "/var/lib/corosync",
     "/var/log",
@@ -250,7 +257,7 @@ of its mount point."""
 def storage(world: World) -> Storage | Unknown:
     measured = world.measure(Mounts)
     mounts = {} if isinstance(measured, Unknown) else measured.types
-    paths = [*PATHS, *log_folders(world)]
+    paths = [*STORAGE_PATHS, *log_folders(world)]
     rooms: dict[str, Room] = {}
     for path, space in zip(paths, world.each(optional(world).space, paths), strict=True):
         if isinstance(space, Unknown) or not space.total:
@@ -287,30 +294,30 @@ def memory(world: World) -> Memory | Unknown:
 
 # Reads fstab, and the links that enable mount units.
 
-UNITS = "/etc/systemd/system"
-_WANTED = (".wants", ".requires")
-_KINDS = (".mount", ".automount")
+UNIT_FOLDER = "/etc/systemd/system"
+_DEPENDENCY_SUFFIXES = (".wants", ".requires")
+_MOUNT_SUFFIXES = (".mount", ".automount")
 
 
 def boot_mounts(world: World) -> BootMounts | Unknown:
     data = world.read(host_files.FSTAB, 1 << 20)
     if isinstance(data, Unknown):
         return data
-    lines = host_files.read(data.decode("utf-8", "replace"))
-    units = dict.fromkeys(_units(optional(world)))
-    return BootMounts((*lines, *map(host_files.of_unit, units)))
+    lines = host_files.read_fstab(data.decode("utf-8", "replace"))
+    units = dict.fromkeys(_enabled_mount_units(optional(world)))
+    return BootMounts((*lines, *map(host_files.mount_of_unit, units)))
 
 
-def _units(world: World) -> Iterator[str]:
-    folders = world.names(UNITS)
+def _enabled_mount_units(world: World) -> Iterator[str]:
+    folders = world.names(UNIT_FOLDER)
     if isinstance(folders, Unknown):
         return
     for names in world.listings(
-        [f"{UNITS}/{folder}" for folder in folders if folder.endswith(_WANTED)]
+        [f"{UNIT_FOLDER}/{folder}" for folder in folders if folder.endswith(_DEPENDENCY_SUFFIXES)]
     ):
         for name in () if isinstance(names, Unknown) else names:
             # The unit of / begins with a dash, like an option.
-            if name.endswith(_KINDS) and not name.startswith("-"):
+            if name.endswith(_MOUNT_SUFFIXES) and not name.startswith("-"):
                 yield name
 
 

@@ -6,14 +6,14 @@ import json
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.probe.gather import Probe, Recorded, missed, optional
-from hadoctor.collect.probe.query import ask, complaint, running
-from hadoctor.collect.probe.systemd import enabled, show
+from hadoctor.collect.probe.gather import Probe, Recorded, note_failure, optional
+from hadoctor.collect.probe.query import error_line, run_checked, running_programs
+from hadoctor.collect.probe.systemd import show_units, starts_at_boot
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnit, FirewallUnits
 from hadoctor.model.distributions import BOOT_FILES, FIREWALL_UNITS
-from hadoctor.model.firewall.managers import names, zones
+from hadoctor.model.firewall.managers import mentions_path, parse_zones
 
 # Lists the firewall rules with each installed tool.
 
@@ -40,7 +40,7 @@ def firewall(world: World) -> Firewall | Unknown:
             if result.kind is not Missing.NOT_INSTALLED:
                 installed = True
                 gaps.append(result.why)
-            elif name == "nft" and _firewalld(world):
+            elif name == "nft" and _is_firewalld_running(world):
                 gaps.append("nft is not installed, but only nft shows firewalld's rules")
             continue
         installed = True
@@ -53,11 +53,11 @@ def firewall(world: World) -> Firewall | Unknown:
         why = "neither nft nor iptables is installed"
         return Unknown(why, Missing.NOT_INSTALLED)
     if re.search('"hook": "(in|e)gress"', texts.get("nft", "")):
-        texts["nft"] = _with_devices(world, texts["nft"])
+        texts["nft"] = _add_chain_devices(world, texts["nft"])
     return Firewall(**texts, blind=tuple(gaps))
 
 
-def _with_devices(world: World, ruleset: str) -> str:
+def _add_chain_devices(world: World, ruleset: str) -> str:
     """Adds the interfaces of ingress and egress chains to the JSON `ruleset`. nft 1.0.6 shows them only in
     its plain output."""
     result = world.run("nft", "list", "chains")
@@ -81,45 +81,48 @@ def _with_devices(world: World, ruleset: str) -> str:
     return json.dumps(content)
 
 
-def _firewalld(world: World) -> bool:
-    processes = running(world, ("firewalld",))
+def _is_firewalld_running(world: World) -> bool:
+    processes = running_programs(world, ("firewalld",))
     return not isinstance(processes, Unknown) and bool(processes)
 
 
 # The services that load firewall rules at boot, according to systemd and to their own settings.
 
-UFW = "/etc/ufw/ufw.conf"
-NFTABLES = tuple(boot_file.path for boot_file in BOOT_FILES if boot_file.tool == "nft")
+UFW_CONF = "/etc/ufw/ufw.conf"
+NFTABLES_FILES = tuple(boot_file.path for boot_file in BOOT_FILES if boot_file.tool == "nft")
 _PROPERTIES = ("Id", "UnitFileState", "ActiveState", "Conflicts", "ExecStart")
 _ENABLED = re.compile(r"^\s*ENABLED=[\"']?(\w+)", re.MULTILINE)
 _FLUSH = re.compile(r"^[^#\n]*\bflush\s+ruleset\b", re.MULTILINE)
-_ACTIVE = re.compile(r"^(\S+) \([^)\n]*\bactive\b", re.MULTILINE)
+_ACTIVE_ZONE = re.compile(r"^(\S+) \([^)\n]*\bactive\b", re.MULTILINE)
 
 
 def firewall_units(world: World) -> FirewallUnits | Unknown:
-    shown = loaders(world)
+    shown = firewall_services(world)
     if isinstance(shown, Unknown):
         return shown
     world = optional(world)
     units = tuple(
-        _with_files(world, read_unit(name, properties), properties)
+        _apply_unit_settings(world, read_unit(name, properties), properties)
         for name, properties in shown.items()
     )
     if any(unit.name == "firewalld" and unit.active for unit in units):
-        runtime, permanent = _listed(world), _listed(world, "--permanent")
+        runtime, permanent = _list_zones(world), _list_zones(world, "--permanent")
         # One listing alone would look like a difference between the two.
         if isinstance(runtime, str) and isinstance(permanent, str):
             return FirewallUnits(
-                units, tuple(_ACTIVE.findall(runtime)), zones(runtime), zones(permanent)
+                units,
+                tuple(_ACTIVE_ZONE.findall(runtime)),
+                parse_zones(runtime),
+                parse_zones(permanent),
             )
     return FirewallUnits(units)
 
 
-def loaders(world: World) -> dict[str, dict[str, str]] | Unknown:
+def firewall_services(world: World) -> dict[str, dict[str, str]] | Unknown:
     """Returns the properties of the installed firewall services, by name without `.service`.
 
     Leaves out iptables and ip6tables if they are aliases of Debian's netfilter-persistent."""
-    shown = show(world, (f"{unit}.service" for unit in FIREWALL_UNITS), _PROPERTIES)
+    shown = show_units(world, (f"{unit}.service" for unit in FIREWALL_UNITS), _PROPERTIES)
     if isinstance(shown, Unknown):
         return shown
     return {
@@ -134,17 +137,19 @@ def read_unit(name: str, properties: dict[str, str]) -> FirewallUnit:
     return FirewallUnit(
         name,
         properties.get("ActiveState") == "active",
-        enabled(properties.get("UnitFileState", "")),
+        starts_at_boot(properties.get("UnitFileState", "")),
         tuple(conflict for conflict in conflicts if conflict != "shutdown.target"),
         failed=properties.get("ActiveState") == "failed",
     )
 
 
-def _with_files(world: World, unit: FirewallUnit, properties: dict[str, str]) -> FirewallUnit:
+def _apply_unit_settings(
+    world: World, unit: FirewallUnit, properties: dict[str, str]
+) -> FirewallUnit:
     """Completes a unit from its own settings: whether ufw is enabled, and whether nftables flushes the
     ruleset."""
     if unit.name == "ufw":
-        text = world.read(UFW)
+        text = world.read(UFW_CONF)
         is_enabled = None if isinstance(text, Unknown) else ufw_enabled(text.decode("latin-1"))
         if is_enabled is None:
             # The ufw service may be enabled but do nothing.
@@ -152,7 +157,7 @@ def _with_files(world: World, unit: FirewallUnit, properties: dict[str, str]) ->
         return unit._replace(active=unit.active and is_enabled, boots=unit.boots and is_enabled)
     if unit.name == "nftables":
         texts = [properties.get("ExecStart", "")]
-        for path in NFTABLES:
+        for path in NFTABLES_FILES:
             data = world.read(path)
             texts += [] if isinstance(data, Unknown) else [data.decode("latin-1")]
         return unit._replace(flushes=any(_FLUSH.search(text) for text in texts))
@@ -165,12 +170,12 @@ def ufw_enabled(text: str) -> bool | None:
     return {"yes": True, "no": False}.get(values[-1].lower()) if values else None
 
 
-def _listed(world: World, *options: str) -> str | Unknown:
-    result = ask(world, "firewall-cmd", *options, "--list-all-zones")
+def _list_zones(world: World, *options: str) -> str | Unknown:
+    result = run_checked(world, "firewall-cmd", *options, "--list-all-zones")
     if isinstance(result, Unknown):
         return result
     if "target:" not in result.out:
-        return missed(world, Unknown("unexpected output of firewall-cmd"))
+        return note_failure(world, Unknown("unexpected output of firewall-cmd"))
     return result.out
 
 
@@ -180,7 +185,7 @@ def _listed(world: World, *options: str) -> str | Unknown:
 # a file means (flushes, places of rules, long and short options) is known to them alone. The rules of the
 # host are not touched.
 
-_LOAD = {
+_LOAD_SCRIPTS = {
     "nft": 'nft -f "$0" && exec nft -j list ruleset',
     "iptables": 'iptables-restore "$0" && exec iptables-save',
     "ip6tables": 'ip6tables-restore "$0" && exec ip6tables-save',
@@ -191,30 +196,30 @@ _LOAD = {
 def boot_firewall(world: World) -> BootFirewall | Unknown:
     if not world.root:
         return Unknown("needs root to read the firewall rules", Missing.NO_PERMISSION)
-    services = loaders(world)
+    services = firewall_services(world)
     if isinstance(services, Unknown):
         return services
     at_boot = [
         name
         for name, values in services.items()
-        if enabled(values.get("UnitFileState", "")) is not False
+        if starts_at_boot(values.get("UnitFileState", "")) is not False
     ]
-    if "ufw" in at_boot and not _ufw(world):
+    if "ufw" in at_boot and not _may_ufw_be_enabled(world):
         at_boot.remove("ufw")
     if len(set(at_boot) - {"ip6tables"}) > 1:
         return Unknown(f"{' and '.join(at_boot)} load rules at boot, in an unknown order")
-    files = [file for name in at_boot for file in _files(world, name, services[name])]
+    files = [file for name in at_boot for file in _rule_files(world, name, services[name])]
     if not files:
         return Unknown("no service loads rules from a file at boot")
-    return _loaded(world, at_boot[0], files)
+    return _load_in_namespace(world, at_boot[0], files)
 
 
-def _ufw(world: World) -> bool:
-    text = world.read(UFW)
+def _may_ufw_be_enabled(world: World) -> bool:
+    text = world.read(UFW_CONF)
     return isinstance(text, Unknown) or ufw_enabled(text.decode("latin-1")) is not False
 
 
-def _files(world: World, unit: str, properties: dict[str, str]) -> Iterator[tuple[str, str]]:
+def _rule_files(world: World, unit: str, properties: dict[str, str]) -> Iterator[tuple[str, str]]:
     """Yields each file of rules that a unit loads at boot, as a pair of the loading tool and the path."""
     for boot_file in BOOT_FILES:
         if boot_file.unit != unit:
@@ -225,28 +230,30 @@ def _files(world: World, unit: str, properties: dict[str, str]) -> Iterator[tupl
             loads = not isinstance(plugins, Unknown) and name in plugins
         else:
             # Only nftables.service has the same name everywhere and a different file.
-            loads = boot_file.tool != "nft" or names(
+            loads = boot_file.tool != "nft" or mentions_path(
                 properties.get("ExecStart", ""), boot_file.path
             )
         if loads:
             yield boot_file.tool, boot_file.path
 
 
-def _loaded(world: World, unit: str, files: list[tuple[str, str]]) -> BootFirewall | Unknown:
+def _load_in_namespace(
+    world: World, unit: str, files: list[tuple[str, str]]
+) -> BootFirewall | Unknown:
     texts: dict[str, str] = {}
     # The service ignores a missing file.
     files = [(tool, path) for tool, path in files if not isinstance(world.stat(path), Unknown)]
     for tool, path in files:
-        result = world.run("unshare", "--net", "sh", "-c", _LOAD[tool], path)
+        result = world.run("unshare", "--net", "sh", "-c", _LOAD_SCRIPTS[tool], path)
         if isinstance(result, Unknown):
             return result
         if not result.ok:
-            return Unknown(f"{path}: {complaint(result)}")
+            return Unknown(f"{path}: {error_line(result)}")
         texts[tool] = result.out
-    return BootFirewall(unit, tuple(path for _, path in files), _shown(texts))
+    return BootFirewall(unit, tuple(path for _, path in files), _as_firewall(texts))
 
 
-def _shown(texts: dict[str, str]) -> Firewall:
+def _as_firewall(texts: dict[str, str]) -> Firewall:
     return Firewall(texts.get("nft", ""), texts.get("iptables", ""), texts.get("ip6tables", ""))
 
 
@@ -260,9 +267,14 @@ PROBES = (
 READS = (
     "nft list chains",
     *map(" ".join, _COMMANDS.values()),
-    UFW,
-    *NFTABLES,
+    UFW_CONF,
+    *NFTABLES_FILES,
     Recorded("firewall-cmd --list-all-zones", "target:"),
     Recorded("firewall-cmd --permanent --list-all-zones", "target:"),
-    *(tuple(rf"unshare --net sh -c {re.escape(script)} /etc/[\w./]+" for script in _LOAD.values())),
+    *(
+        tuple(
+            rf"unshare --net sh -c {re.escape(script)} /etc/[\w./]+"
+            for script in _LOAD_SCRIPTS.values()
+        )
+    ),
 )

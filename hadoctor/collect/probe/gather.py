@@ -15,9 +15,9 @@ from importlib import import_module
 from threading import Event
 from typing import Any, NamedTuple, TypeVar, cast
 
-from hadoctor.collect.probe.world import LIMIT, Direct, World
+from hadoctor.collect.probe.world import COMMAND_TIMEOUT, DirectWorld, World
 from hadoctor.facts import Missing, Unknown
-from hadoctor.util.compat import exhausted
+from hadoctor.util.compat import is_out_of_memory
 from hadoctor.util.package_data import list_folder, read_text
 
 # Runs all probes in parallel, which takes little longer than the slowest probe.
@@ -27,7 +27,7 @@ from hadoctor.util.package_data import list_folder, read_text
 # is Unknown.
 
 T = TypeVar("T")
-WHOLE = 30.0
+TOTAL_TIMEOUT = 30.0
 """Seconds for all probes together."""
 
 
@@ -47,20 +47,20 @@ class Probe(NamedTuple):
     """Whether the probe sends packets, and so only runs with --probe, --all and --on."""
 
 
-class Gathered(NamedTuple):
+class ProbeResults(NamedTuple):
     facts: dict[type, Any]
     """The fact of each kind, or Unknown with the reason."""
     seconds: Mapping[str, float]
     """The duration of each probe, by name."""
 
 
-def attempt(ask: Callable[[], T]) -> T | Unknown:
+def call_or_unknown(ask: Callable[[], T]) -> T | Unknown:
     """Returns the result of `ask`, or Unknown if it raises an exception. Only a lack of memory is raised
     again."""
     try:
         return ask()
     except Exception as error:  # one broken probe must not stop the others
-        if exhausted(error):
+        if is_out_of_memory(error):
             raise MemoryError from error
         return Unknown(f"the probe failed: {type(error).__name__}: {error}")
 
@@ -69,9 +69,9 @@ def gather(
     world: World,
     probes: Iterable[Probe],
     progress: Callable[[str, int], None] = lambda name, total: None,
-    timeout: float = WHOLE,
+    timeout: float = TOTAL_TIMEOUT,
     meanwhile: Callable[[], object] = lambda: None,
-) -> Gathered:
+) -> ProbeResults:
     """Runs the probes in parallel, for at most `timeout` seconds.
 
     `progress` is called with the name of each finished probe and the number of probes. `meanwhile` is
@@ -84,7 +84,7 @@ def gather(
     def work(probe: Probe) -> None:
         start = time.monotonic()
         try:
-            fact = attempt(lambda: probe.ask(world))
+            fact = call_or_unknown(lambda: probe.ask(world))
         except MemoryError:
             if world.instant:
                 raise
@@ -113,7 +113,7 @@ def gather(
     for probe in started:
         late = Unknown(f"no answer within {timeout:g} s", Missing.NO_ANSWER)
         final_facts.setdefault(probe.kind, late)
-    return Gathered(final_facts, durations)
+    return ProbeResults(final_facts, durations)
 
 
 # Finds what the modules of this package declare: their PROBES, and in READS what they read.
@@ -140,11 +140,11 @@ class Recorded(NamedTuple):
 @cache
 def declared(name: str) -> tuple[Any, ...]:
     """Returns the entries of PROBES or READS, as chosen by `name`, from all modules of this package."""
-    return tuple(entry for module in _modules() for entry in getattr(module, name, ()))
+    return tuple(entry for module in _declaring_modules() for entry in getattr(module, name, ()))
 
 
 @lru_cache(maxsize=256)
-def allowed(line: str) -> bool:
+def is_declared_command(line: str) -> bool:
     """Returns whether a module declares this command line."""
     program = line.partition(" ")[0]
     return any(
@@ -156,7 +156,7 @@ def allowed(line: str) -> bool:
 
 
 @cache
-def _modules() -> list[object]:
+def _declaring_modules() -> list[object]:
     """Imports only the modules that declare PROBES or READS. Some others need psutil, which may be
     missing."""
     folder = os.path.dirname(__file__)
@@ -191,14 +191,14 @@ class SharedAnswers:
 # whole fact is Unknown, whatever the probe has made of it. A probe that can do without an answer says so
 # with `optional`: its fact stays, and has a gap.
 
-_DOUBTS = frozenset(
+_FAILURE_KINDS = frozenset(
     (Missing.NO_ANSWER, Missing.NO_PERMISSION, Missing.NOT_EXECUTABLE, Missing.OTHER)
 )
 """The kinds of Unknown that mean that a query failed. The other kinds are answers: the thing does not
 exist."""
 
 
-class Watched:
+class WatchedWorld:
     """Wraps the world of one probe, and records the queries that fail.
 
     Failures in `needed` make the probe's fact Unknown; failures in `gaps` only make it incomplete."""
@@ -212,7 +212,7 @@ class Watched:
         self._asked: Counter[str] = Counter()
         self.needed: list[Unknown] = []
         self.gaps: list[Unknown] = []
-        self.failure_kinds = _DOUBTS
+        self.failure_kinds = _FAILURE_KINDS
         self.idle = Event()
         """Set when the probe pauses or ends."""
 
@@ -243,8 +243,8 @@ class Watched:
             return lambda *arguments: tuple(map(self.note, getattr(self._world, name)(*arguments)))
         return getattr(object.__getattribute__(self, "_world"), name)
 
-    def run(self, *command: str, limit: float = LIMIT) -> Any:
-        if not allowed(line := " ".join(command)):
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> Any:
+        if not is_declared_command(line := " ".join(command)):
             raise ValueError(f"no READS declares '{line}'")
         return self._ask("run", *command, limit=limit)
 
@@ -259,16 +259,16 @@ class Watched:
         self._world.pause(seconds)
 
     def on_node(self, task: Callable[..., Any], *arguments: Any) -> Any:
-        if isinstance(self._world, Direct):
+        if isinstance(self._world, DirectWorld):
             # The world's own method may replace the task. Passing `self` means that the task's queries are
             # watched, too.
-            return type(self._world).on_node(cast("Direct", self), task, *arguments)
+            return type(self._world).on_node(cast("DirectWorld", self), task, *arguments)
         return self.note(self._world.on_node(task, *arguments))
 
 
 def optional(world: World) -> World:
     """Returns a world for queries without which the fact is incomplete, but still true."""
-    if isinstance(world, Watched):
+    if isinstance(world, WatchedWorld):
         world = copy(world)
         world.needed = world.gaps
     return world
@@ -277,21 +277,21 @@ def optional(world: World) -> World:
 def expecting(world: World, kind: Missing) -> World:
     """Returns a world in which this kind of failure counts as an answer, as for a disk that does not
     respond."""
-    if isinstance(world, Watched):
+    if isinstance(world, WatchedWorld):
         world = copy(world)
         world.failure_kinds -= {kind}
     return world
 
 
-def missed(world: World, why: Unknown) -> Unknown:
+def note_failure(world: World, why: Unknown) -> Unknown:
     """Records and returns a failure that only the probe can see, such as an error message instead of an
     answer."""
-    if isinstance(world, Watched):
+    if isinstance(world, WatchedWorld):
         world.note(why)
     return why
 
 
-def unanswered(answer: object) -> bool:
+def is_unanswered(answer: object) -> bool:
     """Returns whether `answer` shows a failed query, as opposed to a value or to something that does not
     exist."""
-    return isinstance(answer, Unknown) and answer.kind in _DOUBTS
+    return isinstance(answer, Unknown) and answer.kind in _FAILURE_KINDS

@@ -7,11 +7,11 @@ from collections.abc import Iterable
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
-from hadoctor.collect.probe.configuration import lines
+from hadoctor.collect.probe.configuration import decode_lines
 from hadoctor.collect.probe.gather import Probe, optional
-from hadoctor.collect.probe.identity import daemons
-from hadoctor.collect.probe.query import ask, grown, twice
-from hadoctor.collect.probe.systemd import enabled, show
+from hadoctor.collect.probe.identity import running_daemons
+from hadoctor.collect.probe.query import counter_increases, run_checked, sample_twice
+from hadoctor.collect.probe.systemd import show_units, starts_at_boot
 from hadoctor.collect.probe.world import ProcessorTimes, World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
@@ -29,12 +29,12 @@ from hadoctor.model.distributions import (
     OS_UPDATE,
     UNATTENDED_UPGRADES,
     YAST_UPDATE,
-    anywhere,
+    from_all_distributions,
 )
 
 # Whether corosync gets enough CPU time: reads the kernel's counters twice.
 
-GROUPS = "/sys/fs/cgroup"
+CGROUP_ROOT = "/sys/fs/cgroup"
 POLICIES = (
     "SCHED_OTHER",
     "SCHED_FIFO",
@@ -45,11 +45,11 @@ POLICIES = (
     "SCHED_DEADLINE",
 )
 """The scheduling policies of sched(7), indexed by the kernel's numbers."""
-_DEPTH = 12
+_CGROUP_DEPTH_MAX = 12
 """Maximum depth of nested control groups."""
 
 
-class _Look(NamedTuple):
+class _CpuSample(NamedTuple):
     """One reading of the counters: the processor times, and how often each control group was throttled."""
 
     times: dict[str, float]
@@ -57,41 +57,44 @@ class _Look(NamedTuple):
 
 
 def cpu_time(world: World) -> CpuTime | Unknown:
-    processes = daemons(optional(world))
+    processes = running_daemons(optional(world))
     running = () if isinstance(processes, Unknown) else processes
     daemon = next((process for process in running if process.name == "corosync"), None)
-    groups = _groups(world, daemon.pid) if daemon is not None else ()
-    before, after, seconds = twice(world, lambda: _look(world, groups))
+    groups = _control_groups(world, daemon.pid) if daemon is not None else ()
+    before, after, seconds = sample_twice(world, lambda: _sample_cpu(world, groups))
     if isinstance(after, Unknown):
         return after
     if isinstance(before, Unknown):
         return before
-    times, throttled = grown(before.times, after.times), grown(before.held, after.held)
+    times, throttled = (
+        counter_increases(before.times, after.times),
+        counter_increases(before.held, after.held),
+    )
     total = sum(times.values())
     usage = CpuTime(
         seconds,
         times["steal"] / total if total else 0.0,
         times["idle"] / total if total else 1.0,
-        read_pressure(lines(world.read("/proc/pressure/cpu", 4096))),
-        quotas=tuple(_quotas(world, groups, throttled)),
+        read_pressure(decode_lines(world.read("/proc/pressure/cpu", 4096))),
+        quotas=tuple(_cpu_quotas(world, groups, throttled)),
     )
     if daemon is None:
         return usage
-    stat = lines(world.read(f"/proc/{daemon.pid}/stat", 4096))
+    stat = decode_lines(world.read(f"/proc/{daemon.pid}/stat", 4096))
     # proc_pid_stat(5): policy is the 41st field, the 39th after the name.
     fields = stat[0].rpartition(")")[2].split() if stat else []
     number = int(fields[38]) if len(fields) > 38 and fields[38].isdecimal() else -1
-    status = lines(world.read(f"/proc/{daemon.pid}/status", 4096))
+    status = decode_lines(world.read(f"/proc/{daemon.pid}/status", 4096))
     return usage._replace(
         policy=POLICIES[number] if 0 <= number < len(POLICIES) else "",
         locked=not any(line.split() == ["VmLck:", "0", "kB"] for line in status),
     )
 
 
-def _look(world: World, groups: tuple[str, ...]) -> _Look | Unknown:
-    throttled = {group: read_stat(world, group).get("nr_throttled", 0) for group in groups}
+def _sample_cpu(world: World, groups: tuple[str, ...]) -> _CpuSample | Unknown:
+    throttled = {group: read_cpu_stat(world, group).get("nr_throttled", 0) for group in groups}
     times = world.measure(ProcessorTimes)
-    return times if isinstance(times, Unknown) else _Look(times._asdict(), throttled)
+    return times if isinstance(times, Unknown) else _CpuSample(times._asdict(), throttled)
 
 
 def read_pressure(text: list[str]) -> float | None:
@@ -106,27 +109,29 @@ def read_pressure(text: list[str]) -> float | None:
     return None
 
 
-def _groups(world: World, pid: int) -> tuple[str, ...]:
+def _control_groups(world: World, pid: int) -> tuple[str, ...]:
     """Returns the control group (v2) of a process, followed by its ancestors."""
-    for line in lines(world.read(f"/proc/{pid}/cgroup", 4096)):
+    for line in decode_lines(world.read(f"/proc/{pid}/cgroup", 4096)):
         number, _, path = line.partition("::")
         parts = path.strip("/").split("/")
         if number == "0" and path.startswith("/") and ".." not in parts and "" not in parts:
-            return tuple("/" + "/".join(parts[:n]) for n in range(min(len(parts), _DEPTH), 0, -1))
+            return tuple(
+                "/" + "/".join(parts[:n]) for n in range(min(len(parts), _CGROUP_DEPTH_MAX), 0, -1)
+            )
     return ()
 
 
-def _quotas(world: World, groups: tuple[str, ...], throttled: dict[str, int]) -> list[Quota]:
+def _cpu_quotas(world: World, groups: tuple[str, ...], throttled: dict[str, int]) -> list[Quota]:
     quotas = []
     for group in groups:
         # cgroup-v2.rst: `max 100000`, or the microseconds that it may use in each period.
-        words = " ".join(lines(world.read(f"{GROUPS}{group}/cpu.max", 256))).split()
+        words = " ".join(decode_lines(world.read(f"{CGROUP_ROOT}{group}/cpu.max", 256))).split()
         if (
             len(words) == 2
             and all(word.isdecimal() and len(word) < 16 for word in words)
             and int(words[1])
         ):
-            stat = read_stat(world, group)
+            stat = read_cpu_stat(world, group)
             quotas.append(
                 Quota(
                     group,
@@ -139,9 +144,11 @@ def _quotas(world: World, groups: tuple[str, ...], throttled: dict[str, int]) ->
     return quotas
 
 
-def read_stat(world: World, group: str) -> dict[str, int]:
+def read_cpu_stat(world: World, group: str) -> dict[str, int]:
     """Reads cpu.stat of a control group."""
-    pairs = (line.split() for line in lines(world.read(f"{GROUPS}{group}/cpu.stat", 4096)))
+    pairs = (
+        line.split() for line in decode_lines(world.read(f"{CGROUP_ROOT}{group}/cpu.stat", 4096))
+    )
     return {
         pair[0]: int(pair[1])
         for pair in pairs
@@ -151,42 +158,44 @@ def read_stat(world: World, group: str) -> dict[str, int]:
 
 # Kernel settings, and restrictions on the daemons.
 
-NET = "/proc/sys/net"
-PLAIN = (
+NET_SYSCTLS = "/proc/sys/net"
+GLOBAL_SYSCTLS = (
     "ipv4/ip_nonlocal_bind",
     "ipv6/ip_nonlocal_bind",
     "ipv4/ip_forward",
     "ipv4/tcp_timestamps",
     "ipv6/conf/all/disable_ipv6",
 )
-PER_INTERFACE = ("promote_secondaries", "rp_filter", "arp_ignore", "arp_announce")
-MOST = 64
+INTERFACE_SYSCTLS = ("promote_secondaries", "rp_filter", "arp_ignore", "arp_announce")
+INTERFACES_MAX = 64
 """Maximum number of interfaces to check."""
-PROFILES = "/sys/kernel/security/apparmor/profiles"
-_CLUSTER = re.compile(
+APPARMOR_PROFILES = "/sys/kernel/security/apparmor/profiles"
+_CLUSTER_PROFILE = re.compile(
     r"corosync|pacemaker|sbd\b|drbd|booth|fence|/usr/lib/ocf|haproxy|mysqld|mariadbd"
 )
 
 
 def sysctls(world: World) -> Sysctls | Unknown:
-    interfaces = world.names(f"{NET}/ipv4/conf")
+    interfaces = world.names(f"{NET_SYSCTLS}/ipv4/conf")
     if isinstance(interfaces, Unknown):
         return interfaces
     paths = [
-        *PLAIN,
+        *GLOBAL_SYSCTLS,
         *(
             f"ipv4/conf/{interface}/{name}"
-            for interface in interfaces[:MOST]
-            for name in PER_INTERFACE
+            for interface in interfaces[:INTERFACES_MAX]
+            for name in INTERFACE_SYSCTLS
         ),
     ]
     values: dict[str, str] = {}
-    for path, data in zip(paths, world.reads([f"{NET}/{path}" for path in paths], 64), strict=True):
-        values |= _value(path, data)
+    for path, data in zip(
+        paths, world.reads([f"{NET_SYSCTLS}/{path}" for path in paths], 64), strict=True
+    ):
+        values |= _sysctl_entry(path, data)
     return Sysctls(values)
 
 
-def _value(path: str, data: bytes | Unknown) -> dict[str, str]:
+def _sysctl_entry(path: str, data: bytes | Unknown) -> dict[str, str]:
     if isinstance(data, Unknown):
         return {}
     name = ".".join(part.replace(".", "/") for part in f"net/{path}".split("/"))
@@ -199,19 +208,19 @@ def confinement(world: World) -> Confinement:
     selinux = "none" if isinstance(enforcing, Unknown) else modes.get(enforcing.strip(), "none")
     profiles = [
         line.rpartition(" (")[0]
-        for line in lines(optional(world).read(PROFILES))
-        if line.endswith("(enforce)") and _CLUSTER.search(line)
+        for line in decode_lines(optional(world).read(APPARMOR_PROFILES))
+        if line.endswith("(enforce)") and _CLUSTER_PROFILE.search(line)
     ]
     return Confinement(selinux, tuple(profiles[:50]))
 
 
 # Counts the file descriptors of the cluster's daemons.
 
-_LIMIT = re.compile(rb"^Max open files +(\d{1,19}) ", re.M)
+_OPEN_FILES_LIMIT = re.compile(rb"^Max open files +(\d{1,19}) ", re.M)
 
 
 def open_files(world: World) -> OpenFiles | Unknown:
-    running = daemons(world)
+    running = running_daemons(world)
     if isinstance(running, Unknown):
         return running
     limits = world.reads([f"/proc/{process.pid}/limits" for process in running], 8192)
@@ -221,7 +230,7 @@ def open_files(world: World) -> OpenFiles | Unknown:
         if isinstance(names, Unknown) and names.kind is not Missing.NO_FILE:
             return names
         # A process may have ended meanwhile.
-        limit = _LIMIT.search(data) if isinstance(data, bytes) else None
+        limit = _OPEN_FILES_LIMIT.search(data) if isinstance(data, bytes) else None
         if limit and not isinstance(names, Unknown):
             counts.append(FilesOfDaemon(process.name, process.pid, len(names), int(limit[1])))
     return OpenFiles(tuple(counts))
@@ -231,29 +240,29 @@ def open_files(world: World) -> OpenFiles | Unknown:
 
 PACKAGES = ("corosync", "pacemaker")
 """Packages whose upgrade restarts the daemons."""
-UPDATERS = anywhere(lambda row: row.updaters)
+UPDATERS = from_all_distributions(lambda row: row.updaters)
 TIMERS = tuple(timer for updater in UPDATERS for timer in updater.timers)
 PACKAGE_LOGS = tuple(
     f"/var/log/{name}" for name in ("dpkg.log", "dnf.rpm.log", "yum.log", "zypp/history")
 )
 APT_COMMAND = ("apt-config", "dump")
-_SETTING = re.compile(r'(\S+)\s+"([^"]*)";')
+_APT_SETTING = re.compile(r'(\S+)\s+"([^"]*)";')
 
 
 def upgrades(world: World) -> Upgrades | Unknown:
-    timers = show(world, TIMERS, ("UnitFileState",))
+    timers = show_units(world, TIMERS, ("UnitFileState",))
     if isinstance(timers, Unknown):
         return timers
     scheduled = [
         timer
         for timer, values in timers.items()
-        if enabled(values.get("UnitFileState", "")) is not False
+        if starts_at_boot(values.get("UnitFileState", "")) is not False
     ]
     readers = {
-        UNATTENDED_UPGRADES: _apt,
-        DNF_AUTOMATIC: _dnf,
-        OS_UPDATE: _os_update,
-        YAST_UPDATE: _yast,
+        UNATTENDED_UPGRADES: _apt_upgrades,
+        DNF_AUTOMATIC: _dnf_upgrades,
+        OS_UPDATE: _os_update_upgrades,
+        YAST_UPDATE: _yast_upgrades,
     }
     scheduled += [
         job
@@ -270,16 +279,16 @@ def upgrades(world: World) -> Upgrades | Unknown:
     settings = next((result for result in started if result.program), Upgrades())
     if not settings.program:
         return settings
-    held, packages = _packages(world)
+    held, packages = _held_and_installed(world)
     return settings._replace(
         excluded=tuple(dict.fromkeys((*settings.excluded, *held))), packages=packages
     )
 
 
-def _apt(world: World, _timer: str) -> Upgrades:
+def _apt_upgrades(world: World, _timer: str) -> Upgrades:
     if isinstance(world.stat("/usr/bin/unattended-upgrade"), Unknown):
         return Upgrades()
-    result = ask(world, *APT_COMMAND)
+    result = run_checked(world, *APT_COMMAND)
     return Upgrades() if isinstance(result, Unknown) else read_apt(result.out)
 
 
@@ -288,7 +297,7 @@ def read_apt(output: str) -> Upgrades:
     of a list."""
     settings: dict[str, list[str]] = {}
     for line in output.splitlines():
-        match = _SETTING.match(line)
+        match = _APT_SETTING.match(line)
         if match:
             settings.setdefault(match[1].removesuffix("::"), []).append(match[2])
     key = "APT::Periodic::Unattended-Upgrade"
@@ -301,11 +310,11 @@ def read_apt(output: str) -> Upgrades:
         UNATTENDED_UPGRADES.timers[0],
         " ".join(APT_COMMAND),
         f'{key} "{value}";',
-        _matched(settings.get("Unattended-Upgrade::Package-Blacklist", [])),
+        _blacklisted_packages(settings.get("Unattended-Upgrade::Package-Blacklist", [])),
     )
 
 
-def _matched(patterns: list[str]) -> tuple[str, ...]:
+def _blacklisted_packages(patterns: list[str]) -> tuple[str, ...]:
     """Returns the packages that match a blacklist of regular expressions, which apply from the beginning of
     the name."""
     blacklisted = []
@@ -321,16 +330,16 @@ def _matched(patterns: list[str]) -> tuple[str, ...]:
     return tuple(blacklisted)
 
 
-def _dnf(world: World, timer: str) -> Upgrades:
+def _dnf_upgrades(world: World, timer: str) -> Upgrades:
     line = ""
-    for row in lines(world.read(DNF_AUTOMATIC.conf, 65536)):
+    for row in decode_lines(world.read(DNF_AUTOMATIC.conf, 65536)):
         if re.match(r"\s*apply_updates\s*=\s*(yes|true|1|on)\b", row, re.I):
             line = row.strip()
     if not line and not timer.endswith("-install.timer"):
         return Upgrades()
     excluded: list[str] = []
     for path in (DNF_AUTOMATIC.conf, "/etc/dnf/dnf.conf"):
-        for row in lines(world.read(path, 65536)):
+        for row in decode_lines(world.read(path, 65536)):
             names = re.match(r"\s*(?:exclude|excludepkgs)\s*=\s*(.*)", row)
             if names:
                 from fnmatch import fnmatch
@@ -345,26 +354,28 @@ def _dnf(world: World, timer: str) -> Upgrades:
     return Upgrades(DNF_AUTOMATIC.program, timer, origin, line, tuple(excluded))
 
 
-def _os_update(world: World, timer: str) -> Upgrades:
+def _os_update_upgrades(world: World, timer: str) -> Upgrades:
     origin = sh("systemctl is-enabled {}", timer)
-    return Upgrades(OS_UPDATE.program, timer, origin, "enabled", _locked(world))
+    return Upgrades(OS_UPDATE.program, timer, origin, "enabled", _read_zypper_locks(world))
 
 
-def _yast(world: World, job: str) -> Upgrades:
+def _yast_upgrades(world: World, job: str) -> Upgrades:
     """Returns the settings of YaST's online update. Its job reads them as a shell script, so the last
     assignment counts."""
-    text = (line.strip() for line in lines(world.read(YAST_UPDATE.conf, 65536)))
+    text = (line.strip() for line in decode_lines(world.read(YAST_UPDATE.conf, 65536)))
     assignments = [line for line in text if line.startswith("AOU_ENABLE_CRONJOB=")]
     if not assignments or not re.match(r"""\w+=["']?true\b""", assignments[-1]):
         return Upgrades()
-    return Upgrades(YAST_UPDATE.program, job, YAST_UPDATE.conf, assignments[-1], _locked(world))
+    return Upgrades(
+        YAST_UPDATE.program, job, YAST_UPDATE.conf, assignments[-1], _read_zypper_locks(world)
+    )
 
 
-def _locked(world: World) -> tuple[str, ...]:
-    return locked("\n".join(lines(world.read(LOCKS, 65536))), PACKAGES)
+def _read_zypper_locks(world: World) -> tuple[str, ...]:
+    return locked_packages("\n".join(decode_lines(world.read(ZYPPER_LOCKS, 65536))), PACKAGES)
 
 
-def _packages(world: World) -> tuple[tuple[str, ...], tuple[str, ...]]:
+def _held_and_installed(world: World) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Returns the packages of PACKAGES that are held, and those that are installed."""
     result = world.run("dpkg-query", "-W", "-f", "${Package} ${Status}\n", *PACKAGES)
     held, installed = [], []
@@ -383,17 +394,17 @@ def _packages(world: World) -> tuple[tuple[str, ...], tuple[str, ...]]:
 
 # The packages that zypper leaves alone: locks(5) of libzypp.
 
-LOCKS = "/etc/zypp/locks"
+ZYPPER_LOCKS = "/etc/zypp/locks"
 
 
-def locked(text: str, packages: Iterable[str]) -> tuple[str, ...]:
+def locked_packages(text: str, packages: Iterable[str]) -> tuple[str, ...]:
     """Returns the packages that the locks in `text` apply to. A lock for only some versions or repositories
     also counts, as somebody controls those upgrades."""
-    locks = [_attributes(block) for block in re.split(r"\n[ \t]*\n", text)]
-    return tuple(name for name in packages if any(_holds(lock, name) for lock in locks))
+    locks = [_lock_attributes(block) for block in re.split(r"\n[ \t]*\n", text)]
+    return tuple(name for name in packages if any(_lock_applies(lock, name) for lock in locks))
 
 
-def _attributes(block: str) -> dict[str, list[str]]:
+def _lock_attributes(block: str) -> dict[str, list[str]]:
     attributes: dict[str, list[str]] = {}
     for line in block.lower().splitlines():
         key, _, value = line.partition(":")
@@ -401,17 +412,19 @@ def _attributes(block: str) -> dict[str, list[str]]:
     return attributes
 
 
-def _holds(lock: dict[str, list[str]], package: str) -> bool:
+def _lock_applies(lock: dict[str, list[str]], package: str) -> bool:
     if "package" not in lock.get("type", ["package"]):
         return False
     match_type = lock.get("match_type", ["substring"])[-1]
     patterns = [*lock.get("solvable_name", ()), *lock.get("query_string", ())]
     return any(
-        _matches(match_type, pattern, package) for pattern in patterns if 0 < len(pattern) < 200
+        _matches_lock_pattern(match_type, pattern, package)
+        for pattern in patterns
+        if 0 < len(pattern) < 200
     )
 
 
-def _matches(match_type: str, pattern: str, package: str) -> bool:
+def _matches_lock_pattern(match_type: str, pattern: str, package: str) -> bool:
     if match_type == "glob":
         return fnmatchcase(package, pattern)
     if match_type == "regex":
@@ -432,7 +445,7 @@ PROBES = (
 
 
 READS = (
-    f"{NET}/(?:{'|'.join(PLAIN)}|ipv4/conf/[^/]+/(?:{'|'.join(PER_INTERFACE)}))",
+    f"{NET_SYSCTLS}/(?:{'|'.join(GLOBAL_SYSCTLS)}|ipv4/conf/[^/]+/(?:{'|'.join(INTERFACE_SYSCTLS)}))",
     " ".join(APT_COMMAND),
     *PACKAGE_LOGS,
 )

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 
-from hadoctor.collect.probe.configuration import lines
+from hadoctor.collect.probe.configuration import decode_lines
 from hadoctor.collect.probe.gather import Probe, expecting, optional
-from hadoctor.collect.probe.world import VARIABLES, ProcessInfo, World, absent
+from hadoctor.collect.probe.world import KEPT_VARIABLES, ProcessInfo, World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import DAEMONS, NSSDB, OTHERS, Process, Stack
@@ -15,7 +15,7 @@ from hadoctor.facts.node.services import DAEMONS, NSSDB, OTHERS, Process, Stack
 # The identity of this host, and its installed releases.
 
 PACKAGES = ("corosync", "pacemaker", "crmsh")
-IDENTITY_OTHERS = (
+OTHER_PACKAGES = (
     "booth booth-core corosync-qdevice fence-agents fence-agents-all fence-agents-common libknet1"
     " libknet1t64 resource-agents resource-agents-base sbd"
 ).split()
@@ -24,26 +24,26 @@ CONTAINERS = frozenset(
     "container-other docker lxc lxc-libvirt openvz podman pouch proot rkt systemd-nspawn wsl".split()
 )
 """The types in systemd-detect-virt(1) that share the kernel, and so the clock, with a host."""
-AZURE = "7783-7084-3265-9085-8269-3286-77"
+AZURE_ASSET_TAG = "7783-7084-3265-9085-8269-3286-77"
 """The asset tag of Azure's virtual machines."""
-_NUMBER = re.compile(r"(\d+(?:\.\d+)+)")
+_VERSION = re.compile(r"(\d+(?:\.\d+)+)")
 
 
 def identity(world: World) -> Identity | Unknown:
     hostname = world.read("/proc/sys/kernel/hostname", 256)
     if isinstance(hostname, Unknown):
         return hostname
-    system = read_os_release(lines(_os_release(world)))
-    packages = package_versions(optional(world), (*PACKAGES, *IDENTITY_OTHERS))
+    system = read_os_release(decode_lines(_os_release(world)))
+    packages = package_versions(optional(world), (*PACKAGES, *OTHER_PACKAGES))
     kind = virtualization(world)
     paths = ("/proc/sys/kernel/osrelease", "/etc/hostname", "/etc/nvme/hostnqn")
-    kernel, stored, nqn = map(lines, optional(world).reads(paths, 1024))
+    kernel, stored, nqn = map(decode_lines, optional(world).reads(paths, 1024))
     commands = (("corosync", "-v"), ("pacemakerd", "--version"))
-    corosync, pacemaker = world.each(lambda command: _said(world, *command), commands)
+    corosync, pacemaker = world.each(lambda command: _program_version(world, *command), commands)
     return Identity(
         hostname=hostname.decode("utf-8", "replace").strip(),
-        stored_hostname=_first(stored),
-        machine=_machine(optional(world)),
+        stored_hostname=_first_value(stored),
+        machine=_machine_id_hash(optional(world)),
         os_id=system.get("ID", ""),
         os_version=system.get("VERSION_ID", ""),
         os_name=system.get("PRETTY_NAME", ""),
@@ -56,9 +56,9 @@ def identity(world: World) -> Identity | Unknown:
         corosync=corosync or packages.get("corosync"),
         pacemaker=pacemaker or packages.get("pacemaker"),
         crmsh=packages.get("crmsh"),
-        packages={name: release for name, release in packages.items() if name in IDENTITY_OTHERS},
-        initiator=_initiator(optional(world)),
-        host_nqn=_first(nqn),
+        packages={name: release for name, release in packages.items() if name in OTHER_PACKAGES},
+        initiator=_iscsi_initiator(optional(world)),
+        host_nqn=_first_value(nqn),
         taken=world.now(),
         os_like=tuple(system.get("ID_LIKE", "").split()),
         pcs=any(
@@ -80,11 +80,13 @@ def virtualization(world: World) -> str:
     result = optional(world).run("systemd-detect-virt")
     if not isinstance(result, Unknown):
         return result.out.strip()
-    if lines(world.read("/run/systemd/container", 64)):
-        return lines(world.read("/run/systemd/container", 64))[0].strip()
+    if decode_lines(world.read("/run/systemd/container", 64)):
+        return decode_lines(world.read("/run/systemd/container", 64))[0].strip()
     if not isinstance(world.stat("/.dockerenv"), Unknown):
         return "docker"
-    flags = (line for line in lines(world.read("/proc/cpuinfo", 65536)) if line[:5] == "flags")
+    flags = (
+        line for line in decode_lines(world.read("/proc/cpuinfo", 65536)) if line[:5] == "flags"
+    )
     return "vm-other" if " hypervisor" in next(flags, "") else ""
 
 
@@ -93,13 +95,13 @@ def cloud(world: World) -> str:
     documents."""
     names = ("sys_vendor", "product_name", "bios_version", "chassis_asset_tag")
     files = world.reads([f"/sys/class/dmi/id/{name}" for name in names], 256)
-    vendor, product, bios, tag = (_first(lines(data)) or "" for data in files)
+    vendor, product, bios, tag = (_first_value(decode_lines(data)) or "" for data in files)
     if vendor == "Amazon EC2" or "amazon" in bios.lower():
         return "aws"
     if vendor == "Google" and product == "Google Compute Engine":
         return "gcp"
     # Hyper-V has the same vendor everywhere, not only in Azure.
-    return "azure" if vendor == "Microsoft Corporation" and tag == AZURE else ""
+    return "azure" if vendor == "Microsoft Corporation" and tag == AZURE_ASSET_TAG else ""
 
 
 def read_os_release(text: list[str]) -> dict[str, str]:
@@ -117,14 +119,14 @@ def _os_release(world: World) -> bytes | Unknown:
     return world.read("/usr/lib/os-release", 16384) if isinstance(data, Unknown) else data
 
 
-def _first(text: list[str]) -> str | None:
+def _first_value(text: list[str]) -> str | None:
     """Returns the first line that is neither empty nor a comment."""
     return next(
         (value for line in text if (value := line.strip()) and not value.startswith("#")), None
     )
 
 
-def _machine(world: World) -> str | None:
+def _machine_id_hash(world: World) -> str | None:
     """Returns a hash of the machine ID. The ID itself should not leave the host; see machine-id(5)."""
     from hashlib import sha256
 
@@ -134,17 +136,17 @@ def _machine(world: World) -> str | None:
     return sha256(b"hadoctor machine " + data.strip()).hexdigest()[:16]
 
 
-def _said(world: World, *command: str) -> str | None:
+def _program_version(world: World, *command: str) -> str | None:
     result = optional(world).run(*command)
-    number = None if isinstance(result, Unknown) or not result.ok else _NUMBER.search(result.out)
+    number = None if isinstance(result, Unknown) or not result.ok else _VERSION.search(result.out)
     return number[1] if number else None
 
 
-def _initiator(world: World) -> str | None:
+def _iscsi_initiator(world: World) -> str | None:
     """Returns the iSCSI initiator name. The last line InitiatorName=... counts; see
     initiatorname.iscsi(5)."""
     initiator = None
-    for line in lines(world.read("/etc/iscsi/initiatorname.iscsi", 4096)):
+    for line in decode_lines(world.read("/etc/iscsi/initiatorname.iscsi", 4096)):
         name, equals, value = line.strip().partition("=")
         if equals and name == "InitiatorName":
             initiator = value.strip()
@@ -167,7 +169,7 @@ def read_packages(
     lines are about missing packages."""
     versions = {}
     for line in output.splitlines():
-        name, number = line.split(" ")[0], _NUMBER.search(line.rpartition(" ")[2])
+        name, number = line.split(" ")[0], _VERSION.search(line.rpartition(" ")[2])
         if name in names and installed in line and number:
             versions[name] = number[1]
     return versions
@@ -178,11 +180,11 @@ IDENTITY_PROBES = (Probe(Identity, "host", identity, in_bundle=True),)
 
 # Finds the running daemons of a cluster.
 
-(CONFIGURATION,) = VARIABLES
-NAMES = frozenset(
+(CONFIG_VARIABLE,) = KEPT_VARIABLES
+PROCESS_NAMES = frozenset(
     (*DAEMONS, *OTHERS, "corosync", "pacemakerd", "sbd", "corosync-qdevic", "corosync-qnetd")
 )
-ASKED = {
+TOOL_ARGUMENTS = {
     "corosync": "-t -v -h",
     "sbd": "allocate create dump list message ping query-watchdog test-watchdog",
     **dict.fromkeys(("pacemakerd", *DAEMONS), "--features -F --version -$ --help -? metadata"),
@@ -192,36 +194,36 @@ ASKED = {
 
 def stack(world: World) -> Stack | Unknown:
     """Returns which of the cluster's daemons run, and whether they are installed and configured."""
-    processes = daemons(world)
+    processes = running_daemons(world)
     if isinstance(processes, Unknown):
         return processes
     return Stack(
         tuple(
-            Process(process.name, process.pid, _configuration(world, process), process.state)
+            Process(process.name, process.pid, _custom_config_path(world, process), process.state)
             for process in processes
         ),
-        configured=not _no_file(optional(world), "/etc/corosync/corosync.conf"),
+        configured=not _is_missing_file(optional(world), "/etc/corosync/corosync.conf"),
         pacemaker_installed=not isinstance(world.stat("/usr/sbin/pacemakerd"), Unknown),
-        pacemaker_used=_stored(world),
+        pacemaker_used=_has_stored_cib(world),
         # The certificates of the quorum device are in an NSS database, whose file name depends on the
         # release of NSS.
-        device_certified=not all(absent(optional(world), f"{NSSDB}/cert{n}.db") for n in (8, 9)),
+        device_certified=not all(is_absent(optional(world), f"{NSSDB}/cert{n}.db") for n in (8, 9)),
     )
 
 
-def daemons(world: World) -> tuple[ProcessInfo, ...] | Unknown:
+def running_daemons(world: World) -> tuple[ProcessInfo, ...] | Unknown:
     """Returns the running daemons of a cluster, without tools of the same name."""
-    processes = world.processes(NAMES)
+    processes = world.processes(PROCESS_NAMES)
     return processes if isinstance(processes, Unknown) else tuple(filter(_is_daemon, processes))
 
 
-def _no_file(world: World, path: str) -> bool:
+def _is_missing_file(world: World, path: str) -> bool:
     """Returns whether no file can be read there: also true for a broken link or a folder."""
     data = world.read(path, 1)
     return isinstance(data, Unknown) and data.kind in (Missing.NO_FILE, Missing.NOT_A_FILE)
 
 
-def _stored(world: World) -> bool:
+def _has_stored_cib(world: World) -> bool:
     state = expecting(world, Missing.NO_PERMISSION).stat("/var/lib/pacemaker/cib/cib.xml")
     # Without root, the folder cannot be read; Pacemaker has probably been used then.
     return not isinstance(state, Unknown) or state.kind is Missing.NO_PERMISSION
@@ -234,10 +236,10 @@ def _is_daemon(process: ProcessInfo) -> bool:
     program, *words = process.arguments
     # Other probes run at the same time, so such a tool may be one that we have started.
     tool = process.name == "corosync-qdevic" and not program.endswith("corosync-qdevice")
-    return not tool and not set(ASKED.get(process.name, "").split()).intersection(words)
+    return not tool and not set(TOOL_ARGUMENTS.get(process.name, "").split()).intersection(words)
 
 
-def _configuration(world: World, process: ProcessInfo) -> str:
+def _custom_config_path(world: World, process: ProcessInfo) -> str:
     """Returns the file that corosync was told to read, or an empty string for the default.
 
     Corosync 3 has `-c FILE`, and ignores the environment variable that corosync 2 uses instead."""
@@ -245,11 +247,11 @@ def _configuration(world: World, process: ProcessInfo) -> str:
         return ""
     words = process.arguments
     next_word = {word: words[n + 1] for n, word in enumerate(words[:-1])}
-    if "-c" in next_word or CONFIGURATION not in process.variables:
+    if "-c" in next_word or CONFIG_VARIABLE not in process.variables:
         return next_word.get("-c", "")
     result = world.run("corosync", "-v")
     old = not isinstance(result, Unknown) and "version '2." in result.out
-    return process.variables[CONFIGURATION] if old else ""
+    return process.variables[CONFIG_VARIABLE] if old else ""
 
 
 PROBES = (

@@ -8,34 +8,41 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, cast
 
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, pacemaker_of
-from hadoctor.collect.probe.applications import SERVICE_CONFIGS_SIZE_MAX, own_words
-from hadoctor.collect.probe.configuration import lines
-from hadoctor.collect.probe.file_history import discreet, public
-from hadoctor.collect.probe.gather import Probe, Watched, attempt, gather, optional, unanswered
-from hadoctor.collect.probe.query import ask
-from hadoctor.collect.probe.tasks import digests
+from hadoctor.collect.probe.applications import SERVICE_CONFIGS_SIZE_MAX, host_names_and_addresses
+from hadoctor.collect.probe.configuration import decode_lines
+from hadoctor.collect.probe.file_history import is_public, redact_line
+from hadoctor.collect.probe.gather import (
+    Probe,
+    WatchedWorld,
+    call_or_unknown,
+    gather,
+    is_unanswered,
+    optional,
+)
+from hadoctor.collect.probe.query import run_checked
+from hadoctor.collect.probe.tasks import file_digests
 from hadoctor.collect.probe.world import FileStat, Mounts, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.host import Inventory, UsedFile
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import mount_points, used_paths, values_of
+from hadoctor.model.pacemaker.services import mount_points, parameter_values, used_paths
 from hadoctor.target import DEFAULTS
-from hadoctor.util.secrets import mentioned
+from hadoctor.util.secrets import mentions_secret
 
-PATIENCE = 5.0
+INVENTORY_TIMEOUT = 5.0
 """Seconds for the whole inventory."""
 SYSCTL = "/proc/sys"
-NETWORK = ("net/core", "net/ipv4", "net/ipv6", "net/bridge", "net/netfilter", "net/unix")
-PER_INTERFACE = ("net/ipv4/conf", "net/ipv6/conf")
-KERNEL = ("kernel", "vm", "fs", "user")
-INTERFACES = 12
-_NOT_SET = re.compile(
+NETWORK_FOLDERS = ("net/core", "net/ipv4", "net/ipv6", "net/bridge", "net/netfilter", "net/unix")
+INTERFACE_FOLDERS = ("net/ipv4/conf", "net/ipv6/conf")
+KERNEL_FOLDERS = ("kernel", "vm", "fs", "user")
+INTERFACES_MAX = 12
+_AUTOMATIC_SYSCTL = re.compile(
     r"hostname|domainname|tainted|(?:tcp|udp)_mem|threads-max|file-max|\w+_kbytes|max_\w+_namespaces"
     r"|tcp_max_(?:orphans|tw_buckets|syn_backlog)|max_\w+_watches|nf_conntrack_(?:buckets|expect_max)"
     r"|perf_\w+|hung_task_warnings|\w+_next_id|\w*(?:secret|_key)\w*|mtu"
 )
 """Sysctls that the kernel changes itself, or derives from the free memory at boot."""
-_OWN_OPTIONS = re.compile(
+_HOST_SPECIFIC_OPTION = re.compile(
     r"(?:BOOT_IMAGE|BOOTIF|(?:net)?root|resume|initrd|ip|rd\..*|.*machine_id)$"
 )
 """Kernel options that name the host's own disks and addresses."""
@@ -46,27 +53,29 @@ _ROUTING = {
     "permanent neighbour": ("ip", "neigh", "show", "nud", "permanent"),
 }
 _IMPLIED_ROUTE = re.compile(r"^\s|proto (?:kernel|ra)\b|^(?:local|broadcast|multicast|anycast) ")
-_PASSING_MOUNT = re.compile(r"/(?:proc|sys|snap|run|var/lib/(?:docker|containers|kubelet|nfs))/")
+_TRANSIENT_MOUNT = re.compile(r"/(?:proc|sys|snap|run|var/lib/(?:docker|containers|kubelet|nfs))/")
 _RESTRICTIONS = ("ro", "noexec", "nosuid", "nodev")
-_LIMIT = re.compile(r"Max (?!processes|pending)(\D+?) {2,}(\w+)")
+_PROCESS_LIMIT = re.compile(r"Max (?!processes|pending)(\D+?) {2,}(\w+)")
 """A line of /proc/PID/limits. The limits on processes and pending signals are left out, as they depend on
 the free memory at boot."""
-SETTINGS = (
+SETTINGS_FILES = (
     *(f"/etc/{folder}/pacemaker" for folder in ("default", "sysconfig")),
     *("/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/gai.conf", "/etc/ld.so.preload"),
     *("/etc/security/limits.conf", "/sys/kernel/security/lsm"),
 )
 SETTINGS_FOLDERS = ("/etc/corosync/uidgid.d", "/etc/modprobe.d", "/etc/security/limits.d")
-_PACKAGES = (
+_PACKAGE_QUERIES = (
     ("dpkg-query", "-W", "-f", "${db:Status-Status} ${Package} ${Version}\\n"),
     ("rpm", "-qa", "--nodigest", "--nosignature", "--qf", "installed %{NAME} %{EVR}\\n"),
 )
 
 
 def with_inventory(world: World, node: NodeSnapshot) -> NodeSnapshot:
-    watched = optional(cast("World", Watched(world)))
+    watched = optional(cast("World", WatchedWorld(world)))
     probe = Probe(Inventory, "inventory", lambda _: _inventory(watched, node))
-    return node._replace(facts={**node.facts, **gather(world, [probe], timeout=PATIENCE).facts})
+    return node._replace(
+        facts={**node.facts, **gather(world, [probe], timeout=INVENTORY_TIMEOUT).facts}
+    )
 
 
 def _inventory(world: World, node: NodeSnapshot) -> Inventory:
@@ -75,69 +84,73 @@ def _inventory(world: World, node: NodeSnapshot) -> Inventory:
     pacemaker = pacemaker_of(cib, DEFAULTS) if isinstance(cib, Text) else None
     parts: dict[str, Callable[[World], Any]] = {
         "packages": _packages,
-        "network": _network,
-        "kernel": lambda world: _sysctls(world, KERNEL),
-        "boot": _boot,
+        "network": _network_sysctls,
+        "kernel": lambda world: _sysctls(world, KERNEL_FOLDERS),
+        "boot": _kernel_options,
         "routing": _routing,
         "mounts": _mounts,
-        "limits": _limits,
-        "settings": _settings,
+        "limits": _daemon_limits,
+        "settings": _setting_lines,
         "accounts": lambda world: accounts(world, pacemaker),
         "files": lambda world: used_files(world, pacemaker),
     }
-    results = world.each(lambda part: attempt(lambda: part(world)), parts.values())
+    results = world.each(lambda part: call_or_unknown(lambda: part(world)), parts.values())
     known = zip(parts, results, strict=True)
     return Inventory(**{name: part for name, part in known if not isinstance(part, Unknown)})
 
 
-def _inside(world: World, folders: list[str]) -> Iterator[str]:
+def _paths_in(world: World, folders: list[str]) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
         if not isinstance(names, Unknown):
             yield from (f"{folder}/{name}" for name in names)
 
 
-def _network(world: World) -> dict[str, str]:
-    folders = list(NETWORK)
-    for top in PER_INTERFACE:
+def _network_sysctls(world: World) -> dict[str, str]:
+    folders = list(NETWORK_FOLDERS)
+    for top in INTERFACE_FOLDERS:
         names = world.names(f"{SYSCTL}/{top}")
         if not isinstance(names, Unknown):
-            folders += (f"{top}/{name}" for name in names[:INTERFACES] if name != "default")
+            folders += (f"{top}/{name}" for name in names[:INTERFACES_MAX] if name != "default")
     return _sysctls(world, tuple(folders))
 
 
 def _sysctls(world: World, folders: tuple[str, ...]) -> dict[str, str]:
     """Returns the sysctls in these folders that have mode 644. The others are counters or secrets, or do
     something when read."""
-    listed = _inside(world, [f"{SYSCTL}/{folder}" for folder in folders])
-    paths = [path for path in listed if not _NOT_SET.fullmatch(path.rpartition("/")[2])]
+    listed = _paths_in(world, [f"{SYSCTL}/{folder}" for folder in folders])
+    paths = [path for path in listed if not _AUTOMATIC_SYSCTL.fullmatch(path.rpartition("/")[2])]
     states = zip(paths, world.stats(paths), strict=True)
     paths = [
         path for path, state in states if not isinstance(state, Unknown) and state.mode == 0o644
     ]
     swapped = str.maketrans("./", "/.")
     return {
-        path[len(SYSCTL) + 1 :].translate(swapped): " ".join(" ".join(lines(data)).split())
+        path[len(SYSCTL) + 1 :].translate(swapped): " ".join(" ".join(decode_lines(data)).split())
         for path, data in zip(paths, world.reads(paths, 4096), strict=True)
         if not isinstance(data, Unknown)
     }
 
 
-def _boot(world: World) -> dict[str, str] | Unknown:
+def _kernel_options(world: World) -> dict[str, str] | Unknown:
     data = world.read("/proc/cmdline", 8192)
     if isinstance(data, Unknown):
         return data
-    all_words = re.findall(r'(?:"[^"]*"|\S)+', " ".join(lines(data)))
+    all_words = re.findall(r'(?:"[^"]*"|\S)+', " ".join(decode_lines(data)))
     words = (
-        word for word in all_words if not mentioned(word.encode()) and "***" not in discreet(word)
+        word
+        for word in all_words
+        if not mentions_secret(word.encode()) and "***" not in redact_line(word)
     )
     options = (word.partition("=") for word in words)
-    return {name: value or "set" for name, _, value in options if not _OWN_OPTIONS.match(name)}
+    return {
+        name: value or "set" for name, _, value in options if not _HOST_SPECIFIC_OPTION.match(name)
+    }
 
 
 def _routing(world: World) -> tuple[str, ...] | Unknown:
     entries = []
     for label, command in _ROUTING.items():
-        result = ask(world, *command)
+        result = run_checked(world, *command)
         if isinstance(result, Unknown):
             return result
         for line in result.out.splitlines()[:500]:
@@ -158,38 +171,40 @@ def _mounts(world: World) -> dict[str, str] | Unknown:
                 *(restriction for restriction in _RESTRICTIONS if restriction in row[3].split(",")),
             )
         )
-        for row in map(str.split, lines(data))
-        if len(row) > 3 and not _PASSING_MOUNT.match(row[1])
+        for row in map(str.split, decode_lines(data))
+        if len(row) > 3 and not _TRANSIENT_MOUNT.match(row[1])
     }
 
 
-def _limits(world: World) -> dict[str, str] | Unknown:
+def _daemon_limits(world: World) -> dict[str, str] | Unknown:
     running = world.processes(("corosync", "pacemakerd"))
     if isinstance(running, Unknown):
         return running
     return {
         f"{process.name}, limit of {match[1]}": match[2]
         for process in running
-        for match in map(_LIMIT.match, lines(world.read(f"/proc/{process.pid}/limits", 8192)))
+        for match in map(
+            _PROCESS_LIMIT.match, decode_lines(world.read(f"/proc/{process.pid}/limits", 8192))
+        )
         if match
     }
 
 
-def _settings(world: World) -> tuple[str, ...] | Unknown:
-    paths = [*SETTINGS, *_inside(world, list(SETTINGS_FOLDERS))][:100]
+def _setting_lines(world: World) -> tuple[str, ...] | Unknown:
+    paths = [*SETTINGS_FILES, *_paths_in(world, list(SETTINGS_FOLDERS))][:100]
     entries = []
     for path, data in zip(paths, world.reads(paths, 65536), strict=True):
-        if isinstance(data, Unknown) and unanswered(data):
+        if isinstance(data, Unknown) and is_unanswered(data):
             return data
-        stripped = (" ".join(line.partition("#")[0].split()) for line in lines(data))
-        safe = (discreet(line) if "=" in line else line for line in stripped if line)
+        stripped = (" ".join(line.partition("#")[0].split()) for line in decode_lines(data))
+        safe = (redact_line(line) if "=" in line else line for line in stripped if line)
         entries += [f"{path}, line '{line}'" for line in safe]
     return tuple(entries)
 
 
 def _packages(world: World) -> dict[str, str] | None:
-    for command in _PACKAGES:
-        result = ask(world, *command, limit=2)
+    for command in _PACKAGE_QUERIES:
+        result = run_checked(world, *command, limit=2)
         versions: dict[str, list[str]] = {}
         for row in () if isinstance(result, Unknown) else map(str.split, result.out.splitlines()):
             if len(row) == 3 and row[0] == "installed":
@@ -201,37 +216,37 @@ def _packages(world: World) -> dict[str, str] | None:
 
 # The files and accounts that the daemons and the configured resources depend on.
 
-PLACES = (
+STANDARD_PATHS = (
     *("/", "/etc", "/tmp", "/var", "/var/lib", "/var/log", "/run", "/dev/shm", "/dev/null"),
     *("/etc/corosync", "/etc/hosts", "/etc/passwd", "/etc/group", "/var/lib/corosync"),
     *(f"/var/lib/pacemaker{suffix}" for suffix in ("", "/cib", "/pengine", "/cores")),
     *("/var/log/pacemaker", "/var/log/corosync", "/var/log/cluster", "/usr/lib/ocf"),
     *(f"/usr/sbin/{name}" for name in ("corosync", "pacemakerd", "crm_attribute", "attrd_updater")),
 )
-LIBRARIES = tuple(
+OCF_LIBRARIES = tuple(
     f"/usr/lib/ocf/lib/heartbeat/{name}" for name in ("ocf-shellfuncs", "ocf-binaries", "findif.sh")
 )
-MOST = 500
+USED_FILES_MAX = 500
 
 
 def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...] | Unknown:
     mounts = world.measure(Mounts)
     if isinstance(mounts, Unknown):
         return mounts
-    needs_digest = dict.fromkeys(PLACES, False) | dict.fromkeys(LIBRARIES, True)
+    needs_digest = dict.fromkeys(STANDARD_PATHS, False) | dict.fromkeys(OCF_LIBRARIES, True)
     avoided = {"/proc", "/sys", "/run", "/var/run", "/dev", *mounts.shared}
     mounted: set[str] = set()
     if pacemaker:
         mounted = mount_points(pacemaker)
         for resource in pacemaker.primitives:
             for path, content in used_paths(resource).items():
-                if not _below(path, avoided | mounted):
+                if not _is_below(path, avoided | mounted):
                     needs_digest[path] = content or needs_digest.get(path, False)
-    paths = list(needs_digest)[:MOST]
+    paths = list(needs_digest)[:USED_FILES_MAX]
     states = dict(zip(paths, world.stats(paths), strict=True))
-    targets = {path: world.real(path) for path in paths if _is(states[path], "link")}
+    targets = {path: world.real(path) for path in paths if _is_kind(states[path], "link")}
     for path, target in targets.items():
-        if path in PLACES or not _below(target, mounts.shared):
+        if path in STANDARD_PATHS or not _is_below(target, mounts.shared):
             states[path] = world.stat(target)
         else:
             del states[path]
@@ -239,9 +254,11 @@ def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...
     texts = [
         path
         for path, state in states.items()
-        if needs_digest[path] and public(targets.get(path, path), state)
+        if needs_digest[path] and is_public(targets.get(path, path), state)
     ]
-    hashes = world.on_node(digests, texts, SERVICE_CONFIGS_SIZE_MAX, tuple(own_words(world)))
+    hashes = world.on_node(
+        file_digests, texts, SERVICE_CONFIGS_SIZE_MAX, tuple(host_names_and_addresses(world))
+    )
     files = []
     for path, state in states.items():
         if isinstance(state, FileStat):
@@ -252,11 +269,11 @@ def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...
     return tuple(files)
 
 
-def _is(state: FileStat | Unknown, kind: str) -> bool:
+def _is_kind(state: FileStat | Unknown, kind: str) -> bool:
     return isinstance(state, FileStat) and state.kind == kind
 
 
-def _below(path: str, folders: Iterable[str]) -> bool:
+def _is_below(path: str, folders: Iterable[str]) -> bool:
     return f"{path}/".startswith(tuple(f"{folder}/" for folder in folders))
 
 
@@ -264,25 +281,25 @@ def accounts(world: World, pacemaker: Pacemaker | None) -> dict[str, str] | Unkn
     """Describes the users and groups that the cluster needs. Only local ones are read, as a directory
     service may not answer."""
     names = {"hacluster", "haclient"}
-    names |= values_of(pacemaker, "user", "group", "pgdba") if pacemaker else set()
+    names |= parameter_values(pacemaker, "user", "group", "pgdba") if pacemaker else set()
     descriptions = {}
     for kind, path in (("user", "/etc/passwd"), ("group", "/etc/group")):
         data = world.read(path)
         if isinstance(data, Unknown):
             return data
-        rows = {row[0]: row for line in lines(data) if len(row := line.split(":")) > 3}
+        rows = {row[0]: row for line in decode_lines(data) if len(row := line.split(":")) > 3}
         for name in sorted(names):
             descriptions[f"{kind} {name}"] = (
-                _account(rows[name]) if name in rows else f"not in {path}"
+                _describe_account(rows[name]) if name in rows else f"not in {path}"
             )
     return descriptions
 
 
-def _account(row: list[str]) -> str:
+def _describe_account(row: list[str]) -> str:
     return f"ID {row[2]}, group {row[3]}, shell {row[6]}" if row[6:] else f"ID {row[2]}"
 
 
 READS = tuple(
     " ".join((program, *map(re.escape, arguments)))
-    for program, *arguments in (*_ROUTING.values(), *_PACKAGES)
+    for program, *arguments in (*_ROUTING.values(), *_PACKAGE_QUERIES)
 )

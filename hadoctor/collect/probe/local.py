@@ -8,20 +8,20 @@ from typing import Any, TypeVar
 
 import psutil
 
-from hadoctor.collect.probe.system import name_of
-from hadoctor.collect.probe.world import VARIABLES, Mounts, ProcessInfo, ProcessorTimes
+from hadoctor.collect.probe.system import process_name
+from hadoctor.collect.probe.world import KEPT_VARIABLES, Mounts, ProcessInfo, ProcessorTimes
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.host import Memory
 from hadoctor.facts.node.network import Sockets, UdpSocket
 
 T = TypeVar("T")
-LOST = (psutil.Error, OSError)
+PROCESS_ERRORS = (psutil.Error, OSError)
 """The errors for a process that has ended meanwhile, or that only root may read."""
 # In a container some counters are missing. psutil then uses 0, and would print a warning.
 warnings.filterwarnings("ignore", category=RuntimeWarning, module="psutil")
 
 
-def details(info: ProcessInfo) -> ProcessInfo | None:
+def add_process_details(info: ProcessInfo) -> ProcessInfo | None:
     """Returns `info` with its arguments, start time and variables, or None if the process has ended."""
     try:
         process = psutil.Process(info.pid)
@@ -30,16 +30,16 @@ def details(info: ProcessInfo) -> ProcessInfo | None:
             started=process.create_time(),
             variables=_variables(process),
         )
-    except LOST:
+    except PROCESS_ERRORS:
         return None
 
 
 def _variables(process: psutil.Process) -> dict[str, str]:
     try:
         environment = process.environ()
-    except LOST:
+    except PROCESS_ERRORS:
         return {}
-    return {name: environment[name] for name in VARIABLES if name in environment}
+    return {name: environment[name] for name in KEPT_VARIABLES if name in environment}
 
 
 def _memory() -> Memory:
@@ -50,7 +50,7 @@ def _memory() -> Memory:
 def _sockets() -> Sockets:
     return Sockets(
         tuple(
-            UdpSocket(udp.laddr.ip, udp.laddr.port, "", name_of(udp.pid or 0), udp.pid or 0)
+            UdpSocket(udp.laddr.ip, udp.laddr.port, "", process_name(udp.pid or 0), udp.pid or 0)
             for udp in psutil.net_connections("udp")
             if udp.laddr
         )
@@ -77,6 +77,6 @@ _MEASURES: dict[type, Callable[[], Any]] = {
 def measure(kind: type[T]) -> T | Unknown:
     try:
         value: T = _MEASURES[kind]()
-    except (*LOST, KeyError, AttributeError) as error:
+    except (*PROCESS_ERRORS, KeyError, AttributeError) as error:
         return Unknown(f"the kernel does not show its {kind.__name__.lower()}: {error}")
     return value

@@ -6,20 +6,20 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from hadoctor.collect.probe.configuration import corosync, lines
-from hadoctor.collect.probe.corosync import running as corosync_running
+from hadoctor.collect.probe.configuration import decode_lines, read_corosync_conf
+from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.gather import Probe, expecting, optional
-from hadoctor.collect.probe.identity import daemons, runs_systemd
-from hadoctor.collect.probe.pacemaker import cluster
-from hadoctor.collect.probe.query import running
-from hadoctor.collect.probe.tasks import Excerpt, journal, log_file
+from hadoctor.collect.probe.identity import running_daemons, runs_systemd
+from hadoctor.collect.probe.pacemaker import query_cluster
+from hadoctor.collect.probe.query import running_programs
+from hadoctor.collect.probe.tasks import LogExcerpt, read_journal, read_log_file
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.catalogue import clues
-from hadoctor.facts.logs.events import PERIOD, Event, events
+from hadoctor.facts.logs.events import LOOKBACK_SECONDS, Event, read_events
 from hadoctor.facts.logs.records import wall_time
 from hadoctor.facts.node.cluster import (
-    FOLDER,
+    CIB_FOLDER,
     ClusterState,
     DiscardedCib,
     DiscardedCibs,
@@ -37,58 +37,65 @@ from hadoctor.source import Source
 HOUR = 3600.0
 LOG_LINES, EARLIER_LINES = 5000, 500
 """Maximum numbers of lines to read from the journal: of the current period, and before it."""
-KEPT = 100
+EVENTS_PER_KIND_MAX = 100
 """Maximum number of events of one kind to keep from one log. Symptoms count all of them."""
 DAEMONS = ("corosync", "pacemaker", "sbd")
-_OWN = [f"_SYSTEMD_UNIT={name}.service" for name in DAEMONS]
+_DAEMON_MATCHES = [f"_SYSTEMD_UNIT={name}.service" for name in DAEMONS]
 # What systemd logs about the daemons. Any user can log with UNIT=, but not with _PID=1.
-_OWN += [f"_PID=1 UNIT={name}.service" for name in DAEMONS]
-MATCHES = [*_OWN, *(f"_SYSTEMD_UNIT={n}.service" for n in ("corosync-qdevice", *CHRONY_UNITS))]
+_DAEMON_MATCHES += [f"_PID=1 UNIT={name}.service" for name in DAEMONS]
+MATCHES = [
+    *_DAEMON_MATCHES,
+    *(f"_SYSTEMD_UNIT={n}.service" for n in ("corosync-qdevice", *CHRONY_UNITS)),
+]
 MATCHES += ["_TRANSPORT=kernel", "_TRANSPORT=audit"]
-EARLIER_MATCHES = [*_OWN, "_TRANSPORT=kernel PRIORITY=3"]
+EARLIER_MATCHES = [*_DAEMON_MATCHES, "_TRANSPORT=kernel PRIORITY=3"]
 """The matches for the time before the current period. They select only the kernel's errors, as its other
 lines can be countless."""
 PACEMAKER_LOG = "/var/log/pacemaker/pacemaker.log"
 
 
-def log(world: World) -> Log | Unknown:
+def read_log(world: World) -> Log | Unknown:
     world = optional(world)
-    fact = period(world)
-    sources = list(_sources(world, fact))
-    excerpts = [(origin, excerpt) for origin, excerpt in sources if isinstance(excerpt, Excerpt)]
+    fact = empty_log(world)
+    sources = list(_read_sources(world, fact))
+    excerpts = [(origin, excerpt) for origin, excerpt in sources if isinstance(excerpt, LogExcerpt)]
     if not excerpts:
         return next(result for _, result in reversed(sources) if isinstance(result, Unknown))
     all_events = [
         event
         for origin, excerpt in excerpts
-        for event in events(origin, excerpt.records, excerpt.zone)
+        for event in read_events(origin, excerpt.records, excerpt.zone)
     ]
-    fact = logged(world, fact, all_events, [origin for origin, _ in excerpts])
+    fact = build_log(world, fact, all_events, [origin for origin, _ in excerpts])
     return fact._replace(
-        events=_latest(fact.events), cut=any(excerpt.cut for _, excerpt in excerpts)
+        events=_latest_events(fact.events), cut=any(excerpt.cut for _, excerpt in excerpts)
     )
 
 
-def logged(world: World, period: Log, all_events: Sequence[Event], read: Sequence[str]) -> Log:
+def build_log(world: World, period: Log, all_events: Sequence[Event], read: Sequence[str]) -> Log:
     """Returns `period`, a result of `empty_log`, with these events. `read` names the logs that they come
     from."""
     return period._replace(
-        events=tuple(event for event in all_events if not 0 < event.time < period.now - PERIOD),
+        events=tuple(
+            event for event in all_events if not 0 < event.time < period.now - LOOKBACK_SECONDS
+        ),
         read=tuple(read),
-        names=node_names(corosync(world)),
+        names=node_names(read_corosync_conf(world)),
     ).summarized()
 
 
 def node_names(conf: Corosync | Unknown) -> dict[str, str]:
     """Returns the names of the nodes in corosync.conf, by node ID."""
     nodes = () if isinstance(conf, Unknown) else conf.nodes
-    return {str(node.nodeid): node.label[:64] for node in nodes if node.nodeid and node.nameable}
+    return {
+        str(node.nodeid): node.label[:64] for node in nodes if node.nodeid and node.is_identifiable
+    }
 
 
-def period(world: World) -> Log:
+def empty_log(world: World) -> Log:
     """Returns a Log without events, for the current period: the last hour, or the time since corosync
     started if that is shorter."""
-    now, processes = world.now(), daemons(world)
+    now, processes = world.now(), running_daemons(world)
     candidates = () if isinstance(processes, Unknown) else processes
     if start := [process.started or 0.0 for process in candidates if process.name == "corosync"]:
         return Log(since=max(now - HOUR, start[0] - 1), now=now)
@@ -98,35 +105,39 @@ def period(world: World) -> Log:
     return Log(since=now - HOUR, now=now, conf_written=written, running=False)
 
 
-def _sources(world: World, period: Log) -> Iterator[tuple[str, Excerpt | Unknown]]:
+def _read_sources(world: World, period: Log) -> Iterator[tuple[str, LogExcerpt | Unknown]]:
     # The times are rounded, so that a recorded answer is found again.
     """Yields the name of each log, with an excerpt from it or the reason why it cannot be read."""
-    begin, since, wanted = int(period.now - PERIOD), int(period.since), clues()
+    begin, since, wanted = int(period.now - LOOKBACK_SECONDS), int(period.since), clues()
     if runs_systemd(world):
-        recent = world.on_node(journal, since, 0, MATCHES, LOG_LINES, wanted)
-        if isinstance(recent, Excerpt):
-            earlier = world.on_node(journal, begin, since, EARLIER_MATCHES, EARLIER_LINES, wanted)
-            if isinstance(earlier, Excerpt):
+        recent = world.on_node(read_journal, since, 0, MATCHES, LOG_LINES, wanted)
+        if isinstance(recent, LogExcerpt):
+            earlier = world.on_node(
+                read_journal, begin, since, EARLIER_MATCHES, EARLIER_LINES, wanted
+            )
+            if isinstance(earlier, LogExcerpt):
                 recent = recent._replace(records=earlier.records + recent.records)
         yield "journalctl", recent
-    yield from ((path, world.on_node(log_file, path, begin, wanted)) for path in _files(world))
+    yield from (
+        (path, world.on_node(read_log_file, path, begin, wanted)) for path in _log_paths(world)
+    )
 
 
-def _latest(all_events: Sequence[Event]) -> tuple[Event, ...]:
+def _latest_events(all_events: Sequence[Event]) -> tuple[Event, ...]:
     remaining = Counter((event.kind, event.origin) for event in all_events)
     kept = []
     for event in all_events:
         remaining[event.kind, event.origin] -= 1
-        kept += [event] if remaining[event.kind, event.origin] < KEPT else []
+        kept += [event] if remaining[event.kind, event.origin] < EVENTS_PER_KIND_MAX else []
     return tuple(kept)
 
 
-def _files(world: World) -> list[str]:
-    from hadoctor.model.corosync import logfiles, on
+def _log_paths(world: World) -> list[str]:
+    from hadoctor.model.corosync import logfiles, logs_to
 
-    conf = corosync(world)
+    conf = read_corosync_conf(world)
     paths = [PACEMAKER_LOG]
-    if not isinstance(conf, Unknown) and on(conf, "to_logfile"):
+    if not isinstance(conf, Unknown) and logs_to(conf, "to_logfile"):
         paths += [entry.text for entry in logfiles(conf) if entry.text.startswith("/")]
     return list(dict.fromkeys(paths))[:8]
 
@@ -145,67 +156,67 @@ def log_storage(world: World) -> LogStorage | Unknown:
         *(f"{folder}/{name}" for name in (() if isinstance(names, Unknown) else names)),
     ]
     for path in paths:
-        for line in lines(world.read(path, 65536)):
+        for line in decode_lines(world.read(path, 65536)):
             setting = re.match(r"\s*Storage\s*=\s*(\w+)", line)
             if setting and path.endswith(".conf"):
                 storage = storage._replace(
                     storage=setting[1].lower(), origin=path, line=line.strip()
                 )
-    others = running(world, ("rsyslogd", "syslog-ng"))
+    others = running_programs(world, ("rsyslogd", "syslog-ng"))
     return storage._replace(
         folder=not isinstance(world.stat("/var/log/journal"), Unknown),
         other=(
             *(() if isinstance(others, Unknown) else sorted(others)),
-            *(path for path in _files(world) if not isinstance(world.stat(path), Unknown)),
+            *(path for path in _log_paths(world) if not isinstance(world.stat(path), Unknown)),
         ),
     )
 
 
 # The state of the cluster, with what the agents and units of failed actions logged on this node.
 
-MOST_UNITS = 5
+UNITS_MAX = 5
 """Maximum number of failed units whose journal is read. Each needs a call of journalctl."""
-FAILED_ACTIONS_LINES = 200
-SLACK = 2
+UNIT_LINES_MAX = 200
+SLACK_SECONDS = 2
 """Seconds by which a line may seem older than its action."""
 
 
 def cluster_state(world: World) -> ClusterState | Unknown:
-    state = cluster(world)
+    state = query_cluster(world)
     if isinstance(state, Unknown) or not (state.failures or state.unfit):
         return state
-    return _with_logged(world, state)
+    return _add_failure_logs(world, state)
 
 
-def _with_logged(world: World, state: ClusterState) -> ClusterState:
+def _add_failure_logs(world: World, state: ClusterState) -> ClusterState:
     """Adds the log lines about each action that failed on this node. They are only details, so a log that
     cannot be read leaves no gap."""
     for kind in Missing:
         world = expecting(world, kind)
-    ring = corosync_running(world)
+    ring = running_map(world)
     own_id = str(ring.own_id) if not isinstance(ring, Unknown) else ""
     name = next((node.name for node in state.nodes if node.id == own_id), None)
     failures = [failure for failure in (*state.failures, *state.unfit) if failure.node == name]
     agents = {plain(resource.id): resource.agent for resource in state.resources}
     kinds = {failure: agents.get(plain(failure.resource), "") for failure in failures}
     units = [failure for failure in failures if kinds[failure].startswith(("systemd:", "service:"))]
-    logged = _of_agents(world, [failure for failure in failures if failure not in units])
-    for failure in units[:MOST_UNITS] if units and runs_systemd(world) else ():
-        logged[failure] = _of_unit(world, failure, kinds[failure].partition(":")[2])
+    logged = _add_agent_logs(world, [failure for failure in failures if failure not in units])
+    for failure in units[:UNITS_MAX] if units and runs_systemd(world) else ():
+        logged[failure] = _add_unit_log(world, failure, kinds[failure].partition(":")[2])
     return state._replace(
         failures=tuple(logged.get(failure, failure) for failure in state.failures),
         unfit=tuple(logged.get(failure, failure) for failure in state.unfit),
     )
 
 
-def _of_agents(world: World, failures: list[Failure]) -> dict[Failure, Failure]:
+def _add_agent_logs(world: World, failures: list[Failure]) -> dict[Failure, Failure]:
     """Returns a copy of each failure with the lines that its agent logged, by the original failure."""
-    from hadoctor.facts.logs.events import of_agent, of_killed_agent
+    from hadoctor.facts.logs.events import agent_failure_lines, agent_timeout_lines
 
     names = {plain(failure.resource).lower() for failure in failures}
     clues = {clue: 0 for name in sorted(names) for clue in (f"({name}", f" {name}_", f" {name}:")}
-    log = world.on_node(log_file, PACEMAKER_LOG, 0, clues) if failures else None
-    if not isinstance(log, Excerpt):
+    log = world.on_node(read_log_file, PACEMAKER_LOG, 0, clues) if failures else None
+    if not isinstance(log, LogExcerpt):
         return {}
     completed = {}
     for failure in failures:
@@ -216,59 +227,59 @@ def _of_agents(world: World, failures: list[Failure]) -> dict[Failure, Failure]:
             # The status has no time for a probe that found something missing.
             probes = (line.time for line in log.records if f" {name}_{task}_0" in line.line)
             since = max(probes, default=float("inf"))
-        later = [line for line in log.records if line.time >= since - SLACK]
+        later = [line for line in log.records if line.time >= since - SLACK_SECONDS]
         if failure.status.lower() == "timed out":
-            lines = of_killed_agent(later, name, task)
+            lines = agent_timeout_lines(later, name, task)
         else:
-            lines = of_agent(later, name, task, failure.reason)
+            lines = agent_failure_lines(later, name, task, failure.reason)
         completed[failure] = failure._replace(logged=lines, log=PACEMAKER_LOG if lines else "")
     return completed
 
 
-def _of_unit(world: World, failure: Failure, name: str) -> Failure:
-    from hadoctor.facts.logs.events import of_unit
+def _add_unit_log(world: World, failure: Failure, name: str) -> Failure:
+    from hadoctor.facts.logs.events import unit_failure_lines
 
     unit = name if name.endswith((".service", ".mount", ".socket")) else f"{name}.service"
     if unit.split() != [unit]:
         return failure
     matches = [f"_SYSTEMD_UNIT={unit}", f"_PID=1 UNIT={unit}"]
-    log = world.on_node(journal, 0, 0, matches, FAILED_ACTIONS_LINES, {"": 0})
-    if not isinstance(log, Excerpt) or (local_time := wall_time(failure.when)) is None:
+    log = world.on_node(read_journal, 0, 0, matches, UNIT_LINES_MAX, {"": 0})
+    if not isinstance(log, LogExcerpt) or (local_time := wall_time(failure.when)) is None:
         return failure
-    lines = of_unit(log.records, local_time - log.zone, starting=failure.task == "start")
+    lines = unit_failure_lines(log.records, local_time - log.zone, starting=failure.task == "start")
     return failure._replace(logged=lines, log="journalctl" if lines else "")
 
 
 # Looks for configurations that Pacemaker has discarded.
 
-PREFIX = "cib.auto."
+DISCARDED_PREFIX = "cib.auto."
 """The start of the names that Pacemaker gives to discarded files. Six random characters follow."""
-MOST = 4
+DISCARDED_MAX = 4
 """Maximum number of files. Each discarded configuration has two, as its checksum is a separate file."""
 
 
-def discarded(world: World) -> DiscardedCibs | Unknown:
-    names = world.names(FOLDER)
+def discarded_cibs(world: World) -> DiscardedCibs | Unknown:
+    names = world.names(CIB_FOLDER)
     if isinstance(names, Unknown):
         return DiscardedCibs() if names.kind is Missing.NO_FILE else names
     dated = []
     for name in names:
-        path = f"{FOLDER}/{name}"
-        state = world.stat(path) if name.startswith(PREFIX) else None
+        path = f"{CIB_FOLDER}/{name}"
+        state = world.stat(path) if name.startswith(DISCARDED_PREFIX) else None
         if state is not None and not isinstance(state, Unknown) and state.kind == "file":
             dated.append((state.modified, path))
     files = []
-    for modified, path in sorted(dated, reverse=True)[:MOST]:
+    for modified, path in sorted(dated, reverse=True)[:DISCARDED_MAX]:
         data = world.read(path)
         if isinstance(data, Unknown):
             return data
         # Without resources, nothing was lost.
         if b"<primitive" in data:
-            files.append(_read(path, modified, data))
+            files.append(_read_discarded(path, modified, data))
     return DiscardedCibs(tuple(files))
 
 
-def _read(path: str, modified: float, data: bytes) -> DiscardedCib:
+def _read_discarded(path: str, modified: float, data: bytes) -> DiscardedCib:
     from hadoctor.syntax.xml import parse
 
     document = parse(Source(path, data))
@@ -279,10 +290,10 @@ def _read(path: str, modified: float, data: bytes) -> DiscardedCib:
 
 
 PROBES = (
-    Probe(Log, "log", log),
+    Probe(Log, "log", read_log),
     Probe(LogStorage, "journal", log_storage),
     Probe(ClusterState, "state of the cluster", cluster_state),
-    Probe(DiscardedCibs, "discarded configurations", discarded),
+    Probe(DiscardedCibs, "discarded configurations", discarded_cibs),
 )
 
 

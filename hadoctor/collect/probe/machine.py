@@ -6,17 +6,17 @@ from collections.abc import Collection, Sequence
 from typing import TypeVar
 
 from hadoctor.collect.probe.system import ProcessList, System
-from hadoctor.collect.probe.world import Answered, ProcessInfo
+from hadoctor.collect.probe.world import PacketReplies, ProcessInfo
 from hadoctor.facts import Unknown
 
 T = TypeVar("T")
 
 try:
-    from hadoctor.collect.probe.local import details, measure
+    from hadoctor.collect.probe.local import add_process_details, measure
 except ImportError:
     # psutil is compiled, so hadoctor.pyz cannot contain it.
     from hadoctor.collect.probe import system
-    from hadoctor.collect.probe.system import details
+    from hadoctor.collect.probe.system import add_process_details
 
     def measure(kind: type[T]) -> T | Unknown:
         value = system.measure(kind.__name__)
@@ -28,17 +28,17 @@ class Machine(System):
 
     def __init__(self, *, one_look: bool = False) -> None:
         super().__init__()
-        self._listed = ProcessList(details) if one_look else None
+        self._listed = ProcessList(add_process_details) if one_look else None
 
     def processes(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
-        return (self._listed or ProcessList(details)).named(names)
+        return (self._listed or ProcessList(add_process_details)).named(names)
 
     def measure(self, kind: type[T]) -> T | Unknown:
         return measure(kind)
 
     def send(
         self, paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
-    ) -> Answered | Unknown:
+    ) -> PacketReplies | Unknown:
         from hadoctor.collect.probe.packets import send
 
         return send(paths, addresses)

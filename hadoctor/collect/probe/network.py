@@ -6,10 +6,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.probe.configuration import ini, lines
+from hadoctor.collect.probe.configuration import decode_lines, parse_ini
 from hadoctor.collect.probe.gather import Probe, Recorded, optional
 from hadoctor.collect.probe.identity import cloud
-from hadoctor.collect.probe.query import ask, grown, twice
+from hadoctor.collect.probe.query import counter_increases, run_checked, sample_twice
 from hadoctor.collect.probe.routes import cluster_interfaces
 from hadoctor.collect.probe.world import PlainOutput, World
 from hadoctor.facts import Missing, Unknown
@@ -32,9 +32,9 @@ from hadoctor.model.distributions import GUEST_AGENT_FILE
 
 # Error counters of the cluster's interfaces, read twice, and the bonds below them.
 
-NET = "/sys/class/net"
+INTERFACES_FOLDER = "/sys/class/net"
 BONDING = "/proc/net/bonding"
-COUNTED = (
+ERROR_COUNTERS = (
     "rx_errors",
     "tx_errors",
     "rx_crc_errors",
@@ -48,20 +48,26 @@ COUNTED = (
     "tx_dropped",
 )
 """The counters to read; see Documentation/networking/statistics.rst of the kernel."""
-FEW = 12
+READ_ALL_MAX = 12
 """If the host has at most this many interfaces, the counters of all of them are read."""
-DEPTH = 3
+STACK_DEPTH_MAX = 3
 """Maximum number of interfaces built on each other, e.g. a VLAN on a bridge on a bond."""
 
 
 def carriers(world: World) -> Carriers | Unknown:
     # Finding the cluster's interfaces would delay the first reading, and so the whole diagnosis.
-    listed = world.names(NET)
-    counted = _used(world) if isinstance(listed, Unknown) or len(listed) > FEW else listed
+    listed = world.names(INTERFACES_FOLDER)
+    counted = (
+        _cluster_interface_names(world)
+        if isinstance(listed, Unknown) or len(listed) > READ_ALL_MAX
+        else listed
+    )
     if isinstance(counted, Unknown):
         return counted
-    before, after, seconds = twice(world, lambda: _carriers_counters(optional(world), counted))
-    used = _used(world)
+    before, after, seconds = sample_twice(
+        world, lambda: _read_error_counters(optional(world), counted)
+    )
+    used = _cluster_interface_names(world)
     if isinstance(used, Unknown):
         return used
     names = [name for name in used if name in counted]
@@ -71,10 +77,10 @@ def carriers(world: World) -> Carriers | Unknown:
             {kind: count for kind, count in after[name].items() if count},
             {
                 kind: increase
-                for kind, increase in grown(before[name], after[name]).items()
+                for kind, increase in counter_increases(before[name], after[name]).items()
                 if increase
             },
-            _number(world.read(f"{NET}/{name}/carrier_down_count", 64)) or 0,
+            _parse_number(world.read(f"{INTERFACES_FOLDER}/{name}/carrier_down_count", 64)) or 0,
             tuple(_bonds(world, name)),
         )
         for name in names
@@ -83,28 +89,31 @@ def carriers(world: World) -> Carriers | Unknown:
     return Carriers(
         interfaces,
         tuple(
-            Bond(bond, read_bond(lines(world.read(f"{BONDING}/{bond}", 1 << 18)))) for bond in bonds
+            Bond(bond, read_bond(decode_lines(world.read(f"{BONDING}/{bond}", 1 << 18))))
+            for bond in bonds
         ),
         seconds,
     )
 
 
-def _used(world: World) -> tuple[str, ...] | Unknown:
+def _cluster_interface_names(world: World) -> tuple[str, ...] | Unknown:
     used = cluster_interfaces(world)
     return used if isinstance(used, Unknown) else tuple(interface.name for interface in used)
 
 
-def _carriers_counters(world: World, names: tuple[str, ...]) -> dict[str, dict[str, int]]:
-    wanted = [(name, kind) for name in names for kind in COUNTED]
-    files = world.reads([f"{NET}/{name}/statistics/{kind}" for name, kind in wanted], 64)
+def _read_error_counters(world: World, names: tuple[str, ...]) -> dict[str, dict[str, int]]:
+    wanted = [(name, kind) for name in names for kind in ERROR_COUNTERS]
+    files = world.reads(
+        [f"{INTERFACES_FOLDER}/{name}/statistics/{kind}" for name, kind in wanted], 64
+    )
     counters: dict[str, dict[str, int]] = {name: {} for name in names}
-    for (name, kind), count in zip(wanted, map(_number, files), strict=True):
+    for (name, kind), count in zip(wanted, map(_parse_number, files), strict=True):
         if count is not None:
             counters[name][kind] = count
     return counters
 
 
-def _number(data: bytes | Unknown) -> int | None:
+def _parse_number(data: bytes | Unknown) -> int | None:
     text = "" if isinstance(data, Unknown) else data.decode("ascii", "replace").strip()
     return int(text) if text.isdecimal() and len(text) < 20 else None
 
@@ -116,19 +125,19 @@ def _bonds(world: World, name: str) -> list[str]:
         return []
     below = [name]
     seen: list[str] = []
-    for _ in range(DEPTH):
+    for _ in range(STACK_DEPTH_MAX):
         seen += below
         below = [
             entry.removeprefix("lower_")
             for interface in below
-            for entry in _entries(world, interface)
+            for entry in _sysfs_entries(world, interface)
             if entry.startswith("lower_") and interface not in bonds
         ]
     return [interface for interface in dict.fromkeys(seen) if interface in bonds]
 
 
-def _entries(world: World, name: str) -> tuple[str, ...]:
-    names = world.names(f"{NET}/{name}")
+def _sysfs_entries(world: World, name: str) -> tuple[str, ...]:
+    names = world.names(f"{INTERFACES_FOLDER}/{name}")
     return () if isinstance(names, Unknown) else names
 
 
@@ -147,7 +156,7 @@ def read_bond(text: list[str]) -> tuple[Port, ...]:
 
 # How full the kernel's table of connections is.
 
-CONNTRACK_READS = (
+CONNTRACK_FILES = (
     "/proc/sys/net/netfilter/nf_conntrack_count",
     "/proc/sys/net/netfilter/nf_conntrack_max",
 )
@@ -155,7 +164,7 @@ CONNTRACK_READS = (
 
 def conntrack(world: World) -> Conntrack | Unknown:
     numbers = []
-    for path, data in zip(CONNTRACK_READS, world.reads(CONNTRACK_READS, 16), strict=True):
+    for path, data in zip(CONNTRACK_FILES, world.reads(CONNTRACK_FILES, 16), strict=True):
         if isinstance(data, Unknown):
             # The files exist once the kernel module is loaded.
             return Conntrack() if data.kind is Missing.NO_FILE else data
@@ -167,22 +176,22 @@ def conntrack(world: World) -> Conntrack | Unknown:
 
 # Asks the kernel whether IPsec drops packets. Reads only the policies: the states contain keys.
 
-STATISTICS = "/proc/net/xfrm_stat"
-COUNTERS = {
+XFRM_STATISTICS = "/proc/net/xfrm_stat"
+XFRM_COUNTERS = {
     ("in", True): "XfrmInPolBlock",
     ("out", True): "XfrmOutPolBlock",
     ("in", False): "XfrmInTmplMismatch",
     ("out", False): "XfrmOutNoStates",
 }
 """The counter of dropped packets, by a policy's direction and by whether it blocks."""
-WATCH = 1.0
+IPSEC_WATCH_SECONDS = 1.0
 """How long to watch the counters. With its default timeouts, corosync sends at least one packet to each
 node in that time."""
 _POLICY = re.compile(r"src (\S+) dst (\S+) (?:proto (\S+))?.*\bdir (in|out) (.*)")
 
 
 def ipsec(world: World) -> Ipsec | Unknown:
-    result = ask(world, "ip", "-o", "xfrm", "policy", having="src ")
+    result = run_checked(world, "ip", "-o", "xfrm", "policy", having="src ")
     if isinstance(result, Unknown):
         return result
     policies = tuple(read_policies(result.out))
@@ -190,12 +199,14 @@ def ipsec(world: World) -> Ipsec | Unknown:
         return Ipsec()
     before = _ipsec_counters(world)
     if not before:
-        return Unknown(f"the kernel does not count what IPsec drops: no {STATISTICS}")
-    world.pause(WATCH)
-    increase = grown(before, _ipsec_counters(world))
+        return Unknown(f"the kernel does not count what IPsec drops: no {XFRM_STATISTICS}")
+    world.pause(IPSEC_WATCH_SECONDS)
+    increase = counter_increases(before, _ipsec_counters(world))
     return Ipsec(
         tuple(
-            policy for policy in policies if increase.get(COUNTERS[policy.direction, policy.blocks])
+            policy
+            for policy in policies
+            if increase.get(XFRM_COUNTERS[policy.direction, policy.blocks])
         )
     )
 
@@ -212,7 +223,8 @@ def read_policies(output: str) -> Iterator[Policy]:
 
 def _ipsec_counters(world: World) -> dict[str, int]:
     matches = (
-        re.fullmatch(r"(\w+)\s+(\d{1,20})\s*", line) for line in lines(world.read(STATISTICS))
+        re.fullmatch(r"(\w+)\s+(\d{1,20})\s*", line)
+        for line in decode_lines(world.read(XFRM_STATISTICS))
     )
     return {match[1]: int(match[2]) for match in matches if match}
 
@@ -226,7 +238,7 @@ _HARMLESS = re.compile(r"netem|tbf rate (\d+[MGT]|\d{4,}K)bit")
 
 
 def qdiscs(world: World) -> Qdiscs | Unknown:
-    result = ask(world, "tc", "qdisc", "show", having="qdisc ")
+    result = run_checked(world, "tc", "qdisc", "show", having="qdisc ")
     return result if isinstance(result, Unknown) else read_qdiscs(result.out)
 
 
@@ -240,11 +252,11 @@ def read_qdiscs(output: str) -> Qdiscs:
 
 # UDP ports in use, with their processes.
 
-_USER = re.compile(r'users:\(\("([^"]*)",pid=(\d{1,9})')
+_SOCKET_PROCESS = re.compile(r'users:\(\("([^"]*)",pid=(\d{1,9})')
 
 
 def sockets(world: World) -> Sockets | Unknown:
-    result = ask(optional(world), "ss", "-H", "-a", "-u", "-n", "-p", having=":")
+    result = run_checked(optional(world), "ss", "-H", "-a", "-u", "-n", "-p", having=":")
     if not isinstance(result, Unknown):
         return Sockets(tuple(read_ss(result.out, all_protocols=isinstance(result, PlainOutput))))
     # The fallback does not show the interfaces that sockets are bound to.
@@ -265,7 +277,7 @@ def read_ss(output: str, *, all_protocols: bool = False) -> Iterator[UdpSocket]:
             continue
         address, _, port = words[3].rpartition(":")
         address, _, interface = address.strip("[]").partition("%")
-        user = _USER.search(line)
+        user = _SOCKET_PROCESS.search(line)
         if port.isdecimal() and len(port) < 6:
             yield UdpSocket(
                 "0.0.0.0" if address == "*" else address,
@@ -278,32 +290,32 @@ def read_ss(output: str, *, all_protocols: bool = False) -> Iterator[UdpSocket]:
 
 # The guest agent of Google Cloud, from its files and the kernel. The metadata server is not asked.
 
-PROGRAMS = ("/usr/bin/google_guest_agent", "/usr/bin/google_guest_agent_manager")
-ROUTES = "ip -4 route show table local proto 66"
+GUEST_AGENT_PROGRAMS = ("/usr/bin/google_guest_agent", "/usr/bin/google_guest_agent_manager")
+GUEST_AGENT_ROUTES = "ip -4 route show table local proto 66"
 """The command that lists the agent's routes, which it marks with protocol 66."""
-_FALSE = frozenset(("0", "f", "false", "n", "no", "off"))
+_FALSE_WORDS = frozenset(("0", "f", "false", "n", "no", "off"))
 
 
 def guest_agent(world: World) -> GuestAgent | Unknown:
     if cloud(optional(world)) != "gcp":
         return GuestAgent()
-    installed = not all(isinstance(state, Unknown) for state in world.stats(PROGRAMS))
+    installed = not all(isinstance(state, Unknown) for state in world.stats(GUEST_AGENT_PROGRAMS))
     # The agent's manual and its source disagree on which file wins, so any of them may turn it off.
     files = world.reads([GUEST_AGENT_FILE + end for end in ("", ".distro", ".template")], 1 << 16)
-    result = ask(world, *ROUTES.split(), having="local ")
+    result = run_checked(world, *GUEST_AGENT_ROUTES.split(), having="local ")
     if isinstance(result, Unknown):
         return result
     rows = (line.split() for line in result.out.splitlines())
     return GuestAgent(
-        installed and not any(_turned_off(ini(lines(data))) for data in files),
+        installed and not any(_is_forwarding_off(parse_ini(decode_lines(data))) for data in files),
         tuple(NetworkRoute(row[1], row[3]) for row in rows if row[2:3] == ["dev"] and row[3:]),
     )
 
 
-def _turned_off(sections: dict[str, dict[str, str]]) -> bool:
+def _is_forwarding_off(sections: dict[str, dict[str, str]]) -> bool:
     def is_off(section: str, key: str) -> bool:
         value = sections.get(section, {}).get(key, "")
-        return value.partition("#")[0].strip().lower() in _FALSE
+        return value.partition("#")[0].strip().lower() in _FALSE_WORDS
 
     return (
         is_off("networkinterfaces", "ip_forwarding")
@@ -329,9 +341,9 @@ PROBES = (
 
 READS = (
     r"/proc/(?:\w+/)?net/bonding/.*",
-    *CONNTRACK_READS,
+    *CONNTRACK_FILES,
     "ip -o xfrm policy",
     "tc qdisc show",
     Recorded("ss -H -a -u -n -p", "Netid", ("ss_-(peaonmi|nap|anp)",), plain=True),
-    ROUTES,
+    GUEST_AGENT_ROUTES,
 )

@@ -14,16 +14,16 @@ from hadoctor.collect.probe.configuration import Texts
 from hadoctor.collect.probe.gather import (
     Probe,
     SharedAnswers,
-    Watched,
-    attempt,
+    WatchedWorld,
+    call_or_unknown,
     declared,
     gather,
     optional,
 )
-from hadoctor.collect.probe.pacemaker import confirmed, glance
+from hadoctor.collect.probe.pacemaker import initial_state, recheck_state
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import known
+from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.facts.node.links import KnetLinks, Ring
@@ -33,11 +33,11 @@ from hadoctor.facts.node.services import Services, Stack
 
 HEAD_START = 0.2
 """The longest time, in seconds, for which the probes that wait may run before the others start."""
-AFTERWARDS = 10.0
+CHANGES_TIMEOUT = 10.0
 """Seconds for finding the changes."""
 
 
-class Asked(NamedTuple):
+class ProbedNode(NamedTuple):
     """The facts about a node, and how long it took to find them."""
 
     node: NodeSnapshot
@@ -45,7 +45,7 @@ class Asked(NamedTuple):
     """The duration of each probe, by name."""
 
 
-def probes(*, sending: bool = False) -> Iterator[Probe]:
+def all_probes(*, sending: bool = False) -> Iterator[Probe]:
     """Returns the declared probes; those that send packets only with `sending`. If two probes find the same
     kind of fact, the later one replaces the other."""
     return iter(
@@ -59,35 +59,35 @@ def ask(
     *,
     sending: bool = False,
     meanwhile: Callable[[], object] = lambda: None,
-) -> Asked:
+) -> ProbedNode:
     """Runs all probes, and returns the current state of the node.
 
     `progress` is called as by `gather`. `meanwhile` is called once, to use the time that the probes
     wait."""
     # The modules of the probes are imported while crm_mon runs.
     initial = gather(
-        world, [Probe(ClusterState, "glance", glance)], meanwhile=partial(declared, "PROBES")
+        world, [Probe(ClusterState, "glance", initial_state)], meanwhile=partial(declared, "PROBES")
     )
     before = initial.facts[ClusterState]
     shared = SharedAnswers()
-    in_order = sorted(probes(sending=sending), key=lambda probe: not probe.waits)
-    watched = {probe: Watched(world, shared, sends=probe.sends) for probe in in_order}
-    gathered = gather(world, _guarded(watched), progress, meanwhile=meanwhile)
-    facts = {**gathered.facts, Gaps: _gaps(watched, gathered.facts)}
+    in_order = sorted(all_probes(sending=sending), key=lambda probe: not probe.waits)
+    watched = {probe: WatchedWorld(world, shared, sends=probe.sends) for probe in in_order}
+    gathered = gather(world, _with_head_start(watched), progress, meanwhile=meanwhile)
+    facts = {**gathered.facts, Gaps: _collect_gaps(watched, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
-        facts[ClusterState] = attempt(lambda: confirmed(world, state, before))
+        facts[ClusterState] = call_or_unknown(lambda: recheck_state(world, state, before))
     texts = facts.pop(Texts)
     by_name = {} if isinstance(texts, Unknown) else texts.by_name
     if isinstance(later := facts.get(ClusterState), ClusterState):
-        facts[ClusterState] = without_passwords(later, by_name.get(CIB))
-    node = NodeSnapshot(_name(world), world.now(), by_name, facts)
+        facts[ClusterState] = mask_logged_passwords(later, by_name.get(CIB))
+    node = NodeSnapshot(_host_name(world), world.now(), by_name, facts)
     cib, trouble = by_name.get(CIB), troubled(facts)
-    if trouble or (isinstance(cib, Text) and quietly_set(cib.data)):
+    if trouble or (isinstance(cib, Text) and has_hidden_setting(cib.data)):
         node = _with_changes(world, node, trouble=trouble)
-    return Asked(node, dict(gathered.seconds))
+    return ProbedNode(node, dict(gathered.seconds))
 
 
-def without_passwords(state: ClusterState, cib: Text | Unknown | None) -> ClusterState:
+def mask_logged_passwords(state: ClusterState, cib: Text | Unknown | None) -> ClusterState:
     """Masks passwords in the log lines of failed actions. An agent may log the command that failed, with a
     password from the CIB in it."""
     if not isinstance(cib, Text) or not any(
@@ -108,26 +108,28 @@ def without_passwords(state: ClusterState, cib: Text | Unknown | None) -> Cluste
 
 
 def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSnapshot:
-    from hadoctor.collect.probe.changes import changes, only_origins
+    from hadoctor.collect.probe.changes import find_changes, find_setting_origins
     from hadoctor.facts.node.changes import Changes
 
     def ask_for_changes(watched: World) -> Changes:
-        return (changes if trouble else only_origins)(optional(watched), node)
+        return (find_changes if trouble else find_setting_origins)(optional(watched), node)
 
-    probe = Probe(Changes, "changes", partial(Watched(world).fact, ask_for_changes))
-    return node._replace(facts={**node.facts, **gather(world, [probe], timeout=AFTERWARDS).facts})
+    probe = Probe(Changes, "changes", partial(WatchedWorld(world).fact, ask_for_changes))
+    return node._replace(
+        facts={**node.facts, **gather(world, [probe], timeout=CHANGES_TIMEOUT).facts}
+    )
 
 
-def configurations(world: World) -> NodeSnapshot:
+def probe_configurations(world: World) -> NodeSnapshot:
     """Returns only the configuration texts and releases of a node, which takes a fraction of the time of
     `ask`."""
     facts = gather(world, (*configuration.TEXTS_PROBES, *identity.IDENTITY_PROBES)).facts
     texts = facts.pop(Texts)
     by_name = {} if isinstance(texts, Unknown) else texts.by_name
-    return NodeSnapshot(_name(world), world.now(), by_name, facts)
+    return NodeSnapshot(_host_name(world), world.now(), by_name, facts)
 
 
-def _guarded(watched: dict[Probe, Watched]) -> Iterator[Probe]:
+def _with_head_start(watched: dict[Probe, WatchedWorld]) -> Iterator[Probe]:
     """Yields the probes, each bound to its watched world, and delays the others until the probes that wait
     have made their first reading.
 
@@ -141,7 +143,7 @@ def _guarded(watched: dict[Probe, Watched]) -> Iterator[Probe]:
         yield probe._replace(ask=partial(world.fact, probe.ask))
 
 
-def _gaps(watched: dict[Probe, Watched], facts: dict[type, Any]) -> Gaps:
+def _collect_gaps(watched: dict[Probe, WatchedWorld], facts: dict[type, Any]) -> Gaps:
     by_fact = {}
     for probe, world in watched.items():
         fact = facts[probe.kind]
@@ -152,14 +154,14 @@ def _gaps(watched: dict[Probe, Watched], facts: dict[type, Any]) -> Gaps:
     return Gaps(by_fact)
 
 
-def _name(world: World) -> str:
+def _host_name(world: World) -> str:
     data = world.read("/proc/sys/kernel/hostname", 256)
     return "this node" if isinstance(data, Unknown) else data.decode("utf-8", "replace").strip()
 
 
 # Whether a node shows enough trouble to follow its packets, or to ask what has changed.
 
-_QUIET = re.compile(
+_HIDDEN_SETTING = re.compile(
     rb'<rsc_location [^>]*?id="cli-[^>]*(?:/>|>(?:(?!date_expression)[\s\S]){0,2000}?</rsc_location>)'
     rb'|<nvpair [^>]*?value="(?:Slave|Unpromoted)"'
 )
@@ -177,24 +179,24 @@ def troubled(facts: Mapping[type, Any]) -> bool:
         return False
     return (
         (quorum.total < quorum.expected if isinstance(quorum, QuorumState) else True)
-        or (_unwell(cluster) if isinstance(cluster, ClusterState) else stack.pacemaker_used)
-        or ring_troubled(facts)
+        or (_is_unhealthy(cluster) if isinstance(cluster, ClusterState) else stack.pacemaker_used)
+        or is_ring_troubled(facts)
         or (
             isinstance(services, Services)
             and any(service.active == "failed" for service in services.services)
         )
-        or (isinstance(log, Log) and _noisy(log))
+        or (isinstance(log, Log) and _has_symptoms(log))
     )
 
 
-def quietly_set(cib: bytes) -> bool:
+def has_hidden_setting(cib: bytes) -> bool:
     """Returns whether the CIB has a temporary setting with which the cluster still looks healthy."""
     # Searching for plain text is much faster, and most CIBs have none of these.
     suspect = any(text in cib for text in (b'id="cli-', b'value="Slave"', b'value="Unpromoted"'))
-    return suspect and _QUIET.search(cib) is not None
+    return suspect and _HIDDEN_SETTING.search(cib) is not None
 
 
-def ring_troubled(facts: Mapping[type, Any]) -> bool:
+def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
     """Returns whether corosync itself reports a problem: a missing node, a broken link or a late token."""
     running, links, ring = facts.get(RunningMap), facts.get(KnetLinks), facts.get(Ring)
     running = running if isinstance(running, RunningMap) else RunningMap({})
@@ -208,7 +210,7 @@ def ring_troubled(facts: Mapping[type, Any]) -> bool:
     )
 
 
-def _unwell(cluster: ClusterState) -> bool:
+def _is_unhealthy(cluster: ClusterState) -> bool:
     return (
         bool(cluster.failures or cluster.unfit or cluster.maintenance or not cluster.dc)
         or any(not node.steady or node.standby or node.maintenance for node in cluster.nodes)
@@ -216,7 +218,8 @@ def _unwell(cluster: ClusterState) -> bool:
     )
 
 
-def _noisy(log: Log) -> bool:
+def _has_symptoms(log: Log) -> bool:
     return any(
-        (kind := known(symptom.kind)) and symptom.times >= kind.least for symptom in log.symptoms
+        (kind := kind_of_symptom(symptom.kind)) and symptom.times >= kind.least
+        for symptom in log.symptoms
     )

@@ -17,10 +17,10 @@ from collections.abc import Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from hadoctor.collect.probe.packets import SMALL, echo_request, open_socket, reply_number
+from hadoctor.collect.probe.packets import SMALL_PING, echo_request, open_icmp_socket, reply_number
 from hadoctor.model.address import Literal
 
-EVERY = 0.05
+REQUEST_INTERVAL = 0.05
 """Seconds between requests."""
 
 
@@ -58,7 +58,7 @@ class Poller:
     def __enter__(self) -> Poller:
         try:
             # Not connected, as that would fix the source address, which may be the one that moves.
-            self._socket = open_socket(ipv6=self._ipv6)
+            self._socket = open_icmp_socket(ipv6=self._ipv6)
         except OSError as error:
             self.why = f"no echo requests can be sent: {(error.strerror or str(error)).lower()}"
             return self
@@ -68,7 +68,7 @@ class Poller:
     def __exit__(self, *_: object) -> None:
         self._stop.set()
         if not self.why:
-            self._thread.join(5 * EVERY + 1)
+            self._thread.join(5 * REQUEST_INTERVAL + 1)
             self._socket.close()
 
     def _work(self) -> None:
@@ -77,7 +77,10 @@ class Poller:
             now = time.monotonic()
             if now >= next_request:
                 self._ask(number, now)
-                number, next_request = (number + 1) % 0x10000, max(next_request + EVERY, now)
+                number, next_request = (
+                    (number + 1) % 0x10000,
+                    max(next_request + REQUEST_INTERVAL, now),
+                )
             ready, _, _ = select.select([self._socket], [], [], max(0.0, next_request - now))
             if ready:
                 self._listen()
@@ -86,7 +89,7 @@ class Poller:
         self.asked.append(now)
         # No route, or the host is down: this silence is what we measure.
         with contextlib.suppress(OSError):
-            request = echo_request(self._mark, number, SMALL, ipv6=self._ipv6)
+            request = echo_request(self._mark, number, SMALL_PING, ipv6=self._ipv6)
             self._socket.sendto(request, socket.MSG_DONTWAIT, self.target)
 
     def _listen(self) -> None:
@@ -100,10 +103,10 @@ class Poller:
     def silence(self, start: float, end: float) -> Silence | None:
         """Returns the longest silence between two values of time.monotonic, or None if the address had
         never replied before `start`."""
-        return silence(tuple(self.asked), tuple(self.answered), start, end)
+        return longest_silence(tuple(self.asked), tuple(self.answered), start, end)
 
 
-def silence(
+def longest_silence(
     asked: Sequence[float], answered: Sequence[float], start: float, end: float
 ) -> Silence | None:
     """Returns the longest silence between `start` and `end`, given the times of all requests and
@@ -114,9 +117,9 @@ def silence(
     times = [before[-1], *(moment for moment in answered if start < moment <= end)]
     reply_gaps = [later - earlier for earlier, later in pairwise(times)]
     final_gap = end - times[-1]
-    requests = [moment for moment in asked if start - EVERY <= moment <= end]
+    requests = [moment for moment in asked if start - REQUEST_INTERVAL <= moment <= end]
     request_gaps = [later - earlier for earlier, later in pairwise(requests)]
     longest = max([*reply_gaps, final_gap])
     # The reply to the last request may still be on its way.
-    ended = final_gap < max(reply_gaps, default=0.0) or final_gap < 4 * EVERY
-    return Silence(longest, max(request_gaps, default=EVERY), ended)
+    ended = final_gap < max(reply_gaps, default=0.0) or final_gap < 4 * REQUEST_INTERVAL
+    return Silence(longest, max(request_gaps, default=REQUEST_INTERVAL), ended)

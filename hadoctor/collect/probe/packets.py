@@ -16,33 +16,33 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, closing, suppress
 
-from hadoctor.collect.probe.world import Answered
+from hadoctor.collect.probe.world import PacketReplies
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.pings import ArpAnswer, Ping
 
-LIMIT = 2.5
+SEND_TIMEOUT = 2.5
 """Seconds for all pings and ARP probes together."""
 ARP_PROBES = 3
 ARP_GAP = 0.08
-_ARP = 0x0806
-_REQUEST, _REPLY = (b"\0\1\x08\0\6\4\0" + kind for kind in (b"\1", b"\2"))
+_ARP_ETHERTYPE = 0x0806
+_ARP_REQUEST, _ARP_REPLY = (b"\0\1\x08\0\6\4\0" + kind for kind in (b"\1", b"\2"))
 
 
 def send(
     paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
-) -> Answered | Unknown:
+) -> PacketReplies | Unknown:
     """Sends pings on all paths in parallel, and ARP probes for the addresses. See `World.send`."""
-    deadline = time.monotonic() + LIMIT
+    deadline = time.monotonic() + SEND_TIMEOUT
     results: dict[int, Ping] = {}
 
-    def work(number: int, echo: Echo, path: Ping) -> None:
-        results[number] = measure(echo, path)
+    def work(number: int, echo: EchoSocket, path: Ping) -> None:
+        results[number] = measure_path(echo, path)
 
     with ExitStack() as stack:
         threads = []
         for number, (link, source, peer, size) in enumerate(paths):
             try:
-                echo = stack.enter_context(closing(Echo(source, peer, deadline)))
+                echo = stack.enter_context(closing(EchoSocket(source, peer, deadline)))
             except PermissionError:
                 if not _may_ping():
                     return Unknown("sending pings needs root", Missing.NO_PERMISSION)
@@ -51,7 +51,7 @@ def send(
             else:
                 arguments = number, echo, Ping(link, peer, size, answered=False)
                 threads.append(threading.Thread(target=work, args=arguments, daemon=True))
-        arp_sockets = _wires(stack, {interface for interface, _ in addresses})
+        arp_sockets = _open_arp_sockets(stack, {interface for interface, _ in addresses})
         asked = [
             (interface, address) for interface, address in addresses if interface in arp_sockets
         ]
@@ -59,13 +59,17 @@ def send(
             thread.start()
         for _ in range(ARP_PROBES if asked else 0):
             for interface, address in asked:
-                _ask(arp_sockets[interface], address)
+                _send_arp_probe(arp_sockets[interface], address)
             # Nothing tells when the last host has answered, so each probe gets a fixed time.
             time.sleep(ARP_GAP)
         for thread in threads:
             thread.join()
-        heard = {answer for name, sock in arp_sockets.items() for answer in _answers(name, sock)}
-    return Answered(
+        heard = {
+            answer
+            for name, sock in arp_sockets.items()
+            for answer in _receive_arp_answers(name, sock)
+        }
+    return PacketReplies(
         tuple(results[number] for number in sorted(results)),
         tuple(sorted(answer for answer in heard if (answer.interface, answer.address) in asked)),
         tuple(sorted(arp_sockets)),
@@ -81,31 +85,31 @@ def _may_ping() -> bool:
     return False
 
 
-def _wires(stack: ExitStack, interfaces: set[str]) -> dict[str, socket.socket]:
+def _open_arp_sockets(stack: ExitStack, interfaces: set[str]) -> dict[str, socket.socket]:
     """Returns a socket for ARP on each interface where one can be opened. That needs root."""
     sockets = {}
     for name in interfaces:
         with suppress(OSError):
             sock = stack.enter_context(socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, 0))
-            sock.bind((name, _ARP))
+            sock.bind((name, _ARP_ETHERTYPE))
             sock.setblocking(False)
             sockets[name] = sock
     return sockets
 
 
-def _ask(sock: socket.socket, address: str) -> None:
+def _send_arp_probe(sock: socket.socket, address: str) -> None:
     with suppress(OSError):
         name, *_, mac = sock.getsockname()
-        packet = _REQUEST + mac + bytes(10) + socket.inet_aton(address)
-        sock.sendto(packet, (name, _ARP, 0, 0, b"\xff" * 6))
+        packet = _ARP_REQUEST + mac + bytes(10) + socket.inet_aton(address)
+        sock.sendto(packet, (name, _ARP_ETHERTYPE, 0, 0, b"\xff" * 6))
 
 
-def _answers(interface: str, sock: socket.socket) -> Iterator[ArpAnswer]:
+def _receive_arp_answers(interface: str, sock: socket.socket) -> Iterator[ArpAnswer]:
     with suppress(OSError):
         # The loop is limited, as the network may be flooded.
         for _ in range(10_000):
             data = sock.recv(64)
-            if len(data) >= 28 and data.startswith(_REPLY):
+            if len(data) >= 28 and data.startswith(_ARP_REPLY):
                 mac = ":".join(f"{byte:02x}" for byte in data[8:14])
                 yield ArpAnswer(socket.inet_ntoa(data[14:18]), interface, mac)
 
@@ -114,20 +118,20 @@ def _answers(interface: str, sock: socket.socket) -> Iterator[ArpAnswer]:
 #
 # A healthy path costs 21 packets and 0.2 s. More follow only if some are lost, at most 150.
 
-SMALL = 104
+SMALL_PING = 104
 """The size of a small ping in bytes, with the headers."""
-FIRST, MORE, BURST = 20, 40, 30
+FIRST_PINGS, PACED_PINGS, BURST_PINGS = 20, 40, 30
 """The numbers of small pings: to notice a loss, to count it, and to distinguish it from a rate limit."""
-GAP = 0.01
-STEPS = 8
+PING_GAP = 0.01
+SEARCH_STEPS = 8
 """Each round of the search for the largest packet divides the range into this many parts."""
-ROUNDS = 5
-_SO_TIMESTAMP, _SOL_RAW, _FILTER, _DO_NOT_FRAGMENT = 29, 255, 1, 2
+SEARCH_ROUNDS = 5
+_SO_TIMESTAMP, _SOL_RAW, _ICMP_FILTER, _DO_NOT_FRAGMENT = 29, 255, 1, 2
 _MTU_DISCOVER = {False: (socket.IPPROTO_IP, 10), True: (socket.IPPROTO_IPV6, 23)}
-_TIME = struct.Struct("@ll")
+_TIMEVAL = struct.Struct("@ll")
 
 
-class Echo:
+class EchoSocket:
     """A socket that sends pings to one peer, and records their round trips. The constructor raises
     OSError."""
 
@@ -140,7 +144,7 @@ class Echo:
         self._sent: list[float] = []
         self._ipv6 = ":" in peer
         self._mark = os.urandom(8)
-        self._socket = open_socket(ipv6=self._ipv6)
+        self._socket = open_icmp_socket(ipv6=self._ipv6)
         try:
             self._socket.setsockopt(*_MTU_DISCOVER[self._ipv6], _DO_NOT_FRAGMENT)
             # The kernel's time of arrival does not depend on how busy this process is.
@@ -183,7 +187,7 @@ class Echo:
             self._receive()
             if all(number in self.times for number in numbers):
                 return True
-            overdue = start + self.patience
+            overdue = start + self.loss_timeout
             if now >= min(overdue, self.deadline):
                 return now >= overdue
             self._poll.poll(1000 * (min(overdue, self.deadline) - now))
@@ -193,7 +197,7 @@ class Echo:
         return sum(number in self.times for number in numbers)
 
     @property
-    def patience(self) -> float:
+    def loss_timeout(self) -> float:
         """Returns the seconds after which a ping counts as lost."""
         return 0.1 + 1.5 * max(self.times.values(), default=float("inf"))
 
@@ -209,7 +213,9 @@ class Echo:
                 continue
             number = reply_number(self._mark, data, ipv6=self._ipv6)
             if number is not None and number < len(self._sent):
-                self.times.setdefault(number, max(0.0, _arrival(ancillary) - self._sent[number]))
+                self.times.setdefault(
+                    number, max(0.0, _arrival_time(ancillary) - self._sent[number])
+                )
 
     def _note(self, error: OSError) -> None:
         """Records whether an error says that a packet was too large. Other errors only mean that a ping is
@@ -233,7 +239,7 @@ def reply_number(mark: bytes, data: bytes, *, ipv6: bool) -> int | None:
     return int.from_bytes(data[position - 2 : position], "big") if is_reply else None
 
 
-def open_socket(*, ipv6: bool) -> socket.socket:
+def open_icmp_socket(*, ipv6: bool) -> socket.socket:
     family, protocol = (socket.AF_INET6, 58) if ipv6 else (socket.AF_INET, 1)
     try:
         sock = socket.socket(family, socket.SOCK_RAW, protocol)
@@ -244,24 +250,24 @@ def open_socket(*, ipv6: bool) -> socket.socket:
     blocked = [0xFFFFFFFF] * 8
     blocked[4 if ipv6 else 0] ^= 2 if ipv6 else 1
     mask = struct.pack("@8I", *blocked)
-    sock.setsockopt(protocol if ipv6 else _SOL_RAW, _FILTER, mask if ipv6 else mask[:4])
+    sock.setsockopt(protocol if ipv6 else _SOL_RAW, _ICMP_FILTER, mask if ipv6 else mask[:4])
     return sock
 
 
-def _arrival(ancillary: list[tuple[int, int, bytes]]) -> float:
+def _arrival_time(ancillary: list[tuple[int, int, bytes]]) -> float:
     for _, kind, data in ancillary:
-        if kind == _SO_TIMESTAMP and len(data) == _TIME.size:
-            seconds, microseconds = _TIME.unpack(data)
+        if kind == _SO_TIMESTAMP and len(data) == _TIMEVAL.size:
+            seconds, microseconds = _TIMEVAL.unpack(data)
             return float(seconds + microseconds / 1e6)
     return time.time()
 
 
-def measure(echo: Echo, path: Ping) -> Ping:
+def measure_path(echo: EchoSocket, path: Ping) -> Ping:
     """Returns `path`, of which only the peer and the size are known, with its loss, round trip and largest
     packet."""
     # The large one goes first, before a rate limit can take effect.
     large = echo.send([path.size])
-    small = echo.send([SMALL] * FIRST, GAP)
+    small = echo.send([SMALL_PING] * FIRST_PINGS, PING_GAP)
     echo.wait(small)
     limited = False
     if 0 < echo.answered(small) < len(small):
@@ -279,41 +285,43 @@ def measure(echo: Echo, path: Ping) -> Ping:
         return path._replace(largest=path.size)
     if not times or limited or path.lossy or echo.too_large:
         return path
-    return _search(echo, path)
+    return _search_largest_packet(echo, path)
 
 
-def _count_loss(echo: Echo) -> tuple[list[int], bool]:
+def _count_loss(echo: EchoSocket) -> tuple[list[int], bool]:
     """Sends more pings. Returns the sequence numbers that count, and whether a rate limit may explain the
     loss.
 
     A limit lets the same number pass per second however many are sent, but a bad link loses the same
     share."""
-    if time.monotonic() + 2 * GAP * MORE + echo.patience > echo.deadline:
+    if time.monotonic() + 2 * PING_GAP * PACED_PINGS + echo.loss_timeout > echo.deadline:
         return [], True
     start = time.monotonic()
-    paced = echo.send([SMALL] * MORE, 2 * GAP)
+    paced = echo.send([SMALL_PING] * PACED_PINGS, 2 * PING_GAP)
     middle = time.monotonic()
-    burst = echo.send([SMALL] * BURST)
+    burst = echo.send([SMALL_PING] * BURST_PINGS)
     end = time.monotonic()
-    if not echo.wait(paced + burst) or len(burst) < BURST:
+    if not echo.wait(paced + burst) or len(burst) < BURST_PINGS:
         return [], True
     slow, fast = echo.answered(paced), echo.answered(burst)
     by_limit = slow * (end - middle) / (middle - start)
-    if fast <= 2 * by_limit + 2 or fast / BURST < 0.4 * slow / MORE:
+    if fast <= 2 * by_limit + 2 or fast / BURST_PINGS < 0.4 * slow / PACED_PINGS:
         return paced, True
     # If only the burst has lost some, it was too much for a queue or a limit.
-    return (paced, True) if slow == MORE else (paced + burst, False)
+    return (paced, True) if slow == PACED_PINGS else (paced + burst, False)
 
 
-def _search(echo: Echo, path: Ping) -> Ping:
+def _search_largest_packet(echo: EchoSocket, path: Ping) -> Ping:
     """Returns `path` with the size of the largest packet that gets through.
 
     Each round ends with a small ping, whose answer shows that the larger ones had enough time."""
-    low, high = SMALL, path.size
-    for turn in range(ROUNDS):
-        sizes = sorted({low + (high - low) * n // STEPS for n in range(1, STEPS)} - {low})
+    low, high = SMALL_PING, path.size
+    for turn in range(SEARCH_ROUNDS):
+        sizes = sorted(
+            {low + (high - low) * n // SEARCH_STEPS for n in range(1, SEARCH_STEPS)} - {low}
+        )
         sizes += [] if turn else [high] * 3
-        numbers = echo.send([*sizes, SMALL]) if sizes else []
+        numbers = echo.send([*sizes, SMALL_PING]) if sizes else []
         if len(numbers) <= len(sizes) or not echo.wait(numbers) or not echo.answered(numbers[-1:]):
             break
         low = max([low, *(size for n, size in enumerate(sizes) if numbers[n] in echo.times)])

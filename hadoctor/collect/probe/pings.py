@@ -6,14 +6,20 @@ import re
 from functools import partial
 from itertools import islice
 
-from hadoctor.collect.probe.configuration import corosync, lines
-from hadoctor.collect.probe.corosync import STATISTICS, read_links, read_ring, running, statistics
+from hadoctor.collect.probe.configuration import decode_lines, read_corosync_conf
+from hadoctor.collect.probe.corosync import (
+    STATISTICS,
+    query_statistics,
+    read_links,
+    read_ring,
+    running_map,
+)
 from hadoctor.collect.probe.gather import Probe, optional
-from hadoctor.collect.probe.node import ring_troubled
+from hadoctor.collect.probe.node import is_ring_troubled
 from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.collect.probe.query import BETWEEN, grown
-from hadoctor.collect.probe.routes import own_interfaces, pairs
-from hadoctor.collect.probe.world import Ran, World
+from hadoctor.collect.probe.query import SAMPLE_INTERVAL, counter_increases
+from hadoctor.collect.probe.routes import own_interfaces, peer_routes
+from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.interfaces import Local
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
@@ -24,13 +30,13 @@ from hadoctor.model.address import Literal, parse
 
 # Measures the paths to the other nodes, and asks who has the addresses of the nodelist.
 
-PINGS_MOST = 31 * 8
+PATHS_MAX = 31 * 8
 """Enough for 32 nodes with 8 links."""
-LARGEST = 65535
+PACKET_SIZE_MAX = 65535
 
 
 def pings(world: World) -> Pings | Unknown:
-    conf, interfaces = corosync(world), own_interfaces(world)
+    conf, interfaces = read_corosync_conf(world), own_interfaces(world)
     if isinstance(conf, Unknown):
         return conf
     if isinstance(interfaces, Unknown):
@@ -42,7 +48,7 @@ def pings(world: World) -> Pings | Unknown:
     }
     routes = [
         route
-        for route in islice(pairs(world, conf, interfaces), PINGS_MOST)
+        for route in islice(peer_routes(world, conf, interfaces), PATHS_MAX)
         if by_address[route.own].mtu
     ]
     if not routes:
@@ -55,7 +61,7 @@ def pings(world: World) -> Pings | Unknown:
     }
     replies = world.send(
         [
-            (route.link, route.own, route.peer, min(by_address[route.own].mtu, LARGEST))
+            (route.link, route.own, route.peer, min(by_address[route.own].mtu, PACKET_SIZE_MAX))
             for route in routes
         ],
         [(interface, address) for address, interface in on_link.items()],
@@ -87,7 +93,7 @@ def pings(world: World) -> Pings | Unknown:
 
 # Asks whether another host has a floating IPv4 address of this node.
 
-ARP_MOST = 32
+ARP_ADDRESSES_MAX = 32
 
 
 def arp_answers(world: World) -> ArpAnswers | Unknown:
@@ -105,7 +111,9 @@ def arp_answers(world: World) -> ArpAnswers | Unknown:
             wanted += [ipv4[0], *floating]
     if not wanted:
         return ArpAnswers()
-    replies = world.send([], [(local.interface, str(local.literal)) for local in wanted[:ARP_MOST]])
+    replies = world.send(
+        [], [(local.interface, str(local.literal)) for local in wanted[:ARP_ADDRESSES_MAX]]
+    )
     if isinstance(replies, Unknown):
         return replies
     return ArpAnswers(replies.answers) if replies.interfaces else Unknown("ARP probes need root")
@@ -113,17 +121,17 @@ def arp_answers(world: World) -> ArpAnswers | Unknown:
 
 # Follows corosync's packets through this node, once there is a sign that some get lost.
 
-BRIEFLY = 0.3
+BRIEF_CAPTURE = 0.3
 """Seconds to listen on a healthy node. An idle ring sends to its multicast address every 0.2 s."""
-SHORTEST, LONGEST = 1.5, 2.1
+CAPTURE_MIN, CAPTURE_MAX = 1.5, 2.1
 """Seconds to listen when packets get lost. Linux sends one ICMP error a second, and knet should send two
 pings in that time."""
-TRAFFIC_MOST = 31 * 8
-KNET = (*STATISTICS[:3], "stats.knet.node")
+PEERS_MAX = 31 * 8
+KNET_STATISTICS = (*STATISTICS[:3], "stats.knet.node")
 """A command that no other probe shares, as its answers must come right before and after the capture."""
-UNRESOLVED = ("ip", "neigh", "show", "nud", "failed", "nud", "incomplete")
-FILES = ("snmp", "netstat", "snmp6", "udp", "udp6")
-ERRORS = re.compile(
+UNRESOLVED_NEIGHBOURS = ("ip", "neigh", "show", "nud", "failed", "nud", "incomplete")
+PROC_NET_FILES = ("snmp", "netstat", "snmp6", "udp", "udp6")
+ERROR_COUNTER = re.compile(
     r"TcpExtIPReversePathFilter|Udp6?(InCsum|Rcvbuf|Sndbuf)Errors|Ip6?(ReasmFails|InHdrErrors)"
 )
 
@@ -133,71 +141,78 @@ def traffic(world: World, *, always_listen: bool = False) -> Traffic | Unknown:
 
     On a healthy node, this only makes the queries that other probes make at the same time anyway. With
     `always_listen`, it listens briefly even then, to find other senders."""
-    before, due = statistics(optional(world)), world.now() + BETWEEN
+    before, due = query_statistics(optional(world)), world.now() + SAMPLE_INTERVAL
     # A pause ends the head start of this probe, so that the others can start.
     world.pause(0)
-    cmap = running(optional(world))
+    cmap = running_map(optional(world))
     if isinstance(cmap, Unknown):
         hangs = cmap.kind is Missing.NO_ANSWER and world.root
-        conf = corosync(optional(world)) if hangs else cmap
+        conf = read_corosync_conf(optional(world)) if hangs else cmap
         if isinstance(conf, Unknown) or not conf.links:
             return cmap
-        return _followed(world, RunningMap({}), sorted({link.port for link in conf.links}))
+        return _trace_packets(world, RunningMap({}), sorted({link.port for link in conf.links}))
     ports = sorted({cmap.port(link) for link in cmap.links or (0,)})
     state = "" if isinstance(before, Unknown) else before
-    if not ring_troubled({RunningMap: cmap, Ring: read_ring(state), KnetLinks: read_links(state)}):
+    if not is_ring_troubled(
+        {RunningMap: cmap, Ring: read_ring(state), KnetLinks: read_links(state)}
+    ):
         wanted = world.root and (always_listen or cmap.group)
-        brief = world.listen([], ports, BRIEFLY) if wanted else Traffic().capture
-        world.pause(min(BETWEEN, max(0.0, due - world.now())))
-        after = statistics(optional(world))
-        if not _worse(before, after):
+        brief = world.listen([], ports, BRIEF_CAPTURE) if wanted else Traffic().capture
+        world.pause(min(SAMPLE_INTERVAL, max(0.0, due - world.now())))
+        after = query_statistics(optional(world))
+        if not _have_losses_grown(before, after):
             return brief if isinstance(brief, Unknown) else Traffic(brief)
-    return _followed(world, cmap, ports)
+    return _trace_packets(world, cmap, ports)
 
 
-def _worse(*states: str | Unknown) -> bool:
+def _have_losses_grown(*states: str | Unknown) -> bool:
     rings = (read_ring(state) for state in states if not isinstance(state, Unknown))
     return len({(ring.retransmitted, ring.tokens_lost) for ring in rings}) > 1
 
 
-def _followed(world: World, cmap: RunningMap, ports: list[int]) -> Traffic | Unknown:
+def _trace_packets(world: World, cmap: RunningMap, ports: list[int]) -> Traffic | Unknown:
     """Captures corosync's packets, and compares the counters of knet and the kernel before and after
     that."""
     optional_world = optional(world)
-    seconds = min(LONGEST, max(SHORTEST, 2.2 * cmap.ping_interval(0)))
+    seconds = min(CAPTURE_MAX, max(CAPTURE_MIN, 2.2 * cmap.ping_interval(0)))
     peers, links, errors = (
-        _peers(optional_world, cmap),
-        _links(optional_world, cmap),
-        _errors(optional_world, ports),
+        _peer_addresses(optional_world, cmap),
+        _link_counters(optional_world, cmap),
+        _error_counters(optional_world, ports),
     )
     capture = world.listen(peers, ports, seconds)
     if isinstance(capture, Unknown):
         return capture
-    increase = grown(errors, _errors(optional_world, ports))
+    increase = counter_increases(errors, _error_counters(optional_world, ports))
     exchanges = tuple(
         Exchange(*key, new.pings - old.pings, new.heard - old.heard + answers, answers)
-        for key, new in _links(optional_world, cmap).items()
+        for key, new in _link_counters(optional_world, cmap).items()
         if (old := links.get(key)) and (answers := new.pongs - old.pongs) >= 0
     )
     policies = optional_world.run("ip", "-o", "xfrm", "policy")
-    no_ipsec = isinstance(policies, Ran) and "tmpl" not in policies.out
+    no_ipsec = isinstance(policies, CommandResult) and "tmpl" not in policies.out
     new_errors = {name: count for name, count in increase.items() if count}
     return Traffic(
-        capture, exchanges, new_errors, True, not no_ipsec, _unresolved(optional_world, peers)
+        capture,
+        exchanges,
+        new_errors,
+        True,
+        not no_ipsec,
+        _unresolved_addresses(optional_world, peers),
     )
 
 
-def _unresolved(world: World, peers: list[str]) -> tuple[str, ...]:
+def _unresolved_addresses(world: World, peers: list[str]) -> tuple[str, ...]:
     """Returns the addresses without a hardware address in the neighbour table; all `peers` if the table
     cannot be read."""
-    result = world.run(*UNRESOLVED)
+    result = world.run(*UNRESOLVED_NEIGHBOURS)
     if isinstance(result, Unknown) or not result.ok:
         return tuple(peers)
     return tuple(line.partition(" ")[0] for line in result.out.splitlines()[:4096])
 
 
-def _peers(world: World, cmap: RunningMap) -> list[str]:
-    own_node, conf, interfaces = cmap.own, corosync(world), own_interfaces(world)
+def _peer_addresses(world: World, cmap: RunningMap) -> list[str]:
+    own_node, conf, interfaces = cmap.own, read_corosync_conf(world), own_interfaces(world)
     texts = [
         text for node in cmap.nodes if node != own_node for text in cmap.addresses(node).values()
     ]
@@ -209,22 +224,24 @@ def _peers(world: World, cmap: RunningMap) -> list[str]:
     ]
     if not isinstance(conf, Unknown) and not isinstance(interfaces, Unknown):
         # The nodelist may have names.
-        texts += [route.peer for route in pairs(world, conf, interfaces)]
+        texts += [route.peer for route in peer_routes(world, conf, interfaces)]
     return sorted({str(address) for address in map(parse, texts) if isinstance(address, Literal)})[
-        :TRAFFIC_MOST
+        :PEERS_MAX
     ]
 
 
-def _links(world: World, cmap: RunningMap) -> dict[tuple[int, int], LinkState]:
-    result = world.run(*KNET, limit=1.0) if cmap.keys and cmap.transport == "knet" else None
-    knet = read_links(result.out) if isinstance(result, Ran) else None
+def _link_counters(world: World, cmap: RunningMap) -> dict[tuple[int, int], LinkState]:
+    result = (
+        world.run(*KNET_STATISTICS, limit=1.0) if cmap.keys and cmap.transport == "knet" else None
+    )
+    knet = read_links(result.out) if isinstance(result, CommandResult) else None
     return {(link.nodeid, link.link): link for link in (knet.links if knet else ())}
 
 
-def _errors(world: World, ports: list[int]) -> dict[str, int]:
+def _error_counters(world: World, ports: list[int]) -> dict[str, int]:
     """Returns the kernel's counters of packet errors, and the drops of the UDP sockets on `ports`."""
     snmp, netstat, snmp6, *sockets = map(
-        lines, world.reads([f"/proc/net/{name}" for name in FILES], 1 << 20)
+        decode_lines, world.reads([f"/proc/net/{name}" for name in PROC_NET_FILES], 1 << 20)
     )
     counters = dict(words for words in map(str.split, snmp6) if len(words) == 2)
     tables = [line.split() for line in snmp + netstat if line.strip()]
@@ -235,7 +252,9 @@ def _errors(world: World, ports: list[int]) -> dict[str, int]:
     port_suffixes = tuple(f":{port:04X}" for port in ports)
     rows = (line.split() for table in sockets for line in table)
     drops = sum(number(row[12]) for row in rows if len(row) > 12 and row[1].endswith(port_suffixes))
-    errors = {name: number(value) for name, value in counters.items() if ERRORS.fullmatch(name)}
+    errors = {
+        name: number(value) for name, value in counters.items() if ERROR_COUNTER.fullmatch(name)
+    }
     return errors | {"SocketDrops": drops}
 
 
@@ -248,6 +267,6 @@ PROBES = (
 
 
 READS = (
-    " ".join(KNET),
-    " ".join(UNRESOLVED),
+    " ".join(KNET_STATISTICS),
+    " ".join(UNRESOLVED_NEIGHBOURS),
 )

@@ -7,8 +7,15 @@ from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import TypeVar
 
-from hadoctor.collect.probe.gather import missed
-from hadoctor.collect.probe.world import LIMIT, NAME_MAX, PlainOutput, ProcessInfo, Ran, World
+from hadoctor.collect.probe.gather import note_failure
+from hadoctor.collect.probe.world import (
+    COMMAND_TIMEOUT,
+    NAME_MAX,
+    CommandResult,
+    PlainOutput,
+    ProcessInfo,
+    World,
+)
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.source import Source
@@ -16,19 +23,19 @@ from hadoctor.syntax.element import Element
 
 # Runs a command, and returns its output or the reason why it failed.
 
-BUSY = ("TRY_AGAIN", "error 6", "timed out")
+BUSY_MESSAGES = ("TRY_AGAIN", "error 6", "timed out")
 """What corosync's tools print when the daemon runs but is not ready."""
-NO_OPTION = "invalid option"
+INVALID_OPTION = "invalid option"
 """The message of getopt(3), which comes before the usage text."""
 
 
-def ask(
+def run_checked(
     world: World,
     *command: str,
-    limit: float = LIMIT,
+    limit: float = COMMAND_TIMEOUT,
     codes: tuple[int, ...] = (0,),
     having: str = "",
-) -> Ran | Unknown:
+) -> CommandResult | Unknown:
     """Runs a command. Returns Unknown if it fails or prints something unexpected.
 
     `limit` is the timeout in seconds, and `codes` are the exit codes that come with an answer. `having` is
@@ -37,37 +44,37 @@ def ask(
     if isinstance(result, Unknown | PlainOutput):
         return result
     if result.code not in codes:
-        return refused(world, command, complaint(result))
+        return command_failure(world, command, error_line(result))
     if result.out.strip() and having not in result.out:
-        return missed(world, Unknown(f"unexpected output of {command[0]}"))
+        return note_failure(world, Unknown(f"unexpected output of {command[0]}"))
     return result
 
 
-def refused(world: World, command: tuple[str, ...], why: str) -> Unknown:
+def command_failure(world: World, command: tuple[str, ...], why: str) -> Unknown:
     """Records and returns the failure of a command, with a remark if it did not run as root.
 
     The daemons reject other users in many ways, and rarely mention missing permissions."""
     remark = "" if world.root else " (not asked as root)"
-    failure = Unknown(f"{sh('{}', command)}: {why}{remark}", _kind(why, root=world.root))
-    return missed(world, failure)
+    failure = Unknown(f"{sh('{}', command)}: {why}{remark}", _failure_kind(why, root=world.root))
+    return note_failure(world, failure)
 
 
-def _kind(why: str, *, root: bool) -> Missing:
-    if NO_OPTION in why:
+def _failure_kind(why: str, *, root: bool) -> Missing:
+    if INVALID_OPTION in why:
         return Missing.NOT_SUPPORTED
-    if any(word in why for word in BUSY):
+    if any(word in why for word in BUSY_MESSAGES):
         return Missing.NO_ANSWER
     return Missing.OTHER if root else Missing.NO_PERMISSION
 
 
-def complaint(result: Ran) -> str:
+def error_line(result: CommandResult) -> str:
     """Returns the error message of a failed command: the last line, unless that belongs to a usage text."""
     lines = (result.err.strip() or result.out.strip()).splitlines() or ["<"]
-    line = next((line for line in lines if NO_OPTION in line), lines[-1]).strip()
+    line = next((line for line in lines if INVALID_OPTION in line), lines[-1]).strip()
     return f"exit code {result.code}" if line.startswith("<") else line
 
 
-def field(output: str | None, name: str) -> str:
+def field_value(output: str | None, name: str) -> str:
     """Returns the value in the first line of the form `name: value`."""
     match = re.search(rf"(?m)^[ *]{{0,40}}{name} *:(.*)", output or "")
     return match[1].strip() if match else ""
@@ -78,7 +85,7 @@ def field(output: str | None, name: str) -> str:
 
 # Most nodes give the same answers, and crm_mon is asked three times on each.
 @lru_cache(maxsize=8)
-def reply(command: str, text: str) -> Element | None:
+def parse_xml_output(command: str, text: str) -> Element | None:
     """Returns the root element, usually `<pacemaker-result>`, or None if the text is not complete XML (old
     release, broken tool)."""
     from hadoctor.syntax.xml import parse
@@ -90,7 +97,7 @@ def reply(command: str, text: str) -> Element | None:
     return root if root is not None and document.complete else None
 
 
-def error(root: Element) -> str:
+def xml_error_message(root: Element) -> str:
     """Returns the error message in a `<pacemaker-result>`."""
     for status in root.all("status"):
         message = status.get("message") or ""
@@ -99,7 +106,7 @@ def error(root: Element) -> str:
     return "Pacemaker's daemons do not answer"
 
 
-def text(element: Element) -> str:
+def element_text(element: Element) -> str:
     """Returns the text of an element that only contains text."""
     from html import unescape
 
@@ -110,23 +117,27 @@ def text(element: Element) -> str:
 # Reads counters twice: only those that increase show a current problem.
 
 T = TypeVar("T")
-N = TypeVar("N", int, float)
-BETWEEN = 0.4
+Number = TypeVar("Number", int, float)
+SAMPLE_INTERVAL = 0.4
 """Seconds between two readings. Corosync requests a lost message about every 0.2 s, and the other probes
 take this long anyway."""
 
 
-def twice(world: World, ask: Callable[[], T]) -> tuple[T, T, float]:
+def sample_twice(world: World, ask: Callable[[], T]) -> tuple[T, T, float]:
     """Calls `ask` twice, and returns both answers and the seconds between them."""
     before, start = ask(), world.now()
-    world.pause(BETWEEN)
+    world.pause(SAMPLE_INTERVAL)
     after = ask()
     passed = world.now() - start
     # The clock may have been changed meanwhile.
-    return before, after, passed if BETWEEN <= passed <= 10 * BETWEEN else BETWEEN
+    return (
+        before,
+        after,
+        passed if SAMPLE_INTERVAL <= passed <= 10 * SAMPLE_INTERVAL else SAMPLE_INTERVAL,
+    )
 
 
-def grown(before: dict[str, N], after: dict[str, N]) -> dict[str, N]:
+def counter_increases(before: dict[str, Number], after: dict[str, Number]) -> dict[str, Number]:
     """Returns the increase of each counter. A counter that was reset counts from 0."""
     return {
         name: count - before[name] if count >= before[name] else count
@@ -138,7 +149,7 @@ def grown(before: dict[str, N], after: dict[str, N]) -> dict[str, N]:
 # Finds running programs on this node.
 
 
-def running(world: World, names: Iterable[str]) -> dict[str, ProcessInfo] | Unknown:
+def running_programs(world: World, names: Iterable[str]) -> dict[str, ProcessInfo] | Unknown:
     """Returns the first process of each of these programs that is running, by name."""
     full_names = {name[:NAME_MAX]: name for name in names}
     processes = world.processes(full_names)
@@ -150,16 +161,16 @@ def running(world: World, names: Iterable[str]) -> dict[str, ProcessInfo] | Unkn
 # Files from several folders, in the way that systemd and kmod read them: sorted by name, and a
 # file hides those with the same name in less important folders.
 
-FOLDERS = ("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
+CONFIG_ROOTS = ("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
 """The most important folder first; systemd(1), modprobe.d(5)."""
 
 
-def files(world: World, folder: str) -> tuple[str, ...]:
+def drop_in_files(world: World, folder: str) -> tuple[str, ...]:
     """Returns the effective files in `folder`, such as `systemd/logind.conf.d` or `modules-load.d`, in
     reading order."""
     paths: dict[str, str] = {}
-    listed = world.listings([f"{top}/{folder}" for top in FOLDERS])
-    for top, names in zip(FOLDERS, listed, strict=True):
+    listed = world.listings([f"{top}/{folder}" for top in CONFIG_ROOTS])
+    for top, names in zip(CONFIG_ROOTS, listed, strict=True):
         for name in () if isinstance(names, Unknown) else names:
             if name.endswith(".conf"):
                 paths.setdefault(name, f"{top}/{folder}/{name}")

@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from itertools import islice, pairwise
 from typing import NamedTuple
 
-from hadoctor.collect.probe.configuration import corosync, lines
+from hadoctor.collect.probe.configuration import decode_lines, read_corosync_conf
 from hadoctor.collect.probe.gather import Probe, Recorded, optional
-from hadoctor.collect.probe.query import ask
-from hadoctor.collect.probe.systemd import enabled, show
+from hadoctor.collect.probe.query import run_checked
+from hadoctor.collect.probe.systemd import show_units, starts_at_boot
 from hadoctor.collect.probe.tasks import timed_resolve
-from hadoctor.collect.probe.world import PlainOutput, Ran, World
+from hadoctor.collect.probe.world import CommandResult, PlainOutput, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts import interfaces as ip_addr
 from hadoctor.facts.interfaces import Interface, Interfaces
@@ -36,7 +36,7 @@ from hadoctor.source import Source
 # The routes from this host to the other nodes, and its own networks. A live node answers with
 # the JSON of `ip -j`, a support bundle with the plain text of `ip`.
 
-ROUTES_MOST = 32
+ROUTES_MAX = 32
 """Maximum number of peers to check."""
 _UNEXPECTED = Unknown("unexpected output of ip")
 REJECTING_TYPES = {
@@ -51,7 +51,7 @@ IPV4_TABLE = Recorded(
 IPV6_TABLE = Recorded("ip -j -6 route show", "", ("ip_-6_route(_show_table_all)?",), plain=True)
 
 
-class TableEntry(NamedTuple):
+class RouteTableEntry(NamedTuple):
     """A route in the plain output of `ip route`. Values that it does not have are empty."""
 
     line: str
@@ -66,12 +66,12 @@ class TableEntry(NamedTuple):
     has_preference: bool
 
 
-def read_table_entry(line: str) -> TableEntry:
+def read_table_entry(line: str) -> RouteTableEntry:
     """Reads one line of `ip route`, which must have at least two words."""
     words = line.split()
     rejecting_type = words.pop(0) if words[0] in REJECTING_TYPES else ""
     options = dict(pairwise(words))
-    return TableEntry(
+    return RouteTableEntry(
         line,
         rejecting_type,
         words[0],
@@ -83,7 +83,7 @@ def read_table_entry(line: str) -> TableEntry:
     )
 
 
-def read_main_table(output: str, family: int) -> Iterator[TableEntry]:
+def read_main_table(output: str, family: int) -> Iterator[RouteTableEntry]:
     """Yields the main table's routes for IP version `family` from the plain output of `ip route`."""
     for line in output.splitlines():
         words = line.split()
@@ -98,18 +98,18 @@ def read_main_table(output: str, family: int) -> Iterator[TableEntry]:
 
 
 def routes(world: World) -> Routes | Unknown:
-    conf = corosync(world)
+    conf = read_corosync_conf(world)
     if isinstance(conf, Unknown):
         return conf
     interfaces = own_interfaces(world)
     if isinstance(interfaces, Unknown):
         return interfaces
-    neighbours = ask(optional(world), "ip", "-j", "neigh")
+    neighbours = run_checked(optional(world), "ip", "-j", "neigh")
     neighbour_table = {} if isinstance(neighbours, Unknown) else _neighbour_table(neighbours)
     if isinstance(neighbour_table, Unknown):
         return neighbour_table
     completed = []
-    wanted = list(islice(pairs(world, conf, interfaces), ROUTES_MOST))
+    wanted = list(islice(peer_routes(world, conf, interfaces), ROUTES_MAX))
     results = world.each(
         lambda route: world.run("ip", "-j", "route", "get", route.peer, "from", route.own), wanted
     )
@@ -127,18 +127,20 @@ def routes(world: World) -> Routes | Unknown:
 
 
 def own_interfaces(world: World) -> Interfaces | Unknown:
-    result = ask(world, "ip", "-j", "addr")
+    result = run_checked(world, "ip", "-j", "addr")
     if isinstance(result, Unknown):
         return result
-    return ip_addr.read(Source("ip -j addr", result.out.encode("utf-8", "replace")))
+    return ip_addr.read_interfaces(Source("ip -j addr", result.out.encode("utf-8", "replace")))
 
 
-def pairs(world: World, conf: Corosync, interfaces: Interfaces) -> Iterator[Route]:
+def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterator[Route]:
     """Yields a route, without its next hop, from each of this node's addresses to each peer on the same
     link."""
     entries = [entry for node in conf.nodes for entry in node.addresses.values()]
     resolved = (
-        names(world) if any(isinstance(parse(entry.text), Name) for entry in entries) else Names(())
+        resolve_names(world)
+        if any(isinstance(parse(entry.text), Name) for entry in entries)
+        else Names(())
     )
     # The host's addresses show which node it is: packets can only leave from these.
     host = Here(interfaces, Identity(""), Names(()) if isinstance(resolved, Unknown) else resolved)
@@ -171,10 +173,10 @@ def pairs(world: World, conf: Corosync, interfaces: Interfaces) -> Iterator[Rout
                 yield Route(link, str(source), str(peer), expected=expected, written=written)
 
 
-def _complete_route(route: Route, result: Ran) -> Route | Unknown:
+def _complete_route(route: Route, result: CommandResult) -> Route | Unknown:
     """Returns `route` with the next hop or the error that `ip route get` reports for it."""
     if not result.ok:
-        return _refused(route, result.err)
+        return _add_route_error(route, result.err)
     if isinstance(result, PlainOutput):
         entry = read_table_entry(result.out)
         return route._replace(interface=entry.interface, gateway=entry.gateway)
@@ -196,7 +198,7 @@ def read_route(route: Route, output: str) -> Route | Unknown:
         return _UNEXPECTED
 
 
-def _neighbour_table(result: Ran) -> dict[tuple[str, str], tuple[str, str]] | Unknown:
+def _neighbour_table(result: CommandResult) -> dict[tuple[str, str], tuple[str, str]] | Unknown:
     read = read_plain_neighbours if isinstance(result, PlainOutput) else read_neighbours
     return read(result.out)
 
@@ -226,7 +228,7 @@ def read_neighbours(output: str) -> dict[tuple[str, str], tuple[str, str]] | Unk
     return neighbours
 
 
-def _refused(route: Route, errors: str) -> Route | Unknown:
+def _add_route_error(route: Route, errors: str) -> Route | Unknown:
     """Returns `route` with the kernel's error, such as `RTNETLINK answers: Network is unreachable`. Other
     errors are not about the route, and give Unknown."""
     last = errors.strip().rpartition("\n")[2]
@@ -240,10 +242,10 @@ def _refused(route: Route, errors: str) -> Route | Unknown:
     )
 
 
-def networks(world: World) -> NetworkRoutes | Unknown:
+def host_networks(world: World) -> NetworkRoutes | Unknown:
     network_routes: list[NetworkRoute] = []
     for family, table in ((4, IPV4_TABLE), (6, IPV6_TABLE)):
-        result = ask(world, *table.line.split())
+        result = run_checked(world, *table.line.split())
         if isinstance(result, Unknown):
             return result
         is_plain = isinstance(result, PlainOutput)
@@ -285,27 +287,27 @@ def read_networks(output: str) -> list[NetworkRoute] | Unknown:
 
 # Resolves the names in corosync.conf as the node does.
 
-NAMES_MOST = 64
+NAMES_MAX = 64
 """Maximum number of names to resolve; a hostile nodelist could have thousands."""
 
 
-def names(world: World) -> Names | Unknown:
+def resolve_names(world: World) -> Names | Unknown:
     hostname = world.read("/proc/sys/kernel/hostname", 256)
     own_name = "" if isinstance(hostname, Unknown) else hostname.decode("utf-8", "replace").strip()
-    conf = corosync(world)
-    wanted = [own_name, *(() if isinstance(conf, Unknown) else _named(conf))]
+    conf = read_corosync_conf(world)
+    wanted = [own_name, *(() if isinstance(conf, Unknown) else _configured_hosts(conf))]
     unique = list(dict.fromkeys(name.lower() for name in wanted if isinstance(parse(name), Name)))[
-        :NAMES_MOST
+        :NAMES_MAX
     ]
     if world.instant or not unique:
-        return Names(tuple(_ask(world, name) for name in unique))
+        return Names(tuple(_resolve_name(world, name) for name in unique))
     from concurrent.futures import ThreadPoolExecutor
 
     with ThreadPoolExecutor(16) as pool:
-        return Names(tuple(pool.map(lambda name: _ask(world, name), unique)))
+        return Names(tuple(pool.map(lambda name: _resolve_name(world, name), unique)))
 
 
-def _named(conf: Corosync) -> list[str]:
+def _configured_hosts(conf: Corosync) -> list[str]:
     """Returns the addresses and names of all nodes in corosync.conf, and the host of the quorum server."""
     entries = [
         entry
@@ -319,7 +321,7 @@ def _named(conf: Corosync) -> list[str]:
     ]
 
 
-def _ask(world: World, name: str) -> Answer:
+def _resolve_name(world: World, name: str) -> Answer:
     timed = world.on_node(timed_resolve, name)
     answer, seconds = (timed, 0.0) if isinstance(timed, Unknown) else timed
     if isinstance(answer, Unknown):
@@ -329,7 +331,7 @@ def _ask(world: World, name: str) -> Answer:
 
 # The programs that bring up the interfaces of the cluster's links.
 
-WAITS = (
+WAIT_ONLINE_UNITS = (
     "NetworkManager-wait-online.service",
     "systemd-networkd-wait-online.service",
     "ifupdown-wait-online.service",
@@ -338,22 +340,22 @@ WAITS = (
     "wicked.service",
     "wickedd.service",
 )
-IFUPDOWN = "/etc/network/interfaces"
+IFUPDOWN_CONF = "/etc/network/interfaces"
 
 
 def network_setup(world: World) -> NetworkSetup | Unknown:
     used = cluster_interfaces(world)
     if isinstance(used, Unknown):
         return used
-    shown = show(world, WAITS, ("UnitFileState", "ActiveState"))
+    shown = show_units(world, WAIT_ONLINE_UNITS, ("UnitFileState", "ActiveState"))
     units = {} if isinstance(shown, Unknown) else shown
-    stanzas = read_interfaces(_interfaces_files(world))
+    stanzas = read_ifupdown_stanzas(_interfaces_files(world))
     return NetworkSetup(
-        tuple(_setup(world, interface, stanzas) for interface in used),
+        tuple(_link_setup(world, interface, stanzas) for interface in used),
         tuple(
             unit
             for unit, values in units.items()
-            if enabled(values.get("UnitFileState", "")) is not False
+            if starts_at_boot(values.get("UnitFileState", "")) is not False
         ),
         not isinstance(shown, Unknown),
     )
@@ -361,7 +363,7 @@ def network_setup(world: World) -> NetworkSetup | Unknown:
 
 def cluster_interfaces(world: World) -> list[Interface] | Unknown:
     """Returns the interfaces that have an address of the nodelist."""
-    conf = corosync(world)
+    conf = read_corosync_conf(world)
     if isinstance(conf, Unknown):
         return conf
     host = own_interfaces(world)
@@ -379,22 +381,28 @@ def cluster_interfaces(world: World) -> list[Interface] | Unknown:
     return used
 
 
-def _setup(
+def _link_setup(
     world: World, interface: Interface, stanzas: dict[str, tuple[str, str, str]]
 ) -> LinkSetup:
     """Returns which program brings up an interface, and whether the boot waits for it."""
     name = interface.name
-    link = dict(_pairs(lines(world.read(f"/run/systemd/netif/links/{interface.number}", 16384))))
+    link = dict(
+        _assignments(
+            decode_lines(world.read(f"/run/systemd/netif/links/{interface.number}", 16384))
+        )
+    )
     if link.get("ADMIN_STATE", "unmanaged") not in ("unmanaged", "initialized", "pending"):
         origin = link.get("NETWORK_FILE", "")
         drop_ins = link.get("NETWORK_FILE_DROPINS", "").strip('"').split()
         for path in (origin, *drop_ins):
-            for line in lines(world.read(path, 65536)) if path.startswith("/") else ():
+            for line in decode_lines(world.read(path, 65536)) if path.startswith("/") else ():
                 if re.match(r"\s*RequiredForOnline\s*=\s*(no|false|0|off)\b", line, re.I):
                     return LinkSetup(name, "networkd", False, True, path, line.strip())
         return LinkSetup(name, "networkd", origin=origin)
     device = dict(
-        _pairs(lines(world.read(f"/run/NetworkManager/devices/{interface.number}", 16384)))
+        _assignments(
+            decode_lines(world.read(f"/run/NetworkManager/devices/{interface.number}", 16384))
+        )
     )
     if device.get("managed") in ("true", "1"):
         return LinkSetup(name, "NetworkManager")
@@ -404,7 +412,7 @@ def _setup(
     return LinkSetup(name)
 
 
-def _pairs(text: list[str]) -> Iterator[tuple[str, str]]:
+def _assignments(text: list[str]) -> Iterator[tuple[str, str]]:
     for line in text:
         name, equals, value = line.partition("=")
         if equals:
@@ -412,16 +420,18 @@ def _pairs(text: list[str]) -> Iterator[tuple[str, str]]:
 
 
 def _interfaces_files(world: World) -> Iterator[tuple[str, list[str]]]:
-    yield IFUPDOWN, lines(world.read(IFUPDOWN, 65536))
-    folder = f"{IFUPDOWN}.d"
+    yield IFUPDOWN_CONF, decode_lines(world.read(IFUPDOWN_CONF, 65536))
+    folder = f"{IFUPDOWN_CONF}.d"
     names = world.names(folder)
     # ifup only accepts names with letters, digits, dashes and underscores.
     for name in () if isinstance(names, Unknown) else names:
         if re.fullmatch(r"[\w-]+", name, re.ASCII):
-            yield f"{folder}/{name}", lines(world.read(f"{folder}/{name}", 65536))
+            yield f"{folder}/{name}", decode_lines(world.read(f"{folder}/{name}", 65536))
 
 
-def read_interfaces(files: Iterator[tuple[str, list[str]]]) -> dict[str, tuple[str, str, str]]:
+def read_ifupdown_stanzas(
+    files: Iterator[tuple[str, list[str]]],
+) -> dict[str, tuple[str, str, str]]:
     """Returns `auto` or `allow-hotplug` for each interface, with the file and line; see interfaces(5).
     `auto` wins if there are both."""
     stanzas: dict[str, tuple[str, str, str]] = {}
@@ -439,8 +449,8 @@ def read_interfaces(files: Iterator[tuple[str, list[str]]]) -> dict[str, tuple[s
 
 PROBES = (
     Probe(Routes, "routes", routes, in_bundle=True),
-    Probe(NetworkRoutes, "networks", networks, in_bundle=True),
-    Probe(Names, "names", names, in_bundle=True),
+    Probe(NetworkRoutes, "networks", host_networks, in_bundle=True),
+    Probe(Names, "names", resolve_names, in_bundle=True),
     Probe(NetworkSetup, "network at boot", network_setup),
 )
 

@@ -24,18 +24,18 @@ from typing import IO, Any
 
 from hadoctor.collect.probe.capture import listen
 from hadoctor.collect.probe.world import (
+    COMMAND_TIMEOUT,
     ENVIRONMENT,
     FOLDERS,
-    LIMIT,
+    KEPT_VARIABLES,
     NAME_MAX,
     SIZE_MAX,
-    VARIABLES,
-    Direct,
+    CommandResult,
+    DirectWorld,
     FileStat,
     Mounts,
     ProcessInfo,
     ProcessorTimes,
-    Ran,
     Space,
 )
 from hadoctor.facts import Missing, Unknown
@@ -46,17 +46,17 @@ _COMPRESSED = {"gz": "gzip", "bz2": "bz2", "xz": "lzma"}
 _user_entry, _group_entry = lru_cache(64)(pwd.getpwuid), lru_cache(64)(grp.getgrgid)
 
 
-class System(Direct):
+class System(DirectWorld):
     """The part of a `World` that needs only the standard library."""
 
     def __init__(self) -> None:
         self.root = os.geteuid() == 0
 
     def read(self, path: str, size: int = SIZE_MAX) -> bytes | Unknown:
-        return _read(path, size)
+        return _read_file(path, size)
 
     def tail(self, path: str, size: int) -> bytes | Unknown:
-        return _read(path, size, end=True)
+        return _read_file(path, size, end=True)
 
     def stat(self, path: str) -> FileStat | Unknown:
         try:
@@ -64,10 +64,10 @@ class System(Direct):
         except OSError as error:
             return _unreadable(path, error)
         return FileStat(
-            _kind(info.st_mode),
+            _file_kind(info.st_mode),
             stat.S_IMODE(info.st_mode),
-            _user(info.st_uid),
-            _group(info.st_gid),
+            _user_name(info.st_uid),
+            _group_name(info.st_gid),
             info.st_size,
             info.st_mtime,
             info.st_ctime,
@@ -95,19 +95,19 @@ class System(Direct):
             bool(info.f_flag & os.ST_RDONLY),
         )
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
-        program = find(command[0])
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
+        program = find_program(command[0])
         if isinstance(program, Unknown):
             return program
-        return run((program, *command[1:]), limit)
+        return run_program((program, *command[1:]), limit)
 
     def output(self, *command: str, limit: float) -> Iterator[bytes]:
         """Yields the output of a program in pieces, so it may have any size. Raises OSError if the program
         fails."""
-        program = find(command[0])
+        program = find_program(command[0])
         if isinstance(program, Unknown):
             raise OSError(program.why)
-        return streamed((program, *command[1:]), limit)
+        return stream_output((program, *command[1:]), limit)
 
     def content(self, path: str) -> Iterator[bytes]:
         """Yields the decompressed content of a file in pieces. Raises OSError."""
@@ -116,7 +116,7 @@ class System(Direct):
             handle = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC | os.O_NOFOLLOW)
             with os.fdopen(handle, "rb") as file:
                 stream = import_module(method).open(file) if method else file
-                yield from iter(lambda: stream.read(PIECE), b"")
+                yield from iter(lambda: stream.read(CHUNK_SIZE), b"")
         except OSError as error:
             raise OSError(_unreadable(path, error).why) from error
         except Exception as error:  # each method has errors of its own
@@ -135,7 +135,7 @@ class System(Direct):
         time.sleep(seconds)
 
 
-def _read(path: str, size: int, *, end: bool = False) -> bytes | Unknown:
+def _read_file(path: str, size: int, *, end: bool = False) -> bytes | Unknown:
     """Returns the first `size` bytes of a file. With `end`, returns the last ones, without an incomplete
     first line."""
     try:
@@ -168,7 +168,7 @@ def _unreadable(path: str, error: OSError) -> Unknown:
     return Unknown(why, Missing.NOT_SUPPORTED if lacking else Missing.OTHER)
 
 
-def _kind(mode: int) -> str:
+def _file_kind(mode: int) -> str:
     kinds: Mapping[str, bool] = {
         "file": stat.S_ISREG(mode),
         "folder": stat.S_ISDIR(mode),
@@ -177,14 +177,14 @@ def _kind(mode: int) -> str:
     return next((name for name, matches in kinds.items() if matches), "other")
 
 
-def _user(number: int) -> str:
+def _user_name(number: int) -> str:
     try:
         return _user_entry(number).pw_name
     except KeyError:
         return str(number)
 
 
-def _group(number: int) -> str:
+def _group_name(number: int) -> str:
     try:
         return _group_entry(number).gr_name
     except KeyError:
@@ -193,8 +193,8 @@ def _group(number: int) -> str:
 
 # Runs commands and resolves names, with limits on time and size.
 
-PIECE = 256 * 1024
-RESOLVE_LIMIT = 4.0
+CHUNK_SIZE = 256 * 1024
+RESOLVE_TIMEOUT = 4.0
 """Timeout of the resolver in seconds; its own timeouts for a silent name server are longer."""
 # From linux/memfd.h and linux/fcntl.h; Python has names for them since 3.8.
 _CLOEXEC_AND_SEALING = 1 | 2
@@ -202,7 +202,7 @@ _ADD_SEALS = 1033
 _FIXED_SIZE = 2 | 4
 
 
-def find(
+def find_program(
     name: str, allowed: frozenset[str] | None = None, folders: tuple[str, ...] = ()
 ) -> str | Unknown:
     """Returns the path of a program. `folders` replaces the default folders to search. Raises ValueError if
@@ -220,13 +220,13 @@ def find(
     return Unknown(f"{paths[0]} is not executable", Missing.NOT_EXECUTABLE)
 
 
-def run(command: tuple[str, ...], limit: float) -> Ran | Unknown:
+def run_program(command: tuple[str, ...], limit: float) -> CommandResult | Unknown:
     """Runs `command`, which begins with a path, for at most `limit` seconds.
 
     The output goes to files in memory with a maximum size: the disk may be full, a program may print
     endlessly, and a child that keeps a pipe open would block us."""
     name = os.path.basename(command[0])
-    with _room() as out, _room() as err:
+    with _open_output_file() as out, _open_output_file() as err:
         try:
             process = _start(command, out, err)
         except OSError as error:
@@ -234,17 +234,17 @@ def run(command: tuple[str, ...], limit: float) -> Ran | Unknown:
         try:
             code = _wait(process, limit)
         except subprocess.TimeoutExpired:
-            _end(process)
+            _kill(process)
             return Unknown(f"{name} did not answer in {limit:g} s", Missing.NO_ANSWER)
-        return Ran(code, _command_text(out), _command_text(err))
+        return CommandResult(code, _read_output(out), _read_output(err))
 
 
-def streamed(command: tuple[str, ...], limit: float) -> Iterator[bytes]:
+def stream_output(command: tuple[str, ...], limit: float) -> Iterator[bytes]:
     """Yields the output of a command in pieces, when it is too large for `run_program`. Raises OSError if
     the program fails."""
     name, deadline = os.path.basename(command[0]), time.monotonic() + limit
     source, sink = os.pipe()
-    with _room() as err, open(source, "rb", 0) as pipe:
+    with _open_output_file() as err, open(source, "rb", 0) as pipe:
         with open(sink, "wb", 0) as out:
             process = _start(command, out, err)
         poll = select.poll()
@@ -252,17 +252,17 @@ def streamed(command: tuple[str, ...], limit: float) -> Iterator[bytes]:
         try:
             while time.monotonic() < deadline:
                 if poll.poll(1000):
-                    piece = pipe.read(PIECE)
+                    piece = pipe.read(CHUNK_SIZE)
                     if not piece:
                         break
                     yield piece
             if _wait(process, max(0, deadline - time.monotonic())):
-                raise OSError(f"{name}: {_command_text(err).strip()[-200:] or 'failed'}")
+                raise OSError(f"{name}: {_read_output(err).strip()[-200:] or 'failed'}")
         except subprocess.TimeoutExpired as error:
             raise OSError(f"{name} did not finish in {limit:g} s") from error
         finally:
             if process.poll() is None:
-                _end(process)
+                _kill(process)
 
 
 def _start(command: tuple[str, ...], out: IO[bytes], err: IO[bytes]) -> subprocess.Popen[bytes]:
@@ -295,7 +295,7 @@ def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
     return process.wait(0)
 
 
-def _end(process: subprocess.Popen[bytes]) -> None:
+def _kill(process: subprocess.Popen[bytes]) -> None:
     try:
         os.killpg(process.pid, signal.SIGKILL)
     except OSError:
@@ -305,7 +305,7 @@ def _end(process: subprocess.Popen[bytes]) -> None:
         process.wait(0.5)
 
 
-def _room() -> IO[bytes]:
+def _open_output_file() -> IO[bytes]:
     """Returns a file of SIZE_MAX bytes in memory, which only uses the space that is written. If the kernel
     has no such files, it is on disk."""
     try:
@@ -330,7 +330,7 @@ def _memory_file() -> int:
     return handle
 
 
-def _command_text(stream: IO[bytes]) -> str:
+def _read_output(stream: IO[bytes]) -> str:
     # The program shares our file offset, which is now the end of its output.
     end = os.lseek(stream.fileno(), 0, os.SEEK_CUR)
     stream.seek(0)
@@ -353,7 +353,7 @@ def resolve(name: str) -> tuple[str, ...] | Unknown:
 
     thread = threading.Thread(target=ask, daemon=True)
     thread.start()
-    thread.join(RESOLVE_LIMIT)
+    thread.join(RESOLVE_TIMEOUT)
     late = Unknown(f"{name}: the resolver did not answer", Missing.NO_ANSWER)
     return answer[0] if answer else late
 
@@ -367,7 +367,7 @@ class ProcessList:
     def __init__(self, details: Callable[[ProcessInfo], ProcessInfo | None]) -> None:
         self._details = details
         pids = sorted(int(entry) for entry in os.listdir("/proc") if entry.isdecimal())
-        self._names = {pid: name_of(pid) for pid in pids}
+        self._names = {pid: process_name(pid) for pid in pids}
 
     def named(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
         if os.geteuid() != 0 and not self._names.get(1):
@@ -383,15 +383,15 @@ class ProcessList:
         # A new process has its name before its arguments; an ending one loses its arguments first.
         process = self._details(ProcessInfo(name, pid))
         try:
-            state, in_our_namespace = _state(pid)
+            state, in_our_namespace = _process_state(pid)
         except OSError:
             return None
-        if process is None or not in_our_namespace or state in "ZX" or name_of(pid) != name:
+        if process is None or not in_our_namespace or state in "ZX" or process_name(pid) != name:
             return None
         return process._replace(state=state)
 
 
-def name_of(pid: int) -> str:
+def process_name(pid: int) -> str:
     """Returns the name of a process, or an empty string. It reads /proc directly, because this runs for
     each process of the node, and psutil takes five times as long."""
     try:
@@ -406,7 +406,7 @@ def name_of(pid: int) -> str:
         os.close(handle)
 
 
-def _state(pid: int) -> tuple[str, bool]:
+def _process_state(pid: int) -> tuple[str, bool]:
     """Returns the state letter of a process, and whether the process is in our own PID namespace.
 
     A process in a nested namespace, such as a container, has several IDs. psutil does not support
@@ -418,32 +418,35 @@ def _state(pid: int) -> tuple[str, bool]:
 
 # Reads from /proc what `probe.local` gets from psutil, which a node need not have. See proc(5).
 
-_TICKS = os.sysconf("SC_CLK_TCK")
+_TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 _PARENT, _START = 1, 19
 """Fields of /proc/PID/stat, counted after the name."""
 
 
-def details(info: ProcessInfo) -> ProcessInfo | None:
+def add_process_details(info: ProcessInfo) -> ProcessInfo | None:
     """Returns `info` with its arguments, start time and variables, or None if the process has ended."""
     try:
         line = _procfs_text(f"{info.pid}/cmdline").rstrip("\0")
-        started = int(_table("stat")["btime"][0]) + int(_stat(info.pid)[_START]) / _TICKS
+        started = (
+            int(_procfs_table("stat")["btime"][0])
+            + int(_stat_fields(info.pid)[_START]) / _TICKS_PER_SECOND
+        )
     except OSError:
         return None
     variables = {}
     with suppress(OSError):
         pairs = (entry.partition("=") for entry in _procfs_text(f"{info.pid}/environ").split("\0"))
-        variables = {name: value for name, _, value in pairs if name in VARIABLES}
+        variables = {name: value for name, _, value in pairs if name in KEPT_VARIABLES}
     # A process that has changed its title separates the words by blanks.
     arguments = tuple(line.split("\0" if "\0" in line else None))
     return info._replace(arguments=arguments, started=started, variables=variables)
 
 
-def children() -> Iterator[int]:
+def child_pids() -> Iterator[int]:
     """Yields the IDs of the processes that this process has started."""
     for pid in map(int, filter(str.isdecimal, os.listdir("/proc"))):
         with suppress(OSError, IndexError):
-            if int(_stat(pid)[_PARENT]) == os.getpid():
+            if int(_stat_fields(pid)[_PARENT]) == os.getpid():
                 yield pid
 
 
@@ -457,7 +460,7 @@ def measure(kind: str) -> Any:
 
 
 def _memory() -> dict[str, int]:
-    table = _table("meminfo")
+    table = _procfs_table("meminfo")
     rows = {
         "total": "MemTotal:",
         "available": "MemAvailable:",
@@ -474,15 +477,15 @@ def _mounts() -> Mounts:
 
 
 def _times() -> ProcessorTimes:
-    ticks = _table("stat")["cpu"][: len(ProcessorTimes._fields)]
-    return ProcessorTimes(*(int(tick) / _TICKS for tick in ticks))
+    ticks = _procfs_table("stat")["cpu"][: len(ProcessorTimes._fields)]
+    return ProcessorTimes(*(int(tick) / _TICKS_PER_SECOND for tick in ticks))
 
 
-def _stat(pid: int) -> list[str]:
+def _stat_fields(pid: int) -> list[str]:
     return _procfs_text(f"{pid}/stat").rpartition(")")[2].split()
 
 
-def _table(name: str) -> dict[str, list[str]]:
+def _procfs_table(name: str) -> dict[str, list[str]]:
     """Returns the words of each line of a file in /proc, by the line's first word."""
     return {row[0]: row[1:] for row in map(str.split, _procfs_text(name).splitlines()) if row}
 

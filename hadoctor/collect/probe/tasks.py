@@ -14,11 +14,11 @@ from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple
 
-from hadoctor.collect.probe.file_history import difference, stored_cibs, touched
+from hadoctor.collect.probe.file_history import diff_with_copy, find_changed_files, stored_cibs
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.logs.records import DAY, Record, having, in_json, in_text
+from hadoctor.facts.logs.records import DAY, Record, find_clue_lines, read_json_log, read_text_log
 from hadoctor.facts.logs.scan import JOURNAL, Scan, Scanner
 
 # Whether anything has changed on a node since a given time.
@@ -31,7 +31,7 @@ def changed_since(world: World, places: list[str], moment: float, aftermath: flo
     """Returns whether the node has booted since `moment`, or a file in the folders `places` has changed
     more than `aftermath` seconds after it."""
     booted = time.time() - time.clock_gettime(_CLOCK_BOOTTIME)
-    return booted > moment or any(ctime > moment + aftermath for ctime in _changes(places))
+    return booted > moment or any(ctime > moment + aftermath for ctime in _change_times(places))
 
 
 def monotonic_origin(world: World) -> float:
@@ -40,7 +40,7 @@ def monotonic_origin(world: World) -> float:
     return time.time() - time.monotonic()
 
 
-def _changes(places: list[str]) -> Iterator[float]:
+def _change_times(places: list[str]) -> Iterator[float]:
     for place in places:
         for folder, _, names in os.walk(place):
             for path in (folder, *(os.path.join(folder, name) for name in names)):
@@ -50,11 +50,11 @@ def _changes(places: list[str]) -> Iterator[float]:
 
 # Reads logs on the node, and returns only the lines that contain a clue: a text that marks a known message.
 
-TAIL = 1024 * 1024
+TAIL_BYTES = 1024 * 1024
 """Maximum number of bytes to read from the end of a log file."""
 
 
-class Excerpt(NamedTuple):
+class LogExcerpt(NamedTuple):
     """The relevant records of a log."""
 
     records: tuple[Record, ...]
@@ -64,9 +64,9 @@ class Excerpt(NamedTuple):
     """Whether a part of the period was not read because of the size of the log."""
 
 
-def journal(
+def read_journal(
     world: World, since: int, until: int, matches: list[str], max_lines: int, clues: dict[str, int]
-) -> Excerpt | Unknown:
+) -> LogExcerpt | Unknown:
     """Reads the latest `max_lines` journal entries that fit any of `matches`, and returns those with a
     clue. `until` is 0 for now."""
     options = "-o json --output-fields=MESSAGE,SYSLOG_IDENTIFIER --no-pager -q"
@@ -78,34 +78,38 @@ def journal(
         return result
     if not result.ok:
         return Unknown(f"journalctl: {result.err.strip() or result.code}")
-    entries = list(in_json(result.out))[::-1]
-    records = tuple(entries[number] for number in having(clues, [entry.line for entry in entries]))
-    return Excerpt(records, time.localtime(world.now()).tm_gmtoff, len(entries) >= max_lines)
+    entries = list(read_json_log(result.out))[::-1]
+    records = tuple(
+        entries[number] for number in find_clue_lines(clues, [entry.line for entry in entries])
+    )
+    return LogExcerpt(records, time.localtime(world.now()).tm_gmtoff, len(entries) >= max_lines)
 
 
-def log_file(world: World, path: str, since: int, clues: dict[str, int]) -> Excerpt | Unknown:
+def read_log_file(
+    world: World, path: str, since: int, clues: dict[str, int]
+) -> LogExcerpt | Unknown:
     """Reads the end of a log file, and returns the records with a clue since the time `since`."""
-    data, now = world.tail(path, TAIL), world.now()
+    data, now = world.tail(path, TAIL_BYTES), world.now()
     if isinstance(data, Unknown):
         return data
-    entries = in_text(data.decode("utf-8", "replace"), clues, now, None)
+    entries = read_text_log(data.decode("utf-8", "replace"), clues, now, None)
     records = tuple(entry for entry in entries if not 0 < entry.time < since)
-    return Excerpt(records, time.localtime(now).tm_gmtoff, len(data) > TAIL - 4096)
+    return LogExcerpt(records, time.localtime(now).tm_gmtoff, len(data) > TAIL_BYTES - 4096)
 
 
 # Reads all logs of a node for a period, with earlier boots and rotated files. Only the lines with a clue
 # leave the node.
 
-OLD_LOGS_LIMIT = 90.0
+JOURNALCTL_TIMEOUT = 90.0
 """Seconds for one call of journalctl."""
-PATIENCE = 10 * OLD_LOGS_LIMIT
+OLD_LOGS_TIMEOUT = 10 * JOURNALCTL_TIMEOUT
 """Seconds for the whole task."""
 _FILES = (
     "pacemaker/pacemaker.log pacemaker.log cluster/corosync.log corosync/corosync.log"
     " messages syslog daemon.log kern.log auth.log secure"
 ).split()
-_NAMED = re.compile(rb"(?m)^[ \t]*(?:logfile:[ \t]*|PCMK_logfile=[\"']?)(/[^\s\"']+)")
-_ROTATED = r"(?:[.-][\d-]+)?(?:\.(?:gz|bz2|xz|zst))?"
+_LOGFILE_SETTING = re.compile(rb"(?m)^[ \t]*(?:logfile:[ \t]*|PCMK_logfile=[\"']?)(/[^\s\"']+)")
+_ROTATION_SUFFIX = r"(?:[.-][\d-]+)?(?:\.(?:gz|bz2|xz|zst))?"
 
 
 class OldLogs(NamedTuple):
@@ -120,7 +124,7 @@ class OldLogs(NamedTuple):
     """Whether the journal is only in memory."""
 
 
-def old_logs(
+def read_old_logs(
     system: System, signs: list[Any], settings: list[str], since: float, until: float
 ) -> OldLogs:
     """Scans the journal and all log files for a period. `until` is 0 for now.
@@ -138,7 +142,7 @@ def old_logs(
             gaps.append(f"the journal was not read ({error}); try a shorter period")
         if not system.root:
             gaps.append("only root can read the whole journal")
-    for path in _files(system, settings, gaps):
+    for path in _find_log_files(system, settings, gaps):
         state = system.stat(path)
         if not isinstance(state, Unknown) and state.kind == "file" and state.modified >= since:
             try:
@@ -151,7 +155,7 @@ def old_logs(
     in_memory = system.names("/run/log/journal")
     volatile = not isinstance(in_memory, Unknown) and bool(in_memory)
     unread = tuple(dict.fromkeys(gaps))
-    return OldLogs(tuple(scanner.scans()), tuple(_zones(since, now)), unread, volatile)
+    return OldLogs(tuple(scanner.scans()), tuple(_zone_changes(since, now)), unread, volatile)
 
 
 def _journal(system: System, since: int, until: int) -> Iterator[bytes]:
@@ -160,28 +164,30 @@ def _journal(system: System, since: int, until: int) -> Iterator[bytes]:
     newer = system.run("journalctl", "-n", "0", "-o", "short-iso-precise")
     mode = "short-iso-precise" if not isinstance(newer, Unknown) and newer.ok else "short-precise"
     if since < until:
-        yield from system.output(*command, "-o", mode, limit=OLD_LOGS_LIMIT)
+        yield from system.output(*command, "-o", mode, limit=JOURNALCTL_TIMEOUT)
 
 
-def _files(system: System, settings: list[str], gaps: list[str]) -> Iterator[str]:
+def _find_log_files(system: System, settings: list[str], gaps: list[str]) -> Iterator[str]:
     """Yields the paths of all log files and their rotated copies. Adds a message to `gaps` for what cannot
     be read."""
     paths = [f"/var/log/{name}" for name in _FILES]
     for data in system.reads(settings, 1024 * 1024):
         if not isinstance(data, Unknown):
-            paths += [path.decode("utf-8", "replace") for path in _NAMED.findall(data)[:8]]
+            paths += [
+                path.decode("utf-8", "replace") for path in _LOGFILE_SETTING.findall(data)[:8]
+            ]
         elif data.kind not in (Missing.NO_FILE, Missing.NOT_A_FILE):
             gaps.append(f"{data.why}; a log that it names may be missing")
     for folder, base in sorted({os.path.split(system.real(path)) for path in paths}):
         names = system.names(folder)
         if not isinstance(names, Unknown):
-            is_copy = re.compile(re.escape(base) + _ROTATED).fullmatch
+            is_copy = re.compile(re.escape(base) + _ROTATION_SUFFIX).fullmatch
             yield from (f"{folder}/{name}" for name in reversed(names) if is_copy(name))
         elif names.kind is Missing.NO_PERMISSION:
             gaps.append(names.why)
 
 
-def _zones(since: float, now: float) -> Iterator[tuple[float, int]]:
+def _zone_changes(since: float, now: float) -> Iterator[tuple[float, int]]:
     """Yields the local time and the time zone before and after each change of the zone, and now."""
     hours = range(int(max(since, now - 400 * DAY)) // 3600 * 3600, int(now), 3600)
     for hour in hours:
@@ -196,7 +202,7 @@ def _zones(since: float, now: float) -> Iterator[tuple[float, int]]:
 
 # Asks sudo what a user may run. The rules stay on the node, and only the result is returned.
 
-_LISTED = ("may run the following commands", "is not allowed to run sudo")
+_SUDO_LISTING_MARKERS = ("may run the following commands", "is not allowed to run sudo")
 
 
 def refused_by_sudo(world: World, user: str, commands: list[str]) -> tuple[str, ...] | Unknown:
@@ -208,10 +214,10 @@ def refused_by_sudo(world: World, user: str, commands: list[str]) -> tuple[str, 
     result = world.run("sudo", "-n", "-ll", "-U", user)
     if isinstance(result, Unknown):
         return result
-    if not any(marker in result.out for marker in _LISTED):
+    if not any(marker in result.out for marker in _SUDO_LISTING_MARKERS):
         # Its error messages can quote lines of sudoers.
         return Unknown(f"sudo -ll -U {user} does not list the rules of that user")
-    rules = list(_rules(result.out))
+    rules = list(_read_sudo_rules(result.out))
     if any(rule.startswith("^") or " ^" in rule for rule, _ in rules):
         return Unknown(f"the rules of sudo for {user} have regular expressions")
     # The last rule that matches counts.
@@ -219,12 +225,13 @@ def refused_by_sudo(world: World, user: str, commands: list[str]) -> tuple[str, 
         command
         for command in commands
         if not next(
-            (permitted for rule, permitted in reversed(rules) if _matches(rule, command)), False
+            (permitted for rule, permitted in reversed(rules) if _matches_sudo_rule(rule, command)),
+            False,
         )
     )
 
 
-def _rules(listing: str) -> Iterator[tuple[str, bool]]:
+def _read_sudo_rules(listing: str) -> Iterator[tuple[str, bool]]:
     """Yields each command that may be run as root or is excluded, and whether it runs without a
     password."""
     defaults, *entries = re.split(r"(?m)^ +RunAsUsers:", listing)
@@ -240,7 +247,7 @@ def _rules(listing: str) -> Iterator[tuple[str, bool]]:
                 yield line[1].replace("\\", "").strip(), not needs_password and not line[0]
 
 
-def _matches(rule: str, command: str) -> bool:
+def _matches_sudo_rule(rule: str, command: str) -> bool:
     """Returns whether a rule of sudo covers a command. sudo compares the programs themselves, and /sbin is
     often a link to /usr/sbin."""
     program, _, arguments = rule.partition(" ")
@@ -256,12 +263,14 @@ def _matches(rule: str, command: str) -> bool:
 
 # Asks a Redis server about its replication. The password stays on the node.
 
-REDIS_TASK_LIMIT = 2.0
+REDIS_TIMEOUT = 2.0
 """Seconds for the whole conversation."""
 REPLY_MAX = 64 * 1024
-CONFIGS = ("/etc/redis.conf", "/etc/redis/redis.conf")
+REDIS_CONFIGS = ("/etc/redis.conf", "/etc/redis/redis.conf")
 """By default, the agent reads the first of these files that exists."""
-_ONLINE = re.compile(r"ip=([\w.:%-]{1,255}),port=\d+,state=online,offset=\d+,lag=(\d{1,18})")
+_ONLINE_REPLICA = re.compile(
+    r"ip=([\w.:%-]{1,255}),port=\d+,state=online,offset=\d+,lag=(\d{1,18})"
+)
 
 
 class RedisReplication(NamedTuple):
@@ -285,25 +294,27 @@ def redis_replication(world: World, path: str, config: str) -> RedisReplication 
     state = world.stat(path)
     if isinstance(state, Unknown):
         return state
-    deadline = time.monotonic() + REDIS_TASK_LIMIT
+    deadline = time.monotonic() + REDIS_TIMEOUT
     try:
         with socket.socket(socket.AF_UNIX) as server:
-            server.settimeout(REDIS_TASK_LIMIT)
+            server.settimeout(REDIS_TIMEOUT)
             server.connect(path)
-            reply = _ask(server, deadline, b"INFO", b"replication")
+            reply = _send_redis_command(server, deadline, b"INFO", b"replication")
             if reply.startswith(b"-NOAUTH"):
-                if not _ask(server, deadline, b"AUTH", _password(world, config)).startswith(b"+"):
+                if not _send_redis_command(
+                    server, deadline, b"AUTH", _redis_password(world, config)
+                ).startswith(b"+"):
                     return Unknown("Redis needs a password other than requirepass in its file")
-                reply = _ask(server, deadline, b"INFO", b"replication")
+                reply = _send_redis_command(server, deadline, b"INFO", b"replication")
     except socket.timeout:  # noqa: UP041 - it is not TimeoutError before Python 3.10
-        return Unknown(f"{path} did not answer within {REDIS_TASK_LIMIT:g} s", Missing.NO_ANSWER)
+        return Unknown(f"{path} did not answer within {REDIS_TIMEOUT:g} s", Missing.NO_ANSWER)
     except OSError as error:
         return Unknown(f"{path}: {error.strerror or error}")
     # An error reply is never passed on, as Redis can quote the password in it.
-    return _parsed(reply) or Unknown(f"{path} gave no valid answer to INFO replication")
+    return _parse_replication(reply) or Unknown(f"{path} gave no valid answer to INFO replication")
 
 
-def _ask(server: socket.socket, deadline: float, *words: bytes) -> bytes:
+def _send_redis_command(server: socket.socket, deadline: float, *words: bytes) -> bytes:
     """Sends a command, and returns the whole reply, or nothing if it is cut off or too long."""
     sized = b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
     server.sendall(b"*%d\r\n%s" % (len(words), sized))
@@ -321,16 +332,16 @@ def _ask(server: socket.socket, deadline: float, *words: bytes) -> bytes:
     return b""
 
 
-def _password(world: World, config: str) -> bytes:
+def _redis_password(world: World, config: str) -> bytes:
     """Returns the password of Redis. Like the agent, this takes the last `requirepass` and follows no
     `include`."""
-    texts = map(world.read, [config] if config else CONFIGS)
+    texts = map(world.read, [config] if config else REDIS_CONFIGS)
     text = next((text for text in texts if isinstance(text, bytes)), b"")
     settings = re.findall(rb"""(?mi)^[ \t]*requirepass[ \t]+(["']?)(.*?)\1[ \t\r]*$""", text)
     return settings[-1][1] if settings else b""
 
 
-def _parsed(reply: bytes) -> RedisReplication | None:
+def _parse_replication(reply: bytes) -> RedisReplication | None:
     text = reply.decode("ascii", "replace")
     fields = dict(re.findall(r"(?m)^(\w+):(.*)\r$", text))
     if fields.get("role") not in ("master", "slave"):
@@ -347,7 +358,7 @@ def _parsed(reply: bytes) -> RedisReplication | None:
         fields.get("master_link_status") == "up",
         fields.get("master_sync_in_progress") == "1",
         number("master_last_io_seconds_ago"),
-        {address: int(lag) for address, lag in _ONLINE.findall(text)},
+        {address: int(lag) for address, lag in _ONLINE_REPLICA.findall(text)},
     )
 
 
@@ -383,13 +394,19 @@ def key_summary(world: World, path: str) -> KeySummary:
     )
 
 
-def digests(world: World, paths: list[str], size: int, host_words: list[bytes]) -> dict[str, str]:
+def file_digests(
+    world: World, paths: list[str], size: int, host_words: list[bytes]
+) -> dict[str, str]:
     """Returns the digest of each readable file. `host_words` are the names and addresses of the host."""
     files = ((path, world.read(path, size)) for path in paths)
-    return {path: digest(data, host_words) for path, data in files if not isinstance(data, Unknown)}
+    return {
+        path: content_digest(data, host_words)
+        for path, data in files
+        if not isinstance(data, Unknown)
+    }
 
 
-def digest(data: bytes, host_words: Iterable[bytes]) -> str:
+def content_digest(data: bytes, host_words: Iterable[bytes]) -> str:
     """Returns a hash of the content, ignoring comments, spacing and the host's own names and addresses.
 
     Lines with a secret are left out: anyone who knows the rest of a file could otherwise guess a short
@@ -411,7 +428,7 @@ def timed_resolve(world: World, name: str) -> tuple[tuple[str, ...] | Unknown, f
     return addresses, round(time.monotonic() - start, 2)
 
 
-def excerpts(world: World, paths: list[str], size: int, pattern: bytes) -> dict[str, bytes]:
+def file_excerpts(world: World, paths: list[str], size: int, pattern: bytes) -> dict[str, bytes]:
     """Returns each readable file reduced to the matches of `pattern`, which keep their line numbers. The
     pattern must have no groups."""
     contents = {}
@@ -439,16 +456,16 @@ def possible_units(world: World, units: list[str], folders: list[str]) -> tuple[
 
 TASKS = (
     key_summary,
-    digests,
+    file_digests,
     timed_resolve,
-    excerpts,
+    file_excerpts,
     possible_units,
     refused_by_sudo,
-    journal,
-    log_file,
-    old_logs,
-    touched,
-    difference,
+    read_journal,
+    read_log_file,
+    read_old_logs,
+    find_changed_files,
+    diff_with_copy,
     changed_since,
     monotonic_origin,
     stored_cibs,

@@ -18,19 +18,19 @@ T = TypeVar("T")
 Item = TypeVar("Item")
 SIZE_MAX = 16 * 1024 * 1024
 """Maximum number of bytes to read from a file or from the output of a command."""
-LIMIT = 5.0
+COMMAND_TIMEOUT = 5.0
 """Default time limit of a command, in seconds."""
 FOLDERS = ("/usr/sbin", "/usr/bin", "/sbin", "/bin", "/usr/local/sbin", "/usr/local/bin")
 ENVIRONMENT = {"PATH": ":".join(FOLDERS), "LC_ALL": "C", "LANG": "C", "HOME": "/nonexistent"}
-SCRATCH = ("TMPDIR", "CIB_shadow_dir")
+SCRATCH_VARIABLES = ("TMPDIR", "CIB_shadow_dir")
 """The variables that tell crm_simulate where to put its own copy of a CIB."""
 NAME_MAX = 15
 """The kernel truncates the name of a process to this length."""
-VARIABLES = ("COROSYNC_MAIN_CONFIG_FILE",)
+KEPT_VARIABLES = ("COROSYNC_MAIN_CONFIG_FILE",)
 """The environment variables of a process that are kept; others may contain secrets."""
 
 
-class Ran(NamedTuple):
+class CommandResult(NamedTuple):
     """The exit code, standard output and standard error of a command that ended within its time limit."""
 
     code: int
@@ -42,7 +42,7 @@ class Ran(NamedTuple):
         return self.code == 0
 
 
-class PlainOutput(Ran):
+class PlainOutput(CommandResult):
     """A support bundle's answer to a command that asks for JSON, CSV or filtered output.
 
     Bundles record only the program's ordinary text, which `out` contains unchanged.
@@ -117,7 +117,7 @@ class Mounts(NamedTuple):
         return [path for path, kind in self.types.items() if kind.startswith(kinds) and path != "/"]
 
 
-class Answered(NamedTuple):
+class PacketReplies(NamedTuple):
     """The answers to test packets."""
 
     pings: tuple[Ping, ...]
@@ -145,7 +145,7 @@ class World(Protocol):
 
     def space(self, path: str) -> Space | Unknown: ...
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
         """Runs a program for at most `limit` seconds. Returns Unknown if it is missing or does not end in
         time."""
 
@@ -160,7 +160,7 @@ class World(Protocol):
 
     def send(
         self, paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
-    ) -> Answered | Unknown:
+    ) -> PacketReplies | Unknown:
         """Pings on each path (link, own address, peer, MTU), and sends ARP probes for each address
         (interface, address). Takes less than 3 s. Only for probes that declare `sends`."""
 
@@ -202,7 +202,7 @@ class World(Protocol):
         """Calls a function of `tasks.TASKS` on the node, so that only its result is transferred."""
 
 
-class Direct:
+class DirectWorld:
     """Default methods of `World`, for all worlds that are not reached over a network."""
 
     instant = False
@@ -228,11 +228,11 @@ class Direct:
 
     def send(
         self, paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
-    ) -> Answered | Unknown:
+    ) -> PacketReplies | Unknown:
         return Unknown("only a live node can send packets", Missing.NOT_GIVEN)
 
 
-def absent(world: World, path: str) -> bool:
+def is_absent(world: World, path: str) -> bool:
     """Returns whether a path certainly does not exist. Returns False without permission to check."""
     state = world.stat(path)
     return isinstance(state, Unknown) and state.kind is Missing.NO_FILE

@@ -17,25 +17,25 @@ from contextlib import suppress
 from queue import Empty, SimpleQueue
 from typing import IO, Any
 
-from hadoctor.collect.remote.program import text
-from hadoctor.collect.remote.route import CONNECT_LIMIT, NO_PYTHON, PROMPT, READY, Route
+from hadoctor.collect.remote.program import agent_source
+from hadoctor.collect.remote.route import CONNECT_TIMEOUT, NO_PYTHON, PROMPT, READY, SshRoute
 from hadoctor.command import sh
-from hadoctor.facts.kinds import Failure, Unreachable
-from hadoctor.facts.wire import HEARTBEAT, LINE_MAX, decode, encode
+from hadoctor.facts.kinds import ConnectionFailure, Unreachable
+from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode
 
-__all__ = ["AgentError", "Connection", "LostError", "connect"]
+__all__ = ["Connection", "LostError", "RemoteCallError", "connect"]
 
-START_LIMIT = 12.0
+LOGIN_TIMEOUT = 12.0
 """Seconds for the whole login; ssh has no limit for a login shell that hangs."""
-SILENCE = 6.0
+HEARTBEAT_TIMEOUT = 6.0
 """Seconds without a heartbeat until the connection counts as lost."""
-TOTAL_MAX = 192 * 1024 * 1024
+MAX_ANSWER_BYTES = 192 * 1024 * 1024
 """The maximum number of bytes in all answers together."""
-CHATTER_MAX = 256 * 1024
+MAX_OTHER_OUTPUT = 256 * 1024
 """The maximum number of bytes in greetings, error messages and heartbeats."""
 
 
-def connect(route: Route, program: str) -> Connection:
+def connect(route: SshRoute, program: str) -> Connection:
     """Starts an agent (see `agent.server`) by the name of its module. Raises LostError."""
     connection = Connection(route, program)
     connection.wait_ready()
@@ -45,10 +45,10 @@ def connect(route: Route, program: str) -> Connection:
 class Connection:
     """An ssh process, with one thread that writes its requests and one that reads its answers."""
 
-    def __init__(self, route: Route, program: str) -> None:
+    def __init__(self, route: SshRoute, program: str) -> None:
         self.route = route
         self.lost: LostError | None = None
-        self._program = text(program)
+        self._program = agent_source(program)
         self._numbers = itertools.count()
         self._waiting: dict[int, SimpleQueue[tuple[bool, Any] | LostError]] = {}
         self._outbox: SimpleQueue[bytes | None] = SimpleQueue()
@@ -69,7 +69,7 @@ class Connection:
         except OSError as error:
             why = f"cannot run ssh: {(error.strerror or str(error)).lower()}"
             raise LostError(
-                Failure.OTHER, why, "check that the OpenSSH client is installed"
+                ConnectionFailure.OTHER, why, "check that the OpenSSH client is installed"
             ) from error
         threading.Thread(target=self._write, args=(self._process.stdin,), daemon=True).start()
         threading.Thread(target=self._read, daemon=True).start()
@@ -100,19 +100,19 @@ class Connection:
         try:
             answer = answers.get(timeout=limit)
         except Empty:
-            raise LateError(f"the node did not answer in {limit:g} s") from None
+            raise CallTimeoutError(f"the node did not answer in {limit:g} s") from None
         if isinstance(answer, LostError):
             raise answer
         succeeded, value = answer
         if not succeeded:
-            raise AgentError(last_line(str(value)))
+            raise RemoteCallError(last_line(str(value)))
         return value
 
     def close(self) -> None:
         """Closes the connection, and gives the agent a moment to finish. The agent also finishes without
         ssh."""
         self.end(
-            LostError(Failure.LOST, "the connection is closed"),
+            LostError(ConnectionFailure.LOST, "the connection is closed"),
             1.0 if self._ready.is_set() else 0.0,
         )
 
@@ -139,7 +139,7 @@ class Connection:
         with suppress(OSError), stream:
             while True:
                 try:
-                    data = self._outbox.get(timeout=HEARTBEAT)
+                    data = self._outbox.get(timeout=HEARTBEAT_SECONDS)
                 except Empty:
                     # Until the agent is ready, sudo would mistake a heartbeat for a password.
                     data = b"\n" if self._ready.is_set() and self._outbox.empty() else b""
@@ -172,15 +172,15 @@ class Connection:
         for data in self._output():
             pending += data
             total += len(data)
-            if len(pending) > LINE_MAX or total > TOTAL_MAX:
-                raise invalid("too much data")
+            if len(pending) > LINE_MAX or total > MAX_ANSWER_BYTES:
+                raise invalid_data_error("too much data")
             if b"\n" in data:
                 *lines, pending = pending.split(b"\n")
                 yield from map(bytes, lines)
 
     def _output(self) -> Iterator[bytes]:
         """Yields standard output as it arrives, and records standard error."""
-        deadline = time.monotonic() + START_LIMIT
+        deadline = time.monotonic() + LOGIN_TIMEOUT
         with selectors.PollSelector() as selector:
             for stream in filter(None, (self._process.stdout, self._process.stderr)):
                 selector.register(stream, selectors.EVENT_READ)
@@ -188,7 +188,9 @@ class Connection:
                 events = selector.select(deadline - time.monotonic())
                 if not events:
                     why = "it stopped answering" if self._ready.is_set() else "the login hangs"
-                    kind = Failure.LOST if self._ready.is_set() else Failure.HANGS
+                    kind = (
+                        ConnectionFailure.LOST if self._ready.is_set() else ConnectionFailure.HANGS
+                    )
                     raise LostError(kind, why, "check the node on its console")
                 for key, _ in events:
                     data = os.read(key.fd, 1 << 16)
@@ -199,19 +201,19 @@ class Connection:
                     else:
                         yield data
                         if self._ready.is_set():
-                            deadline = time.monotonic() + SILENCE
+                            deadline = time.monotonic() + HEARTBEAT_TIMEOUT
 
     def _record_output(self, data: bytes) -> None:
         """Records output that is not an answer, to explain a failure. Replies to sudo's prompt, but only
         once."""
         self._printed += data
-        if len(self._printed) > CHATTER_MAX:
-            raise invalid("too much data")
+        if len(self._printed) > MAX_OTHER_OUTPUT:
+            raise invalid_data_error("too much data")
         if self.route.password is None or self._ready.is_set():
             return
         if PROMPT.encode() in self._printed[-len(data) - len(PROMPT) + 1 :]:
             if self._password_sent:
-                raise LostError(Failure.SUDO_PASSWORD, "sudo rejected the password")
+                raise LostError(ConnectionFailure.SUDO_PASSWORD, "sudo rejected the password")
             self._password_sent = True
             self._outbox.put(os.fsencode(self.route.password) + b"\n")
 
@@ -221,22 +223,25 @@ class Connection:
             with self._lock:
                 answers = self._waiting.pop(number)
         except (ValueError, TypeError, KeyError):
-            raise invalid("an invalid answer") from None
+            raise invalid_data_error("an invalid answer") from None
         answers.put((succeeded is True, value))
 
     def _exit_error(self) -> LostError:
         """Returns the error for a process whose output has ended."""
         printed = self._printed.decode("utf-8", "replace")
         if not self._ready.is_set():
-            return explain(self.route, printed)
+            return explain_login_failure(self.route, printed)
         return LostError(
-            Failure.LOST, ": ".join(filter(None, ("the connection was lost", last_line(printed))))
+            ConnectionFailure.LOST,
+            ": ".join(filter(None, ("the connection was lost", last_line(printed)))),
         )
 
 
-def invalid(what: str) -> LostError:
+def invalid_data_error(what: str) -> LostError:
     """Returns the error for a node that has sent invalid data."""
-    return LostError(Failure.INVALID, f"it sent {what}", "check what its login scripts print")
+    return LostError(
+        ConnectionFailure.INVALID, f"it sent {what}", "check what its login scripts print"
+    )
 
 
 # Why there is no connection, from what ssh, sudo and the shell have printed.
@@ -245,7 +250,9 @@ def invalid(what: str) -> LostError:
 class LostError(Exception):
     """The connection could not be opened, or has ended. `busy` means that another attempt may work."""
 
-    def __init__(self, kind: Failure, why: str, hint: str = "", *, busy: bool = False) -> None:
+    def __init__(
+        self, kind: ConnectionFailure, why: str, hint: str = "", *, busy: bool = False
+    ) -> None:
         super().__init__(why)
         self.kind = kind
         self.why = why
@@ -257,88 +264,88 @@ class LostError(Exception):
         return Unreachable(name, self.kind, self.why, self.hint)
 
 
-class AgentError(Exception):
+class RemoteCallError(Exception):
     """A function of the agent has failed. The connection still works."""
 
 
-class LateError(AgentError):
+class CallTimeoutError(RemoteCallError):
     """A function of the agent has not answered in time, and may still be running."""
 
 
-_AS_ROOT = "allow this user to run Python with sudo, or log in as root"
+_SUDO_HINT = "allow this user to run Python with sudo, or log in as root"
 # A banner or a login script may print anything, so the patterns must not match ordinary sentences.
-_KNOWN = (
+_KNOWN_FAILURES = (
     (
         f"(?m)^{NO_PYTHON}",
-        Failure.NO_PYTHON,
+        ConnectionFailure.NO_PYTHON,
         "it has no Python 3.6 or newer",
         "install python3 there",
     ),
     # These come before the errors of ssh: if sudo has printed something, the login has worked.
     (
         r"sudo(-rs)?: .{0,40}(password|authentication) is required",
-        Failure.SUDO_PASSWORD,
+        ConnectionFailure.SUDO_PASSWORD,
         "sudo needs a password",
         "run hadoctor on a terminal, or log in as root",
     ),
     (
         "sudo: (command )?not found",
-        Failure.SUDO,
+        ConnectionFailure.SUDO,
         "the user is not root, and sudo is not installed",
         "log in as root",
     ),
     (
         "must have a tty",
-        Failure.SUDO,
+        ConnectionFailure.SUDO,
         "sudo requires a terminal",
         "turn off requiretty for this user, or log in as root",
     ),
     (
         "not in the sudoers|is not allowed to (execute|run sudo)|may not run sudo"
         "|I'm afraid I can't do that",
-        Failure.SUDO,
+        ConnectionFailure.SUDO,
         "sudo does not allow it",
-        _AS_ROOT,
+        _SUDO_HINT,
     ),
     (
         "IDENTIFICATION HAS CHANGED",
-        Failure.CHANGED_HOST_KEY,
+        ConnectionFailure.CHANGED_HOST_KEY,
         "its ssh host key has changed",
         "it was reinstalled, or another host has its address: '{}' shows the new key",
     ),
     (
         "Host key verification failed",
-        Failure.UNKNOWN_HOST_KEY,
+        ConnectionFailure.UNKNOWN_HOST_KEY,
         "its ssh host key is unknown",
         "run '{}' once, and compare the fingerprint",
     ),
     (
         r"Permission denied \(|Too many authentication",
-        Failure.LOGIN,
+        ConnectionFailure.LOGIN,
         "ssh login was denied",
         "'{}' must work without a prompt: use ssh-add or ssh-copy-id, or --on USER@NODE",
     ),
     (
         "Could not resolve hostname",
-        Failure.NO_NAME,
+        ConnectionFailure.NO_NAME,
         "its name does not resolve",
         "give its address with --on, or add it to ~/.ssh/config",
     ),
     (
         "Connection refused",
-        Failure.REFUSED,
+        ConnectionFailure.REFUSED,
         "it refuses ssh connections",
         "check that sshd runs there, and that the firewall allows it",
     ),
     (
         "during banner exchange",
-        Failure.HANGS,
-        f"its sshd did not answer in {CONNECT_LIMIT} s",
+        ConnectionFailure.HANGS,
+        f"its sshd did not answer in {CONNECT_TIMEOUT} s",
         "check the node on its console",
     ),
     (
         r"(Connection|Operation|port \d+) timed out|No route to host|Network is unreachable|Host is down",
-        Failure.OFF,
+        ConnectionFailure.OFF,
         "it does not answer on the network",
         "check its power, its network and its firewall",
     ),
@@ -347,16 +354,16 @@ _BUSY = r"_exchange_identification|Connection (closed|reset) by \S+ port"
 """sshd drops connections if many come at once (MaxStartups), as they do on a jump host."""
 
 
-def explain(route: Route, printed: str) -> LostError:
+def explain_login_failure(route: SshRoute, printed: str) -> LostError:
     """Returns the error that explains the output of a failed login."""
     ssh = sh("ssh -- {}", route.destination)
-    for pattern, kind, why, hint in _KNOWN:
+    for pattern, kind, why, hint in _KNOWN_FAILURES:
         if re.search(pattern, printed):
-            if kind is Failure.LOGIN and "SUDO_USER" in os.environ:
+            if kind is ConnectionFailure.LOGIN and "SUDO_USER" in os.environ:
                 hint = "under sudo, ssh has only root's keys: run hadoctor without sudo"
             return LostError(kind, why, hint.format(ssh))
     return LostError(
-        Failure.OTHER,
+        ConnectionFailure.OTHER,
         last_line(printed.replace(PROMPT, "")) or "the login ended without a message",
         f"try '{ssh}'" if route.destination else "",
         busy=re.search(_BUSY, printed) is not None,

@@ -10,45 +10,47 @@ from typing import Any
 
 LOADER = "hadoctor.collect.remote.agent.loader"
 SERVER = "hadoctor.collect.remote.agent.server"
-PROGRAM = "hadoctor.collect.remote.agent.questions"
+PROBE_AGENT = "hadoctor.collect.remote.agent.questions"
 """The agent for the probes."""
 _IMPORT = re.compile(r"^from (hadoctor\.[\w.]+) import (\([^)]*|.*)", re.MULTILINE)
 
 
 @cache
-def text(program: str) -> bytes:
+def agent_source(program: str) -> bytes:
     """Returns an agent as one line of Python, which does not parse if it is cut off."""
-    return _line(modules(program), f"sys.modules[{SERVER!a}].serve(sys.modules[{program!a}])")
+    return _one_line_program(
+        module_sources(program), f"sys.modules[{SERVER!a}].serve(sys.modules[{program!a}])"
+    )
 
 
 @cache
-def script(module: str) -> bytes:
+def standalone_script(module: str) -> bytes:
     """Returns a script that runs without hadoctor, and passes its arguments to the `main` of a module."""
-    return _line(modules(module), f"sys.modules[{module!a}].main(*sys.argv[1:])")
+    return _one_line_program(module_sources(module), f"sys.modules[{module!a}].main(*sys.argv[1:])")
 
 
-def _line(sources: dict[str, str], start: str) -> bytes:
-    code = f"{source(LOADER)}\nmain({list(sources.items())!a})\n{start}"
+def _one_line_program(sources: dict[str, str], start: str) -> bytes:
+    code = f"{module_source(LOADER)}\nmain({list(sources.items())!a})\n{start}"
     return f"exec({code!a})\n".encode("ascii")
 
 
-def modules(program: str) -> dict[str, str]:
+def module_sources(program: str) -> dict[str, str]:
     """Returns the source of each needed module by its name, each after those that it imports at its top."""
     sources: dict[str, str] = {}
 
     def add(name: str) -> None:
         if name not in sources:
-            for dependency in _imported(name):
+            for dependency in _imported_modules(name):
                 add(dependency)
-            sources[name] = source(name)
+            sources[name] = module_source(name)
 
     add(SERVER)
     add(program)
     return sources
 
 
-def _imported(name: str) -> Iterator[str]:
-    for module, names in _IMPORT.findall(source(name)):
+def _imported_modules(name: str) -> Iterator[str]:
+    for module, names in _IMPORT.findall(module_source(name)):
         yield module
         if getattr(find_spec(module), "submodule_search_locations", None):
             yield from filter(
@@ -57,6 +59,6 @@ def _imported(name: str) -> Iterator[str]:
 
 
 @cache
-def source(name: str) -> str:
+def module_source(name: str) -> str:
     spec: Any = find_spec(name)
     return str(spec.loader.get_source(name))

@@ -12,27 +12,27 @@ from functools import partial
 from queue import SimpleQueue
 from typing import NamedTuple
 
-from hadoctor.collect.probe.configuration import CONF_PATH, corosync, lines
+from hadoctor.collect.probe.configuration import CONF_PATH, decode_lines, read_corosync_conf
 from hadoctor.collect.probe.routes import own_interfaces
 from hadoctor.collect.probe.world import World
 from hadoctor.collect.remote.connection import Connection, LostError
-from hadoctor.collect.remote.route import Route
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.command import is_host
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import Failure
+from hadoctor.facts.kinds import ConnectionFailure
 from hadoctor.model.address import Literal, parse
 
 HEAD_START = 2.0
 """Seconds in which only the first route is tried."""
-RETRY = 3.0
+RETRY_PERIOD = 3.0
 """Seconds in which a busy sshd is tried again."""
-_OF_THE_ROUTE = (
-    Failure.OTHER,
-    Failure.NO_NAME,
-    Failure.OFF,
-    Failure.REFUSED,
-    Failure.UNKNOWN_HOST_KEY,
-    Failure.CHANGED_HOST_KEY,
+_ROUTE_FAILURES = (
+    ConnectionFailure.OTHER,
+    ConnectionFailure.NO_NAME,
+    ConnectionFailure.OFF,
+    ConnectionFailure.REFUSED,
+    ConnectionFailure.UNKNOWN_HOST_KEY,
+    ConnectionFailure.CHANGED_HOST_KEY,
 )
 """The failures that another route may avoid. After any other, another route would only add a failed
 login."""
@@ -48,11 +48,11 @@ class Connections:
         self._trying = threading.Lock()
         self._all: list[Connection] = []
 
-    def reach(self, routes: Sequence[Route]) -> Connection:
+    def reach(self, routes: Sequence[SshRoute]) -> Connection:
         """Returns a connection by the first route that works. Raises the LostError of the route that got
         furthest."""
         route, outcome = self._race(routes)
-        if isinstance(outcome, LostError) and outcome.kind is Failure.SUDO_PASSWORD:
+        if isinstance(outcome, LostError) and outcome.kind is ConnectionFailure.SUDO_PASSWORD:
             password = self._password()
             if password is not None:
                 outcome = self._with_password(route._replace(password=password))
@@ -62,15 +62,15 @@ class Connections:
 
     def close(self) -> None:
         for connection in self._all:
-            connection.end(LostError(Failure.LOST, "the connection is closed"))
+            connection.end(LostError(ConnectionFailure.LOST, "the connection is closed"))
 
-    def _race(self, routes: Sequence[Route]) -> tuple[Route, Connection | LostError]:
+    def _race(self, routes: Sequence[SshRoute]) -> tuple[SshRoute, Connection | LostError]:
         """Tries the routes in parallel, the first one with a head start. Returns the deciding route and its
         outcome."""
-        results: SimpleQueue[tuple[Route, Connection | LostError]] = SimpleQueue()
+        results: SimpleQueue[tuple[SshRoute, Connection | LostError]] = SimpleQueue()
         start_others, decided = threading.Event(), threading.Event()
 
-        def attempt(route: Route, delay: float) -> None:
+        def attempt(route: SshRoute, delay: float) -> None:
             start_others.wait(delay)
             if not decided.is_set():
                 route, outcome = self._with_known_key(route, decided)
@@ -82,41 +82,44 @@ class Connections:
                 ):
                     outcome.close()
 
-        seen: list[tuple[Route, Connection | LostError]] = []
+        seen: list[tuple[SshRoute, Connection | LostError]] = []
         for number, route in enumerate(routes):
             threading.Thread(
                 target=attempt, args=(route, HEAD_START if number else 0), daemon=True
             ).start()
-        errors: dict[Route, LostError] = {}
+        errors: dict[SshRoute, LostError] = {}
         for _ in routes:
             seen.append(results.get())
             route, outcome = seen[-1]
             if isinstance(outcome, Connection) or (
-                route == routes[0] and outcome.kind not in _OF_THE_ROUTE
+                route == routes[0] and outcome.kind not in _ROUTE_FAILURES
             ):
                 decided.set()
                 return route, outcome
             # Through a jump host, ssh cannot tell a node that is off from an sshd that hangs.
-            if not (route.jump and outcome.kind is Failure.HANGS and route != routes[0]):
+            if not (route.jump and outcome.kind is ConnectionFailure.HANGS and route != routes[0]):
                 errors[route] = outcome
             start_others.set()
-        return max(errors.items(), key=lambda item: list(Failure).index(item[1].kind))
+        return max(errors.items(), key=lambda item: list(ConnectionFailure).index(item[1].kind))
 
     def _with_known_key(
-        self, route: Route, decided: threading.Event
-    ) -> tuple[Route, Connection | LostError]:
+        self, route: SshRoute, decided: threading.Event
+    ) -> tuple[SshRoute, Connection | LostError]:
         """Opens a route. If ssh does not know the host key, tries the other places where this computer may
         have it."""
-        for variant in _key_places(route):
+        for variant in _host_key_variants(route):
             outcome = self._open(variant, decided)
-            if not isinstance(outcome, LostError) or outcome.kind is not Failure.UNKNOWN_HOST_KEY:
+            if (
+                not isinstance(outcome, LostError)
+                or outcome.kind is not ConnectionFailure.UNKNOWN_HOST_KEY
+            ):
                 return variant, outcome
             if variant.proxmox == route.proxmox:
                 unknown = variant, outcome
         return unknown
 
-    def _open(self, route: Route, decided: threading.Event) -> Connection | LostError:
-        deadline = time.monotonic() + RETRY
+    def _open(self, route: SshRoute, decided: threading.Event) -> Connection | LostError:
+        deadline = time.monotonic() + RETRY_PERIOD
         while True:
             try:
                 connection = Connection(route, self._program)
@@ -132,21 +135,26 @@ class Connections:
             else:
                 return connection
 
-    def _with_password(self, route: Route) -> Connection | LostError:
+    def _with_password(self, route: SshRoute) -> Connection | LostError:
         """Connects with the password for sudo. One node tries it first: a typo on all nodes at once could
         lock the account."""
         with self._trying:
             if self._accepted is None:
                 _, outcome = self._race([route])
-                if isinstance(outcome, Connection) or outcome.kind is Failure.SUDO_PASSWORD:
+                if (
+                    isinstance(outcome, Connection)
+                    or outcome.kind is ConnectionFailure.SUDO_PASSWORD
+                ):
                     self._accepted = isinstance(outcome, Connection)
                 return outcome
         if not self._accepted:
-            return LostError(Failure.SUDO_PASSWORD, "sudo rejected the password on another node")
+            return LostError(
+                ConnectionFailure.SUDO_PASSWORD, "sudo rejected the password on another node"
+            )
         return self._race([route])[1]
 
 
-def _key_places(route: Route) -> Iterator[Route]:
+def _host_key_variants(route: SshRoute) -> Iterator[SshRoute]:
     """Yields the route, and then variants of it that look for the host key elsewhere."""
     yield route
     # Only ssh reads /etc/pve, because access to it can hang.
@@ -154,73 +162,76 @@ def _key_places(route: Route) -> Iterator[Route]:
         yield route._replace(proxmox=True)
     if route.address:
         # known_hosts may have the address instead of the name.
-        yield Route(route.destination.removesuffix(route.host) + route.address, jump=route.jump)
+        yield SshRoute(route.destination.removesuffix(route.host) + route.address, jump=route.jump)
 
 
 # The nodes in the nodelist, and which of them a given host is.
 
-NODES_MAX = 64
-ADDRESSES_MAX = 8
+MAX_NODES = 64
+MAX_ADDRESSES = 8
 """A hostile nodelist must not make us open thousands of connections."""
 _PAIR = re.compile(r"\s*(name|ring\d_addr|cluster_name)\s*:\s*([^\s#}]+)")
 
 
-class Entry(NamedTuple):
+class NodelistEntry(NamedTuple):
     """A node in the nodelist."""
 
     name: str
     addresses: tuple[str, ...]
 
 
-class Host(NamedTuple):
+class ReachedHost(NamedTuple):
     """The machine behind a connection."""
 
     hostname: str
     addresses: frozenset[str]
     cluster: str
 
-    def is_named(self, entry: Entry) -> bool:
-        return _short(entry.name) == _short(self.hostname)
+    def is_named(self, entry: NodelistEntry) -> bool:
+        return _short_name(entry.name) == _short_name(self.hostname)
 
-    def find_entry(self, entries: Iterable[Entry]) -> Entry | None:
+    def find_entry(self, entries: Iterable[NodelistEntry]) -> NodelistEntry | None:
         """Returns the entry that describes this host, or None.
 
         Addresses count more than the host name, which a cloned machine shares with its original."""
 
-        def likeness(entry: Entry) -> tuple[bool, bool, int]:
+        def likeness(entry: NodelistEntry) -> tuple[bool, bool, int]:
             common = len(self.addresses.intersection(entry.addresses))
             return common > 0, self.is_named(entry), common
 
         return max((entry for entry in entries if any(likeness(entry))), key=likeness, default=None)
 
 
-def host(world: World) -> Host:
+def identify_host(world: World) -> ReachedHost:
     """Reads the name, the addresses and the cluster name of a machine."""
-    name, conf = lines(world.read("/proc/sys/kernel/hostname", 256)), lines(world.read(CONF_PATH))
+    name, conf = (
+        decode_lines(world.read("/proc/sys/kernel/hostname", 256)),
+        decode_lines(world.read(CONF_PATH)),
+    )
     interfaces = own_interfaces(world)
     addresses = () if isinstance(interfaces, Unknown) else interfaces.addresses
     pairs = filter(None, map(_PAIR.match, conf))
-    return Host(
+    return ReachedHost(
         next(filter(is_host, name), "unnamed"),
         frozenset(str(address.literal) for address in addresses if not address.literal.loopback),
         next((pair[2] for pair in pairs if pair[1] == "cluster_name"), ""),
     )
 
 
-def entries(world: World) -> list[Entry]:
+def read_nodelist(world: World) -> list[NodelistEntry]:
     """Returns the nodelist, with at most `MAX_NODES` + 1 entries. Names are resolved on the node itself."""
-    written = [keys for keys in _written(world) if keys][: NODES_MAX + 1]
-    by_name: dict[str, Entry] = {}
-    for entry in world.each(partial(_entry, world), written):
+    written = [keys for keys in _node_options(world) if keys][: MAX_NODES + 1]
+    by_name: dict[str, NodelistEntry] = {}
+    for entry in world.each(partial(_resolve_entry, world), written):
         # The second node with a name is known by its address.
         name = entry.addresses[0] if entry.name in by_name and entry.addresses else entry.name
         by_name.setdefault(name, entry._replace(name=name))
     return list(by_name.values())
 
 
-def _written(world: World) -> list[dict[str, str]]:
+def _node_options(world: World) -> list[dict[str, str]]:
     """Returns the name and the ring addresses of each node, by their keys in corosync.conf."""
-    conf = corosync(world)
+    conf = read_corosync_conf(world)
     if not isinstance(conf, Unknown) and conf.nodes:
         nodes = sorted(conf.nodes, key=lambda node: node.position)
         sections = [
@@ -228,7 +239,7 @@ def _written(world: World) -> list[dict[str, str]]:
         ]
     else:
         # A file that corosync rejects is a good reason to look at the other nodes.
-        text = "\n".join(lines(world.read(CONF_PATH)))
+        text = "\n".join(decode_lines(world.read(CONF_PATH)))
         sections = [section.splitlines() for section in re.split(r"(?m)^[ \t]*node\b", text)[1:]]
     pairs = (filter(None, map(_PAIR.match, reversed(section))) for section in sections)
     return [
@@ -236,13 +247,15 @@ def _written(world: World) -> list[dict[str, str]]:
     ]
 
 
-def _entry(world: World, keys: dict[str, str]) -> Entry:
+def _resolve_entry(world: World, keys: dict[str, str]) -> NodelistEntry:
     written = [text for key, text in sorted(keys.items()) if key != "name"]
-    addresses = dict.fromkeys(address for text in written for address in _addresses(world, text))
-    return Entry(keys.get("name") or written[0], tuple(addresses)[:ADDRESSES_MAX])
+    addresses = dict.fromkeys(
+        address for text in written for address in _resolve_addresses(world, text)
+    )
+    return NodelistEntry(keys.get("name") or written[0], tuple(addresses)[:MAX_ADDRESSES])
 
 
-def _addresses(world: World, text: str) -> Iterator[str]:
+def _resolve_addresses(world: World, text: str) -> Iterator[str]:
     resolved = (text,) if isinstance(parse(text), Literal) else world.resolve(text)
     for address in map(parse, () if isinstance(resolved, Unknown) else resolved):
         if (
@@ -253,5 +266,5 @@ def _addresses(world: World, text: str) -> Iterator[str]:
             yield str(address)
 
 
-def _short(name: str) -> str:
+def _short_name(name: str) -> str:
     return name.lower().partition(".")[0]

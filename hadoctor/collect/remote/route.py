@@ -7,20 +7,20 @@ import shlex
 import sys
 from typing import NamedTuple
 
-from hadoctor.command import HOST
+from hadoctor.command import HOST_PATTERN
 
 READY = "hadoctor-is-ready"
 """Printed by the node's Python. Anything before it is a greeting of the login shell."""
 PROMPT = "hadoctor-needs-sudo"
 NO_PYTHON = "hadoctor-found-no-python"
-CONNECT_LIMIT = 5
+CONNECT_TIMEOUT = 5
 PYTHONS = "/usr/bin/python3 /usr/libexec/platform-python /usr/local/bin/python3"
 """The interpreters to try. RHEL 8 may have only the second one."""
 PROXMOX_KEYS = "/etc/pve/nodes/{}/ssh_known_hosts"
 """Where Proxmox VE, since pve-cluster 8.0.6, keeps the host key of each node."""
 _OPTIONS = (
     "BatchMode=yes",
-    f"ConnectTimeout={CONNECT_LIMIT}",
+    f"ConnectTimeout={CONNECT_TIMEOUT}",
     "ConnectionAttempts=1",
     # Ends ssh on a dead network even if hadoctor was killed.
     "ServerAliveInterval=4",
@@ -33,20 +33,20 @@ _OPTIONS = (
     "ForwardAgent=no",
     "ForwardX11=no",
 )
-_ONLY_READ = ("StrictHostKeyChecking=yes", "UpdateHostKeys=no", "CheckHostIP=no")
+_READ_ONLY_KEYS = ("StrictHostKeyChecking=yes", "UpdateHostKeys=no", "CheckHostIP=no")
 """Options that keep ssh from writing to the file with the host keys."""
 # The alarm ends Python if the program never arrives.
-_BOOT = (
+_BOOTSTRAP = (
     "import signal,sys;signal.alarm(10);sys.hexversion<0x3060000 and sys.exit(sys.argv[2]);"
     "print(sys.argv[1],flush=True);exec(sys.stdin.buffer.readline())"
 )
 
 
 def is_destination(text: str) -> bool:
-    return re.fullmatch(r"(?:\w[\w.@-]*@)?" + HOST, text, re.ASCII) is not None
+    return re.fullmatch(r"(?:\w[\w.@-]*@)?" + HOST_PATTERN, text, re.ASCII) is not None
 
 
-class Route(NamedTuple):
+class SshRoute(NamedTuple):
     """How to reach a node with ssh."""
 
     destination: str = ""
@@ -74,7 +74,7 @@ class Route(NamedTuple):
             options += [f"HostName={self.address.replace('%', '%%')}", f"HostKeyAlias={self.host}"]
         if self.proxmox:
             path = PROXMOX_KEYS.format(self.host.replace("%", "%%"))
-            options += [f"UserKnownHostsFile={path}", f"HostKeyAlias={self.host}", *_ONLY_READ]
+            options += [f"UserKnownHostsFile={path}", f"HostKeyAlias={self.host}", *_READ_ONLY_KEYS]
         if self.jump:
             options.append(f"ProxyJump={self.jump}")
         script = f"exec /bin/sh -c '{self._script(PYTHONS)}'"
@@ -88,6 +88,6 @@ class Route(NamedTuple):
         sudo = "sudo -n" if self.password is None else f"sudo -k -S -p {PROMPT}"
         return (
             f'cd /; export LC_ALL=C.UTF-8; [ "$(id -u)" = 0 ] || set -- {sudo}; for p in {pythons}; do '
-            f'[ -x "$p" ] && exec "$@" "$p" -ISB -c "{_BOOT}" {READY} {NO_PYTHON}; done; '
+            f'[ -x "$p" ] && exec "$@" "$p" -ISB -c "{_BOOTSTRAP}" {READY} {NO_PYTHON}; done; '
             f"echo {NO_PYTHON} >&2"
         )

@@ -15,41 +15,41 @@ from queue import SimpleQueue
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from hadoctor.collect.remote.connection import LostError, last_line
-from hadoctor.collect.remote.program import PROGRAM
-from hadoctor.collect.remote.reach import NODES_MAX, Connections
-from hadoctor.collect.remote.route import Route
+from hadoctor.collect.remote.program import PROBE_AGENT
+from hadoctor.collect.remote.reach import MAX_NODES, Connections
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.command import is_host
-from hadoctor.facts.kinds import Failure, Unreachable
+from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.facts.node.host import ClockOffset
 from hadoctor.facts.node.running import RunningMap
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
-    from hadoctor.collect.remote.reach import Entry, Host
+    from hadoctor.collect.remote.reach import NodelistEntry, ReachedHost
     from hadoctor.collect.remote.world import Remote
 
 T = TypeVar("T")
-Look = Callable[["Remote"], "NodeSnapshot"]
-AT_ONCE = 16
+NodeCollector = Callable[["Remote"], "NodeSnapshot"]
+MAX_PARALLEL_NODES = 16
 """How many nodes are probed at the same time; each takes a thread per probe."""
-OTHERS = "other nodes"
+UNNAMED_NODES = "other nodes"
 """The name for nodes whose real names are not known."""
 
 
-class Visit(NamedTuple):
+class NodeResult(NamedTuple):
     """The facts of one node, and how it was reached."""
 
     name: str
     """A unique name that is safe as a file name: the name in the nodelist if there is one."""
     node: NodeSnapshot
-    route: Route
+    route: SshRoute
     python: tuple[int, int]
 
 
 class Survey(NamedTuple):
     """The results for all nodes, in the order of the nodelist."""
 
-    visits: tuple[Visit, ...]
+    visits: tuple[NodeResult, ...]
     unreachable: tuple[Unreachable, ...]
     seconds: float
 
@@ -59,8 +59,8 @@ def survey(
     password: Callable[[], str | None] = lambda: None,
     progress: Callable[[str, int], None] = lambda name, total: None,
     meanwhile: Callable[[], object] = lambda: None,
-    look: Look | None = None,
-    earlier: Sequence[Visit] = (),
+    look: NodeCollector | None = None,
+    earlier: Sequence[NodeResult] = (),
 ) -> Survey:
     """Collects the facts of all nodes. Starts with the destinations `on`, or with this machine; their
     nodelists name the others.
@@ -71,12 +71,12 @@ def survey(
 
     `look` collects the facts of a node, by default with all probes. The nodes of an `earlier` survey are
     only tried by the route that worked then."""
-    routes = [Route(destination) for destination in dict.fromkeys(on or [""])]
+    routes = [SshRoute(destination) for destination in dict.fromkeys(on or [""])]
     known = {result.name: result.route for result in earlier}
-    return _Surveyor(routes, known, password, progress, look or all_probes).run(meanwhile)
+    return _Surveyor(routes, known, password, progress, look or run_all_probes).run(meanwhile)
 
 
-def all_probes(world: Remote, *, thorough: bool = False) -> NodeSnapshot:
+def run_all_probes(world: Remote, *, thorough: bool = False) -> NodeSnapshot:
     """Runs all probes on a node. With `thorough`, also collects the inventory if nothing is wrong."""
     from hadoctor.collect.probe.inventory import with_inventory
     from hadoctor.collect.probe.node import ask, troubled
@@ -93,24 +93,24 @@ class _Surveyor:
 
     def __init__(
         self,
-        start_routes: list[Route],
-        known_routes: dict[str, Route],
+        start_routes: list[SshRoute],
+        known_routes: dict[str, SshRoute],
         password: Callable[[], str | None],
         progress: Callable[[str, int], None],
-        collect: Look,
+        collect: NodeCollector,
     ) -> None:
         self._ask = collect
         self._start_routes = start_routes
         self._known = known_routes
         self._progress = progress
         self._calls: SimpleQueue[Callable[[], None]] = SimpleQueue()
-        self._connections = Connections(PROGRAM, partial(self._call, cache(password)))
-        self._probing = threading.Semaphore(AT_ONCE)
+        self._connections = Connections(PROBE_AGENT, partial(self._call, cache(password)))
+        self._probing = threading.Semaphore(MAX_PARALLEL_NODES)
         self._naming = threading.Lock()
         self._reference = os.urandom(8).hex()
-        self._entries: list[Entry] = []
-        self._hosts: dict[Host, str] = {}
-        self._visits: list[Visit] = []
+        self._entries: list[NodelistEntry] = []
+        self._hosts: dict[ReachedHost, str] = {}
+        self._node_results: list[NodeResult] = []
         self._failed: dict[str, LostError] = {}
         self._started = self._ended = 0
 
@@ -119,9 +119,9 @@ class _Surveyor:
         try:
             for route in self._start_routes:
                 self._start(route.host or os.uname().nodename, partial(self._probe_first, route))
-            from hadoctor.collect.probe.configuration import parsed
+            from hadoctor.collect.probe.configuration import parse_corosync_conf
 
-            parsed(b"totem {\n}\n")  # Builds the parser for the nodelist.
+            parse_corosync_conf(b"totem {\n}\n")  # Builds the parser for the nodelist.
             while self._ended < self._started and not self._entries:
                 self._calls.get()()
             meanwhile()
@@ -129,49 +129,53 @@ class _Surveyor:
                 self._calls.get()()
         finally:
             self._connections.close()
-        if self._visits and not self._entries and len(self._start_routes) == 1:
-            self._unnamed(f"{self._visits[0].name} has no corosync.conf with a nodelist")
+        if self._node_results and not self._entries and len(self._start_routes) == 1:
+            self._record_unnamed(
+                f"{self._node_results[0].name} has no corosync.conf with a nodelist"
+            )
         order = {entry.name: number for number, entry in enumerate(self._entries)}
 
-        def position(result: Visit | Unreachable) -> tuple[int, str]:
+        def position(result: NodeResult | Unreachable) -> tuple[int, str]:
             return order.get(result.name, len(order)), result.name
 
         names = {address: entry.name for entry in self._entries for address in entry.addresses}
         failed = {names.get(name, name): error for name, error in self._failed.items()}
-        seen = {result.name for result in self._visits}
+        seen = {result.name for result in self._node_results}
         unreachable = (error.of(name) for name, error in failed.items() if name not in seen)
         return Survey(
-            tuple(sorted(self._visits, key=position)),
+            tuple(sorted(self._node_results, key=position)),
             tuple(sorted(unreachable, key=position)),
             time.monotonic() - start,
         )
 
-    def _start(self, name: str, work: Callable[[], Visit | None]) -> None:
-        result: Future[Visit | None] = Future()
+    def _start(self, name: str, work: Callable[[], NodeResult | None]) -> None:
+        result: Future[NodeResult | None] = Future()
         result.add_done_callback(lambda _: self._calls.put(partial(self._end, name, result)))
         self._started += 1
-        threading.Thread(target=_settle, args=(result, work), daemon=True).start()
+        threading.Thread(target=_run_into_future, args=(result, work), daemon=True).start()
 
-    def _end(self, name: str, result: Future[Visit | None]) -> None:
+    def _end(self, name: str, result: Future[NodeResult | None]) -> None:
         self._ended += 1
         try:
-            self._visits += filter(None, [result.result()])
+            self._node_results += filter(None, [result.result()])
         except LostError as error:
             self._failed[name] = error
         self._progress(name, self._started)
 
-    def _add(self, listed: list[Entry], first_host: Host, route: Route) -> None:
+    def _add(self, listed: list[NodelistEntry], first_host: ReachedHost, route: SshRoute) -> None:
         """Starts a thread for each node of a nodelist that is not known yet."""
 
-        if len(listed) > NODES_MAX:
-            self._unnamed(f"the nodelist has more than {NODES_MAX} nodes")
+        if len(listed) > MAX_NODES:
+            self._record_unnamed(f"the nodelist has more than {MAX_NODES} nodes")
         known = {word for entry in self._entries for word in (entry.name, *entry.addresses)}
         start_hosts = {start.host for start in self._start_routes}
         first_entry = first_host.find_entry(listed)
-        for entry in listed[:NODES_MAX]:
+        for entry in listed[:MAX_NODES]:
             aliases = {entry.name, *entry.addresses}
             if not is_host(entry.name):
-                self._unnamed(f"'{last_line(entry.name)}' in the nodelist is not a host name")
+                self._record_unnamed(
+                    f"'{last_line(entry.name)}' in the nodelist is not a host name"
+                )
             elif not aliases & known:
                 self._entries.append(entry)
                 if entry != first_entry and not aliases & start_hosts:
@@ -179,13 +183,15 @@ class _Surveyor:
                         entry.name, partial(self._probe_listed, entry, listed, first_host, route)
                     )
 
-    def _unnamed(self, why: str) -> None:
+    def _record_unnamed(self, why: str) -> None:
         """Records why some nodes of the cluster cannot be named."""
-        self._failed[OTHERS] = LostError(Failure.OTHER, why, "name the nodes with --on NODE,NODE")
+        self._failed[UNNAMED_NODES] = LostError(
+            ConnectionFailure.OTHER, why, "name the nodes with --on NODE,NODE"
+        )
 
     # The other methods run in the threads of the nodes.
 
-    def _name(self, host: Host, wanted: str) -> str | None:
+    def _name(self, host: ReachedHost, wanted: str) -> str | None:
         """Reserves a unique name for a host. Returns None if the host was already reached under another
         name."""
         with self._naming:
@@ -202,37 +208,43 @@ class _Surveyor:
         self._calls.put(lambda: result.set_result(function(*arguments)))
         return result.result()
 
-    def _probe_first(self, route: Route) -> Visit | None:
+    def _probe_first(self, route: SshRoute) -> NodeResult | None:
         """Probes a node that the survey starts with, and reports its nodelist."""
         with self._connections.reach([route]) as connection:
-            from hadoctor.collect.remote.reach import entries, host
+            from hadoctor.collect.remote.reach import identify_host, read_nodelist
             from hadoctor.collect.remote.world import Remote
 
             world = Remote(connection)
-            reached, listed = host(world), entries(world)
+            reached, listed = identify_host(world), read_nodelist(world)
             own_entry = reached.find_entry(entry for entry in listed if is_host(entry.name))
             name = self._name(
                 reached, own_entry.name if own_entry else route.host or reached.hostname
             )
             self._calls.put(partial(self._add, listed, reached, route))
-            return self._look(world, name) if name else None
+            return self._probe(world, name) if name else None
 
     def _probe_listed(
-        self, entry: Entry, listed: list[Entry], first_host: Host, route: Route
-    ) -> Visit | None:
+        self,
+        entry: NodelistEntry,
+        listed: list[NodelistEntry],
+        first_host: ReachedHost,
+        route: SshRoute,
+    ) -> NodeResult | None:
         """Probes a node from the nodelist, after checking that ssh has reached the right machine."""
-        from hadoctor.collect.remote.reach import host
+        from hadoctor.collect.remote.reach import identify_host
         from hadoctor.collect.remote.world import Remote
 
-        routes = [self._known[entry.name]] if entry.name in self._known else _routes(entry, route)
+        routes = (
+            [self._known[entry.name]] if entry.name in self._known else _routes_to(entry, route)
+        )
         while True:
             with self._connections.reach(routes) as connection:
                 world = Remote(connection)
-                reached = host(world)
-                wrong_host = _other_host(reached, entry, listed, first_host.cluster)
+                reached = identify_host(world)
+                wrong_host = _describe_wrong_host(reached, entry, listed, first_host.cluster)
                 name = None if wrong_host else self._name(reached, entry.name)
                 if name:
-                    return self._look(world, name)
+                    return self._probe(world, name)
                 wrong_host = wrong_host or self._hosts[reached]
             if wrong_host == entry.name:
                 return None
@@ -242,19 +254,21 @@ class _Surveyor:
                 hint = (
                     "check the name in /etc/hosts and ~/.ssh/config, and who else has its address"
                 )
-                raise LostError(Failure.WRONG_HOST, f"ssh to it reaches {wrong_host}", hint)
+                raise LostError(
+                    ConnectionFailure.WRONG_HOST, f"ssh to it reaches {wrong_host}", hint
+                )
 
-    def _look(self, world: Remote, name: str) -> Visit:
+    def _probe(self, world: Remote, name: str) -> NodeResult:
         with self._probing:
             node = self._ask(world)
         # Incomplete facts would look like a node on which many programs are broken.
         if world.connection.lost is not None:
             raise world.connection.lost
         facts = {**node.facts, ClockOffset: world.offset._replace(reference=self._reference)}
-        return Visit(name, node._replace(facts=facts), world.connection.route, world.python)
+        return NodeResult(name, node._replace(facts=facts), world.connection.route, world.python)
 
 
-def _settle(result: Future[T], work: Callable[[], T]) -> None:
+def _run_into_future(result: Future[T], work: Callable[[], T]) -> None:
     """Runs `work`, and stores its result or its exception in the future."""
     try:
         result.set_result(work())
@@ -262,13 +276,13 @@ def _settle(result: Future[T], work: Callable[[], T]) -> None:
         result.set_exception(error)
 
 
-def _routes(entry: Entry, first: Route) -> list[Route]:
+def _routes_to(entry: NodelistEntry, first: SshRoute) -> list[SshRoute]:
     """Returns the routes to a node: by name, by each address, and through the first node. All use the same
     user."""
     destination = first.destination.removesuffix(first.host) + entry.name
     routes = [
-        Route(destination),
-        *(Route(destination, address) for address in entry.addresses if address != entry.name),
+        SshRoute(destination),
+        *(SshRoute(destination, address) for address in entry.addresses if address != entry.name),
     ]
     if first.destination:
         jump = (
@@ -276,11 +290,13 @@ def _routes(entry: Entry, first: Route) -> list[Route]:
             if ":" in first.host
             else first.destination
         )
-        routes.append(Route(destination, next(iter(entry.addresses), ""), jump))
+        routes.append(SshRoute(destination, next(iter(entry.addresses), ""), jump))
     return routes
 
 
-def _other_host(reached: Host, entry: Entry, listed: list[Entry], cluster: str) -> str:
+def _describe_wrong_host(
+    reached: ReachedHost, entry: NodelistEntry, listed: list[NodelistEntry], cluster: str
+) -> str:
     """Describes the machine that was reached instead of `entry`; empty if it is the right one.
 
     A name like node2 may mean another machine on this computer than in the cluster."""
@@ -296,13 +312,13 @@ def _other_host(reached: Host, entry: Entry, listed: list[Entry], cluster: str) 
 # every survey does this, because `--all --fix` would then change nodes that no nodelist names.
 
 
-def running_nodes(visits: Sequence[Visit], unreachable: Sequence[Unreachable]) -> list[str]:
+def running_nodes(visits: Sequence[NodeResult], unreachable: Sequence[Unreachable]) -> list[str]:
     """Returns the destinations for another survey; empty if this one had a nodelist."""
     first, *others = visits
     running, route = first.node.facts.get(RunningMap), first.route
-    unnamed = any(node.name == OTHERS for node in unreachable)
+    unnamed = any(node.name == UNNAMED_NODES for node in unreachable)
     if others or not unnamed or not isinstance(running, RunningMap):
         return []
     user = route.destination.removesuffix(route.host)
-    peers = (node.name for node in running.nodes[:NODES_MAX] if node != running.own)
+    peers = (node.name for node in running.nodes[:MAX_NODES] if node != running.own)
     return [route.destination or first.name, *(user + peer for peer in peers if is_host(peer))]

@@ -10,54 +10,57 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar, cast, get_type_hints
 
 from hadoctor.collect.probe.configuration import CONF_PATH
-from hadoctor.collect.probe.identity import NAMES
-from hadoctor.collect.probe.pacemaker import COMMAND, GLANCE
-from hadoctor.collect.probe.tasks import PATIENCE, old_logs
+from hadoctor.collect.probe.identity import PROCESS_NAMES
+from hadoctor.collect.probe.pacemaker import CRM_MON, INITIAL_TIMEOUT
+from hadoctor.collect.probe.tasks import OLD_LOGS_TIMEOUT, read_old_logs
 from hadoctor.collect.probe.world import (
-    LIMIT,
+    COMMAND_TIMEOUT,
     SIZE_MAX,
-    Answered,
+    CommandResult,
     FileStat,
+    PacketReplies,
     ProcessInfo,
-    Ran,
     Space,
 )
 from hadoctor.collect.remote.connection import (
-    AgentError,
+    CallTimeoutError,
     Connection,
-    LateError,
     LostError,
+    RemoteCallError,
     connect,
-    invalid,
+    invalid_data_error,
     last_line,
 )
-from hadoctor.collect.remote.route import Route
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.kinds import Failure
+from hadoctor.facts.kinds import ConnectionFailure
 from hadoctor.facts.logs.catalogue import vocabulary
 from hadoctor.facts.node.host import ClockOffset
 from hadoctor.facts.node.traffic import Capture
 from hadoctor.facts.serialize import LoadError, load
-from hadoctor.util.sandbox import Job, Result
+from hadoctor.util.sandbox import SandboxJob, SandboxResult
 
 T = TypeVar("T")
 Item = TypeVar("Item")
-SLACK = 10.0
+EXTRA_TIMEOUT = 10.0
 """Seconds to wait for an answer, beyond the timeout of its command."""
-AT_ONCE = 16
+MAX_PARALLEL_CALLS = 16
 """How many remote calls `each` makes at the same time."""
-COMMON = (
+COMMON_REQUESTS = (
     ("reads", [CONF_PATH], SIZE_MAX),
     ("reads", ["/proc/sys/kernel/hostname"], 256),
     ("stat", "/run/systemd/system"),
-    ("processes", sorted(NAMES)),
+    ("processes", sorted(PROCESS_NAMES)),
 )
 """The requests that many probes begin with. They are sent once, while the clock is measured."""
-IN_ORDER = (("run", COMMAND, GLANCE), ("run", ("ip", "-j", "addr"), LIMIT))
+ORDERED_REQUESTS = (
+    ("run", CRM_MON, INITIAL_TIMEOUT),
+    ("run", ("ip", "-j", "addr"), COMMAND_TIMEOUT),
+)
 """More such requests, sent in order: the addresses must not be older than the first status of the
 resources."""
 CLOCK_SAMPLES = 3
-LATEST = 2.0**34
+MAX_CLOCK_TIME = 2.0**34
 """A time in seconds since the epoch that is later than Linux can set its clock."""
 
 
@@ -75,10 +78,10 @@ class Remote:
         words = {"corosync", "pacemaker", *vocabulary()}
         started = self._ask(tuple[bool, tuple[int, int]], "start", " ".join(words).encode())
         self.root, self.python = self._require(started)
-        with ThreadPoolExecutor(len(COMMON) + 1) as pool:
+        with ThreadPoolExecutor(len(COMMON_REQUESTS) + 1) as pool:
             # What fails here is asked again when it is needed.
-            pool.submit(self._prefetch, *IN_ORDER)
-            pool.map(self._prefetch, COMMON)
+            pool.submit(self._prefetch, *ORDERED_REQUESTS)
+            pool.map(self._prefetch, COMMON_REQUESTS)
             self.offset = min(
                 (self._offset() for _ in range(CLOCK_SAMPLES)), key=lambda offset: offset.error
             )
@@ -87,17 +90,17 @@ class Remote:
         return self.reads([path], size)[0]
 
     def reads(self, paths: Sequence[str], size: int) -> tuple[bytes | Unknown, ...]:
-        contents = self._many(tuple[bytes | Unknown, ...], "reads", paths, size)
-        return tuple(self._limited(data, size) for data in contents)
+        contents = self._ask_per_path(tuple[bytes | Unknown, ...], "reads", paths, size)
+        return tuple(self._check_size(data, size) for data in contents)
 
     def stats(self, paths: Sequence[str]) -> tuple[FileStat | Unknown, ...]:
-        return self._many(tuple[FileStat | Unknown, ...], "stats", paths)
+        return self._ask_per_path(tuple[FileStat | Unknown, ...], "stats", paths)
 
     def listings(self, folders: Sequence[str]) -> tuple[tuple[str, ...] | Unknown, ...]:
-        return self._many(tuple[tuple[str, ...] | Unknown, ...], "listings", folders)
+        return self._ask_per_path(tuple[tuple[str, ...] | Unknown, ...], "listings", folders)
 
     def tail(self, path: str, size: int) -> bytes | Unknown:
-        return self._limited(self._ask(bytes, "tail", path, size), size)
+        return self._check_size(self._ask(bytes, "tail", path, size), size)
 
     def stat(self, path: str) -> FileStat | Unknown:
         return self._ask(FileStat, "stat", path)
@@ -112,11 +115,11 @@ class Remote:
     def space(self, path: str) -> Space | Unknown:
         return self._ask(Space, "space", path)
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
         result = self._ask(tuple[int, bytes, bytes], "run", command, limit, limit=limit)
         if isinstance(result, Unknown):
             return result
-        return Ran(
+        return CommandResult(
             result[0], *(output[:SIZE_MAX].decode("utf-8", "replace") for output in result[1:])
         )
 
@@ -131,8 +134,8 @@ class Remote:
 
     def send(
         self, paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
-    ) -> Answered | Unknown:
-        return self._ask(Answered, "send", paths, addresses)
+    ) -> PacketReplies | Unknown:
+        return self._ask(PacketReplies, "send", paths, addresses)
 
     def listen(self, peers: list[str], ports: list[int], seconds: float) -> Capture | Unknown:
         return self._ask(Capture, "listen", peers, ports, seconds, limit=seconds)
@@ -144,13 +147,13 @@ class Remote:
         time.sleep(seconds)
 
     def each(self, function: Callable[[Item], T], items: Iterable[Item]) -> list[T]:
-        with ThreadPoolExecutor(AT_ONCE) as pool:
+        with ThreadPoolExecutor(MAX_PARALLEL_CALLS) as pool:
             return list(pool.map(function, items))
 
     def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
         kind: type[T] = get_type_hints(task)["return"]
         return self._ask(
-            kind, "task", task.__name__, arguments, limit=PATIENCE * (task is old_logs)
+            kind, "task", task.__name__, arguments, limit=OLD_LOGS_TIMEOUT * (task is read_old_logs)
         )
 
     def _prefetch(self, *requests: tuple[Any, ...]) -> None:
@@ -164,7 +167,7 @@ class Remote:
         start, before = time.monotonic(), time.time()
         node_time = self._ask(float, "now")
         half_trip = (time.monotonic() - start) / 2
-        if isinstance(node_time, float) and not 0 <= node_time < LATEST:
+        if isinstance(node_time, float) and not 0 <= node_time < MAX_CLOCK_TIME:
             node_time = self._reject()
         return ClockOffset(self._require(node_time) - before - half_trip, half_trip)
 
@@ -174,16 +177,19 @@ class Remote:
             cached = self._common.get(repr((name, *arguments)))
             return cast(
                 "T",
-                load(kind, cached or self.connection.ask(name, *arguments, limit=limit + SLACK)),
+                load(
+                    kind,
+                    cached or self.connection.ask(name, *arguments, limit=limit + EXTRA_TIMEOUT),
+                ),
             )
         except LoadError:
             return self._reject()
-        except LateError as error:
+        except CallTimeoutError as error:
             return Unknown(str(error), Missing.NO_ANSWER)
-        except (LostError, AgentError) as error:
+        except (LostError, RemoteCallError) as error:
             return Unknown(str(error))
 
-    def _many(
+    def _ask_per_path(
         self, kind: type[tuple[T, ...]], name: str, paths: Sequence[str], *arguments: Any
     ) -> tuple[T | Unknown, ...]:
         """Makes a remote call that must return one answer for each path."""
@@ -195,43 +201,45 @@ class Remote:
     def _require(self, answer: T | Unknown) -> T:
         """Returns the answer. If it is unknown, ends the connection and raises LostError."""
         if isinstance(answer, Unknown):
-            error = self.connection.lost or LostError(Failure.LOST, last_line(answer.why))
+            error = self.connection.lost or LostError(ConnectionFailure.LOST, last_line(answer.why))
             self.connection.end(error)
             raise error
         return answer
 
-    def _limited(self, data: bytes | Unknown, size: int) -> bytes | Unknown:
+    def _check_size(self, data: bytes | Unknown, size: int) -> bytes | Unknown:
         """Returns the data, or rejects it if it is longer than requested."""
         return self._reject() if isinstance(data, bytes) and len(data) > size else data
 
     def _reject(self) -> Unknown:
         """Ends the connection: after one invalid answer, none of the others can be trusted."""
-        error = invalid("an invalid answer")
+        error = invalid_data_error("an invalid answer")
         self.connection.end(error)
         return Unknown(error.why)
 
 
 # A node's own crm_simulate may be the only one available, and it is the right release.
 
-PROGRAM = "hadoctor.collect.remote.agent.simulations"
+SIMULATION_AGENT = "hadoctor.collect.remote.agent.simulations"
 
 
 class Simulator:
     """Runs crm_simulate on a node. Connects at the first run, and does not try again if that fails."""
 
-    def __init__(self, route: Route) -> None:
+    def __init__(self, route: SshRoute) -> None:
         self._route = route
         self._connection: Connection | LostError | None = None
         self._connecting = threading.Lock()
 
-    def run(self, job: Job) -> Result | str:
+    def run(self, job: SandboxJob) -> SandboxResult | str:
         try:
-            answer = self._connected().ask("run", *job, limit=job.limit + SLACK)
-            result: Result | str = answer if isinstance(answer, str) else load(Result, answer)
-        except (LostError, AgentError) as error:
+            answer = self._connected().ask("run", *job, limit=job.limit + EXTRA_TIMEOUT)
+            result: SandboxResult | str = (
+                answer if isinstance(answer, str) else load(SandboxResult, answer)
+            )
+        except (LostError, RemoteCallError) as error:
             result = str(error)
         except LoadError:
-            result = invalid("an invalid answer").why
+            result = invalid_data_error("an invalid answer").why
         host = self._route.host
         return f"{host}: {last_line(result)}" if isinstance(result, str) and host else result
 
@@ -242,7 +250,7 @@ class Simulator:
     def _connected(self) -> Connection:
         with self._connecting:
             try:
-                self._connection = self._connection or connect(self._route, PROGRAM)
+                self._connection = self._connection or connect(self._route, SIMULATION_AGENT)
             except LostError as error:
                 self._connection = error
         if isinstance(self._connection, LostError):

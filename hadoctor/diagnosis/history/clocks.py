@@ -7,7 +7,14 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.diagnosis.history.incident import ROUNDED, Line, Seen, Skew, between, merged
+from hadoctor.diagnosis.history.incident import (
+    ROUNDING_ERROR,
+    Line,
+    NodeEvent,
+    Skew,
+    events_between,
+    merge_events,
+)
 from hadoctor.facts.logs.events import Event, NodeLog
 
 # All members log a new ring, a new version of the CIB or the result of a fencing at the same moment. So the
@@ -16,21 +23,21 @@ from hadoctor.facts.logs.events import Event, NodeLog
 ZONE_STEP = 900
 """All time zones differ by a multiple of this many seconds."""
 ZONE_MAX = 26 * 3600
-TOLERATED = 1.5
+OFFSET_TOLERANCE = 1.5
 """The clock offset in seconds that is ignored, as it can come from rounding and from delays in logging."""
-SPLIT_APART = 10.0
+SPLIT_SPREAD = 10.0
 """Seconds by which the two sides of a split may differ in forming their rings."""
-PLAUSIBLE = 600.0
+MAX_INEXACT_OFFSET = 600.0
 """The largest offset in seconds that is accepted from events that match only approximately."""
-_JUMPS = ("boot", "clock-stepped")
+_CLOCK_JUMP_KINDS = ("boot", "clock-stepped")
 
-_Key = tuple[str, ...]
-_ALIKE = "alike"
+_EventKey = tuple[str, ...]
+_INEXACT = "alike"
 """The first element of the key of an event that has no unique identifier, or that nodes need not log at the
 same moment."""
 
 
-class Aligned(NamedTuple):
+class AlignedLogs(NamedTuple):
     """The logs of all nodes on one clock, and the clock offsets that were corrected."""
 
     logs: tuple[NodeLog, ...]
@@ -41,7 +48,7 @@ class Aligned(NamedTuple):
     skews: tuple[Skew, ...] = ()
 
 
-class _Reading(NamedTuple):
+class _OffsetReading(NamedTuple):
     """One measurement of the offset between a node's clock and the common clock."""
 
     time: float
@@ -53,12 +60,12 @@ class _Reading(NamedTuple):
     lines: tuple[Line, ...] = ()
 
 
-def aligned(logs: Sequence[NodeLog]) -> Aligned:
+def align_clocks(logs: Sequence[NodeLog]) -> AlignedLogs:
     """Returns the logs with their times converted to the clock of one reference node."""
     if not logs:
-        return Aligned(())
-    shared = {log.node: _shared(log) for log in logs}
-    reference = _reference(logs, shared)
+        return AlignedLogs(())
+    shared = {log.node: _shared_events(log) for log in logs}
+    reference = _choose_reference(logs, shared)
     common, corrected = dict(shared[reference.node]), {reference.node: reference}
     waiting = [log for log in logs if log is not reference]
     skews = []
@@ -66,105 +73,115 @@ def aligned(logs: Sequence[NodeLog]) -> Aligned:
         # A node may share events only with one that is not the reference.
         log = max(waiting, key=lambda other: len(shared[other.node].keys() & common.keys()))
         waiting.remove(log)
-        readings = _readings(shared[log.node], common)
-        clock = _Clock(log, readings, zoned=None not in (log.zone, reference.zone))
+        readings = _offset_readings(shared[log.node], common)
+        clock = _NodeClock(log, readings, zoned=None not in (log.zone, reference.zone))
         corrected[log.node] = clock.correct_log(log)
         for key, entry in shared[log.node].items():
             common.setdefault(key, entry._replace(event=clock.correct_event(entry.event)))
         skews += clock.skews(log.node)
-    return Aligned(
+    return AlignedLogs(
         tuple(corrected[log.node] for log in logs), reference.node, reference.zone, tuple(skews)
     )
 
 
-def _keys(event: Event) -> Iterator[_Key]:
+def _event_keys(event: Event) -> Iterator[_EventKey]:
     """Yields the keys by which the same event can be recognised in the logs of other nodes."""
     values = event.values
     if event.kind == "ring":
         yield ("ring", values["ring"])
         if "left" in values and "joined" not in values:
-            yield (_ALIKE, "split", values["ring"].replace(":", ".").rpartition(".")[2])
+            yield (_INEXACT, "split", values["ring"].replace(":", ".").rpartition(".")[2])
     elif event.kind == "ring-number":
-        yield (_ALIKE, "number", values["number"])
+        yield (_INEXACT, "number", values["number"])
     elif event.kind == "fenced" and (name := values.get("id") or values.get("operation")):
         yield ("fencing", name)
     elif event.kind == "peer-stopping" and "stamp" in values:
         yield ("shutdown", values["peer"], values["stamp"])
     elif event.kind in ("fenced", "joined"):
-        yield (_ALIKE, event.kind, values.get("target") or values["peer"])
+        yield (_INEXACT, event.kind, values.get("target") or values["peer"])
     elif event.kind.startswith("cib-") and "version" in values:
         yield ("cib", event.kind, values["version"])
 
 
-def _shared(log: NodeLog) -> dict[_Key, Seen]:
+def _shared_events(log: NodeLog) -> dict[_EventKey, NodeEvent]:
     """Returns the events that other nodes log too, by key. An event that this node logged at several
     different times is left out."""
-    by_key: dict[_Key, list[Event]] = defaultdict(list)
+    by_key: dict[_EventKey, list[Event]] = defaultdict(list)
     pauses = [event.time for event in log.events if event.kind == "paused"]
     for event in log.events:
-        for key in _keys(event):
+        for key in _event_keys(event):
             # A node that was paused learns of changes late, so its time stamps for them are useless.
             paused = bisect_right(pauses, event.time + 1) > bisect_left(pauses, event.time - 60)
             if key[0] == "ring" or not paused:
                 by_key[key].append(event)
     return {
-        key: Seen(log.node, next((event for event in copies if event.time % 1), copies[0]))
+        key: NodeEvent(log.node, next((event for event in copies if event.time % 1), copies[0]))
         for key, copies in by_key.items()
-        if copies[0].time and copies[-1].time - copies[0].time <= ROUNDED
+        if copies[0].time and copies[-1].time - copies[0].time <= ROUNDING_ERROR
     }
 
 
-def _readings(local: dict[_Key, Seen], common: dict[_Key, Seen]) -> list[_Reading]:
+def _offset_readings(
+    local: dict[_EventKey, NodeEvent], common: dict[_EventKey, NodeEvent]
+) -> list[_OffsetReading]:
     """Returns one measurement of the clock offset for each event that is in both `local` and `common`."""
     readings = []
     for key in local.keys() & common.keys():
-        offset, exact = local[key].time - common[key].time, key[0] != _ALIKE
-        if exact or abs(offset) < PLAUSIBLE or abs(offset - _zone(offset)) < SPLIT_APART:
+        offset, exact = local[key].time - common[key].time, key[0] != _INEXACT
+        if (
+            exact
+            or abs(offset) < MAX_INEXACT_OFFSET
+            or abs(offset - _zone_offset(offset)) < SPLIT_SPREAD
+        ):
             readings.append(
-                _Reading(local[key].time, offset, exact, (local[key].line, common[key].line))
+                _OffsetReading(local[key].time, offset, exact, (local[key].line, common[key].line))
             )
     return sorted(readings)
 
 
-def _zone(offset: float) -> int:
+def _zone_offset(offset: float) -> int:
     """Returns the part of a clock offset that a time zone can explain."""
     return round(offset / ZONE_STEP) * ZONE_STEP if abs(offset) <= ZONE_MAX else 0
 
 
-def _reference(logs: Sequence[NodeLog], shared: dict[str, dict[_Key, Seen]]) -> NodeLog:
+def _choose_reference(
+    logs: Sequence[NodeLog], shared: dict[str, dict[_EventKey, NodeEvent]]
+) -> NodeLog:
     """Returns the log of the node whose clock agrees with most others, and which was interrupted least."""
     zones = Counter(log.zone for log in logs)
 
     def merit(log: NodeLog) -> tuple[int, ...]:
-        others = (_readings(shared[log.node], events) for events in shared.values())
+        others = (_offset_readings(shared[log.node], events) for events in shared.values())
         offsets = [
             _median(reading.offset for reading in readings) for readings in others if readings
         ]
         return (
-            sum(abs(offset - _zone(offset)) <= TOLERATED for offset in offsets),
+            sum(abs(offset - _zone_offset(offset)) <= OFFSET_TOLERANCE for offset in offsets),
             log.zone is not None,
-            sum(abs(offset) <= TOLERATED for offset in offsets),
+            sum(abs(offset) <= OFFSET_TOLERANCE for offset in offsets),
             zones[log.zone],
-            -sum(event.kind in (*_JUMPS, "corosync", "pacemakerd") for event in log.events),
+            -sum(
+                event.kind in (*_CLOCK_JUMP_KINDS, "corosync", "pacemakerd") for event in log.events
+            ),
         )
 
     return max(logs, key=merit)
 
 
-class _Clock:
+class _NodeClock:
     """Converts the times of one node to the common clock.
 
     The node's clock may jump at a boot, or when the time service steps it. The jumps divide the log into
     segments, each with its own offset."""
 
-    def __init__(self, log: NodeLog, readings: list[_Reading], *, zoned: bool) -> None:
+    def __init__(self, log: NodeLog, readings: list[_OffsetReading], *, zoned: bool) -> None:
         """Assigns the readings to the segments. `zoned` is true if the time zones of both logs are
         known."""
         median = _median(reading.offset for reading in readings) if readings else 0.0
-        self.zone = 0 if zoned else _zone(median)
-        self.jumps = [event for event in log.events if event.kind in _JUMPS]
+        self.zone = 0 if zoned else _zone_offset(median)
+        self.jumps = [event for event in log.events if event.kind in _CLOCK_JUMP_KINDS]
         self.jump_times = [jump.time for jump in self.jumps]
-        self.segments: list[list[_Reading]] = [[] for _ in range(len(self.jumps) + 1)]
+        self.segments: list[list[_OffsetReading]] = [[] for _ in range(len(self.jumps) + 1)]
         for reading in readings:
             self.segments[bisect_right(self.jump_times, reading.time)].append(reading)
         for index, segment in enumerate(self.segments):
@@ -174,13 +191,15 @@ class _Clock:
             if not segment or not segment[0].exact:
                 self.segments[index] = [self._estimate(index, exact, segment)]
 
-    def _estimate(self, index: int, exact: list[_Reading], rough: list[_Reading]) -> _Reading:
+    def _estimate(
+        self, index: int, exact: list[_OffsetReading], rough: list[_OffsetReading]
+    ) -> _OffsetReading:
         """Returns a reading for a segment that has no exact one.
 
         That is the last exact reading before the segment, or else the next one, adjusted for the clock
         steps in between. The median of the `rough` readings is used instead if it clearly disagrees."""
         begin = self.jump_times[index - 1] if index else float("-inf")
-        estimate = _Reading(begin, self.zone)
+        estimate = _OffsetReading(begin, self.zone)
         if exact:
             estimate = exact[
                 max(0, bisect_left(exact, begin, key=lambda reading: reading.time) - 1)
@@ -193,7 +212,7 @@ class _Clock:
             )
         if rough:
             median = sorted(rough, key=lambda reading: reading.offset)[len(rough) // 2]
-            return median if abs(median.offset - estimate.offset) > SPLIT_APART else estimate
+            return median if abs(median.offset - estimate.offset) > SPLIT_SPREAD else estimate
         return estimate
 
     def correct_time(self, time: float) -> float:
@@ -202,7 +221,7 @@ class _Clock:
         offset = min(
             segment[max(0, at - 1) : at + 1], key=lambda reading: abs(reading.time - time)
         ).offset
-        return time - (offset if abs(offset - self.zone) > TOLERATED else self.zone)
+        return time - (offset if abs(offset - self.zone) > OFFSET_TOLERANCE else self.zone)
 
     def correct_event(self, event: Event) -> Event:
         return event._replace(time=self.correct_time(event.time)) if event.time else event
@@ -227,7 +246,7 @@ class _Clock:
         )
         worst = max(medians, key=lambda reading: abs(reading.offset - self.zone))
         seconds = worst.offset - self.zone
-        return [Skew(node, seconds, worst.lines)] if abs(seconds) > TOLERATED else []
+        return [Skew(node, seconds, worst.lines)] if abs(seconds) > OFFSET_TOLERANCE else []
 
 
 def _median(values: Iterable[float]) -> float:
@@ -238,7 +257,7 @@ def _median(values: Iterable[float]) -> float:
 
 # Node names. Corosync logs node IDs, Pacemaker logs node names, and syslog logs host names.
 
-_NAMING = {
+_NODE_NAME_FIELDS = {
     "lost": "peer",
     "joined": "peer",
     "node-id": "name",
@@ -247,24 +266,24 @@ _NAMING = {
     "started": "where",
 }
 """For each kind of event, the field that holds the name of a node."""
-_MISSED = {"lost": "peer", "ha-node-unknown": "peer", "decided": "target"}
-NOTICED = 30.0
+_LOST_NODE_FIELDS = {"lost": "peer", "ha-node-unknown": "peer", "decided": "target"}
+LOSS_NOTICE_DELAY = 30.0
 """Seconds within which a resource manager notices that a node has left the ring."""
 
 
-def renamed(logs: Sequence[NodeLog]) -> list[NodeLog]:
+def with_cluster_names(logs: Sequence[NodeLog]) -> list[NodeLog]:
     """Returns the logs under the node names that the cluster uses, where those differ from the host
     names."""
     used = {
-        event.values.get(_NAMING[event.kind], "")
+        event.values.get(_NODE_NAME_FIELDS[event.kind], "")
         for log in logs
         for event in log.events
-        if event.kind in _NAMING
+        if event.kind in _NODE_NAME_FIELDS
     }
     stated, taken, result = stated_names(logs), {log.node for log in logs}, []
     for log in logs:
-        same_host = [name for name in sorted(used) if _short(name) == _short(log.node)]
-        name = stated.get(_own_id(log)) or next(iter(same_host), "")
+        same_host = [name for name in sorted(used) if _short_name(name) == _short_name(log.node)]
+        name = stated.get(_local_node_id(log)) or next(iter(same_host), "")
         if log.node not in used and name in used and name not in taken:
             taken.add(name)
             result.append(log._replace(node=name))
@@ -273,29 +292,31 @@ def renamed(logs: Sequence[NodeLog]) -> list[NodeLog]:
     return result
 
 
-def by_id(logs: Sequence[NodeLog]) -> dict[str, str]:
+def node_names_by_id(logs: Sequence[NodeLog]) -> dict[str, str]:
     """Returns the node names by ID, as far as the logs state them or allow inferring them."""
     stated = stated_names(logs)
-    known = {_short(log.node): log.node for log in logs}
-    names = {number: known.get(_short(name), name) for number, name in stated.items()}
-    names |= {number: log.node for log in logs if (number := _own_id(log))}
-    losses = merged(logs, _MISSED)
-    for ring in merged(logs, {"ring"}):
+    known = {_short_name(log.node): log.node for log in logs}
+    names = {number: known.get(_short_name(name), name) for number, name in stated.items()}
+    names |= {number: log.node for log in logs if (number := _local_node_id(log))}
+    losses = merge_events(logs, _LOST_NODE_FIELDS)
+    for ring in merge_events(logs, {"ring"}):
         numbers = set(ring.get("left").split()) - names.keys()
-        after = between(losses, ring.time - 1, ring.time + NOTICED)
-        peers = {event.get(_MISSED[event.kind]) for event in after if event.node == ring.node}
+        after = events_between(losses, ring.time - 1, ring.time + LOSS_NOTICE_DELAY)
+        peers = {
+            event.get(_LOST_NODE_FIELDS[event.kind]) for event in after if event.node == ring.node
+        }
         peers -= set(names.values())
         if len(numbers) == len(peers) == 1:
             names[numbers.pop()] = peers.pop()
     return names
 
 
-def unnamed(number: str) -> str:
+def placeholder_name(number: str) -> str:
     """Returns the placeholder for a node of which only the ID is known."""
     return f"node ID {number}"
 
 
-def _short(name: str) -> str:
+def _short_name(name: str) -> str:
     return name.partition(".")[0].lower()
 
 
@@ -311,7 +332,7 @@ def stated_names(logs: Sequence[NodeLog]) -> dict[str, str]:
     return names
 
 
-def _own_id(log: NodeLog) -> str:
+def _local_node_id(log: NodeLog) -> str:
     """Returns the node's own ID: the one that is in all its rings, and that it never logs as a peer.
     Returns an empty string if that is ambiguous."""
     rings: Counter[str] = Counter()

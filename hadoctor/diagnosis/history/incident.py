@@ -125,13 +125,13 @@ class History(NamedTuple):
 
 # Merging the log events of all nodes.
 
-ROUNDED = 1.1
+ROUNDING_ERROR = 1.1
 """Seconds by which the time stamps of one message may differ, as some logs have only whole seconds."""
-_COMPARED = 200
+_DUPLICATE_LOOKBACK = 200
 """The number of recent events of a kind that are searched for a duplicate."""
 
 
-class Seen(NamedTuple):
+class NodeEvent(NamedTuple):
     """A log event, together with the node that logged it."""
 
     node: str
@@ -158,31 +158,35 @@ class Seen(NamedTuple):
         return Step(self.time, node or self.node, self.kind, text, (self.line,), decisive)
 
 
-def merged(logs: Sequence[NodeLog], kinds: Container[str]) -> list[Seen]:
+def merge_events(logs: Sequence[NodeLog], kinds: Container[str]) -> list[NodeEvent]:
     """Returns the events of these kinds from all nodes, in order of time. A message that is in several logs
     of a node appears once."""
-    entries = [Seen(log.node, event) for log in logs for event in _once(log.events, kinds)]
+    entries = [
+        NodeEvent(log.node, event) for log in logs for event in _deduplicate(log.events, kinds)
+    ]
     return sorted(entries, key=lambda entry: entry.event.time)
 
 
-def between(entries: Sequence[Seen], first: float, last: float) -> Sequence[Seen]:
+def events_between(entries: Sequence[NodeEvent], first: float, last: float) -> Sequence[NodeEvent]:
     """Returns the entries from `first` to `last` inclusive. `entries` must be in order of time."""
     begin = bisect_left(entries, first, key=lambda entry: entry.event.time)
     return entries[begin : bisect_right(entries, last, key=lambda entry: entry.event.time)]
 
 
-def _once(events: Iterable[Event], kinds: Container[str]) -> list[Event]:
+def _deduplicate(events: Iterable[Event], kinds: Container[str]) -> list[Event]:
     """Returns the events of these kinds, with copies of one message from different logs merged."""
     kept: list[Event] = []
-    recent: dict[str, deque[tuple[int, set[str]]]] = defaultdict(lambda: deque(maxlen=_COMPARED))
+    recent: dict[str, deque[tuple[int, set[str]]]] = defaultdict(
+        lambda: deque(maxlen=_DUPLICATE_LOOKBACK)
+    )
     for event in (event for event in events if event.kind in kinds):
         others, origin = recent[event.kind], event.origin
-        while others and kept[others[0][0]].time < event.time - ROUNDED:
+        while others and kept[others[0][0]].time < event.time - ROUNDING_ERROR:
             others.popleft()
         for index, origins in others:
-            if origin not in origins and _agree(kept[index].values, event.values):
+            if origin not in origins and _fields_agree(kept[index].values, event.values):
                 origins.add(origin)
-                kept[index] = _both(kept[index], event)
+                kept[index] = _merge_copies(kept[index], event)
                 break
         else:
             others.append((len(kept), {origin}))
@@ -190,12 +194,12 @@ def _once(events: Iterable[Event], kinds: Container[str]) -> list[Event]:
     return kept
 
 
-def _agree(first: Mapping[str, str], second: Mapping[str, str]) -> bool:
+def _fields_agree(first: Mapping[str, str], second: Mapping[str, str]) -> bool:
     """Returns whether the fields that both events have also have the same values."""
     return {**first, **second} == {**second, **first}
 
 
-def _both(first: Event, second: Event) -> Event:
+def _merge_copies(first: Event, second: Event) -> Event:
     """Returns one event for two copies of a message: the line with more details, at the more precise
     time."""
     best = second if len(second.values) > len(first.values) else first
@@ -206,17 +210,19 @@ def _both(first: Event, second: Event) -> Event:
 # The commands that people ran with sudo.
 
 _SHELLS = ("pcs", "crm")
-_TOOLS = "cibadmin booth attrd_updater crm_resource crm_attribute crm_standby crm_ticket crm_shadow"
-_CHANGING = (
+_PACEMAKER_TOOLS = (
+    "cibadmin booth attrd_updater crm_resource crm_attribute crm_standby crm_ticket crm_shadow"
+)
+_MODIFYING_WORDS = (
     "move ban migrate relocate clear unmigrate unmove update set unset create delete remove add"
     " disable enable stop start restart standby unstandby online cleanup refresh edit load cib-push"
     " prefers avoids meta param promote demote manage ready maintenance unmaintenance grant revoke"
     " primitive group ungroup clone colocation order location property rsc_defaults"
 )
-_READING = "status list --help --version --query -Q -G --locate -W --list -L --why --wait"
+_READ_ONLY_WORDS = "status list --help --version --query -Q -G --locate -W --list -L --why --wait"
 
 
-class Typed(NamedTuple):
+class SudoCommand(NamedTuple):
     """A command that a person ran with sudo."""
 
     time: float
@@ -237,20 +243,26 @@ class Typed(NamedTuple):
         return Step(self.time, self.node, "command", text, (self.line,), decisive=True)
 
 
-def changes_cluster(command: str) -> bool:
+def modifies_cluster(command: str) -> bool:
     """Returns whether a command line may change the CIB or a node attribute."""
     tool, words = command.partition(" ")[0], set(command.replace("=", " ").split())
     if tool in _SHELLS:
-        return bool(words & set(_CHANGING.split())) and not words & {"show", "config", "help"}
-    return tool in _TOOLS.split() and not words & set(_READING.split())
+        return bool(words & set(_MODIFYING_WORDS.split())) and not words & {
+            "show",
+            "config",
+            "help",
+        }
+    return tool in _PACEMAKER_TOOLS.split() and not words & set(_READ_ONLY_WORDS.split())
 
 
-def commands(logs: Sequence[NodeLog]) -> list[Typed]:
+def sudo_commands(logs: Sequence[NodeLog]) -> list[SudoCommand]:
     """Returns the commands that were run with sudo, in order of time."""
     parsed = []
-    for event in merged(logs, {"sudo"}):
+    for event in merge_events(logs, {"sudo"}):
         path, blank, arguments = event.get("command").partition(" ")
         tool = path.rpartition("/")[2]
         text = tool + blank + arguments
-        parsed.append(Typed(event.time, event.node, event.get("user"), text, tool, event.line))
+        parsed.append(
+            SudoCommand(event.time, event.node, event.get("user"), text, tool, event.line)
+        )
     return parsed

@@ -9,10 +9,9 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from hadoctor.collect.inputs.files import from_bytes
-from hadoctor.collect.inputs.files import given as read_given
+from hadoctor.collect.inputs.files import from_bytes, subjects_in_text
 from hadoctor.engine import Report
-from hadoctor.engine.registry import RuleSet, parse
+from hadoctor.engine.registry import RuleSelection, parse_page
 from hadoctor.engine.run import run
 from hadoctor.facts import Facts
 from hadoctor.facts.node.all import KINDS
@@ -48,7 +47,12 @@ from hadoctor.util.package_data import read_text
 # Blocks without text between them belong to one example.
 
 BASES = Path(__file__).parent / "bases"
-NAMES = {"corosync": "corosync.conf", "crm": "example.crm", "cib": "cib.xml", "pcs": "example.pcs"}
+FILE_NAMES = {
+    "corosync": "corosync.conf",
+    "crm": "example.crm",
+    "cib": "cib.xml",
+    "pcs": "example.pcs",
+}
 """The languages of examples, and the names of their files."""
 _FENCE = re.compile(r"^```(\w+)([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 _SECTION = re.compile(r"^(\w+) \{\n.*?^\}\n", re.MULTILINE | re.DOTALL)
@@ -65,20 +69,20 @@ class Example(NamedTuple):
     peers: str = ""
 
 
-def examples(rule: Rule, heading: str, folder: Path) -> tuple[Example, ...]:
+def rule_examples(rule: Rule, heading: str, folder: Path) -> tuple[Example, ...]:
     """Returns the page's examples under a heading (`Bad` or `Good`), and then the further cases in
     `folder`."""
-    page = parse(rule.page).sections
+    page = parse_page(rule.page).sections
     path = folder / "cases" / f"{rule.code}.md"
-    cases = parse(path.read_text(encoding="utf-8")).sections if path.exists() else {}
-    shown = {name: read(page[name]) for name in ("Bad", "Good")}
+    cases = parse_page(path.read_text(encoding="utf-8")).sections if path.exists() else {}
+    shown = {name: parse_examples(page[name]) for name in ("Bad", "Good")}
     if empty := [name for name, blocks in shown.items() if not blocks]:
         raise ValueError(f"no example under {' and '.join(empty)}")
     known = {name: blocks[0] for name, blocks in shown.items()}
-    return (*shown[heading], *read(cases.get(heading, ""), known))
+    return (*shown[heading], *parse_examples(cases.get(heading, ""), known))
 
 
-def read(text: str, known: Mapping[str, Example] | None = None) -> list[Example]:
+def parse_examples(text: str, known: Mapping[str, Example] | None = None) -> list[Example]:
     """Returns the examples in a text. `known` are the examples that a diff may name."""
     parsed: list[Example] = []
     has_facts, end = False, 0
@@ -95,30 +99,30 @@ def read(text: str, known: Mapping[str, Example] | None = None) -> list[Example]
                 full_text = (
                     original.facts if original else read_text(str(BASES / f"{words[0]}.json"))
                 )
-                body = json.dumps(merged(json.loads(full_text), json.loads(body)))
+                body = json.dumps(merge_json(json.loads(full_text), json.loads(body)))
             parsed[-1] = parsed[-1]._replace(facts=body)
             has_facts = True
         elif language in ("iptables", "ip6tables"):
             parsed[-1] = _with_firewall(parsed[-1], language, body)
         elif language == "peers":
             if words:
-                parsed.append(base(words[0]))
+                parsed.append(load_base(words[0]))
                 has_facts = False
             parsed[-1] = parsed[-1]._replace(peers=body)
         elif language == "file":
             if conf := re.search(r" with=(\S+)", info):
-                parsed.append(base(conf[1]))
+                parsed.append(load_base(conf[1]))
                 has_facts = False
-            full_text = completed(base(words[1]).text, body) if words[1:] else body
+            full_text = replace_sections(load_base(words[1]).text, body) if words[1:] else body
             parsed[-1] = parsed[-1]._replace(files={**parsed[-1].files, words[0]: full_text})
         else:
             if language == "diff":
-                example = (known or {}).get(words[0]) or base(words[0])
-                example = example._replace(text=changed(example.text, body))
+                example = (known or {}).get(words[0]) or load_base(words[0])
+                example = example._replace(text=apply_diff(example.text, body))
             else:
-                full_text = completed(base(words[0]).text, body) if words else body
-                example = Example(full_text, NAMES[language], DEFAULTS, {})
-            parsed.append(example._replace(targets=_targets(example.targets, info)))
+                full_text = replace_sections(load_base(words[0]).text, body) if words else body
+                example = Example(full_text, FILE_NAMES[language], DEFAULTS, {})
+            parsed.append(example._replace(targets=_parse_targets(example.targets, info)))
             has_facts = False
     return parsed
 
@@ -128,12 +132,12 @@ def _with_firewall(example: Example, tool: str, shown: str) -> Example:
     node = {"Identity": {"hostname": ""}, "Names": {"answers": []}, "Firewall": {tool: shown}}
     interfaces = read_text(str(BASES / "ip-addr.json"))
     return example._replace(
-        facts=json.dumps(merged(node, json.loads(example.facts or "{}"))),
+        facts=json.dumps(merge_json(node, json.loads(example.facts or "{}"))),
         files={"ip-addr.json": interfaces, **example.files},
     )
 
 
-def _targets(targets: Targets, info: str) -> Targets:
+def _parse_targets(targets: Targets, info: str) -> Targets:
     for word in info.split():
         program, equals, release = word.partition("=")
         if equals:
@@ -141,13 +145,13 @@ def _targets(targets: Targets, info: str) -> Targets:
     return targets
 
 
-def base(name: str) -> Example:
+def load_base(name: str) -> Example:
     """Returns a valid corosync.conf from `bases/`."""
     text = read_text(str(BASES / f"{name}.conf"))
-    return Example(text, NAMES["corosync"], DEFAULTS, {})
+    return Example(text, FILE_NAMES["corosync"], DEFAULTS, {})
 
 
-def completed(base_text: str, shown: str) -> str:
+def replace_sections(base_text: str, shown: str) -> str:
     """Returns a corosync.conf in which the sections that an example shows replace those of the same
     name."""
     sections = [(match[1], match[0]) for match in _SECTION.finditer(shown)]
@@ -161,19 +165,19 @@ def completed(base_text: str, shown: str) -> str:
     )
 
 
-def merged(original: Any, change: Any) -> Any:
+def merge_json(original: Any, change: Any) -> Any:
     """Applies a change to JSON: objects are merged, `null` removes a key, and everything else is
     replaced."""
     if not isinstance(original, dict) or not isinstance(change, dict):
         return change
     combined = {
         **original,
-        **{name: merged(original.get(name), value) for name, value in change.items()},
+        **{name: merge_json(original.get(name), value) for name, value in change.items()},
     }
     return {name: value for name, value in combined.items() if value is not None}
 
 
-def changed(text: str, change: str) -> str:
+def apply_diff(text: str, change: str) -> str:
     """Applies a diff to a text. Each line of the diff begins with a blank, `-` or `+`."""
     old = iter(text.splitlines(keepends=True))
     new: list[str] = []
@@ -195,10 +199,10 @@ def changed(text: str, change: str) -> str:
     return "".join((*new, *old))
 
 
-CONFIGURATIONS = ("corosync.conf", ".crm", "cib.xml")
+CONFIGURATION_SUFFIXES = ("corosync.conf", ".crm", "cib.xml")
 
 
-def run_example(example: Example, rules: RuleSet, folder: Path | None) -> Report:
+def run_example(example: Example, rules: RuleSelection, folder: Path | None) -> Report:
     """Runs rules on an example. Its further files are written to `folder`."""
     for name, text in example.files.items():
         if folder is None or name.startswith("/") or ".." in name.split("/"):
@@ -207,12 +211,12 @@ def run_example(example: Example, rules: RuleSet, folder: Path | None) -> Report
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")
     if example.peers:
-        return run(saved(example.text, example.peers), rules)
+        return run(saved_node_subjects(example.text, example.peers), rules)
     data, targets = example.text.encode("utf-8", "surrogateescape"), example.targets
     beside = str(folder) if folder is not None else None
     subjects = [from_bytes(example.name, data, targets, beside)] if example.name else []
     for name, text in example.files.items():
-        if name.endswith(CONFIGURATIONS):
+        if name.endswith(CONFIGURATION_SUFFIXES):
             subjects.append(from_bytes(name, text.encode(), targets))
     if example.facts:
         subjects = _with_facts(subjects, example.facts)
@@ -222,7 +226,7 @@ def run_example(example: Example, rules: RuleSet, folder: Path | None) -> Report
 def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | Input]:
     """Returns the subjects with the node's facts added, followed by the node itself."""
     kinds = {kind.__name__: kind for kind in KINDS}
-    known = {kinds[name]: _fact(kinds[name], data) for name, data in json.loads(text).items()}
+    known = {kinds[name]: _load_fact(kinds[name], data) for name, data in json.loads(text).items()}
     node = Facts(known)
     inputs: list[Subject | Input] = []
     for subject in subjects:
@@ -233,25 +237,25 @@ def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | In
     return [*inputs, Subject(Input("node", "node"), node, language=NODE)]
 
 
-def _fact(kind: type, data: Any) -> Any:
+def _load_fact(kind: type, data: Any) -> Any:
     """Loads a fact from JSON. Raises ValueError for an unknown field, which is a mistake in an example."""
     fact = load(kind, data)
-    for field in _ignored(data, dump(fact)):
+    for field in _unknown_fields(data, dump(fact)):
         raise ValueError(f"{kind.__name__} has an unknown field: {field!r}")
     return fact
 
 
-def _ignored(written: Any, kept: Any) -> Iterator[str]:
+def _unknown_fields(written: Any, kept: Any) -> Iterator[str]:
     """Yields the names of the fields that were lost in loading a fact."""
     if isinstance(written, dict):
         for name, value in written.items():
-            yield from _ignored(value, kept[name]) if name in kept else (name,)
+            yield from _unknown_fields(value, kept[name]) if name in kept else (name,)
     elif isinstance(written, list):
         for pair in zip(written, kept, strict=True):
-            yield from _ignored(*pair)
+            yield from _unknown_fields(*pair)
 
 
-def saved(corosync: str, peers: str) -> list[Subject | Input]:
+def saved_node_subjects(corosync: str, peers: str) -> list[Subject | Input]:
     """Returns the subjects of nodes with saved facts, each in a file that is named after its node."""
     kinds = {kind.__name__: kind for kind in KINDS}
     inputs: list[Subject | Input] = []
@@ -259,7 +263,7 @@ def saved(corosync: str, peers: str) -> list[Subject | Input]:
         facts = {"Identity": {}, **{key: value for key, value in node_data.items() if key in kinds}}
         facts["Identity"] = {"hostname": name, **facts["Identity"]}
         for kind, data in facts.items():
-            _fact(kinds[kind], data)
+            _load_fact(kinds[kind], data)
         texts = {
             "corosync.conf": corosync,
             **{key: value for key, value in node_data.items() if key not in kinds},
@@ -275,7 +279,7 @@ def saved(corosync: str, peers: str) -> list[Subject | Input]:
             },
             "facts": facts,
         }
-        inputs += read_given(f"{name}.json", json.dumps(node).encode(), DEFAULTS)
+        inputs += subjects_in_text(f"{name}.json", json.dumps(node).encode(), DEFAULTS)
     for item in inputs:
         if isinstance(item, Input):
             raise ValueError(f"{item.path}: {item.error}")

@@ -21,10 +21,10 @@ from hadoctor.phrase import listed
 from hadoctor.util.package_data import list_folder, read_text
 
 if TYPE_CHECKING:
-    from hadoctor.facts.logs.records import Sign
+    from hadoctor.facts.logs.records import SearchKey
 
-_HERE = os.path.dirname(__file__)
-_NO_GROUP = r"\\.|\[\^?\]?(?:\\.|[^]\\])*\]"
+_FOLDER = os.path.dirname(__file__)
+_ESCAPE_OR_CLASS = r"\\.|\[\^?\]?(?:\\.|[^]\\])*\]"
 """Matches an escaped character or a character class. Parentheses in these do not form a group."""
 
 
@@ -43,9 +43,9 @@ class Wording(NamedTuple):
         """Returns lists of alternative texts. Every matching line contains one text from each list. The
         texts are in lower case and without digits."""
         alternatives = r"(?<!\\)\((?:\?:|\?P<\w+>)([A-Za-z |-]+)\)(?![?*{])"
-        required = [[text] for text in _plain(self.pattern)]
+        required = [[text] for text in _literal_texts(self.pattern)]
         for group in re.finditer(alternatives, self.pattern):
-            before = re.sub(_NO_GROUP, "", self.pattern[: group.start()])
+            before = re.sub(_ESCAPE_OR_CLASS, "", self.pattern[: group.start()])
             required += (
                 [group[1].lower().split("|")] if before.count("(") == before.count(")") else []
             )
@@ -53,7 +53,7 @@ class Wording(NamedTuple):
         return [texts for texts in required if all(map(str.strip, texts))]
 
 
-class Kind(NamedTuple):
+class MessageKind(NamedTuple):
     """An entry of the catalogue: one kind of log message.
 
     `event` is the entry's `kind:`. The other fields are named after its keys, which the header of
@@ -98,15 +98,15 @@ class Kind(NamedTuple):
 
 
 @cache
-def kinds(*, history: bool = False) -> dict[str, Kind]:
+def message_kinds(*, history: bool = False) -> dict[str, MessageKind]:
     """Returns the entries of `messages.txt` by event name.
 
     With `history`, the entries of `history/` are included. An entry there with a known name adds wordings
     to the known entry."""
     if not history:
-        return {kind.event: kind for kind in _read(os.path.join(_HERE, "messages.txt"))}
-    by_event = dict(kinds())
-    for kind in _folder("history"):
+        return {kind.event: kind for kind in _read_file(os.path.join(_FOLDER, "messages.txt"))}
+    by_event = dict(message_kinds())
+    for kind in _read_folder("history"):
         base = by_event.get(kind.event)
         by_event[kind.event] = (
             base._replace(wordings=kind.wordings + base.wordings) if base else kind
@@ -115,30 +115,34 @@ def kinds(*, history: bool = False) -> dict[str, Kind]:
 
 
 @cache
-def causes() -> dict[str, Kind]:
+def cause_kinds() -> dict[str, MessageKind]:
     """Returns the entries of `causes/` by event name. If several match a line, the first one counts."""
-    return {kind.event: kind for kind in _folder("causes")}
+    return {kind.event: kind for kind in _read_folder("causes")}
 
 
 @cache
-def changes() -> list[Kind]:
+def change_kinds() -> list[MessageKind]:
     """Returns the entries of `changes.txt`. If several match a line, the first one counts."""
-    return _read(os.path.join(_HERE, "changes.txt"))
+    return _read_file(os.path.join(_FOLDER, "changes.txt"))
 
 
 @cache
-def known(name: str) -> Kind | None:
+def kind_of_symptom(name: str) -> MessageKind | None:
     """Returns the kind of message that is counted as the symptom with this name."""
-    return next((kind for kind in kinds().values() if kind.meaning and kind.name == name), None)
+    return next(
+        (kind for kind in message_kinds().values() if kind.meaning and kind.name == name), None
+    )
 
 
 def clues() -> dict[str, int]:
     """Returns the clue of every wording with its number of context lines, for `records.find_clue_lines`."""
-    return {wording.clue: kind.context for kind in kinds().values() for wording in kind.wordings}
+    return {
+        wording.clue: kind.context for kind in message_kinds().values() for wording in kind.wordings
+    }
 
 
 @cache
-def signs(*, history: bool) -> list[Sign]:
+def search_keys(*, history: bool) -> list[SearchKey]:
     """Returns the search keys of every wording, for `records.matching_keys`."""
     return [
         (
@@ -147,7 +151,7 @@ def signs(*, history: bool) -> list[Sign]:
             kind.event,
             kind.context,
         )
-        for kind in kinds(history=history).values()
+        for kind in message_kinds(history=history).values()
         for wording in kind.wordings
     ]
 
@@ -155,10 +159,10 @@ def signs(*, history: bool) -> list[Sign]:
 @cache
 def vocabulary() -> set[str]:
     """Returns the words by which messages are recognised."""
-    patterns = re.sub(r"\\.", " ", " ".join(kind.pattern for kind in kinds().values()))
+    patterns = re.sub(r"\\.", " ", " ".join(kind.pattern for kind in message_kinds().values()))
     lines = " ".join(
         line
-        for kind in kinds().values()
+        for kind in message_kinds().values()
         for wording in kind.wordings
         for line, _ in wording.samples
     )
@@ -166,33 +170,33 @@ def vocabulary() -> set[str]:
     return words | {word for word in re.findall(r"\w+", lines) if word.lower() in words}
 
 
-def _folder(name: str) -> list[Kind]:
-    folder = os.path.join(_HERE, name)
-    return [kind for file in list_folder(folder) for kind in _read(os.path.join(folder, file))]
+def _read_folder(name: str) -> list[MessageKind]:
+    folder = os.path.join(_FOLDER, name)
+    return [kind for file in list_folder(folder) for kind in _read_file(os.path.join(folder, file))]
 
 
-def _read(path: str) -> list[Kind]:
-    return list(map(_kind, read_text(path).split("\nkind: ")[1:]))
+def _read_file(path: str) -> list[MessageKind]:
+    return list(map(_parse_entry, read_text(path).split("\nkind: ")[1:]))
 
 
-def _kind(block: str) -> Kind:
+def _parse_entry(block: str) -> MessageKind:
     event = block.partition("\n")[0]
     fields: dict[str, Any] = {"name": event}
     wordings: list[Wording] = []
     for key, value in re.findall(r"(?m)^(\w+): (.*)", block):
         if key == "match":
-            wordings.append(Wording(value, max(_plain(value), key=len), []))
+            wordings.append(Wording(value, max(_literal_texts(value), key=len), []))
         elif key in ("line", "made"):
             line, _, values = value.partition("  => ")
             wordings[-1].samples.append((line, values))
         else:
-            fields[key] = type(Kind._field_defaults.get(key, ""))(value)
-    return Kind(event, wordings=wordings, **fields)
+            fields[key] = type(MessageKind._field_defaults.get(key, ""))(value)
+    return MessageKind(event, wordings=wordings, **fields)
 
 
-def _plain(pattern: str) -> list[str]:
+def _literal_texts(pattern: str) -> list[str]:
     """Returns the literal texts of a regular expression that are outside of groups, in lower case."""
-    plain, groups = re.sub(_NO_GROUP, ".", pattern), 1
+    plain, groups = re.sub(_ESCAPE_OR_CLASS, ".", pattern), 1
     while groups:
         plain, groups = re.subn(r"\([^()]*\)", ".", plain)
     return re.split(r".[?*]|.\{[\d,]*\}\??|[.+^$]", plain.lower())
@@ -200,15 +204,15 @@ def _plain(pattern: str) -> list[str]:
 
 # Explanations: what a message of a daemon or an agent means, and what to do about it.
 
-_FIELD = re.compile(r"\{(\w+)(?::(\w+))?\}")
+_PLACEHOLDER = re.compile(r"\{(\w+)(?::(\w+))?\}")
 _OPTIONAL = re.compile(r"<<(.*?)>>")
-HERE = "here"
+NODE_PLACEHOLDER = "here"
 """The placeholder for the node, or the nodes, of a message. It is never part of a command."""
-TOKEN, PER_NODE = 3000, 650
+DEFAULT_TOKEN, DEFAULT_TOKEN_COEFFICIENT = 3000, 650
 """The defaults of corosync 3.1 for token and token_coefficient, in ms."""
 
 
-class Explanation(NamedTuple):
+class MessageExplanation(NamedTuple):
     """What a log message means, and what to do about it."""
 
     name: str
@@ -225,95 +229,99 @@ class Explanation(NamedTuple):
     """Whether a rule of RUN009 reports this kind."""
 
 
-def explained(message: str, resource: str = "", node: str = "") -> Explanation | None:
+def explain_message(message: str, resource: str = "", node: str = "") -> MessageExplanation | None:
     """Explains a log line, or a message from the agent of `resource` on `node`. Returns None unless the
     message names a cause."""
     message = message[:LINE_MAX]
     # An agent that cannot decrypt something says nothing about corosync's key.
-    daemon_kinds = () if resource else kinds().values()
+    daemon_kinds = () if resource else message_kinds().values()
     logged = ((kind, kind.values(message)) for kind in daemon_kinds if kind.causes)
-    for kind, values in (*matching(message), *logged):
+    for kind, values in (*match_cause(message), *logged):
         if values is not None and kind.causes and not kind.then:
-            return explanation(kind.event, {"resource": resource, HERE: node, **values})
+            return explain_kind(
+                kind.event, {"resource": resource, NODE_PLACEHOLDER: node, **values}
+            )
     return None
 
 
-def explanation(
+def explain_kind(
     name: str, values: Mapping[str, str], nodes: Mapping[str, str] | None = None
-) -> Explanation | None:
+) -> MessageExplanation | None:
     """Returns the explanation of the kind of message called `name`, with `values` filled in.
 
     The result is None if the kind has no `says` text, or if only another release of hadoctor knows it.
     `nodes` has the node names by ID."""
-    kind = kinds().get(name) or causes().get(name)
+    kind = message_kinds().get(name) or cause_kinds().get(name)
     if kind is None or not kind.says:
         return None
-    says = _filled(kind.says, values, nodes or {}, quote=False)
-    do = _filled(kind.do, values, {}, quote=True)
-    caused, shown = _condition(kind.causes), _condition(kind.shows)
-    return Explanation(kind.name, says, do, caused, shown, kind.owned)
+    says = _fill_template(kind.says, values, nodes or {}, quote=False)
+    do = _fill_template(kind.do, values, {}, quote=True)
+    caused, shown = _parse_conditions(kind.causes), _parse_conditions(kind.shows)
+    return MessageExplanation(kind.name, says, do, caused, shown, kind.owned)
 
 
-def matching(line: str) -> Iterator[tuple[Kind, dict[str, str]]]:
+def match_cause(line: str) -> Iterator[tuple[MessageKind, dict[str, str]]]:
     """Yields the first entry in `causes/` that matches the line, if any, with its values."""
     lowered = line.lower()
-    for clue, kind in _clues():
+    for clue, kind in _cause_clues():
         if clue in lowered and (values := kind.values(line)) is not None:
             yield kind, values
             return
 
 
 @cache
-def _clues() -> list[tuple[str, Kind]]:
-    return [(wording.clue, kind) for kind in causes().values() for wording in kind.wordings]
+def _cause_clues() -> list[tuple[str, MessageKind]]:
+    return [(wording.clue, kind) for kind in cause_kinds().values() for wording in kind.wordings]
 
 
-def _condition(names: str) -> Condition:
+def _parse_conditions(names: str) -> Condition:
     return reduce(or_, (Condition[name] for name in names.split()), Condition.NONE)
 
 
-def _filled(text: str, values: Mapping[str, str], nodes: Mapping[str, str], *, quote: bool) -> str:
+def _fill_template(
+    text: str, values: Mapping[str, str], nodes: Mapping[str, str], *, quote: bool
+) -> str:
     """Fills the placeholders of a `says` or `do` text. With `quote`, values are quoted for the shell."""
 
     def optional(part: re.Match[str]) -> str:
-        return part[1] if all(values.get(name) for name, _ in _FIELD.findall(part[1])) else ""
+        return part[1] if all(values.get(name) for name, _ in _PLACEHOLDER.findall(part[1])) else ""
 
     def field(match: re.Match[str]) -> str:
         value = values.get(match[1])
-        if match[1] == HERE:
+        if match[1] == NODE_PLACEHOLDER:
             return value or "this node"
         if not value:
             return match[1].upper()
         if match[2] == "nodes":
-            return _nodes(value, nodes)
+            return _format_nodes(value, nodes)
         if match[2]:
-            return _FORMS[match[2]](value)
+            return _FORMATTERS[match[2]](value)
         return sh("{}", value) if quote else value
 
-    return _FIELD.sub(field, _OPTIONAL.sub(optional, text))
+    return _PLACEHOLDER.sub(field, _OPTIONAL.sub(optional, text))
 
 
-def _token(ms: str) -> str:
+def _format_token(ms: str) -> str:
     """Formats a token timeout, and says if it is the default for some number of nodes."""
-    extra_nodes, remainder = divmod(int(ms) - TOKEN, PER_NODE)
+    extra_nodes, remainder = divmod(int(ms) - DEFAULT_TOKEN, DEFAULT_TOKEN_COEFFICIENT)
     is_default = not remainder and 0 <= extra_nodes <= 30
     return f"{ms} ms" + (f", the default for {extra_nodes + 2} nodes" if is_default else "")
 
 
-def _numbered(singular: str, plural: str, numbers: str) -> str:
+def _format_numbers(singular: str, plural: str, numbers: str) -> str:
     *others, last = numbers.split()
     return f"{plural} {', '.join(others)} and {last}" if others else f"{singular} {last}"
 
 
-def _nodes(numbers: str, names: Mapping[str, str]) -> str:
+def _format_nodes(numbers: str, names: Mapping[str, str]) -> str:
     if all(nodeid in names for nodeid in numbers.split()):
         return listed(names[nodeid] for nodeid in numbers.split())
-    return _numbered("the node with ID", "the nodes with IDs", numbers)
+    return _format_numbers("the node with ID", "the nodes with IDs", numbers)
 
 
-_FORMS: dict[str, Callable[[str], str]] = {
+_FORMATTERS: dict[str, Callable[[str], str]] = {
     "s": lambda ms: f"{round(int(ms[:12]) / 1000, 1):g} s",
     "twice": lambda ms: f"{int(ms) / 500:g} s",
-    "token": _token,
-    "links": partial(_numbered, "link", "links"),
+    "token": _format_token,
+    "links": partial(_format_numbers, "link", "links"),
 }

@@ -10,47 +10,47 @@ from functools import cache, lru_cache
 from typing import NamedTuple
 
 from hadoctor.facts.logs.catalogue import (
-    Explanation,
-    Kind,
-    causes,
-    explained,
-    explanation,
-    kinds,
-    known,
-    matching,
-    signs,
+    MessageExplanation,
+    MessageKind,
+    cause_kinds,
+    explain_kind,
+    explain_message,
+    kind_of_symptom,
+    match_cause,
+    message_kinds,
+    search_keys,
 )
-from hadoctor.facts.logs.records import Record, showing, wall_time
-from hadoctor.util.secrets import masked
+from hadoctor.facts.logs.records import Record, matching_keys, wall_time
+from hadoctor.util.secrets import mask_secrets
 
 __all__ = [
-    "AGENT_LEAD",
-    "LEAD",
+    "UNKNOWN_AGENT_ERROR",
+    "UNKNOWN_ERROR",
     "Complaint",
     "Event",
-    "Explanation",
-    "bare",
-    "complaints_in",
-    "explained",
-    "explanation",
-    "gist",
-    "known",
+    "MessageExplanation",
+    "error_lines",
+    "explain_kind",
+    "explain_message",
+    "kind_of_symptom",
+    "quote_best_line",
+    "strip_log_prefix",
 ]
 
 # Events: the records that match a known message.
 
-PERIOD = 72 * 3600
+LOOKBACK_SECONDS = 72 * 3600
 """How far back the logs are read, in seconds."""
-ECHO = 3.0
+SAME_EVENT_SECONDS = 3.0
 """Seconds within which several daemons, logs or nodes report the same event."""
-SHOWN = 300
+MAX_KEPT_LENGTH = 300
 """The maximum length of a line that is kept."""
-LAST_WORDS = 2
+CONTEXT_LINES = 2
 """How many of corosync's lines are kept from before an event. The last one alone is often only a
 consequence, such as "Can't initialize TOTEM layer"."""
 STARTS_AND_EXITS = ("corosync", "stopped", "exited")
 _DIGITS = b"0123456789"
-_OF_COROSYNC = re.compile(r"\[[A-Z]+ *\] (.*)")
+_COROSYNC_MESSAGE = re.compile(r"\[[A-Z]+ *\] (.*)")
 
 
 class Event(NamedTuple):
@@ -74,7 +74,7 @@ class Event(NamedTuple):
     pid: str = ""
 
 
-def events(
+def read_events(
     origin: str, records: Iterable[Record], zone: int, *, history: bool = False
 ) -> Iterator[Event]:
     """Yields an event for each known message in the records.
@@ -82,21 +82,21 @@ def events(
     `zone` is the node's time zone in seconds east of UTC. If a message states an earlier time (the value
     `at`), its event gets that time. With `history`, an event has the time of its line and keeps the value
     `at`."""
-    last_lines: deque[str] = deque(maxlen=LAST_WORDS)
+    last_lines: deque[str] = deque(maxlen=CONTEXT_LINES)
     for when, line, program, pid, number, _ in records:
         before = tuple(last_lines)
-        if corosync_line := _OF_COROSYNC.search(line):
+        if corosync_line := _COROSYNC_MESSAGE.search(line):
             last_lines.append(corosync_line[1].strip())
-        for kind, safe, matched in _matches(line, history):
+        for kind, safe, matched in _match_kinds(line, history):
             values = dict(matched)
             # The scheduler repeats old failures whenever it runs.
             wall = wall_time(values.pop("at")) if "at" in values and not history else None
             yield Event(
                 kind.event,
-                wall - zone if wall and when - (wall - zone) > ECHO else when,
-                safe.strip()[:SHOWN],
+                wall - zone if wall and when - (wall - zone) > SAME_EVENT_SECONDS else when,
+                safe.strip()[:MAX_KEPT_LENGTH],
                 origin,
-                {key: value[:SHOWN] for key, value in values.items()},
+                {key: value[:MAX_KEPT_LENGTH] for key, value in values.items()},
                 tuple(map(quotable, before)) if kind.context else (),
                 number,
                 program,
@@ -107,16 +107,18 @@ def events(
 
 
 @lru_cache(maxsize=2048)
-def _matches(line: str, history: bool) -> list[tuple[Kind, str, Mapping[str, str]]]:
+def _match_kinds(line: str, history: bool) -> list[tuple[MessageKind, str, Mapping[str, str]]]:
     """Returns the kinds that match a line, each with the masked line and its values.
 
     The cache helps because, in the journal and in syslog, a repeated message is the same `line` each
     time."""
-    matches: list[tuple[Kind, str, Mapping[str, str]]] = []
+    matches: list[tuple[MessageKind, str, Mapping[str, str]]] = []
     safe = ""
-    for kind in _possible(line.encode("utf-8", "replace").translate(None, _DIGITS), history):
+    for kind in _candidate_kinds(line.encode("utf-8", "replace").translate(None, _DIGITS), history):
         # Masking takes longer than matching twice, and most lines with a clue do not match.
-        if (values := kind.values(line)) is not None and (safe := safe or _masked(line)) != line:
+        if (values := kind.values(line)) is not None and (
+            safe := safe or _mask_secrets(line)
+        ) != line:
             values = kind.values(safe)
         if values is not None:
             matches.append((kind, safe, values))
@@ -126,27 +128,27 @@ def _matches(line: str, history: bool) -> list[tuple[Kind, str, Mapping[str, str
 
 
 @lru_cache(maxsize=2048)
-def _possible(line: bytes, history: bool) -> list[Kind]:
+def _candidate_kinds(line: bytes, history: bool) -> list[MessageKind]:
     """Returns the kinds whose clues occur in a line without its digits. Cached, as logs are repetitive."""
-    keys = showing(signs(history=history), line.decode().lower())
-    return [kinds(history=history)[name] for name in dict.fromkeys(key[2] for key in keys)]
+    keys = matching_keys(search_keys(history=history), line.decode().lower())
+    return [message_kinds(history=history)[name] for name in dict.fromkeys(key[2] for key in keys)]
 
 
-def quotable(line: str, limit: int = SHOWN) -> str:
+def quotable(line: str, limit: int = MAX_KEPT_LENGTH) -> str:
     """Returns text from an unknown program, shortened and with passwords masked."""
-    return _masked(line)[:limit]
+    return _mask_secrets(line)[:limit]
 
 
-def _masked(line: str) -> str:
-    return masked(line.encode("utf-8", "replace")).decode("utf-8", "replace")
+def _mask_secrets(line: str) -> str:
+    return mask_secrets(line.encode("utf-8", "replace")).decode("utf-8", "replace")
 
 
 # Complaints: what went wrong according to log lines that the user pasted. Nothing else shows the current
 # state, so every known message counts, unless a later one cancels it.
 
-SOON = 60.0
+RELATED_SECONDS = 60.0
 """Seconds within which two messages belong together."""
-LEAD, AGENT_LEAD = "unknown-error", "unknown-agent-error"
+UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR = "unknown-error", "unknown-agent-error"
 """The kinds for errors that the catalogue cannot explain, and that are only offered as hints."""
 _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
 """Matches an agent's message below the level ERROR. Agents use the same words when a missing device is
@@ -172,41 +174,46 @@ class Complaint(NamedTuple):
     """Seconds since the epoch, as if the log were in UTC; 0 if it has no times."""
 
 
-def complaints(records: Iterable[Record], events: Sequence[Event]) -> tuple[Complaint, ...]:
+def find_complaints(records: Iterable[Record], events: Sequence[Event]) -> tuple[Complaint, ...]:
     """Returns the problems that pasted lines report. `events` are the events that `messages.txt` matches in
     the same records."""
-    catalogue = {**kinds(), **causes()}
+    catalogue = {**message_kinds(), **cause_kinds()}
     understood = {event.line for event in events if catalogue[event.kind].says}
     timeline = [
-        event for event in _causes(records) if event.kind != LEAD or event.line not in understood
+        event
+        for event in _cause_events(records)
+        if event.kind != UNKNOWN_ERROR or event.line not in understood
     ]
     timeline = sorted((*events, *timeline), key=lambda event: event.time)
     latest = {event.kind: number for number, event in enumerate(timeline)}
     times: dict[str, list[float]] = {}
     for event in timeline:
         times.setdefault(event.kind, []).append(event.time)
-    undone = set(_undone(timeline, catalogue))
+    undone = set(_cancelled_positions(timeline, catalogue))
     groups: dict[tuple[str, str], list[Event]] = {}
     for number, event in enumerate(timeline):
         kind = catalogue[event.kind]
         resolved = any(latest.get(name, -1) > number for name in kind.until.split())
         expected = any(
-            _logged(times, name, event.time - SOON, event) for name in kind.unless.split()
+            _was_logged(times, name, event.time - RELATED_SECONDS, event)
+            for name in kind.unless.split()
         )
-        unconfirmed = kind.then and not _logged(times, kind.then, event.time, event)
+        unconfirmed = kind.then and not _was_logged(times, kind.then, event.time, event)
         if kind.says and not (resolved or expected or unconfirmed or number in undone):
             subject = event.values.get("resource") or event.values.get("target", "")
             groups.setdefault((event.kind, subject), []).append(event)
     # Of the lines that repeat what an agent said, only some name its resource.
     named = {name for name, subject in groups if subject}
     groups = {key: group for key, group in groups.items() if key[1] or key[0] not in named}
-    summaries = (_complaint(catalogue[name], group) for (name, _), group in groups.items())
+    summaries = (_summarize_events(catalogue[name], group) for (name, _), group in groups.items())
     return tuple(
         summary for summary in summaries if summary.times >= catalogue[summary.kind].enough
     )
 
 
-def _undone(timeline: Sequence[Event], catalogue: Mapping[str, Kind]) -> Iterator[int]:
+def _cancelled_positions(
+    timeline: Sequence[Event], catalogue: Mapping[str, MessageKind]
+) -> Iterator[int]:
     """Yields the positions of the events that a later message (`kind.undone`) cancelled before their
     consequence (`kind.then`) was logged."""
     for kind in (entry for entry in catalogue.values() if entry.undone):
@@ -220,21 +227,21 @@ def _undone(timeline: Sequence[Event], catalogue: Mapping[str, Kind]) -> Iterato
                 pending.clear()
 
 
-def _causes(records: Iterable[Record]) -> Iterator[Event]:
+def _cause_events(records: Iterable[Record]) -> Iterator[Event]:
     # Logs repeat themselves.
-    read = cache(_read)
+    read = cache(_cause_event)
     for record in records:
         if event := read(record.line):
             yield event._replace(time=record.time)
 
 
-def _read(line: str) -> Event | None:
+def _cause_event(line: str) -> Event | None:
     # Masking is slow, so only lines that match are masked, and then read again.
-    for unmasked, _ in matching(line):
+    for unmasked, _ in match_cause(line):
         if re.search(_NO_ERROR, line) and not unmasked.warns:
             break
         safe = quotable(line, len(line)).strip()
-        for kind, values in matching(safe):
+        for kind, values in match_cause(safe):
             if named := re.search(_RESOURCE, safe):
                 values.setdefault("resource", named[named.lastindex or 0])
             short = {key: quotable(value) for key, value in values.items()}
@@ -242,19 +249,21 @@ def _read(line: str) -> Event | None:
     return None
 
 
-def _logged(times: Mapping[str, Sequence[float]], kind: str, since: float, event: Event) -> bool:
+def _was_logged(
+    times: Mapping[str, Sequence[float]], kind: str, since: float, event: Event
+) -> bool:
     """Returns whether a message of `kind` was logged between `since` and shortly after `event`."""
     kind_times = times.get(kind, ())
     at = bisect_left(kind_times, since)
-    return at < len(kind_times) and kind_times[at] - event.time <= SOON
+    return at < len(kind_times) and kind_times[at] - event.time <= RELATED_SECONDS
 
 
-def _complaint(kind: Kind, group: Sequence[Event]) -> Complaint:
+def _summarize_events(kind: MessageKind, group: Sequence[Event]) -> Complaint:
     # After the first unknown error, the others tend to be its consequences.
-    shown = group[0] if kind.event == LEAD else group[-1]
+    shown = group[0] if kind.event == UNKNOWN_ERROR else group[-1]
     values = dict(shown.values)
     if kind.then:
-        together = [event for event in group if shown.time - event.time <= SOON]
+        together = [event for event in group if shown.time - event.time <= RELATED_SECONDS]
         for key in values:
             values[key] = " ".join(sorted({event.values[key] for event in together})[:8])
     # Several daemons and logs have the same event.
@@ -263,7 +272,7 @@ def _complaint(kind: Kind, group: Sequence[Event]) -> Complaint:
         for number, event in enumerate(group)
     }
     count = max(Counter(moment[1:] for moment in moments).values())
-    if kind.event == LEAD or kind.then:
+    if kind.event == UNKNOWN_ERROR or kind.then:
         return Complaint(kind.event, shown.line, values, 1, shown.time, shown.time)
     return Complaint(kind.event, shown.line, values, count, group[0].time, shown.time)
 
@@ -272,11 +281,11 @@ def _complaint(kind: Kind, group: Sequence[Event]) -> Complaint:
 # reason is only the agent's last message, and often just a symptom, such as "[findif] failed". The cause is
 # in the lines before it, whatever their wording.
 
-MOST = 3
-NEAR = 300.0
+MAX_QUOTED_LINES = 3
+MAX_FAILURE_DELAY = 300.0
 """The maximum seconds between the failure of a unit and the time that Pacemaker records. A start takes a
 while, and a monitor notices a failure late."""
-LAST_MOMENT = 5.0
+FINAL_SECONDS = 5.0
 """A service logs why it gives up within this many seconds before it ends."""
 _ERROR = re.compile(r"(?:ERROR|CRIT): *(.*)")
 _UNIT_FAILS = re.compile(r"Failed with result|Failed to start|Dependency failed")
@@ -284,7 +293,7 @@ _UNIT_STARTS = re.compile(r"Start(?:ing|ed) ")
 _EXIT_REASON = "ocf-exit-reason:"
 
 
-class _Line(NamedTuple):
+class _AgentLine(NamedTuple):
     """A line from an agent. `is_error` is false for a warning."""
 
     pid: str
@@ -292,14 +301,16 @@ class _Line(NamedTuple):
     is_error: bool
 
 
-def of_agent(records: Iterable[Record], resource: str, task: str, reason: str) -> tuple[str, ...]:
+def agent_failure_lines(
+    records: Iterable[Record], resource: str, task: str, reason: str
+) -> tuple[str, ...]:
     """Returns the errors that the agent logged before its exit reason, or else its last warning. Only the
     first failed run in `records` is used."""
-    runs: dict[str, list[_Line]] = {}
+    runs: dict[str, list[_AgentLine]] = {}
     for line in _agent_lines(records, resource, task):
         runs.setdefault(line.pid, []).append(line)
 
-    def is_reason(line: _Line) -> bool:
+    def is_reason(line: _AgentLine) -> bool:
         # Pacemaker cuts a long reason off.
         return bool(reason) and line.text.startswith(reason.removesuffix("...").strip())
 
@@ -310,10 +321,10 @@ def of_agent(records: Iterable[Record], resource: str, task: str, reason: str) -
     )
     lines = [line for line in next(failed, []) if not is_reason(line)]
     errors = list(dict.fromkeys(line.text for line in lines if line.is_error))
-    return tuple(map(quotable, errors[-MOST:] or [line.text for line in lines[-1:]]))
+    return tuple(map(quotable, errors[-MAX_QUOTED_LINES:] or [line.text for line in lines[-1:]]))
 
 
-def of_killed_agent(records: Sequence[Record], resource: str, task: str) -> tuple[str, ...]:
+def agent_timeout_lines(records: Sequence[Record], resource: str, task: str) -> tuple[str, ...]:
     """Returns the first errors, or else the first warnings, of the first run in `records` that timed out.
 
     Such a run has no exit reason. Duplicates are removed, as an agent that waits for its service repeats
@@ -323,10 +334,10 @@ def of_killed_agent(records: Sequence[Record], resource: str, task: str) -> tupl
     pid = next((match[1] for record in records if (match := killed.search(record.line))), None)
     run = [line for line in _agent_lines(records, resource, task) if line.pid == pid]
     texts = [line.text for line in run if line.is_error] or [line.text for line in run]
-    return tuple(map(quotable, list(dict.fromkeys(texts))[:MOST]))
+    return tuple(map(quotable, list(dict.fromkeys(texts))[:MAX_QUOTED_LINES]))
 
 
-def _agent_lines(records: Iterable[Record], resource: str, task: str) -> Iterator[_Line]:
+def _agent_lines(records: Iterable[Record], resource: str, task: str) -> Iterator[_AgentLine]:
     """Yields the errors and warnings of a resource's agent. An agent logs under its own name, and the
     executor logs its standard error."""
     name = re.escape(resource) + r"(?::\d+)?"
@@ -338,15 +349,17 @@ def _agent_lines(records: Iterable[Record], resource: str, task: str) -> Iterato
         if match := stderr_log.search(record.line):
             text = match[3].removeprefix(_EXIT_REASON).strip()
             if text and text != "-- empty --":
-                yield _Line(match[1] or match[2], text, is_error=True)
+                yield _AgentLine(match[1] or match[2], text, is_error=True)
         elif match := agent_log.search(record.line):
             if error := _ERROR.match(match[2]):
-                yield _Line(match[1], error[1].strip(), is_error=True)
+                yield _AgentLine(match[1], error[1].strip(), is_error=True)
             elif match[2].startswith("WARNING: "):
-                yield _Line(match[1], match[2].partition(" ")[2].strip(), is_error=False)
+                yield _AgentLine(match[1], match[2].partition(" ")[2].strip(), is_error=False)
 
 
-def of_unit(records: Sequence[Record], when: float, *, starting: bool) -> tuple[str, ...]:
+def unit_failure_lines(
+    records: Sequence[Record], when: float, *, starting: bool
+) -> tuple[str, ...]:
     """Returns the last lines of the unit's run that failed at about `when`, or else what systemd logged
     about its end.
 
@@ -361,12 +374,12 @@ def of_unit(records: Sequence[Record], when: float, *, starting: bool) -> tuple[
         if by_systemd and _UNIT_FAILS.search(text)
     )
     end = min(failed, key=lambda n: abs(records[n].time - when), default=None)
-    if end is None or abs(records[end].time - when) > NEAR:
+    if end is None or abs(records[end].time - when) > MAX_FAILURE_DELAY:
         return ()
     starts = (n for n in range(end) if messages[n][0] and _UNIT_STARTS.match(messages[n][1]))
     begin = max(starts, default=-1) + 1
     run = list(zip(records, messages, strict=True))[begin : end + 1]
-    recent = 0 if starting else records[end].time - LAST_MOMENT
+    recent = 0 if starting else records[end].time - FINAL_SECONDS
     service_lines = [
         text
         for record, (by_systemd, text) in run
@@ -374,9 +387,9 @@ def of_unit(records: Sequence[Record], when: float, *, starting: bool) -> tuple[
     ]
     systemd_lines = [text for _, (by_systemd, text) in run if by_systemd]
     chosen = (
-        complaints_in(service_lines)[:MOST]
-        or service_lines[-MOST + 1 :]
-        or systemd_lines[-MOST:][:-1]
+        error_lines(service_lines)[:MAX_QUOTED_LINES]
+        or service_lines[-MAX_QUOTED_LINES + 1 :]
+        or systemd_lines[-MAX_QUOTED_LINES:][:-1]
         or systemd_lines
     )
     return tuple(map(quotable, chosen))
@@ -384,13 +397,13 @@ def of_unit(records: Sequence[Record], when: float, *, starting: bool) -> tuple[
 
 # Finds the reason among the last lines of a program that failed, whatever their wording.
 
-LONGEST = 160
+MAX_HEADLINE_QUOTE = 160
 """The maximum number of characters that a headline quotes."""
-_COMPLAINT = re.compile(
+_ERROR_WORD = re.compile(
     r"error|crit|emerg|fatal|fail|unable|cannot|can't|could not|couldn't|denied|invalid", re.I
 )
-_GRAVE = re.compile(r"\b(?:error|crit|emerg|fatal|panic): ", re.I)
-_OF_SYSTEM = re.compile(
+_ERROR_LEVEL = re.compile(r"\b(?:error|crit|emerg|fatal|panic): ", re.I)
+_SYSTEM_ERROR = re.compile(
     r"\w(?:Error|Exception): |no such (?:file|device)|permission denied|not permitted|already in use"
     r"|no space left|read-only file|too many open|connection refused|no route to|is unreachable"
     r"|cannot assign|cannot allocate|resource busy|is busy|input/output error|not found",
@@ -403,41 +416,41 @@ _HARMLESS = re.compile(
 )
 """Messages that explain nothing: corosync continues after the first ones, and fence agents end every error
 with "Please use '-h'"."""
-_PASSED_ON = re.compile(r"\] (?:stderr:|error output) \[ (.*?) ?\]?$")
+_RELAYED_STDERR = re.compile(r"\] (?:stderr:|error output) \[ (.*?) ?\]?$")
 _PREFIX = re.compile(
     r"(?:^|\s)\[[A-Z]{2,6} *\] |^(?:corosync|pacemaker|sbd)[\w-]*(?:\[\d+\])?:\s"
     r"|^(?:[\d :,-]{23} )?\s*(?:error|crit|emerg|warning|notice|ERROR|WARNING): "
 )
 
 
-def complaints_in(lines: Iterable[str]) -> list[str]:
+def error_lines(lines: Iterable[str]) -> list[str]:
     """Returns the lines that report an error: those with an error level first, otherwise in their order.
     Later errors tend to be consequences of the first."""
     relevant = [line for line in dict.fromkeys(lines) if not _HARMLESS.search(line)]
-    errors = [line for line in relevant if _COMPLAINT.search(line) or _OF_SYSTEM.search(line)]
-    return sorted(errors, key=lambda line: not _GRAVE.search(line))
+    errors = [line for line in relevant if _ERROR_WORD.search(line) or _SYSTEM_ERROR.search(line)]
+    return sorted(errors, key=lambda line: not _ERROR_LEVEL.search(line))
 
 
-def gist(lines: Iterable[str]) -> str:
+def quote_best_line(lines: Iterable[str]) -> str:
     """Returns the most informative line, in quotation marks; empty if there is none."""
     relevant = [line for line in lines if not _HARMLESS.search(line)]
-    best = [*filter(_OF_SYSTEM.search, relevant), *complaints_in(relevant), *relevant[-1:]]
-    text = bare(best[0]) if best else ""
-    if len(text) > LONGEST:
-        text = text[:LONGEST].rsplit(" ", 1)[0] + " …"
+    best = [*filter(_SYSTEM_ERROR.search, relevant), *error_lines(relevant), *relevant[-1:]]
+    text = strip_log_prefix(best[0]) if best else ""
+    if len(text) > MAX_HEADLINE_QUOTE:
+        text = text[:MAX_HEADLINE_QUOTE].rsplit(" ", 1)[0] + " …"
     return f'"{text}"' if text else ""
 
 
-def bare(line: str) -> str:
+def strip_log_prefix(line: str) -> str:
     """Returns the message of a line without the time, program, subsystem and level before it."""
-    if relayed := _PASSED_ON.search(line):
+    if relayed := _RELAYED_STDERR.search(line):
         line = relayed[1]
     while prefix := _PREFIX.search(line):
         line = line[prefix.end() :]
     return line.strip()
 
 
-class Covered(NamedTuple):
+class CoveredPeriod(NamedTuple):
     """A period in which a log has lines of any kind. Between two such periods, the log is silent."""
 
     origin: str
@@ -452,7 +465,7 @@ class NodeLog(NamedTuple):
     node: str
     events: tuple[Event, ...]
     """The events in order of time, by the node's own clock. Several logs may have the same event."""
-    covered: tuple[Covered, ...] = ()
+    covered: tuple[CoveredPeriod, ...] = ()
     zone: int | None = None
     """The time zone in seconds east of UTC. If it is unknown, times without a zone were read as UTC."""
     names: Mapping[str, str] = {}

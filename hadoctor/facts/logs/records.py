@@ -13,15 +13,15 @@ from itertools import accumulate
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
-    Sign = tuple[str, list[list[str]], str, int]
+    SearchKey = tuple[str, list[list[str]], str, int]
     """The search key of a wording in the catalogue: its clue (a text that every matching line contains),
     its `needs`, the name of its kind, and the kind's number of context lines."""
 
 LINE_MAX = 2000
-_FIELDS = ("SYSLOG_IDENTIFIER", "_PID", "_HOSTNAME")
+_JOURNAL_FIELDS = ("SYSLOG_IDENTIFIER", "_PID", "_HOSTNAME")
 _ANY_STAMP = re.compile(r"\d\S+|\w+ +\d+ \S+")
-_RECORDS_SYSLOG = re.compile(r" ([\w.-]+) ([^\s\[:]+)(?:\[(\d+)\])?: ")
-_OWN = re.compile(
+_SYSLOG_HEADER = re.compile(r" ([\w.-]+) ([^\s\[:]+)(?:\[(\d+)\])?: ")
+_DAEMON_LOG_HEADER = re.compile(
     # corosync.log and Pacemaker 1.1. Some releases of corosync leave out the blank before the level.
     r" +\[(?P<pid>\d+)\] (?P<host>[\w.-]+) +(?P<program>corosync(?=[a-z ])|[\w.-]+)"
     # Later releases of Pacemaker, and agents, which name no host.
@@ -53,33 +53,35 @@ def known_host(host: str) -> str:
     return "" if host.partition(".")[0] == "localhost" else host
 
 
-def in_text(text: str, clues: Mapping[str, int], now: float, zone: int | None) -> Iterator[Record]:
+def read_text_log(
+    text: str, clues: Mapping[str, int], now: float, zone: int | None
+) -> Iterator[Record]:
     """Yields the lines with a clue from syslog, the text output of journalctl, pacemaker.log or
     corosync.log. See `line_time` for `now` and `zone`."""
     lines = text.split("\n")
-    for number in having(clues, lines):
+    for number in find_clue_lines(clues, lines):
         line = lines[number][:LINE_MAX].rstrip("\r")
-        yield record(line, line_time(line, now, zone), number + 1)
+        yield parse_record(line, line_time(line, now, zone), number + 1)
 
 
-def record(line: str, when: float, number: int) -> Record:
+def parse_record(line: str, when: float, number: int) -> Record:
     """Parses one line. `when` is its time and `number` its line number."""
-    timestamp, unparsed = stamp(line), _ANY_STAMP.match(line)
+    timestamp, unparsed = parse_stamp(line), _ANY_STAMP.match(line)
     start = timestamp.end if timestamp else unparsed.end() if unparsed else len(line)
-    head = _RECORDS_SYSLOG.match(line, start)
+    head = _SYSLOG_HEADER.match(line, start)
     if head:
         # journalctl -o with-unit names the unit instead of the program.
         program = "systemd" if head[2] == "init.scope" else head[2].partition(".service")[0]
         text = f"{program}: {line[head.end() :]}"
         return Record(when, text, program, head[3] or "", number, head[1])
-    head = _OWN.match(line, start)
+    head = _DAEMON_LOG_HEADER.match(line, start)
     if head:
         program, pid, host = (head[n] or head[f"{n}2"] or "" for n in ("program", "pid", "host"))
         return Record(when, line, program, pid, number, host)
     return Record(when, line, number=number)
 
 
-def in_json(text: str) -> Iterator[Record]:
+def read_json_log(text: str) -> Iterator[Record]:
     """Yields the records in the output of `journalctl -o json`. There, a message that is not text is a list
     of bytes."""
     for line in text.split("\n"):
@@ -93,12 +95,12 @@ def in_json(text: str) -> Iterator[Record]:
             )
         except (ValueError, LookupError, TypeError, RecursionError, OverflowError):
             continue
-        program, pid, host = (str(entry.get(name) or "")[:255] for name in _FIELDS)
+        program, pid, host = (str(entry.get(name) or "")[:255] for name in _JOURNAL_FIELDS)
         line = f"{program}: {message}" if program else message
         yield Record(when, line[:LINE_MAX], program, pid, 0, host)
 
 
-def having(clues: Mapping[str, int], lines: Sequence[str]) -> list[int]:
+def find_clue_lines(clues: Mapping[str, int], lines: Sequence[str]) -> list[int]:
     """Returns the indexes of the lines that contain a clue, and of their context lines.
 
     `clues` maps each lower-case text to the number of lines to include before it. The whole log is searched
@@ -115,7 +117,7 @@ def having(clues: Mapping[str, int], lines: Sequence[str]) -> list[int]:
     return sorted(indexes)
 
 
-def showing(keys: Sequence[Sign], line: str) -> list[Sign]:
+def matching_keys(keys: Sequence[SearchKey], line: str) -> list[SearchKey]:
     """Returns the search keys that a line matches. `line` must be in lower case and without digits."""
     candidates = [key for key in keys if key[0] in line]
     return [
@@ -126,24 +128,35 @@ def showing(keys: Sequence[Sign], line: str) -> list[Sign]:
 # Timestamps in logs and support bundles.
 
 _MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()
-_TRANSLATED = {"Mär": 3, "Mai": 5, "Okt": 10, "Dez": 12, "Ene": 1, "Abr": 4, "Ago": 8, "Dic": 12}
-_TRANSLATED.update({"Fév": 2, "Avr": 4, "Aoû": 8, "Déc": 12})
-_NUMBERS = {**_TRANSLATED, **{name: number for number, name in enumerate(_MONTHS, 1)}}
+_TRANSLATED_MONTHS = {
+    "Mär": 3,
+    "Mai": 5,
+    "Okt": 10,
+    "Dez": 12,
+    "Ene": 1,
+    "Abr": 4,
+    "Ago": 8,
+    "Dic": 12,
+}
+_TRANSLATED_MONTHS.update({"Fév": 2, "Avr": 4, "Aoû": 8, "Déc": 12})
+_MONTH_NUMBERS = {**_TRANSLATED_MONTHS, **{name: number for number, name in enumerate(_MONTHS, 1)}}
 _CLOCK = r"(\d\d):(\d\d):(\d\d)"
-_TIMES_SYSLOG = rf"({'|'.join(_MONTHS)}) ([ \d]?\d) {_CLOCK}"
-_NUMERIC = rf"(2\d{{3}})-(\d\d)-(\d\d)[ T]{_CLOCK}"
-_ISO = re.compile(rf"^{_NUMERIC}(\.\d{{1,9}})?([+-][01]\d):?([0-5]\d) ", re.M)
+_SYSLOG_TIME = rf"({'|'.join(_MONTHS)}) ([ \d]?\d) {_CLOCK}"
+_NUMERIC_TIME = rf"(2\d{{3}})-(\d\d)-(\d\d)[ T]{_CLOCK}"
+_ISO = re.compile(rf"^{_NUMERIC_TIME}(\.\d{{1,9}})?([+-][01]\d):?([0-5]\d) ", re.M)
 _STAMP = re.compile(
     r"(?:([^\W\d]{3,5}|\d\d?月)\.? {1,2}(\d\d?) |([A-Z][a-z]{2} )?(2\d{3})[-/](\d\d)[-/](\d\d)[ T_])"
     rf"{_CLOCK}(?:[.,](\d{{1,9}}))?"
     r"(?:(Z| ?[+-][01]\d(?::?[0-5]\d)?)(?=\s)|(?(3) ([A-Z]{3,5})(?= ))|\b)"
 )
 _UNIX = re.compile(r"([12]\d{9}\.\d{6}) ")
-_HOURS = {"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3}
-_HOURS.update(MSK=3, JST=9, KST=9, HKT=8, EST=-5, EDT=-4, MST=-7, MDT=-6, PDT=-7, AEST=10, AEDT=11)
+_ZONE_HOURS = {"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3}
+_ZONE_HOURS.update(
+    MSK=3, JST=9, KST=9, HKT=8, EST=-5, EDT=-4, MST=-7, MDT=-6, PDT=-7, AEST=10, AEDT=11
+)
 """The hours east of UTC for the abbreviations that belong to only one time zone."""
 DAY = 86400
-QUARTER = 900
+QUARTER_HOUR = 900
 
 
 class Stamp(NamedTuple):
@@ -172,7 +185,7 @@ class Stamp(NamedTuple):
 
 
 @lru_cache(maxsize=4096)
-def stamp(line: str) -> Stamp | None:
+def parse_stamp(line: str) -> Stamp | None:
     """Parses the timestamp at the start of a line; returns None if there is none."""
     match = _STAMP.match(line)
     if not match:
@@ -181,10 +194,10 @@ def stamp(line: str) -> Stamp | None:
         return Stamp(1970, 1, 2, float(match[1]) - DAY, 0, match.end(1)) if match else None
     name, date, _, year, month, day, hour, minute, second, fraction, offset, zone = match.groups()
     seconds = int(hour) * 3600 + int(minute) * 60 + int(second) + float(f"0.{fraction or 0}")
-    number = int(month) if month else _month(name)
+    number = int(month) if month else _month_number(name)
     if not number or seconds > DAY:
         return None
-    east = _written_zone(offset or zone or "")
+    east = _parse_zone(offset or zone or "")
     return Stamp(int(year or 0), number, int(day or date), seconds, east, match.end())
 
 
@@ -193,7 +206,7 @@ def line_time(line: str, now: float, zone: int | None) -> float:
 
     Syslog leaves out the year and the zone. The year is then the latest one that is possible at `now`.
     `zone` is in seconds east of UTC, or None for the zone of this host."""
-    timestamp = stamp(line)
+    timestamp = parse_stamp(line)
     wall = (
         timestamp.wall(now + DAY + (zone or 0))
         if timestamp and (timestamp.year or 0 < now < 2**36)
@@ -207,11 +220,13 @@ def line_time(line: str, now: float, zone: int | None) -> float:
 
 def wall_time(text: str) -> float | None:
     """Returns the first date in a text in seconds since the epoch, read as if it were UTC."""
-    match = re.search(rf"\b{_TIMES_SYSLOG} (?:\S{{1,6}} )?(2\d{{3}})\b", text)
+    match = re.search(rf"\b{_SYSLOG_TIME} (?:\S{{1,6}} )?(2\d{{3}})\b", text)
     if match:
-        return _seconds(int(match[6]), _MONTHS.index(match[1]) + 1, *map(int, match.groups()[1:5]))
-    match = re.search(rf"\b{_NUMERIC}", text)
-    return _seconds(*map(int, match.groups())) if match else None
+        return _epoch_seconds(
+            int(match[6]), _MONTHS.index(match[1]) + 1, *map(int, match.groups()[1:5])
+        )
+    match = re.search(rf"\b{_NUMERIC_TIME}", text)
+    return _epoch_seconds(*map(int, match.groups())) if match else None
 
 
 def stated_zone(timedatectl: str, log: str) -> int | None:
@@ -219,42 +234,44 @@ def stated_zone(timedatectl: str, log: str) -> int | None:
     ISO timestamp in the log."""
     matches = re.findall(r"Time zone: \S{1,60} \(\S{1,8} ([+-][01]\d)([0-5]\d)\)", timedatectl)
     matches = matches or _ISO.findall(log[-20_000:])
-    return _offset(*matches[-1][-2:]) if matches else None
+    return _offset_seconds(*matches[-1][-2:]) if matches else None
 
 
-def zone_between(wall: float | None, *moments: float | None) -> int:
+def infer_zone(wall: float | None, *moments: float | None) -> int:
     """Returns the time zone, in seconds east of UTC, in which a clock showed `wall` at about one of these
     moments; 0 if none fits."""
     for ahead in (wall - moment for moment in moments if moment and wall):
-        zone = round(ahead / QUARTER) * QUARTER
+        zone = round(ahead / QUARTER_HOUR) * QUARTER_HOUR
         if abs(zone) <= 14 * 3600 and abs(ahead - zone) < 300:
             return zone
     return 0
 
 
-def _seconds(year: int, month: int, day: int, hour: int, minute: int, second: int) -> float | None:
+def _epoch_seconds(
+    year: int, month: int, day: int, hour: int, minute: int, second: int
+) -> float | None:
     try:
         return datetime(year, month, day, hour, minute, second, tzinfo=timezone.utc).timestamp()
     except ValueError:
         return None
 
 
-def _offset(hours: str, minutes: str) -> int:
+def _offset_seconds(hours: str, minutes: str) -> int:
     return int(hours) * 3600 + int(hours[0] + minutes) * 60
 
 
 @lru_cache(maxsize=4096)
 def _midnight(year: int, month: int, day: int) -> float | None:
-    return _seconds(year, month, day, 0, 0, 0)
+    return _epoch_seconds(year, month, day, 0, 0, 0)
 
 
-def _month(name: str) -> int:
-    return int(name[:-1]) if name[0].isdigit() else _NUMBERS.get(name[:3].title(), 0)
+def _month_number(name: str) -> int:
+    return int(name[:-1]) if name[0].isdigit() else _MONTH_NUMBERS.get(name[:3].title(), 0)
 
 
 @lru_cache(maxsize=256)
-def _written_zone(text: str) -> int | None:
+def _parse_zone(text: str) -> int | None:
     digits = text.strip().replace(":", "")
     if digits[:1] in ("+", "-"):
-        return _offset(digits[:3], digits[3:] or "0")
-    return 0 if text == "Z" else _HOURS[text] * 3600 if text in _HOURS else None
+        return _offset_seconds(digits[:3], digits[3:] or "0")
+    return 0 if text == "Z" else _ZONE_HOURS[text] * 3600 if text in _ZONE_HOURS else None

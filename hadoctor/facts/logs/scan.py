@@ -15,43 +15,51 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import compress, count
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.facts.logs.records import LINE_MAX, having, in_json, line_time, record, showing, stamp
+from hadoctor.facts.logs.records import (
+    LINE_MAX,
+    find_clue_lines,
+    line_time,
+    matching_keys,
+    parse_record,
+    parse_stamp,
+    read_json_log,
+)
 
 if TYPE_CHECKING:
-    from hadoctor.facts.logs.records import Sign
+    from hadoctor.facts.logs.records import SearchKey
 
 JOURNAL = "journalctl"
 """The origin of a live node's journal, whose lines have no numbers."""
-BLOCK = 256 * 1024
-LINES_MAX = 40_000
+BLOCK_SIZE = 256 * 1024
+MAX_KEPT_LINES = 40_000
 """The maximum number of lines that are kept of all logs together; fewer if they are longer than
 `_TYPICAL_LINE_LENGTH`."""
-_USUAL = 250
-SILENCE = 2.0
+_TYPICAL_LINE_LENGTH = 250
+SILENCE_SECONDS = 2.0
 """Seconds without a line that end a stretch."""
 FOUND, FIRST, LAST, SKIPPED = " ", "[", "]", "~"
 """The marks of kept lines: a line with a clue, the first and the last line of a stretch, and either end of
 a part that was dropped."""
-_SILENCES_MAX = 100
-_NEAR = 60
+_MAX_SILENCES = 100
+_NEARBY_LINES = 60
 """Silences are only searched for within this many lines of a rare message, a boot or a start of
 corosync."""
-_STARTS = ("boot", "corosync")
-_FLOOD = 300
+_START_KINDS = ("boot", "corosync")
+_FLOOD_LINES = 300
 """If a block has more lines with a clue than this, all of one kind, only the first and last few are
 kept."""
-_RARE = 5
+_RARE_BLOCKS = 5
 """A shape is rare until it has occurred in more than this many blocks of a log."""
-_SHAPES_MAX = 24 * 1024 * 1024
-_WAITING_MAX = 96
+_MAX_SHAPE_BYTES = 24 * 1024 * 1024
+_MAX_RAW_BLOCKS = 96
 """The maximum number of blocks whose raw data is kept. Their processing is put off, as most of them are
 dropped if a log is full of clues."""
 _LOWER = bytes(range(256)).lower()
 _DIGITS = b"0123456789"
-_VARYING = _DIGITS + b"abcdefABCDEF"
+_HEX_DIGITS = _DIGITS + b"abcdefABCDEF"
 _PREFIX = re.compile(r"[\s>|\ufeff]{0,20}(?:[\w./-]{1,120}:(?:\d{1,9}:)?(?=\w{3}[ \d]))?")
 """Quoting, and what grep prints before a line."""
-_HEAD = 56
+_HEAD_BYTES = 56
 """The number of bytes at the start of a line that hold its time and enough of its host name."""
 _FRACTION = re.compile(rb"(?<=:\d\d)\.\d+")
 _AGENT = re.compile(r"([\w.-]{1,40}\([\w.:-]{1,200}\)\[\d+\]:)\s+(2[\d/]{9}_[\d:]{8})")
@@ -100,11 +108,11 @@ class Scanner:
     `period` is the start and the end of the time of interest, each 0 if open. Blocks outside of it are left
     out; for this test, times without a zone are read as UTC."""
 
-    def __init__(self, keys: Sequence[Sign], period: Sequence[float], now: float) -> None:
+    def __init__(self, keys: Sequence[SearchKey], period: Sequence[float], now: float) -> None:
         self._keys, self._period, self._now = keys, period, now
         self._clues = {key[0]: 0 for key in keys}
         self._known: set[bytes] = set()
-        self._wanted: dict[bytes, list[Sign]] = {}
+        self._wanted: dict[bytes, list[SearchKey]] = {}
         self._size = self._weight = 0
         self._logs: list[_Log] = []
         self._waiting: deque[tuple[_Log, _Block]] = deque()
@@ -115,30 +123,30 @@ class Scanner:
         self._logs.append(log)
         seen: Counter[bytes] = Counter()
         previous_rare = None
-        for data in map(_as_text, _blocks(content)):
-            if len(data) > BLOCK // 8 and self._is_outside_period(data):
+        for data in map(_journal_json_to_text, _split_blocks(content)):
+            if len(data) > BLOCK_SIZE // 8 and self._is_outside_period(data):
                 number += data.count(b"\n") + 1
                 continue
-            shapes = data.translate(_LOWER, _VARYING).split(b"\n")
+            shapes = data.translate(_LOWER, _HEX_DIGITS).split(b"\n")
             distinct = set(shapes)
             if not distinct <= self._known:
                 self._learn_shapes(distinct, shapes, data)
             wanted = set(filter(self._wanted.__contains__, distinct))
             hits = self._find_hits(shapes, wanted) if wanted else []
-            if len(seen) > LINES_MAX:
+            if len(seen) > MAX_KEPT_LINES:
                 seen.clear()
             seen.update(wanted)
-            rare = any(seen[shape] <= _RARE for shape in wanted)
+            rare = any(seen[shape] <= _RARE_BLOCKS for shape in wanted)
             # An incident may go on in the next block.
             block = _Block(
                 data, number, number + len(shapes) - 1, hits, rare=rare or previous_rare is True
             )
             starting = {
-                shape for shape in wanted for key in self._wanted[shape] if key[2] in _STARTS
+                shape for shape in wanted for key in self._wanted[shape] if key[2] in _START_KINDS
             }
             block.starts = [at for at in hits if shapes[at] in starting] if starting else []
             size = sum(map(len, map(shapes.__getitem__, hits)))
-            block.weight = max(len(hits), size // _USUAL)
+            block.weight = max(len(hits), size // _TYPICAL_LINE_LENGTH)
             self._add_block(log, block)
             number, previous_rare = number + len(shapes), rare
 
@@ -158,14 +166,14 @@ class Scanner:
         since, until = self._period
         if not since and not until:
             return False
-        times = [line_time(line, until or self._now, 0) for _, line in _ends(data, 0, 0)]
+        times = [line_time(line, until or self._now, 0) for _, line in _end_lines(data, 0, 0)]
         return (
             bool(times) and times == sorted(times) and (times[-1] < since or 0 < until < times[0])
         )
 
     def _learn_shapes(self, distinct: set[bytes], shapes: list[bytes], data: bytes) -> None:
         """Searches an example of each new shape for clues, and remembers the result."""
-        if self._size > _SHAPES_MAX:
+        if self._size > _MAX_SHAPE_BYTES:
             self._known, self._wanted, self._size = set(), {}, 0
         new = list(distinct - self._known)
         self._known.update(new)
@@ -176,15 +184,15 @@ class Scanner:
         ]
         # The catalogue sees "sudo: " where the log has "sudo[12]: ".
         lines = [line + line[:120].replace("[]: ", ": ", 1) for line in lines]
-        for index in having(self._clues, lines):
-            keys = showing(self._keys, lines[index])
+        for index in find_clue_lines(self._clues, lines):
+            keys = matching_keys(self._keys, lines[index])
             if keys:
                 self._wanted[new[index]] = keys
 
     def _find_hits(self, shapes: list[bytes], wanted: set[bytes]) -> list[int]:
         """Returns the indexes of the lines with a wanted shape, and of their context lines."""
         hits = list(compress(count(), map(wanted.__contains__, shapes)))
-        if len(hits) > _FLOOD and len({self._wanted[shape][0][2] for shape in wanted}) == 1:
+        if len(hits) > _FLOOD_LINES and len({self._wanted[shape][0][2] for shape in wanted}) == 1:
             hits = hits[:5] + hits[-5:]
         context = {shape: key[3] for shape in wanted for key in self._wanted[shape] if key[3]}
         if not context:
@@ -201,15 +209,18 @@ class Scanner:
         log.held[block.rare].append(block)
         self._add_weight(log, block, block.weight)
         self._waiting.append((log, block))
-        while self._weight > LINES_MAX:
+        while self._weight > MAX_KEPT_LINES:
             self._drop_oldest(
                 max(self._logs, key=lambda candidate: sum(candidate.weights.values()))
             )
-        if len(self._waiting) > _WAITING_MAX:
+        if len(self._waiting) > _MAX_RAW_BLOCKS:
             log, block = self._waiting.popleft()
             if block.data and log in self._logs:
                 self._reduce_block(block)
-                extra = max(block.text.count("\n"), len(block.text) // _USUAL) - block.weight
+                extra = (
+                    max(block.text.count("\n"), len(block.text) // _TYPICAL_LINE_LENGTH)
+                    - block.weight
+                )
                 block.weight += extra
                 self._add_weight(log, block, extra)
 
@@ -224,8 +235,8 @@ class Scanner:
         self._add_weight(log, block, -block.weight)
         if block.data:
             ends = [
-                (number, _head(line))
-                for number, line in _ends(block.data, block.number, block.last)
+                (number, _time_and_host(line))
+                for number, line in _end_lines(block.data, block.number, block.last)
             ]
         else:
             marks = re.findall(r"(?m)^(\d+)[][](.*)", block.text)
@@ -238,17 +249,19 @@ class Scanner:
         if not block.data:
             return
         lines = block.data.split(b"\n") if block.hits else []
-        hits = list(_timed((block.number + at, _dated(lines, at)) for at in block.hits))
+        hits = list(
+            _timestamped_lines((block.number + at, _line_with_time(lines, at)) for at in block.hits)
+        )
         watched = block.starts + (block.hits[:200] + block.hits[-200:]) * block.rare
         if block.rare and block.number == 1:
             watched = list(range(len(lines)))
         runs = [
-            list(_timed(_thinned(lines[begin:end], block.number + begin)))
-            for begin, end in _around(sorted(watched))
+            list(_timestamped_lines(_thin_out(lines[begin:end], block.number + begin)))
+            for begin, end in _ranges_around(sorted(watched))
         ]
-        others = (*_ends(block.data, block.number, block.last), *hits[:: 1 + len(hits) // 20])
+        others = (*_end_lines(block.data, block.number, block.last), *hits[:: 1 + len(hits) // 20])
         starts = [block.number + at for at in block.starts]
-        marks = _stretches([*runs, *([line] for line in others)], starts, self._now)
+        marks = _stretch_marks([*runs, *([line] for line in others)], starts, self._now)
         kept = sorted((*marks, *((n, FOUND, line) for n, line in hits)), key=lambda entry: entry[0])
         block.text = "".join(f"{number}{mark}{line}\n" for number, mark, line in kept)
         block.data, block.hits = b"", []
@@ -256,35 +269,41 @@ class Scanner:
 
 def has_times(head: bytes) -> bool:
     """Returns whether a file begins like a log."""
-    return any(_timed(enumerate(_as_text(head[: BLOCK // 8]).split(b"\n")[:50])))
+    return any(
+        _timestamped_lines(
+            enumerate(_journal_json_to_text(head[: BLOCK_SIZE // 8]).split(b"\n")[:50])
+        )
+    )
 
 
-def _blocks(content: Iterable[bytes]) -> Iterator[bytes]:
+def _split_blocks(content: Iterable[bytes]) -> Iterator[bytes]:
     """Yields blocks of whole lines, without the last line break. The middle of a huge line is left out."""
     buffer = b""
     for chunk in content:
         # After a reset, a file can have a run of NUL bytes in place of its last lines.
         buffer += re.sub(rb"\0+", b"\0", chunk) if b"\0" in chunk else chunk
-        if len(buffer) >= BLOCK // 2:
+        if len(buffer) >= BLOCK_SIZE // 2:
             end = buffer.rfind(b"\n")
             if end >= 0:
                 yield buffer[:end]
             buffer = buffer[end + 1 :]
             buffer = (
-                buffer[: BLOCK // 8] + buffer[-BLOCK // 8 :] if len(buffer) > BLOCK // 4 else buffer
+                buffer[: BLOCK_SIZE // 8] + buffer[-BLOCK_SIZE // 8 :]
+                if len(buffer) > BLOCK_SIZE // 4
+                else buffer
             )
     if buffer:
         yield buffer
 
 
-def _as_text(data: bytes) -> bytes:
+def _journal_json_to_text(data: bytes) -> bytes:
     """Converts the JSON output of journalctl to its format short-unix, line by line. Other data is returned
     unchanged."""
-    if data.find(b'"__REALTIME_TIMESTAMP"', 0, BLOCK // 4) < 0:
+    if data.find(b'"__REALTIME_TIMESTAMP"', 0, BLOCK_SIZE // 4) < 0:
         return data
     lines = data.decode("utf-8", "replace").split("\n")
     for at, line in enumerate(lines):
-        for entry in in_json(line):
+        for entry in read_json_log(line):
             message = entry.line[len(entry.program) + 2 :] if entry.program else entry.line
             head = f"{entry.host or '-'} {entry.program or '-'}" + (
                 f"[{entry.pid}]" if entry.pid else ""
@@ -293,75 +312,78 @@ def _as_text(data: bytes) -> bytes:
     return "\n".join(lines).encode("utf-8", "replace")
 
 
-def _timed(lines: Iterable[tuple[int, bytes]]) -> Iterator[tuple[int, str]]:
+def _timestamped_lines(lines: Iterable[tuple[int, bytes]]) -> Iterator[tuple[int, str]]:
     """Yields the lines that have a timestamp, with their numbers. Anything before the timestamp is
     removed."""
     for number, data in lines:
         for part in data.split(b"\0", 8):
             line = part[:LINE_MAX].decode("utf-8", "replace").rstrip("\r")
-            if not stamp(line):
+            if not parse_stamp(line):
                 line = _AGENT.sub(r"\2  \1", _PREFIX.sub("", line, 1), 1)
-                if not stamp(line):
+                if not parse_stamp(line):
                     continue
-            yield from ((number, piece) for piece in _untorn(line))
+            yield from ((number, piece) for piece in _split_torn_line(line))
 
 
-def _thinned(lines: Sequence[bytes], number: int) -> Iterator[tuple[int, bytes]]:
+def _thin_out(lines: Sequence[bytes], number: int) -> Iterator[tuple[int, bytes]]:
     """Yields the lines with their numbers, starting at `number`. Of consecutive lines from the same second
     and host, only the first and the last are kept."""
-    heads = [b"", *(_FRACTION.sub(b"", line[:_HEAD], 1) for line in lines), b""]
+    heads = [b"", *(_FRACTION.sub(b"", line[:_HEAD_BYTES], 1) for line in lines), b""]
     for at, line in enumerate(lines):
         if not heads[at] == heads[at + 1] == heads[at + 2]:
             yield number + at, line
 
 
-def _dated(lines: Sequence[bytes], at: int) -> bytes:
+def _line_with_time(lines: Sequence[bytes], at: int) -> bytes:
     """Returns the line at an index. The separator that journalctl prints between two boots gets the
     timestamp of the next line."""
     if lines[at].startswith(b"-- "):
-        for _, following in _timed(enumerate(lines[at + 1 : at + 2])):
-            return _head(following).encode() + lines[at]
+        for _, following in _timestamped_lines(enumerate(lines[at + 1 : at + 2])):
+            return _time_and_host(following).encode() + lines[at]
     return lines[at]
 
 
-def _untorn(line: str) -> list[str]:
+def _split_torn_line(line: str) -> list[str]:
     """Splits a line that was cut off by a reset from the first line of the next boot, which follows it
     without a line break."""
     # The next line begins like this one: with the same month, or the same year.
     at = line.find(line[:4], 20)
-    if at > 0 and line[at - 1].isalnum() and stamp(line[at:]):
-        host = record(line[at:], 0, 0).host
-        if host and record(line[:at], 0, 0).host in (host, ""):
+    if at > 0 and line[at - 1].isalnum() and parse_stamp(line[at:]):
+        host = parse_record(line[at:], 0, 0).host
+        if host and parse_record(line[:at], 0, 0).host in (host, ""):
             return [line[:at], line[at:]]
     return [line]
 
 
-def _ends(data: bytes, number: int, end: int) -> list[tuple[int, str]]:
+def _end_lines(data: bytes, number: int, end: int) -> list[tuple[int, str]]:
     """Returns the first and the last line with a timestamp, if they are near the ends of the data. `number`
     and `end` are the numbers of the first and the last line."""
     first, last = data[:4096].split(b"\n"), data[-4096:].split(b"\n")
-    sides = (_timed(enumerate(first, number)), _timed(zip(count(end, -1), reversed(last))))
+    sides = (
+        _timestamped_lines(enumerate(first, number)),
+        _timestamped_lines(zip(count(end, -1), reversed(last))),
+    )
     return [line for line in (next(side, None) for side in sides) if line]
 
 
-def _head(line: str) -> str:
+def _time_and_host(line: str) -> str:
     """Returns only the time and the host of a line, so that the message of a line without a clue does not
     leave the node."""
-    timestamp, host = stamp(line), record(line, 0, 0).host
+    timestamp, host = parse_stamp(line), parse_record(line, 0, 0).host
     return (line[: timestamp.end] if timestamp else "") + (f" {host} -: " if host else " ")
 
 
-def _around(indexes: Iterable[int]) -> list[list[int]]:
+def _ranges_around(indexes: Iterable[int]) -> list[list[int]]:
     """Returns ranges that cover the lines near these sorted indexes, and that do not overlap."""
     ranges: list[list[int]] = []
     for at in indexes:
-        if not ranges or ranges[-1][1] < at - _NEAR:
-            ranges.append([max(0, at - _NEAR), 0])
-        ranges[-1][1] = at + _NEAR
+        if not ranges or ranges[-1][1] < at - _NEARBY_LINES:
+            ranges.append([max(0, at - _NEARBY_LINES), 0])
+        ranges[-1][1] = at + _NEARBY_LINES
     return ranges
 
 
-def _stretches(
+def _stretch_marks(
     runs: Sequence[Sequence[tuple[int, str]]], starts: Sequence[int], now: float
 ) -> Iterator[tuple[int, str, str]]:
     """Yields the first and the last line of each stretch of each host, with its number and mark.
@@ -375,20 +397,22 @@ def _stretches(
     hosts: dict[str, list[tuple[int, str]]] = {}
     host = ""
     for entry in sorted(run_of, key=lambda entry: entry[0]):
-        host = record(entry[1], 0, 0).host or host
+        host = parse_record(entry[1], 0, 0).host or host
         hosts.setdefault(host, []).append(entry)
-    near = {number - back for number in starts[-_SILENCES_MAX:] for back in range(_NEAR)}
-    for entries in list(hosts.values())[:_SILENCES_MAX]:
+    near = {number - back for number in starts[-_MAX_SILENCES:] for back in range(_NEARBY_LINES)}
+    for entries in list(hosts.values())[:_MAX_SILENCES]:
         times = [line_time(line, now, 0) for _, line in entries]
         pairs = (
             at for at in range(1, len(entries)) if run_of[entries[at]] == run_of[entries[at - 1]]
         )
         lengths = ((abs(times[at] - times[at - 1]), at) for at in pairs)
         silences = sorted(
-            (entries[at][0] in near, length, at) for length, at in lengths if length > SILENCE
+            (entries[at][0] in near, length, at)
+            for length, at in lengths
+            if length > SILENCE_SECONDS
         )
         begin = 0
-        for end in (*sorted(silence[2] for silence in silences[-_SILENCES_MAX:]), len(entries)):
-            yield entries[begin][0], FIRST, _head(entries[begin][1])
-            yield entries[end - 1][0], LAST, _head(entries[end - 1][1])
+        for end in (*sorted(silence[2] for silence in silences[-_MAX_SILENCES:]), len(entries)):
+            yield entries[begin][0], FIRST, _time_and_host(entries[begin][1])
+            yield entries[end - 1][0], LAST, _time_and_host(entries[end - 1][1])
             begin = end

@@ -10,7 +10,7 @@ from importlib import import_module
 from hadoctor.util.package_data import list_folder
 
 
-def _kinds() -> Iterator[type]:
+def _find_kinds() -> Iterator[type]:
     for file in list_folder(os.path.dirname(__file__)):
         if file.endswith(".py") and file not in ("__init__.py", "all.py"):
             module = import_module(f"{__package__}.{file[:-3]}")
@@ -24,4 +24,4 @@ def _kinds() -> Iterator[type]:
                     yield value
 
 
-KINDS = tuple(dict.fromkeys(_kinds()))
+KINDS = tuple(dict.fromkeys(_find_kinds()))

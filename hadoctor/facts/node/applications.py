@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.facts.compared import MODE, STATE, VARYING, Field, Topic, compared
+from hadoctor.facts.compared import MODE, STATE, VARYING, Field, SymptomTopic, compared
 
 # The resource and fence agents that are installed on this node.
 
@@ -22,7 +22,9 @@ class BrokenAgent(NamedTuple):
     the problem."""
 
 
-@compared(ocf="agent {}", fence="fence agent {}", broken=Field("unusable", topic=Topic.RESOURCES))
+@compared(
+    ocf="agent {}", fence="fence agent {}", broken=Field("unusable", topic=SymptomTopic.RESOURCES)
+)
 class InstalledAgents(NamedTuple):
     """The agents on this node. OCF agents are named by their folder and file in /usr/lib/ocf/resource.d, as
     in `heartbeat:IPaddr2`. Fence agents are named by their program in /usr/sbin, as in `fence_ipmilan`."""
@@ -41,7 +43,7 @@ class InstalledAgents(NamedTuple):
 
 # DRBD on this node: `drbdsetup status --json`, or /proc/drbd for 8.4.
 
-CLIENT = "Client"
+DRBD_CLIENT = "Client"
 """The state of a volume that intentionally has no disk here."""
 
 
@@ -65,7 +67,7 @@ class DrbdResource(NamedTuple):
     peers: tuple[DrbdPeer, ...] = ()
 
 
-@compared(topic=Topic.RESOURCES, whole=STATE)
+@compared(topic=SymptomTopic.RESOURCES, whole=STATE)
 class Drbd(NamedTuple):
     resources: tuple[DrbdResource, ...] = ()
 
@@ -110,7 +112,7 @@ class HanaDatabase(NamedTuple):
         return f"/usr/sap/{self.sid}/SYS/global/hdb/custom/config/global.ini"
 
 
-@compared(topic=Topic.RESOURCES)
+@compared(topic=SymptomTopic.RESOURCES)
 class HanaDatabases(NamedTuple):
     """The HANA databases that have a cluster resource."""
 
@@ -132,7 +134,7 @@ class ServiceBind(NamedTuple):
     port: str
 
 
-@compared(topic=Topic.RESOURCES)
+@compared(topic=SymptomTopic.RESOURCES)
 class ServiceBinds(NamedTuple):
     """The specific addresses that services listen on. Wildcard addresses are left out."""
 
@@ -150,7 +152,7 @@ class ServiceConfig(NamedTuple):
     that may contain a secret, and with placeholders for the host's own names and addresses."""
 
 
-@compared(topic=Topic.RESOURCES)
+@compared(topic=SymptomTopic.RESOURCES)
 class ServiceConfigs(NamedTuple):
     """The configuration files from `hadoctor.model.pacemaker.services` that exist on this node."""
 

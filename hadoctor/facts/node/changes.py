@@ -12,10 +12,10 @@ from typing import NamedTuple
 from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import varying
-from hadoctor.thing import Kind, Thing
+from hadoctor.thing import Thing, ThingKind
 
 
-class Sort(Enum):
+class NodeChangeKind(Enum):
     """What sort of thing was changed."""
 
     FILE = "file"
@@ -30,7 +30,7 @@ class Sort(Enum):
     """A setting of the running system: its firewall, a connection, or its clock."""
 
 
-class Topic(Enum):
+class ChangeTopic(Enum):
     """The area that a change affects."""
 
     COROSYNC = "corosync"
@@ -42,41 +42,41 @@ class Topic(Enum):
     OTHER = "other"
 
 
-_TOPICS = {
-    Topic.COROSYNC: r"corosync|(?:lib)?knet|kronosnet|libqb",
-    Topic.PACEMAKER: r"pacemaker|sbd\b|watchdog|(?:resource|fence)-agents|fence_|ocf\b|booth"
+_TOPIC_PATTERNS = {
+    ChangeTopic.COROSYNC: r"corosync|(?:lib)?knet|kronosnet|libqb",
+    ChangeTopic.PACEMAKER: r"pacemaker|sbd\b|watchdog|(?:resource|fence)-agents|fence_|ocf\b|booth"
     r"|pcs$|crm\w*$|cibadmin|stonith",
-    Topic.FIREWALL: r"nft(?:ables)?\b|ip6?tables|netfilter|ufw\b|firewall|shorewall|fail2ban",
-    Topic.NETWORK: r"network|netplan|wicked|nmcli|if(?:up|down|config|reload)|(?:ip|tc)$|ethtool"
+    ChangeTopic.FIREWALL: r"nft(?:ables)?\b|ip6?tables|netfilter|ufw\b|firewall|shorewall|fail2ban",
+    ChangeTopic.NETWORK: r"network|netplan|wicked|nmcli|if(?:up|down|config|reload)|(?:ip|tc)$|ethtool"
     r"|iproute|ipsec|swanctl|strongswan|wireguard|openvswitch|host(?:s|name(?:ctl)?)$|resolv"
     r"|nsswitch|gai\.conf",
-    Topic.STORAGE: r"fstab|crypttab|lvm|multipath|iscsi|drbd|mdadm|dlm|exports|u?mount$",
-    Topic.HOST: r"sysctl|modprobe|modules|udev|limits|selinux|setenforce|apparmor|fapolicyd|chrony"
+    ChangeTopic.STORAGE: r"fstab|crypttab|lvm|multipath|iscsi|drbd|mdadm|dlm|exports|u?mount$",
+    ChangeTopic.HOST: r"sysctl|modprobe|modules|udev|limits|selinux|setenforce|apparmor|fapolicyd|chrony"
     r"|ntp|timesync|timedatectl|localtime|tmpfiles|system\.conf|ld\.so\.(?:conf|preload)"
     r"|(?:passwd|group)$",
 }
 
 
-def topic(name: str) -> Topic:
+def topic_of(name: str) -> ChangeTopic:
     """Returns the area that a path, unit, package or program belongs to."""
     matches = (
         area
-        for area, pattern in _TOPICS.items()
+        for area, pattern in _TOPIC_PATTERNS.items()
         if re.search(f"(?<![a-z])(?:{pattern})", name.lower())
     )
-    return next(matches, Topic.OTHER)
+    return next(matches, ChangeTopic.OTHER)
 
 
 class Change(NamedTuple):
     """One change to a node."""
 
-    sort: Sort
+    sort: NodeChangeKind
     time: float
     text: str
     """A description as a clause, such as '/etc/hosts was edited'."""
     name: str = ""
     """The path, unit or package; the version of the CIB; the command line."""
-    topic: Topic = Topic.OTHER
+    topic: ChangeTopic = ChangeTopic.OTHER
     about: tuple[Thing, ...] = ()
     """The resources that use the changed file, unit or package; for the CIB, the objects that were
     changed."""
@@ -88,10 +88,10 @@ class Change(NamedTuple):
     @property
     def of_resources(self) -> bool:
         """Returns whether the change concerns a resource."""
-        return any(thing.kind is Kind.RESOURCE for thing in self.about)
+        return any(thing.kind is ThingKind.RESOURCE for thing in self.about)
 
 
-class Trouble(Enum):
+class ProblemKind(Enum):
     """The kinds of problems. If several occur together, the first in this order gives the starting time, as
     the others may be its consequences."""
 
@@ -106,7 +106,7 @@ class Trouble(Enum):
 class Onset(NamedTuple):
     """The beginning of a problem."""
 
-    trouble: Trouble
+    trouble: ProblemKind
     name: str
     """The name of the node, link or resource, or the kind of log message."""
     time: float
@@ -116,7 +116,7 @@ class Onset(NamedTuple):
     """When the affected part last started working; 0 if that is not known."""
 
 
-LEFT_OVER = 24 * 3600.0
+FORGOTTEN_AFTER = 24 * 3600.0
 """Seconds after which a setting or a stop counts as forgotten."""
 
 
@@ -150,4 +150,4 @@ class Changes(NamedTuple):
     def left_over(self, intent: Intent) -> bool:
         """Returns whether the intent is known to be older than a day."""
         origin = self.origin(intent)
-        return origin is not None and self.now - origin.time > LEFT_OVER
+        return origin is not None and self.now - origin.time > FORGOTTEN_AFTER

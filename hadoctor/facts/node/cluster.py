@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from hadoctor.facts.compared import STATE, VARYING, Field, Nature, compared, varying
 from hadoctor.phrase import listed
 
-RESULTS = {
+EXIT_CODE_NAMES = {
     0: "ok",
     1: "error",
     2: "invalid parameter",
@@ -156,7 +156,7 @@ class Attribute(NamedTuple):
     value: str
 
 
-def telling(attributes: Iterable[Attribute]) -> tuple[Attribute, ...]:
+def relevant_attributes(attributes: Iterable[Attribute]) -> tuple[Attribute, ...]:
     """Returns the node attributes that rules use. Others are not kept, as they may hold anything."""
     return tuple(
         attribute
@@ -172,7 +172,7 @@ class NoCluster(NamedTuple):
     line: str
 
 
-def _active(resources: tuple[ResourceState, ...]) -> dict[str, int]:
+def _count_instances(resources: tuple[ResourceState, ...]) -> dict[str, int]:
     """Returns the number of running instances of each resource."""
     counts = dict.fromkeys((resource.id for resource in resources), 0)
     for resource in resources:
@@ -180,7 +180,7 @@ def _active(resources: tuple[ResourceState, ...]) -> dict[str, int]:
     return counts
 
 
-def _failed(failures: tuple[Failure, ...]) -> tuple[str, ...]:
+def _describe_failures(failures: tuple[Failure, ...]) -> tuple[str, ...]:
     """Returns a description of each failure."""
     return tuple(
         f"failed {failure.task} of {failure.resource} on {failure.node}" for failure in failures
@@ -192,8 +192,8 @@ def _failed(failures: tuple[Failure, ...]) -> tuple[str, ...]:
     whole=VARYING,
     quorate=STATE,
     nodes=STATE,
-    resources=Field("running instances of {}", Nature.STATE, read=_active, partial=True),
-    failures=Field("{}", Nature.STATE, read=_failed),
+    resources=Field("running instances of {}", Nature.STATE, read=_count_instances, partial=True),
+    failures=Field("{}", Nature.STATE, read=_describe_failures),
 )
 class ClusterState(NamedTuple):
     dc: str
@@ -310,7 +310,7 @@ def plain(name: str) -> str:
 
 # What the exit code of an agent's action means.
 
-MEANING = {
+EXIT_CODE_MEANINGS = {
     1: "the service or its agent reported an error",
     2: "a parameter of the resource is wrong on {node}, or the agent has a shell error",
     3: "the agent does not support this action",
@@ -336,7 +336,7 @@ def said(failure: Failure) -> str:
     return f"{failure.task} on {failure.node}: {result}{reason}"
 
 
-def combined(failures: Iterable[Failure]) -> list[Failure]:
+def merge_failures(failures: Iterable[Failure]) -> list[Failure]:
     """Merges failures that differ only in their node, for messages. `node` then lists all those nodes."""
     alike: dict[str, list[Failure]] = {}
     for failure in failures:
@@ -368,7 +368,7 @@ def meaning(failure: Failure) -> str:
         return f"its agent or unit is not installed on {failure.node}"
     if failure.task == "start" and result(failure) == 7:
         return "the service did not come up"
-    return MEANING.get(result(failure), "").format(node=failure.node)
+    return EXIT_CODE_MEANINGS.get(result(failure), "").format(node=failure.node)
 
 
 # All instances of each primitive, with their failures.
@@ -462,7 +462,7 @@ Copies = Instances
 # The resources of a cluster that are down, and whether the cluster would act on them.
 
 
-def free_to_start(cluster: ClusterState) -> bool:
+def can_start_resources(cluster: ClusterState) -> bool:
     """Returns whether the cluster could start resources, and is not already doing so."""
     has_usable_node = any(
         node.online and not (node.standby or node.maintenance or node.pending)
@@ -474,17 +474,17 @@ def free_to_start(cluster: ClusterState) -> bool:
     return has_usable_node and quorate and not (cluster.maintenance or cluster.stopped or busy)
 
 
-def down(cluster: ClusterState) -> dict[str, Instances]:
+def stopped_resources(cluster: ClusterState) -> dict[str, Instances]:
     """Returns the primitives that run nowhere, by ID and without fence devices. A bundle of which nothing
     runs is listed instead of its parts."""
     return {
         resource.id: resource
-        for resource in _wholes(cluster)
+        for resource in _with_bundles_merged(cluster)
         if not (resource.nodes or resource.is_fencing)
     }
 
 
-def _wholes(cluster: ClusterState) -> Iterator[Instances]:
+def _with_bundles_merged(cluster: ClusterState) -> Iterator[Instances]:
     """Yields the primitives outside of bundles, then each bundle as one resource."""
     bundles: dict[str, list[Instances]] = {}
     for resource in by_resource(cluster):
@@ -503,7 +503,7 @@ def _wholes(cluster: ClusterState) -> Iterator[Instances]:
 
 # Configurations that Pacemaker found unusable at its start, and set aside.
 
-FOLDER = "/var/lib/pacemaker/cib"
+CIB_FOLDER = "/var/lib/pacemaker/cib"
 
 
 class DiscardedCib(NamedTuple):

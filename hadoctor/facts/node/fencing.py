@@ -6,7 +6,7 @@ import re
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import STATE, VARYING, Topic, compared, varying
+from hadoctor.facts.compared import STATE, VARYING, SymptomTopic, compared, varying
 
 # Devices and history of the fencer: `stonith_admin`.
 
@@ -69,7 +69,7 @@ class FenceHistory(NamedTuple):
 
 # The contents of the SBD disks: `sbd -d DISK dump` and `sbd -d DISK list`.
 
-NAME_MAX = 63
+SLOT_NAME_MAX = 63
 """The maximum length of a node's name in a slot, in bytes."""
 
 
@@ -112,11 +112,11 @@ class SbdDisk(NamedTuple):
 
     def slot(self, node: str) -> SbdSlot | None:
         """Returns the slot of a node. Like sbd, it ignores the case of the name."""
-        wanted = node.lower()[:NAME_MAX]
+        wanted = node.lower()[:SLOT_NAME_MAX]
         return next((slot for slot in self.slots or () if slot.node.lower() == wanted), None)
 
 
-@compared(topic=Topic.DAEMONS | Topic.RESOURCES)
+@compared(topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES)
 class SbdDisks(NamedTuple):
     """The disks in the order of the SBD settings; empty if there are none."""
 
@@ -179,7 +179,7 @@ class Watchdog(NamedTuple):
         return self.identity == "Software Watchdog"
 
 
-@compared(topic=Topic.DAEMONS)
+@compared(topic=SymptomTopic.DAEMONS)
 class Watchdogs(NamedTuple):
     """The watchdog devices; empty if the machine has none."""
 
@@ -200,13 +200,13 @@ class Softdog(NamedTuple):
 
 # What the power button of this host does: a fence device may press it instead of cutting the power.
 
-DEFAULT = "poweroff"
+DEFAULT_POWER_KEY_ACTION = "poweroff"
 """The default of HandlePowerKey, logind.conf(5)."""
 
 
 @compared("power key", origin=VARYING, line=VARYING, active=VARYING, running=VARYING)
 class PowerKey(NamedTuple):
-    action: str = DEFAULT
+    action: str = DEFAULT_POWER_KEY_ACTION
     """HandlePowerKey: poweroff, reboot, ignore …"""
     origin: str = ""
     """The file that sets it; empty if none does."""

@@ -6,7 +6,7 @@ import re
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import MODE, STATE, VARYING, Field, Topic, compared, varying
+from hadoctor.facts.compared import MODE, STATE, VARYING, Field, SymptomTopic, compared, varying
 from hadoctor.model.corosync import Corosync
 
 # Owners and permissions of the cluster's files and folders.
@@ -58,7 +58,7 @@ class Pmxcfs(NamedTuple):
 
 
 @compared(
-    topic=Topic.DAEMONS,
+    topic=SymptomTopic.DAEMONS,
     files=Field(partial=True),
     missing=VARYING,
     absent=VARYING,
@@ -87,7 +87,11 @@ class ClusterFiles(NamedTuple):
 
 
 @compared(
-    topic=Topic.DAEMONS, distinct=VARYING, text=VARYING, configured=VARYING, beside_git=VARYING
+    topic=SymptomTopic.DAEMONS,
+    distinct=VARYING,
+    text=VARYING,
+    configured=VARYING,
+    beside_git=VARYING,
 )
 class Authkey(NamedTuple):
     """The key file of corosync (totem.keyfile, by default /etc/corosync/authkey). The key itself is

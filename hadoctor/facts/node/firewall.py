@@ -6,21 +6,21 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import AT_BOOT, VARYING, Field, Nature, Topic, compared
+from hadoctor.facts.compared import AT_BOOT, VARYING, Field, Nature, SymptomTopic, compared
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Here, Identity, preferred
+from hadoctor.facts.node.identity import Here, Identity, preferred_address
 from hadoctor.facts.node.network import Names, Routes
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.managers import Zone
 from hadoctor.model.firewall.packets import Host
-from hadoctor.model.firewall.ruleset import RuleSet, Verb, combined
+from hadoctor.model.firewall.ruleset import RuleSet, Verb, combine_rulesets
 
 # The node's firewall rules, as printed by the tools.
 
 
-def _rules(firewall: Firewall) -> tuple[str, ...] | None:
+def _comparable_rules(firewall: Firewall) -> tuple[str, ...] | None:
     """Returns the rules and drop policies as texts to compare; None if the rule set is uncertain."""
     ruleset = firewall.rules()
     if ruleset.doubts:
@@ -35,9 +35,9 @@ def _rules(firewall: Firewall) -> tuple[str, ...] | None:
 
 
 @compared(
-    topic=Topic.NETWORK | Topic.RESOURCES,
+    topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES,
     whole=VARYING,
-    rules=Field("firewall rule {}", read=_rules, moves=True),
+    rules=Field("firewall rule {}", read=_comparable_rules, moves=True),
 )
 class Firewall(NamedTuple):
     """The output of each tool; empty if a tool has no rules."""
@@ -55,7 +55,7 @@ class Firewall(NamedTuple):
 
     def rules(self) -> RuleSet:
         """Parses the output of all tools, and returns the rules as one set."""
-        return combined(
+        return combine_rulesets(
             nft.read(self.nft),
             iptables.read(self.iptables, 4),
             iptables.read(self.ip6tables, 6),
@@ -68,7 +68,7 @@ class Firewall(NamedTuple):
 # The firewall rules that the host will have after the next reboot.
 
 
-@compared("firewall at boot", Topic.NONE, files="file {}", firewall=Field(nature=Nature.OWN))
+@compared("firewall at boot", SymptomTopic.NONE, files="file {}", firewall=Field(nature=Nature.OWN))
 class BootFirewall(NamedTuple):
     """The firewall rules after the next reboot. The fact is Unknown if they cannot be determined, e.g.
     because a tool generates its rules when it starts."""
@@ -103,10 +103,10 @@ class FirewallUnit(NamedTuple):
 
 
 @compared(
-    topic=Topic.NETWORK | Topic.RESOURCES,
+    topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES,
     zones="active firewalld zone {}",
     runtime="firewalld",
-    permanent=Field("firewalld at boot", topic=Topic.NONE),
+    permanent=Field("firewalld at boot", topic=SymptomTopic.NONE),
 )
 class FirewallUnits(NamedTuple):
     units: tuple[FirewallUnit, ...] = ()
@@ -165,9 +165,13 @@ def cluster_host(
     if isinstance(node, Unknown):
         return node
     resolved = {}
-    for name in _names(corosync):
+    for name in _nodelist_names(corosync):
         literals = lookup.resolved(name.text)
-        chosen = None if isinstance(literals, Unknown) else preferred(literals, corosync.families)
+        chosen = (
+            None
+            if isinstance(literals, Unknown)
+            else preferred_address(literals, corosync.families)
+        )
         if chosen is not None:
             resolved[name.text] = chosen
     server = corosync.text("quorum.device.net.host") or ""
@@ -179,25 +183,27 @@ def cluster_host(
         node,
         {address.literal: address.interface for address in interfaces.addresses},
         resolved,
-        {} if isinstance(routes, Unknown) else dict(_returns(routes)),
+        {} if isinstance(routes, Unknown) else dict(_peer_interfaces(routes)),
     )
 
 
 def nameless(corosync: Corosync, host: Host) -> tuple[str, ...]:
     """Returns the names in the nodelist whose addresses are unknown. Packets to them are not checked."""
     return tuple(
-        dict.fromkeys(name.text for name in _names(corosync) if name.text not in host.names)
+        dict.fromkeys(
+            name.text for name in _nodelist_names(corosync) if name.text not in host.names
+        )
     )
 
 
-def _names(corosync: Corosync) -> Iterator[Name]:
+def _nodelist_names(corosync: Corosync) -> Iterator[Name]:
     for link in corosync.links:
         for member in link.members:
             if isinstance(member.address, Name):
                 yield member.address
 
 
-def _returns(routes: Routes) -> Iterator[tuple[tuple[Literal, Literal], str]]:
+def _peer_interfaces(routes: Routes) -> Iterator[tuple[tuple[Literal, Literal], str]]:
     """Yields each pair of this node's and a peer's address, with the interface that leads to the peer."""
     for route in routes.routes:
         local, peer = parse(route.own), parse(route.peer)

@@ -38,7 +38,7 @@ def timed_out(fact: object) -> bool:
 # Missing facts without which nobody can call a cluster healthy.
 
 
-class Part(Enum):
+class ClusterPart(Enum):
     """The parts of a cluster's state, in the order in which they depend on each other."""
 
     CONFIGURATION = "corosync.conf"
@@ -54,51 +54,51 @@ class Part(Enum):
 class Unseen(NamedTuple):
     """A part of the cluster's state that could not be examined, with the reason."""
 
-    part: Part
+    part: ClusterPart
     why: Unknown
     node: str = ""
     """The path of the input with the facts of the node."""
 
 
-OF_COROSYNC: tuple[tuple[Part, type], ...] = (
-    (Part.MEMBERSHIP, RunningMap),
-    (Part.QUORUM, QuorumState),
+COROSYNC_PARTS: tuple[tuple[ClusterPart, type], ...] = (
+    (ClusterPart.MEMBERSHIP, RunningMap),
+    (ClusterPart.QUORUM, QuorumState),
 )
-OF_PACEMAKER: tuple[tuple[Part, type], ...] = (
-    (Part.CIB, Pacemaker),
-    (Part.RESOURCES, ClusterState),
-    (Part.FENCING, FenceHistory),
+PACEMAKER_PARTS: tuple[tuple[ClusterPart, type], ...] = (
+    (ClusterPart.CIB, Pacemaker),
+    (ClusterPart.RESOURCES, ClusterState),
+    (ClusterPart.FENCING, FenceHistory),
 )
-DOWN = Unknown("corosync is not running", Missing.NOT_RUNNING)
+COROSYNC_DOWN = Unknown("corosync is not running", Missing.NOT_RUNNING)
 PACEMAKER_DOWN = Unknown("Pacemaker is not running", Missing.NOT_RUNNING)
 STARTING = Unknown("Pacemaker is still starting; try again in a minute", Missing.NO_ANSWER)
-AT_WORK = Unknown("the cluster is still starting or moving them", Missing.NO_ANSWER)
+IN_TRANSITION = Unknown("the cluster is still starting or moving them", Missing.NO_ANSWER)
 
 
-def unseen(node: str, facts: Facts) -> Iterator[Unseen]:
+def unexamined_parts(node: str, facts: Facts) -> Iterator[Unseen]:
     """Returns the parts of the cluster's state that could not be examined on a node. `node` is the path of
     the input."""
-    parts = list(_unseen(facts)) or _late(facts)
+    parts = list(_unexamined_core_parts(facts)) or _timed_out_parts(facts)
     return (part._replace(node=node) for part in parts)
 
 
-def _late(facts: Facts) -> list[Unseen]:
+def _timed_out_parts(facts: Facts) -> list[Unseen]:
     gaps = facts.get(Gaps)
     reasons = () if isinstance(gaps, Unknown) else dict.fromkeys(gaps.by_fact.values())
-    return [Unseen(Part.OTHER, why) for why in reasons if timed_out(why)]
+    return [Unseen(ClusterPart.OTHER, why) for why in reasons if timed_out(why)]
 
 
-def clustered(facts: Facts) -> bool:
+def is_clustered(facts: Facts) -> bool:
     """Returns whether the node is in a cluster, or should be."""
     conf = facts.get(CorosyncFile)
     no_file = isinstance(conf, Unknown) and conf.kind is Missing.NO_FILE
-    return not no_file or _corosync_runs(facts) or _remote(facts)
+    return not no_file or _corosync_runs(facts) or _is_remote_node(facts)
 
 
 def uses_pacemaker(facts: Facts) -> bool:
     """Returns whether the node uses Pacemaker, which is optional. A node with a stored CIB has used it."""
     stack = facts.get(Stack)
-    if isinstance(stack, Unknown) or _remote(facts):
+    if isinstance(stack, Unknown) or _is_remote_node(facts):
         return True
     return stack.pacemaker is not None or stack.pacemaker_used
 
@@ -108,42 +108,44 @@ def _corosync_runs(facts: Facts) -> bool:
     return isinstance(stack, Unknown) or stack.corosync is not None
 
 
-def _remote(facts: Facts) -> bool:
+def _is_remote_node(facts: Facts) -> bool:
     """Returns whether this is a Pacemaker Remote node: it has no corosync, but the cluster status is
     available."""
     return isinstance(facts.get(ClusterState), ClusterState) and not _corosync_runs(facts)
 
 
-def _unseen(facts: Facts) -> Iterator[Unseen]:
-    conf, remote, runs = facts.get(CorosyncFile), _remote(facts), _corosync_runs(facts)
+def _unexamined_core_parts(facts: Facts) -> Iterator[Unseen]:
+    conf, remote, runs = facts.get(CorosyncFile), _is_remote_node(facts), _corosync_runs(facts)
     if not remote:
         if isinstance(conf, Unknown):
-            yield Unseen(Part.CONFIGURATION, conf)
-        if not clustered(facts):
+            yield Unseen(ClusterPart.CONFIGURATION, conf)
+        if not is_clustered(facts):
             return
-        for part, kind in OF_COROSYNC:
-            yield from _missing(part, facts.get(kind), None if runs else DOWN)
+        for part, kind in COROSYNC_PARTS:
+            yield from _part_if_unknown(part, facts.get(kind), None if runs else COROSYNC_DOWN)
     if uses_pacemaker(facts):
         stack = facts.get(Stack)
         alive = isinstance(stack, Unknown) or stack.pacemaker is not None or remote
         down = None if alive else PACEMAKER_DOWN
-        for part, kind in OF_PACEMAKER:
-            yield from _missing(part, facts.get(kind), down if runs or remote else DOWN)
+        for part, kind in PACEMAKER_PARTS:
+            yield from _part_if_unknown(
+                part, facts.get(kind), down if runs or remote else COROSYNC_DOWN
+            )
         cluster = facts.get(ClusterState)
         if isinstance(cluster, ClusterState):
             if cluster.starting or cluster.at_work:
-                yield Unseen(Part.RESOURCES, STARTING if cluster.starting else AT_WORK)
+                yield Unseen(ClusterPart.RESOURCES, STARTING if cluster.starting else IN_TRANSITION)
             discarded = facts.get(DiscardedCibs)
             # An empty configuration may mean that Pacemaker has discarded the real one.
-            if not cluster.resources and _denied(discarded):
-                yield Unseen(Part.CIB, discarded)
+            if not cluster.resources and _is_permission_denied(discarded):
+                yield Unseen(ClusterPart.CIB, discarded)
 
 
-def _denied(fact: object) -> TypeGuard[Unknown]:
+def _is_permission_denied(fact: object) -> TypeGuard[Unknown]:
     return isinstance(fact, Unknown) and fact.kind is Missing.NO_PERMISSION
 
 
-def _missing(part: Part, fact: object, down: Unknown | None) -> Iterator[Unseen]:
+def _part_if_unknown(part: ClusterPart, fact: object, down: Unknown | None) -> Iterator[Unseen]:
     """Yields the part if its fact is unknown. `down` is the stopped daemon that explains this, if there is
     one."""
     if isinstance(fact, Unknown):

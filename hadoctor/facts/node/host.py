@@ -5,7 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from hadoctor.facts.compared import AT_BOOT, MODE, STATE, VARYING, Field, Topic, compared, varying
+from hadoctor.facts.compared import (
+    AT_BOOT,
+    MODE,
+    STATE,
+    VARYING,
+    Field,
+    SymptomTopic,
+    compared,
+    varying,
+)
 from hadoctor.model.host_files import BootMount
 
 # The programs that set the clock of this node, and whether the clock is right.
@@ -138,7 +147,7 @@ class Quota(NamedTuple):
 
 
 @compared(
-    topic=Topic.DAEMONS,
+    topic=SymptomTopic.DAEMONS,
     policy=Field("scheduling policy of corosync", read=lambda policy: policy or None),
     locked=VARYING,
 )
@@ -165,7 +174,9 @@ class CpuTime(NamedTuple):
 # Kernel settings that affect the cluster's addresses, and restrictions on its daemons.
 
 
-@compared(topic=Topic.NETWORK | Topic.RESOURCES, values=Field("sysctl {}", partial=True))
+@compared(
+    topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, values=Field("sysctl {}", partial=True)
+)
 class Sysctls(NamedTuple):
     """Kernel settings by their names in sysctl(8), where a dot in an interface's name is written as a
     slash."""
@@ -194,7 +205,7 @@ class Sysctls(NamedTuple):
 
 
 @compared(
-    topic=Topic.DAEMONS | Topic.RESOURCES,
+    topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES,
     selinux="SELinux",
     apparmor="enforced AppArmor profile {}",
 )
@@ -227,18 +238,23 @@ class Room(NamedTuple):
     """Its mount point."""
 
 
-@compared(topic=Topic.DAEMONS | Topic.RESOURCES, rooms=Field(partial=True))
+@compared(topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES, rooms=Field(partial=True))
 class Storage(NamedTuple):
     rooms: tuple[Room, ...]
 
 
-def _size(size: int) -> str:
+def _format_memory_size(size: int) -> str:
     """Formats a memory size. It is rounded, as the kernel reserves a slightly different amount at each
     boot."""
     return f"{size / 2**30:.2g} GiB" if size < 100 * 2**30 else f"{size / 2**40:.2g} TiB"
 
 
-@compared("memory", whole=VARYING, total=Field("size", read=_size), swap=Field("swap", read=_size))
+@compared(
+    "memory",
+    whole=VARYING,
+    total=Field("size", read=_format_memory_size),
+    swap=Field("swap", read=_format_memory_size),
+)
 class Memory(NamedTuple):
     """From /proc/meminfo, in bytes."""
 
@@ -283,7 +299,7 @@ class Upgrades(NamedTuple):
 
 # How the host is set up. No rule reads this; it is only compared between nodes and over time.
 
-_PROGRAMS = Topic.DAEMONS | Topic.RESOURCES
+_DAEMONS_AND_RESOURCES = SymptomTopic.DAEMONS | SymptomTopic.RESOURCES
 
 
 @compared("{path}", kind="type", mode=MODE, digest="checksum")
@@ -303,15 +319,15 @@ class UsedFile(NamedTuple):
 
 
 @compared(
-    network=Field("sysctl {}", topic=Topic.NETWORK | Topic.RESOURCES, partial=True),
-    kernel=Field("sysctl {}", topic=_PROGRAMS, partial=True),
-    boot=Field("kernel option {}", topic=Topic.DAEMONS),
-    routing=Field("{}", topic=Topic.NETWORK | Topic.RESOURCES, moves=True),
-    mounts=Field("mount {}", topic=_PROGRAMS, moves=True),
-    limits=Field("{}", topic=_PROGRAMS, partial=True),
-    accounts=Field("{}", topic=_PROGRAMS, partial=True),
-    settings=Field("{}", topic=_PROGRAMS),
-    files=Field(topic=_PROGRAMS, partial=True),
+    network=Field("sysctl {}", topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, partial=True),
+    kernel=Field("sysctl {}", topic=_DAEMONS_AND_RESOURCES, partial=True),
+    boot=Field("kernel option {}", topic=SymptomTopic.DAEMONS),
+    routing=Field("{}", topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, moves=True),
+    mounts=Field("mount {}", topic=_DAEMONS_AND_RESOURCES, moves=True),
+    limits=Field("{}", topic=_DAEMONS_AND_RESOURCES, partial=True),
+    accounts=Field("{}", topic=_DAEMONS_AND_RESOURCES, partial=True),
+    settings=Field("{}", topic=_DAEMONS_AND_RESOURCES),
+    files=Field(topic=_DAEMONS_AND_RESOURCES, partial=True),
     packages="package {}",
 )
 class Inventory(NamedTuple):

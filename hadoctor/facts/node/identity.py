@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.compared import VARYING, Field, Nature, Topic, compared
+from hadoctor.facts.compared import VARYING, Field, Nature, SymptomTopic, compared
 from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.interfaces import Mapping as HostsMapping
 from hadoctor.facts.node.network import Names
@@ -15,7 +15,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 
 if TYPE_CHECKING:
     from hadoctor.model.distributions import Distribution
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 @compared(
-    topic=Topic.DAEMONS | Topic.RESOURCES,
+    topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES,
     hostname=Field("host name", Nature.OWN),
     stored_hostname=Field("/etc/hostname", Nature.OWN),
     machine=Field("machine ID", Nature.OWN),
@@ -35,11 +35,11 @@ if TYPE_CHECKING:
     os_like=VARYING,
     corosync="release of corosync",
     pacemaker="release of Pacemaker",
-    crmsh=Field("release of crmsh", topic=Topic.NONE),
+    crmsh=Field("release of crmsh", topic=SymptomTopic.NONE),
     packages="release of {}",
     initiator=Field("iSCSI initiator name", Nature.OWN),
     host_nqn=Field("NVMe host name", Nature.OWN),
-    pcs=Field("pcs installed", topic=Topic.NONE),
+    pcs=Field("pcs installed", topic=SymptomTopic.NONE),
 )
 class Identity(NamedTuple):
     hostname: str
@@ -84,9 +84,9 @@ class Identity(NamedTuple):
     @property
     def distribution(self) -> Distribution | None:
         # A plain `check` imports this module, and has no use for the table.
-        from hadoctor.model.distributions import distribution
+        from hadoctor.model.distributions import find_distribution
 
-        return distribution(self.os_id, *self.os_like)
+        return find_distribution(self.os_id, *self.os_like)
 
 
 # The node in the nodelist that this host is.
@@ -104,12 +104,12 @@ class Here:
         self.names = names
         self._local_addresses = {address.literal for address in interfaces.addresses}
 
-    def node(self, corosync: Corosync) -> Node | Unknown | None:
+    def node(self, corosync: Corosync) -> NodelistNode | Unknown | None:
         """Returns this host's node; None if corosync would not find it, and so would not start."""
         by_name = self.by_name(corosync)
         if by_name is not None:
             return by_name
-        entries = list(_entries(corosync))
+        entries = list(_name_entries(corosync))
         for node, entry in entries:
             if parse(entry.text) in self._local_addresses:
                 return node
@@ -123,7 +123,7 @@ class Here:
                     return node
         return unknown
 
-    def by_name(self, corosync: Corosync) -> Node | None:
+    def by_name(self, corosync: Corosync) -> NodelistNode | None:
         """Returns the node that matches the host name.
 
         It tries the whole name, then the name with one domain label after another removed, then the names
@@ -133,7 +133,7 @@ class Here:
         while "." in name:
             name = name.rpartition(".")[0]
             names.append(name)
-        entries = list(_entries(corosync))
+        entries = list(_name_entries(corosync))
         for wanted in names:
             for node, entry in entries:
                 if entry.text == wanted:
@@ -159,17 +159,17 @@ class Here:
         literals = self.resolved(entry.text)
         if isinstance(literals, Unknown):
             return literals
-        return preferred(literals, families)
+        return preferred_address(literals, families)
 
 
-def preferred(literals: tuple[Literal, ...], families: tuple[int, ...]) -> Literal | None:
+def preferred_address(literals: tuple[Literal, ...], families: tuple[int, ...]) -> Literal | None:
     """Returns the first address of the first family in `families` that has one."""
     return next(
         (literal for family in families for literal in literals if literal.family == family), None
     )
 
 
-def _entries(corosync: Corosync) -> Iterator[tuple[Node, Entry]]:
+def _name_entries(corosync: Corosync) -> Iterator[tuple[NodelistNode, Entry]]:
     for node in corosync.nodes:
         for key in ("name", "ring0_addr"):
             if key in node.keys:
@@ -179,7 +179,7 @@ def _entries(corosync: Corosync) -> Iterator[tuple[Node, Entry]]:
 # The correct address for each name in the nodelist, as far as this node knows. The resolver's answer for
 # the name is never used, as it may be wrong.
 
-_RING = re.compile(r"r\((\d+)\) ip\(([^)]*)\)")
+_RING_ADDRESS = re.compile(r"r\((\d+)\) ip\(([^)]*)\)")
 
 
 class Addresses:
@@ -192,22 +192,22 @@ class Addresses:
         hosts: Hosts,
         interfaces: Interfaces,
         running: RunningMap | None,
-        local: Node | None,
+        local: NodelistNode | None,
     ) -> None:
         self._corosync = corosync
         self._hosts = hosts
         self._interfaces = interfaces
         self._local = local
-        self._members = dict(_members(running)) if running else {}
+        self._members = dict(_member_addresses(running)) if running else {}
 
-    def of(self, node: Node) -> dict[str, Literal | None]:
+    def of(self, node: NodelistNode) -> dict[str, Literal | None]:
         """Returns the correct address for each name of a node in the nodelist; None where it is unknown."""
         links = {
             entry.text: self._link_address(node, link)
             for link, entry in node.addresses.items()
-            if is_name(entry)
+            if is_host_name(entry)
         }
-        if node.name is None or node.name.text in links or not is_name(node.name):
+        if node.name is None or node.name.text in links or not is_host_name(node.name):
             return links
         # Only tools use the node's name, and they connect to the first link.
         addresses = [self._link_address(node, link) for link in node.addresses]
@@ -223,14 +223,14 @@ class Addresses:
                     owners.setdefault(literal, set()).add(node.position)
         return owners
 
-    def denied(self, node: Node, literal: Literal) -> bool:
+    def denied(self, node: NodelistNode, literal: Literal) -> bool:
         """Returns whether this host's addresses show that `literal` cannot belong to `node`."""
         return self._interfaces.denies(node, literal, self._local)
 
     def mappings(self, name: str) -> tuple[HostsMapping, ...]:
         return self._hosts.mappings(name)
 
-    def _link_address(self, node: Node, link: int) -> Literal | None:
+    def _link_address(self, node: NodelistNode, link: int) -> Literal | None:
         """Returns the address of a node on a link: the certain one, else the only plausible one in the
         hosts file, else for the local node the one in its peers' network."""
         certain = self._certain_address(node, link)
@@ -246,7 +246,7 @@ class Addresses:
             return candidates.pop()
         return None if candidates or node is not self._local else self._address_near_peers(link)
 
-    def _certain_address(self, node: Node, link: int) -> Literal | None:
+    def _certain_address(self, node: NodelistNode, link: int) -> Literal | None:
         """Returns the address of a node on a link according to the nodelist, or to the running corosync if
         the node is a member. The result is None if this host's addresses contradict it."""
         literal = parse(node.addresses[link].text)
@@ -257,7 +257,7 @@ class Addresses:
         # If the nodelist is wrong, corosync uses the wrong address, too.
         return None if self.denied(node, literal) else literal
 
-    def _from_hosts_file(self, node: Node, link: int) -> Iterator[Literal]:
+    def _from_hosts_file(self, node: NodelistNode, link: int) -> Iterator[Literal]:
         """Yields the plausible addresses that the hosts file has for a node on a link."""
         for mapping in self._hosts.mappings(node.addresses[link].text):
             if self._is_usable(mapping.literal) and not self.denied(node, mapping.literal):
@@ -283,16 +283,16 @@ class Addresses:
         return candidates.pop() if len(candidates) == 1 else None
 
 
-def is_name(entry: Entry) -> bool:
+def is_host_name(entry: Entry) -> bool:
     """Returns whether an entry is a host name that a hosts file can contain."""
     return isinstance(parse(entry.text), Name) and "%" not in entry.text
 
 
-def _members(running: RunningMap) -> Iterator[tuple[tuple[int, int], Literal]]:
+def _member_addresses(running: RunningMap) -> Iterator[tuple[tuple[int, int], Literal]]:
     """Yields (node ID, link) with the address that corosync uses there, for each current member."""
     for member in running.members:
         if member.status == "joined":
-            for link, text in _RING.findall(member.address):
+            for link, text in _RING_ADDRESS.findall(member.address):
                 literal = parse(text)
                 if isinstance(literal, Literal):
                     yield (member.nodeid, int(link)), literal

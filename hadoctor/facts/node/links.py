@@ -133,10 +133,10 @@ class LinkHealth(NamedTuple):
 
 # Links that are slow, or that keep going down while their node stays a member.
 
-LEAST = 3
+MIN_FLAPS = 3
 """How often a link must go down to count as flapping. Fewer times may be a single network disturbance, or
 somebody reconfiguring an interface."""
-RECENT = 600.0
+RECENT_SECONDS = 600.0
 """Seconds after which a link problem counts as over or fixed."""
 
 
@@ -167,8 +167,8 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
         # A link is down until the node joins for the first time.
         times = state.downs - max(1, member.joins)
         ago = log.now - down.last
-        if times >= LEAST and ago <= RECENT:
-            lost = _lost(state, links)
+        if times >= MIN_FLAPS and ago <= RECENT_SECONDS:
+            lost = _describe_loss(state, links)
             yield Flapping(state, running.name(state.nodeid), times, down, ago, lost)
 
 
@@ -179,20 +179,20 @@ def slow_links(running: RunningMap, links: KnetLinks) -> list[LinkState]:
     return [link for link in up if token and max(link.latency, link.latency_now) > token * 100]
 
 
-def _lost(state: LinkState, links: KnetLinks) -> str:
+def _describe_loss(state: LinkState, links: KnetLinks) -> str:
     """Describes the unanswered pings on a link, if they are more than twice those on the best other link to
     the node."""
     others = [
         link for link in links.links if link.nodeid == state.nodeid and link.link != state.link
     ]
-    best = min(others, key=_missing, default=None)
-    if best is None or _missing(state) <= 2 * _missing(best):
+    best = min(others, key=_unanswered_pings, default=None)
+    if best is None or _unanswered_pings(state) <= 2 * _unanswered_pings(best):
         return ""
     return (
-        f"{_missing(state)} of {state.pings} pings on it were not answered,"
-        f" and {_missing(best)} of {best.pings} on link {best.link}"
+        f"{_unanswered_pings(state)} of {state.pings} pings on it were not answered,"
+        f" and {_unanswered_pings(best)} of {best.pings} on link {best.link}"
     )
 
 
-def _missing(state: LinkState) -> int:
+def _unanswered_pings(state: LinkState) -> int:
     return max(0, state.pings - state.pongs)

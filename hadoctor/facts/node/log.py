@@ -9,10 +9,10 @@ from itertools import groupby, pairwise
 from typing import NamedTuple
 
 from hadoctor.facts.compared import VARYING, compared, varying
-from hadoctor.facts.logs.catalogue import kinds, known
+from hadoctor.facts.logs.catalogue import kind_of_symptom, message_kinds
 from hadoctor.facts.logs.events import STARTS_AND_EXITS, Complaint, Event
 
-ECHO = 5.0
+SAME_EVENT_SECONDS = 5.0
 """Seconds within which all daemons log the same event."""
 
 
@@ -34,7 +34,7 @@ class Symptom(NamedTuple):
     @property
     def values(self) -> Mapping[str, str]:
         """Returns the named parts of the line."""
-        kind = known(self.kind)
+        kind = kind_of_symptom(self.kind)
         return (kind.values(self.line) if kind else None) or {}
 
 
@@ -122,14 +122,14 @@ class Log(NamedTuple):
 
     def counted(self, since: float, until: float = float("inf")) -> tuple[Symptom, ...]:
         """Returns the symptoms in a period."""
-        return tuple(_symptoms(self.between(since, until), running=self.running))
+        return tuple(_count_symptoms(self.between(since, until), running=self.running))
 
     def latest(self, seconds: float, kind: str, **values: str) -> list[Event]:
         """Returns the events of a kind that have these values, from the last `seconds` of the current
         period."""
         recent = self.between(max(self.since, self.now - seconds))
         matches = (event for event in recent if values.items() <= event.values.items())
-        return max(_by_log(matches, kind), key=len, default=[])
+        return max(_group_by_log(matches, kind), key=len, default=[])
 
     def summarized(self) -> Log:
         """Returns a copy with the summaries computed from the events."""
@@ -142,9 +142,9 @@ class Log(NamedTuple):
             if event.kind == "agent-error"
         }
         return self._replace(
-            symptoms=tuple(_symptoms(recent, running=self.running)),
-            downs=tuple(sorted(_downs(recent))),
-            stuck=max(_stuck(recent), key=lambda stuck: stuck.times, default=None),
+            symptoms=tuple(_count_symptoms(recent, running=self.running)),
+            downs=tuple(sorted(_link_downs(recent))),
+            stuck=max(_stuck_retransmits(recent), key=lambda stuck: stuck.times, default=None),
             failed_exit=None if self.running else next(_failed_exits(recent), None),
             agent_errors=tuple(
                 AgentError(resource, action, event.values.get("text", ""), origin)
@@ -184,7 +184,7 @@ class LogStorage(NamedTuple):
         return self.storage in ("volatile", "none") or (self.storage == "auto" and not self.folder)
 
 
-def _by_log(events: Iterable[Event], *wanted: str) -> list[list[Event]]:
+def _group_by_log(events: Iterable[Event], *wanted: str) -> list[list[Event]]:
     """Returns the events of the wanted kinds, grouped by log. The journal and a file often have the same
     events, so the groups must not be added up."""
     by_origin: dict[str, list[Event]] = {}
@@ -197,23 +197,27 @@ def _by_log(events: Iterable[Event], *wanted: str) -> list[list[Event]]:
 def _without_earlier_failures(events: Sequence[Event]) -> list[Event]:
     """Removes the failures from before the last start of corosync, which do not explain why it is down
     now."""
-    failures = {"exited", *(kind.event for kind in kinds().values() if kind.stopped)}
+    failures = {"exited", *(kind.event for kind in message_kinds().values() if kind.stopped)}
     # A file has only whole seconds, so its lines may seem to precede the start in the journal.
     start = max((event.time for event in events if event.kind == "corosync"), default=0.0) - 1
     return [event for event in events if not (event.kind in failures and 0 < event.time < start)]
 
 
-def _symptoms(events: Sequence[Event], *, running: bool) -> Iterator[Symptom]:
-    for kind in filter(None, map(kinds().get, dict.fromkeys(event.kind for event in events))):
+def _count_symptoms(events: Sequence[Event], *, running: bool) -> Iterator[Symptom]:
+    for kind in filter(
+        None, map(message_kinds().get, dict.fromkeys(event.kind for event in events))
+    ):
         if not kind.meaning or (kind.stopped and running):
             continue
         per_log = []
-        for group in _by_log(events, kind.event):
+        for group in _group_by_log(events, kind.event):
             times = sorted(event.time for event in group if event.time)
             alike = Counter(tuple(map(event.values.get, kind.apart.split())) for event in group)
             count = max(alike.values())
             if kind.echoed and times:
-                count = 1 + sum(later - earlier > ECHO for earlier, later in pairwise(times))
+                count = 1 + sum(
+                    later - earlier > SAME_EVENT_SECONDS for earlier, later in pairwise(times)
+                )
             best = next(
                 (event for event in reversed(group) if re.search(kind.best, event.line)), group[-1]
             )
@@ -222,24 +226,26 @@ def _symptoms(events: Sequence[Event], *, running: bool) -> Iterator[Symptom]:
         yield max(per_log, key=lambda symptom: symptom.times)
 
 
-def _downs(events: Sequence[Event]) -> Iterator[LinkDowns]:
+def _link_downs(events: Sequence[Event]) -> Iterator[LinkDowns]:
     links: dict[tuple[int, int], list[Event]] = {}
     for event in events:
         if event.kind == "link":
             links.setdefault((int(event.values["id"]), int(event.values["link"])), []).append(event)
     for link, link_events in links.items():
-        group = max(_by_log(link_events, "link"), key=len)
+        group = max(_group_by_log(link_events, "link"), key=len)
         yield LinkDowns(*link, len(group), group[-1].line, group[-1].origin, group[-1].time or None)
 
 
-def _stuck(events: Sequence[Event]) -> Iterator[Stuck]:
-    for group in _by_log((event for event in events if "oldest" in event.values), "retransmits"):
+def _stuck_retransmits(events: Sequence[Event]) -> Iterator[Stuck]:
+    for group in _group_by_log(
+        (event for event in events if "oldest" in event.values), "retransmits"
+    ):
         last, *_ = same = list(next(groupby(reversed(group), lambda event: event.values))[1])
         span = same[-1].time or None, last.time or None
         yield Stuck(last.values["oldest"], len(same), last.line, last.origin, *span)
 
 
 def _failed_exits(events: Sequence[Event]) -> Iterator[FailedExit]:
-    for *_, last in _by_log(events, *STARTS_AND_EXITS):
+    for *_, last in _group_by_log(events, *STARTS_AND_EXITS):
         if last.kind == "exited":
             yield FailedExit(last.before, last.origin, last.time or None)

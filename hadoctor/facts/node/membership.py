@@ -45,20 +45,20 @@ def absent(
     # Only possible once the daemon knows at least itself.
     nodes = running.nodes if running.joined else ()
     missing = (node for node in nodes if node.nodeid and node.nodeid not in running.joined)
-    return tuple(_described(node, running, links, routes) for node in missing)
+    return tuple(_describe_absent(node, running, links, routes) for node in missing)
 
 
-def others(
+def other_nodes(
     running: RunningMap, links: KnetLinks | None, routes: Routes | None
 ) -> tuple[Absent, ...]:
     """Returns all other nodes as absent, for a corosync without a ring. If none is known, the result is one
     placeholder, 'another node'."""
     nodes = (node for node in running.nodes if node != running.own)
-    missing = tuple(_described(node, running, links, routes) for node in nodes)
+    missing = tuple(_describe_absent(node, running, links, routes) for node in nodes)
     return missing or (Absent("another node", "", "", (), one_way=False),)
 
 
-def _described(
+def _describe_absent(
     node: RunningNode, running: RunningMap, links: KnetLinks | None, routes: Routes | None
 ) -> Absent:
     key = f"members.{node.nodeid}.status"
@@ -71,8 +71,8 @@ def _described(
     ]
     direct = tuple(route for route in node_routes if not route.gateway)
     details = (
-        *((("knet", _links(node.name, states)),) if states else ()),
-        *(("ip neigh", text) for text in _neighbours(direct)),
+        *((("knet", _describe_links(node.name, states)),) if states else ()),
+        *(("ip neigh", text) for text in _describe_neighbours(direct)),
         # Only the route reveals a netmask that is too long.
         *(
             ("ip route", f"packets to {route.peer} go through {route.gateway}")
@@ -80,19 +80,19 @@ def _described(
             if route.gateway
         ),
     )
-    one_way, connected = _one_way(states) is not None, any(state.connected for state in states)
+    one_way, connected = _one_way_link(states) is not None, any(state.connected for state in states)
     return Absent(node.name, f"{node.name} {status}", line, direct, one_way, connected, details)
 
 
-def _one_way(states: list[LinkState]) -> LinkState | None:
+def _one_way_link(states: list[LinkState]) -> LinkState | None:
     """Returns a link on which packets only arrive, unless some link to the node is connected."""
     if any(state.connected for state in states):
         return None
     return next((state for state in states if state.one_way), None)
 
 
-def _links(name: str, states: list[LinkState]) -> str:
-    if link := _one_way(states):
+def _describe_links(name: str, states: list[LinkState]) -> str:
+    if link := _one_way_link(states):
         return f"{name}: {link.one_way_loss}"
     up = [str(state.link) for state in states if state.connected]
     return (
@@ -100,25 +100,25 @@ def _links(name: str, states: list[LinkState]) -> str:
     )
 
 
-def _neighbours(hops: tuple[Route, ...]) -> list[str]:
+def _describe_neighbours(hops: tuple[Route, ...]) -> list[str]:
     reachable = [hop for hop in hops if hop.neighbour == "REACHABLE"]
     unanswered = [hop for hop in hops if hop.unanswered]
     # The kernel considers a neighbour reachable until 45 s after its last answer.
     lines = [
-        f"{hop.peer}{_mac(hop)} answered on {hop.interface} within the last minute"
+        f"{hop.peer}{_mac_suffix(hop)} answered on {hop.interface} within the last minute"
         for hop in reachable
     ]
     return lines + [
-        f"nobody answers for {hop.peer}{_name(hop)} on {hop.interface}" for hop in unanswered
+        f"nobody answers for {hop.peer}{_name_suffix(hop)} on {hop.interface}" for hop in unanswered
     ]
 
 
-def _mac(route: Route) -> str:
+def _mac_suffix(route: Route) -> str:
     """Formats the MAC address, which distinguishes the node from another host with the same IP address."""
     return f" ({route.mac})" if route.mac else ""
 
 
-def _name(route: Route) -> str:
+def _name_suffix(route: Route) -> str:
     """Formats the name from the nodelist, if it has one, because this host may resolve it to a wrong
     address."""
     is_name = route.written and not isinstance(parse(route.written), Literal)
@@ -155,7 +155,7 @@ class Membership(NamedTuple):
     def derived(facts: Facts) -> Membership | Unknown:
         running, knet, routes = facts.get(RunningMap), facts.get(KnetLinks), facts.get(Routes)
         if isinstance(running, Unknown):
-            return _without_map(facts) or running
+            return _membership_without_cmap(facts) or running
         missing = absent(
             running,
             None if isinstance(knet, Unknown) else knet,
@@ -164,11 +164,11 @@ class Membership(NamedTuple):
         return Membership(len(running.nodes), missing, "corosync-cmapctl")
 
 
-def _without_map(facts: Facts) -> Membership | None:
+def _membership_without_cmap(facts: Facts) -> Membership | None:
     """Works out the membership without the full cmap, from the other tools of corosync. The names come from
     corosync.conf if that is known."""
     quorum, seen, knet = facts.get(QuorumState), facts.get(Members), facts.get(KnetLinks)
-    names = _names(facts.get(Corosync))
+    names = _node_names(facts.get(Corosync))
 
     def absent_node(nodeid: int, status: str, line: str = "", address: str = "") -> Absent:
         name = names.get(nodeid) or address or f"node {nodeid}"
@@ -226,7 +226,7 @@ def _without_map(facts: Facts) -> Membership | None:
     )
 
 
-def _names(conf: Corosync | Unknown) -> dict[int, str]:
+def _node_names(conf: Corosync | Unknown) -> dict[int, str]:
     """Returns the names of the nodes by node ID."""
     nodes = () if isinstance(conf, Unknown) else conf.nodes
     settings = [{key: entry.text for key, entry in node.keys.items()} for node in nodes]

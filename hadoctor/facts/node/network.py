@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import VARYING, Field, Nature, Topic, compared, varying
+from hadoctor.facts.compared import VARYING, Field, Nature, SymptomTopic, compared, varying
 from hadoctor.facts.interfaces import Interface, Interfaces
 
 # How packets leave this host: to the other nodes (`ip -j route get ADDRESS from OWN` and
@@ -53,7 +53,7 @@ class Route(NamedTuple):
         return self.neighbour in ("FAILED", "INCOMPLETE")
 
 
-@compared(topic=Topic.NETWORK, routes=Field(partial=True))
+@compared(topic=SymptomTopic.NETWORK, routes=Field(partial=True))
 class Routes(NamedTuple):
     """The routes from each of this node's addresses in the nodelist to each peer on the same link."""
 
@@ -69,7 +69,7 @@ class NetworkRoute(NamedTuple):
     interface: str
 
 
-@compared(topic=Topic.NETWORK | Topic.RESOURCES, routes=Field(moves=True))
+@compared(topic=SymptomTopic.NETWORK | SymptomTopic.RESOURCES, routes=Field(moves=True))
 class NetworkRoutes(NamedTuple):
     """The networks that can be reached without a router (`ip -j -4 route show scope link`), and all IPv6
     routes (`ip -j -6 route show`): the agent IPaddr2 looks for the network of its address in these."""
@@ -122,7 +122,7 @@ class Answer(NamedTuple):
     """Whether the resolver did not answer in time, so that nothing is known about the name."""
 
 
-@compared(topic=Topic.NETWORK, answers=Field(partial=True))
+@compared(topic=SymptomTopic.NETWORK, answers=Field(partial=True))
 class Names(NamedTuple):
     """The lookups of the cluster's names: the addresses and node names in the nodelist, the host's own
     name, and that of the quorum device's server."""
@@ -167,7 +167,7 @@ class Carrier(NamedTuple):
     """The bonds that carry its traffic: the interface itself, or those below it."""
 
 
-@compared(topic=Topic.NETWORK, carriers=VARYING)
+@compared(topic=SymptomTopic.NETWORK, carriers=VARYING)
 class Carriers(NamedTuple):
     """The interfaces with addresses from corosync.conf."""
 
@@ -224,7 +224,7 @@ class NetworkSetup(NamedTuple):
 # The kernel's table of connections, which stateful firewall rules and NAT use.
 
 
-@compared("connection tracking", Topic.NETWORK, entries=VARYING)
+@compared("connection tracking", SymptomTopic.NETWORK, entries=VARYING)
 class Conntrack(NamedTuple):
     entries: int = 0
     limit: int = 0
@@ -262,7 +262,7 @@ class Qdisc(NamedTuple):
     """In the words of tc: "netem delay 200ms loss 30%", "blackhole"."""
 
 
-@compared(topic=Topic.NETWORK)
+@compared(topic=SymptomTopic.NETWORK)
 class Qdiscs(NamedTuple):
     disturbing: tuple[Qdisc, ...] = ()
 
@@ -270,7 +270,7 @@ class Qdiscs(NamedTuple):
 # What the guest agent of Google Cloud does with the addresses of load balancers.
 
 
-@compared("guest agent", Topic.RESOURCES, forwards="adds local routes", routes=VARYING)
+@compared("guest agent", SymptomTopic.RESOURCES, forwards="adds local routes", routes=VARYING)
 class GuestAgent(NamedTuple):
     """The guest agent of Google Cloud. Elsewhere, the fields have their defaults."""
 

@@ -17,8 +17,8 @@ from hadoctor.model.corosync import Corosync
 
 # Packet paths: where the captured packets were seen, and where they got lost.
 
-ORIGIN = "packet headers"
-REPEATED = 2
+CAPTURE_ORIGIN = "packet headers"
+MIN_PACKETS = 2
 """The minimum number of packets that counts as evidence. A single one may have passed just as the counting
 began or ended."""
 USUAL_PORTS = range(5000, 6000)
@@ -70,7 +70,7 @@ class Trail(NamedTuple):
     @property
     def rejected(self) -> bool:
         """Returns whether packets got through the firewall, but knet accepted none of them."""
-        return self.accepted == 0 and (self.passed or 0) >= REPEATED
+        return self.accepted == 0 and (self.passed or 0) >= MIN_PACKETS
 
 
 class Trails(NamedTuple):
@@ -88,12 +88,16 @@ class Trails(NamedTuple):
         if isinstance(traffic, Unknown):
             return traffic
         if isinstance(running, Unknown):
-            return _as_configured(traffic, facts) if running.kind is Missing.NO_ANSWER else running
+            return (
+                _paths_from_conf(traffic, facts) if running.kind is Missing.NO_ANSWER else running
+            )
         if not traffic.capture.seconds:
             return Trails()
         routes, sockets = facts.get(Routes), facts.get(Sockets)
-        node_routes = list(paths(running, Routes(()) if isinstance(routes, Unknown) else routes))
-        strangers = _strangers(traffic.capture, running, node_routes)
+        node_routes = list(
+            peer_routes(running, Routes(()) if isinstance(routes, Unknown) else routes)
+        )
+        strangers = _flows_not_in_nodelist(traffic.capture, running, node_routes)
         bound_ports = (
             None if isinstance(sockets, Unknown) else {socket.port for socket in sockets.udp}
         )
@@ -102,7 +106,7 @@ class Trails(NamedTuple):
         sent = (flow for flow in traffic.capture.flows if flow.outgoing and flow.port in ports)
         detour = any(flow.target not in known_targets for flow in sent)
         trails = tuple(
-            _trail(node, route, running, traffic, bound_ports, strangers, detour=detour)
+            _packet_path(node, route, running, traffic, bound_ports, strangers, detour=detour)
             for node, route in (node_routes if traffic.followed else ())
         )
         aliases = {trail.alias for trail in trails}
@@ -112,14 +116,14 @@ class Trails(NamedTuple):
     @property
     def at_socket(self) -> bool:
         """Returns whether corosync's sockets have dropped packets."""
-        return self.counters.get("SocketDrops", 0) >= REPEATED
+        return self.counters.get("SocketDrops", 0) >= MIN_PACKETS
 
     def to(self, name: str) -> tuple[Trail, ...]:
         """Returns the packet paths to the node with this name."""
         return tuple(trail for trail in self.trails if trail.name == name)
 
 
-def _as_configured(traffic: Traffic, facts: Facts) -> Trails | Unknown:
+def _paths_from_conf(traffic: Traffic, facts: Facts) -> Trails | Unknown:
     """Returns the packet paths according to corosync.conf, for a corosync that does not answer.
 
     Such a daemon may send nothing at all, so only the kernel's error counters show that its packets cannot
@@ -132,27 +136,32 @@ def _as_configured(traffic: Traffic, facts: Facts) -> Trails | Unknown:
     ports = {link.number: link.port for link in conf.links}
     names = {entry.text: node.label for node in conf.nodes for entry in node.addresses.values()}
     errors = sum(traffic.counters.get(f"Udp{version}SndbufErrors", 0) for version in ("", "6"))
-    failing = capture.complete and errors >= REPEATED
+    failing = capture.complete and errors >= MIN_PACKETS
     trails = []
     for route in (
         route for route in routes.routes if route.link in ports and route.listed in names
     ):
         port = ports[route.link]
         incoming = [
-            flow for flow in _from(capture, route) if (flow.target, flow.port) == (route.own, port)
+            flow
+            for flow in _flows_from_peer(capture, route)
+            if (flow.target, flow.port) == (route.own, port)
         ]
-        passed, left = _passed(capture, route, port), _count(_to(capture, route, port))
+        passed, left = (
+            _count_passed(capture, route, port),
+            _count_packets(_flows_to_peer(capture, route, port)),
+        )
         trails.append(
             Trail(
                 names[route.listed],
                 0,
                 route,
                 port,
-                arrived=max(passed, _count(incoming)),
+                arrived=max(passed, _count_packets(incoming)),
                 passed=passed
                 if capture.complete and not any(flow.sctp for flow in incoming)
                 else None,
-                left=left if left or (failing and _would_show(route, traffic)) else None,
+                left=left if left or (failing and _would_be_captured(route, traffic)) else None,
                 incoming=incoming[0] if incoming else None,
             )
         )
@@ -162,11 +171,11 @@ def _as_configured(traffic: Traffic, facts: Facts) -> Trails | Unknown:
     return Trails(tuple(trails), (), capture.seconds, traffic.counters)
 
 
-def _from(capture: Capture, route: Route) -> list[Flow]:
+def _flows_from_peer(capture: Capture, route: Route) -> list[Flow]:
     return [flow for flow in capture.flows if not flow.outgoing and flow.source == route.peer]
 
 
-def _to(capture: Capture, route: Route, port: int) -> list[Flow]:
+def _flows_to_peer(capture: Capture, route: Route, port: int) -> list[Flow]:
     return [
         flow
         for flow in capture.flows
@@ -174,7 +183,7 @@ def _to(capture: Capture, route: Route, port: int) -> list[Flow]:
     ]
 
 
-def _passed(capture: Capture, route: Route, port: int) -> int:
+def _count_passed(capture: Capture, route: Route, port: int) -> int:
     return sum(
         counted.packets
         for counted in capture.passed
@@ -182,11 +191,11 @@ def _passed(capture: Capture, route: Route, port: int) -> int:
     )
 
 
-def _count(flows: list[Flow]) -> int:
+def _count_packets(flows: list[Flow]) -> int:
     return sum(flow.packets for flow in flows)
 
 
-def paths(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNode, Route]]:
+def peer_routes(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNode, Route]]:
     """Yields the route on each link to each other node of the running nodelist whose address is known."""
     itself, known = (
         running.member(running.own_id),
@@ -205,7 +214,7 @@ def paths(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNode, Ro
                 yield node, Route(link, itself.addresses[link], str(peer))
 
 
-def _strangers(
+def _flows_not_in_nodelist(
     capture: Capture, running: RunningMap, node_routes: list[tuple[RunningNode, Route]]
 ) -> tuple[Flow, ...]:
     """Returns the flows that reach corosync from hosts that are not in the nodelist; empty unless the
@@ -224,7 +233,7 @@ def _strangers(
     )
 
 
-def _trail(
+def _packet_path(
     node: RunningNode,
     route: Route,
     running: RunningMap,
@@ -240,21 +249,21 @@ def _trail(
     in the nodelist. `detour` says that corosync sends to an address that is not known to belong to a
     node."""
     capture, port = traffic.capture, running.port(route.link)
-    incoming = _from(capture, route)
+    incoming = _flows_from_peer(capture, route)
     addressed = [
         flow for flow in incoming if flow.port == port and flow.target in (route.own, running.group)
     ]
-    outgoing, passed = _to(capture, route, port), _passed(capture, route, port)
+    outgoing, passed = _flows_to_peer(capture, route, port), _count_passed(capture, route, port)
     knet = next(
         (exchange for exchange in traffic.exchanges if exchange[:2] == (node.nodeid, route.link)),
         None,
     )
-    arrived = max(passed, _count(addressed))
+    arrived = max(passed, _count_packets(addressed))
     long_enough = capture.complete and capture.seconds >= 2 * running.ping_interval(route.link)
     astray = (
         None
         if arrived
-        else next((flow for flow in incoming if _astray(flow, port, bound_ports)), None)
+        else next((flow for flow in incoming if _is_misdirected(flow, port, bound_ports)), None)
     )
     same_host = (
         stranger.source
@@ -262,7 +271,7 @@ def _trail(
         if stranger.mac == route.mac != "" and not route.gateway
     )
     alias = "" if arrived else next(same_host, "")
-    left = _count(outgoing)
+    left = _count_packets(outgoing)
     must_send = long_enough and not detour and _must_leave(route, running, traffic, knet)
     return Trail(
         node.name,
@@ -306,7 +315,7 @@ def _other_transport(flows: list[Flow], capture: Capture, running: RunningMap) -
 
     knet sends from the port that it sends to. udpu does so only with the token, and contacts other rings
     from any port."""
-    if sum(flow.packets for flow in flows if not flow.sctp) < REPEATED:
+    if sum(flow.packets for flow in flows if not flow.sctp) < MIN_PACKETS:
         return ""
     like_knet = all(flow.source_port == flow.port for flow in flows)
     if running.transport == "knet":
@@ -319,11 +328,11 @@ def _other_transport(flows: list[Flow], capture: Capture, running: RunningMap) -
     return "knet" if running.transport == "udpu" and like_knet and not token else ""
 
 
-def _astray(flow: Flow, port: int, bound_ports: set[int] | None) -> bool:
+def _is_misdirected(flow: Flow, port: int, bound_ports: set[int] | None) -> bool:
     """Returns whether a flow looks like corosync's, but goes to the wrong port or multicast address. knet
     sends from the port that it sends to, multicast from the port below it, and udpu from any port."""
     target = parse(flow.target)
-    if flow.packets < REPEATED or min(flow.port, flow.source_port) < 1024:
+    if flow.packets < MIN_PACKETS or min(flow.port, flow.source_port) < 1024:
         return False
     if isinstance(target, Literal) and (target.multicast or flow.target == "255.255.255.255"):
         return flow.port == port or flow.source_port == flow.port - 1
@@ -334,10 +343,10 @@ def _astray(flow: Flow, port: int, bound_ports: set[int] | None) -> bool:
 def _must_leave(route: Route, running: RunningMap, traffic: Traffic, knet: Exchange | None) -> bool:
     """Returns whether corosync must have sent packets on this route that the capture would show."""
     sending = knet.sent > 0 if knet else running.transport == "udpu" and len(running.joined) == 1
-    return sending and _would_show(route, traffic)
+    return sending and _would_be_captured(route, traffic)
 
 
-def _would_show(route: Route, traffic: Traffic) -> bool:
+def _would_be_captured(route: Route, traffic: Traffic) -> bool:
     """Returns whether the capture would show packets sent on this route. Packets to a host that does not
     answer ARP requests stay in the kernel, and IPsec hides packets."""
     waiting = route.unanswered or (route.gateway or route.peer) in traffic.unresolved
@@ -347,7 +356,7 @@ def _would_show(route: Route, traffic: Traffic) -> bool:
 # The measured paths, with the limits that corosync sets for them.
 
 NOT_MEASURED = Unknown("needs test packets: hadoctor diagnose --probe", Missing.NOT_GIVEN)
-HEAVY = 0.2
+HEAVY_LOSS = 0.2
 """The share of lost pings at which knet's links go down, and rings break."""
 
 
@@ -391,7 +400,11 @@ class Measured(NamedTuple):
         keys = next(
             (configured.keys for configured in self.corosync.links if configured.number == link), {}
         )
-        return corosync.pings(keys, self.token).timeout if self.corosync.transport == "knet" else 0
+        return (
+            corosync.ping_timers(keys, self.token).timeout
+            if self.corosync.transport == "knet"
+            else 0
+        )
 
     def too_slow(self, ping: Ping) -> bool:
         """Returns whether corosync cannot work over this path."""
@@ -399,7 +412,7 @@ class Measured(NamedTuple):
 
     @staticmethod
     def too_lossy(ping: Ping) -> bool:
-        return ping.lossy and ping.sent - ping.received >= HEAVY * ping.sent
+        return ping.lossy and ping.sent - ping.received >= HEAVY_LOSS * ping.sent
 
     def broken(self, ping: Ping) -> bool:
         return self.too_slow(ping) or self.too_lossy(ping)

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-LOSSY = 0.08
+LOSSY_SHARE = 0.08
 """The share of lost pings from which a path counts as lossy."""
 
 
@@ -63,7 +63,7 @@ class Ping(NamedTuple):
     def lossy(self) -> bool:
         """Returns whether some pings are lost, but not all."""
         lost = self.sent - self.received
-        return self.received > 0 and not self.limited and lost >= max(3, LOSSY * self.sent)
+        return self.received > 0 and not self.limited and lost >= max(3, LOSSY_SHARE * self.sent)
 
     @property
     def contested(self) -> bool:

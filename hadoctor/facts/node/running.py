@@ -8,29 +8,29 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import STATE, VARYING, Field, Nature, Topic, compared
+from hadoctor.facts.compared import STATE, VARYING, Field, Nature, SymptomTopic, compared
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.network import Sockets
 from hadoctor.model.address import parse
-from hadoctor.model.clusters import derived
+from hadoctor.model.clusters import derived_mcastaddr
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import as_text
+from hadoctor.model.cmap_edits import format_conf
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.model.option import Option
-from hadoctor.model.reload import NODE, Needs, edits
+from hadoctor.model.reload import NODE_PATH, Needs, find_changes
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse as parse_conf
 
 # The running configuration of corosync: its map of keys (cmap), by `corosync-cmapctl`.
 
 # Corosync 2 stores the members under the name of its ring protocol.
-_MEMBER = re.compile(r"runtime\.(?:totem\.pg\.mrp\.srp\.)?members\.(\d+)\.(\w+)")
+_MEMBER_KEY = re.compile(r"runtime\.(?:totem\.pg\.mrp\.srp\.)?members\.(\d+)\.(\w+)")
 _IP = re.compile(r"r\((\d{1,2})\) ip\(([^)\s]+)\)")
-_RUNNING_NODE = re.compile(r"nodelist\.node\.(\d+)\.(\w+)")
+_NODE_KEY = re.compile(r"nodelist\.node\.(\d+)\.(\w+)")
 
-FAULTY = "runtime.totem.pg.mrp.rrp.{}.faulty"
-_RING = re.compile(r"nodelist\.node\.(\d+)\.ring(\d)_addr")
+FAULTY_RING_KEY = "runtime.totem.pg.mrp.rrp.{}.faulty"
+_RING_ADDR_KEY = re.compile(r"nodelist\.node\.(\d+)\.ring(\d)_addr")
 
 
 class RunningMember(NamedTuple):
@@ -60,7 +60,7 @@ class RunningNode(NamedTuple):
     votes: int = 1
 
 
-def _settings(keys: dict[str, str]) -> dict[str, str]:
+def _comparable_settings(keys: dict[str, str]) -> dict[str, str]:
     """Returns the keys to compare between nodes: without the daemon's state, and without the keys that it
     fills in for its own node."""
     node_specific = ("nodelist.local_node_pos", "bindnetaddr", "totem.nodeid")
@@ -72,7 +72,11 @@ def _settings(keys: dict[str, str]) -> dict[str, str]:
     }
 
 
-@compared("running corosync", Topic.NETWORK | Topic.DAEMONS, keys=Field("{}", read=_settings))
+@compared(
+    "running corosync",
+    SymptomTopic.NETWORK | SymptomTopic.DAEMONS,
+    keys=Field("{}", read=_comparable_settings),
+)
 class RunningMap(NamedTuple):
     """The cmap of the running corosync: its keys with their values as text, without statistics (services,
     clients). Secrets are replaced by asterisks."""
@@ -84,7 +88,7 @@ class RunningMap(NamedTuple):
         """Returns the nodes that corosync has seen, sorted by node ID."""
         by_id: dict[int, dict[str, str]] = {}
         for key, value in self.keys.items():
-            match = _MEMBER.fullmatch(key)
+            match = _MEMBER_KEY.fullmatch(key)
             if match:
                 by_id.setdefault(int(match[1]), {})[match[2]] = value
         return tuple(
@@ -106,7 +110,7 @@ class RunningMap(NamedTuple):
     @property
     def nodes(self) -> tuple[RunningNode, ...]:
         """Returns the running nodelist."""
-        positions = {int(match[1]) for key in self.keys if (match := _RUNNING_NODE.fullmatch(key))}
+        positions = {int(match[1]) for key in self.keys if (match := _NODE_KEY.fullmatch(key))}
         return tuple(map(self._node, sorted(positions)))
 
     @property
@@ -114,9 +118,7 @@ class RunningMap(NamedTuple):
         """Returns this node's entry in the running nodelist."""
         position = self.keys.get("nodelist.local_node_pos", "")
         start = f"nodelist.node.{position}."
-        match = next(
-            (_RUNNING_NODE.fullmatch(key) for key in self.keys if key.startswith(start)), None
-        )
+        match = next((_NODE_KEY.fullmatch(key) for key in self.keys if key.startswith(start)), None)
         return self._node(int(match[1])) if match else None
 
     def _node(self, position: int) -> RunningNode:
@@ -146,7 +148,7 @@ class RunningMap(NamedTuple):
         positions = {
             match[1]
             for key, value in self.keys.items()
-            if value == address and (match := _RING.fullmatch(key))
+            if value == address and (match := _RING_ADDR_KEY.fullmatch(key))
         }
         return next((node for node in self.nodes if str(node.position) in positions), None)
 
@@ -154,7 +156,7 @@ class RunningMap(NamedTuple):
     def links(self) -> tuple[int, ...]:
         """Returns the numbers of the links that have addresses in the nodelist."""
         return tuple(
-            sorted({int(match[2]) for key in self.keys if (match := _RING.fullmatch(key))})
+            sorted({int(match[2]) for key in self.keys if (match := _RING_ADDR_KEY.fullmatch(key))})
         )
 
     def addresses(self, node: RunningNode) -> dict[int, str]:
@@ -170,7 +172,7 @@ class RunningMap(NamedTuple):
     @property
     def rings(self) -> dict[int, bool]:
         """Returns, for each ring of corosync 2, whether it is marked as faulty."""
-        keys = {ring: FAULTY.format(ring) for ring in (0, 1)}
+        keys = {ring: FAULTY_RING_KEY.format(ring) for ring in (0, 1)}
         return {ring: self.keys[key] == "1" for ring, key in keys.items() if key in self.keys}
 
     @property
@@ -297,7 +299,7 @@ class Voters(NamedTuple):
 # The state of the quorum device's daemon: `corosync-qdevice-tool -s`.
 
 
-@compared("quorum device", Topic.NETWORK, state=STATE)
+@compared("quorum device", SymptomTopic.NETWORK, state=STATE)
 class QdeviceState(NamedTuple):
     model: str
     """Net, or empty."""
@@ -336,18 +338,18 @@ class QdeviceHealth(NamedTuple):
 # Tested with corosync 3.1.7. A reload leaves most keys that it cannot change as they were, but it stores a
 # link's new port and keeps using the old one: only the sockets show that.
 
-COMPARED = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
-RUNNING = "the running corosync"
+COMPARED_PREFIXES = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
+RUNNING_SOURCE = "the running corosync"
 """The source name of a configuration that was generated from the running cmap."""
-SECRETS = ("totem.key",)
-_MADE = re.compile(
+SECRET_KEYS = ("totem.key",)
+_GENERATED_KEY = re.compile(
     r"totem\.interface\.\d+\.member\..*|totem\.(?:nodeid|config_path)|nodelist\.local_node_pos"
     r"|nodelist\.node\.\d+\.nodeid|quorum\.cancel_wait_for_all"
 )
 """Keys that the daemon or a command writes, although the file does not have them."""
-_BIND = re.compile(r"totem\.interface\.\d+\.bindnetaddr|totem\.nodeid")
-_CHOSEN = re.compile(r"totem\.interface\.(\d+)\.(mcastport|mcastaddr)")
-_DRIFT_NODE = re.compile(r"nodelist\.node\.(\d+)\.(.+)")
+_HOST_SPECIFIC_KEY = re.compile(r"totem\.interface\.\d+\.bindnetaddr|totem\.nodeid")
+_MULTICAST_KEY = re.compile(r"totem\.interface\.(\d+)\.(mcastport|mcastaddr)")
+_ANY_NODE_KEY = re.compile(r"nodelist\.node\.(\d+)\.(.+)")
 
 
 class Difference(NamedTuple):
@@ -381,19 +383,19 @@ def differences(
 ) -> tuple[Difference, ...]:
     """Returns the differences between the running corosync and its file, each with the action that would
     apply the value in the file."""
-    changed = _compared(corosync, running, sockets)
+    changed = _compare_keys(corosync, running, sockets)
     if not changed:
         return ()
     needs: dict[str, Needs] = {}
-    for edit in edits(_running(corosync, changed), corosync):
+    for edit in find_changes(_with_running_values(corosync, changed), corosync):
         # Nodes may have changed their positions, so they count as one.
-        key = NODE if edit.node else edit.key
+        key = NODE_PATH if edit.node else edit.key
         needs[key] = max(
             Needs.RELOAD if edit.by_name else edit.needs, needs.get(key, Needs.NOTHING)
         )
 
     def with_needs(difference: Difference) -> Difference:
-        need = needs.get(NODE if _DRIFT_NODE.fullmatch(difference.key) else difference.key)
+        need = needs.get(NODE_PATH if _ANY_NODE_KEY.fullmatch(difference.key) else difference.key)
         if not need and difference.option and not difference.option.reloadable:
             # It has no effect, but a reload may keep the old value in the map.
             device = difference.key.startswith("quorum.device.")
@@ -403,7 +405,7 @@ def differences(
     return tuple(map(with_needs, changed))
 
 
-def in_use(
+def running_configuration(
     corosync: Corosync,
     running: RunningMap,
     sockets: Sockets | Unknown,
@@ -411,8 +413,8 @@ def in_use(
 ) -> Corosync:
     """Returns the configuration that the daemon runs with. `corosync` is its file, which supplies the
     values that the daemon does not show."""
-    changed = _compared(corosync, running, sockets)
-    stored = _running(corosync, changed) if changed else corosync
+    changed = _compare_keys(corosync, running, sockets)
+    stored = _with_running_values(corosync, changed) if changed else corosync
     if isinstance(quorum, Unknown) or not quorum.flags or not stored.votes.counted:
         return stored
     # A reload stores these options without using them.
@@ -428,52 +430,60 @@ def in_use(
         for key, flag, on in flags
         if on != (flag in quorum.flags)
     )
-    return _running(stored, unused) if unused else stored
+    return _with_running_values(stored, unused) if unused else stored
 
 
-def _running(corosync: Corosync, changed: tuple[Difference, ...]) -> Corosync:
+def _with_running_values(corosync: Corosync, changed: tuple[Difference, ...]) -> Corosync:
     """Returns the configuration of the file with the running values of the `changed` keys."""
     keys: dict[str, str | None] = {
-        key: _text(entry) for key, entry in corosync.cmap.entries.items()
+        key: _cmap_text(entry) for key, entry in corosync.cmap.entries.items()
     }
     keys.update((difference.key, difference.running) for difference in changed)
-    text = as_text(
+    text = format_conf(
         {key: value for key, value in keys.items() if value is not None}, corosync.target
     )
-    return Corosync(parse_conf(Source(RUNNING, text), corosync.target), corosync.target)
+    return Corosync(parse_conf(Source(RUNNING_SOURCE, text), corosync.target), corosync.target)
 
 
-def _compared(
+def _compare_keys(
     corosync: Corosync, running: RunningMap, sockets: Sockets | Unknown | None
 ) -> tuple[Difference, ...]:
     keys = running.keys
     if isinstance(sockets, Sockets):
-        keys = {**keys, **dict(_ports(corosync, running, sockets))}
+        keys = {**keys, **dict(_listening_ports(corosync, running, sockets))}
     written = {
-        key: entry for key, entry in corosync.cmap.entries.items() if key.startswith(COMPARED)
+        key: entry
+        for key, entry in corosync.cmap.entries.items()
+        if key.startswith(COMPARED_PREFIXES)
     }
     spoiled = corosync.cmap.spoiled
-    same_nodes = _nodes(running.keys) == _nodes(
-        {key: _text(entry) for key, entry in written.items()}
+    same_nodes = _unordered_nodes(running.keys) == _unordered_nodes(
+        {key: _cmap_text(entry) for key, entry in written.items()}
     )
     changed: list[Difference] = []
     for key in sorted(written.keys() | keys.keys()):
-        if not key.startswith(COMPARED) or key in SECRETS or _BIND.fullmatch(key):
+        if (
+            not key.startswith(COMPARED_PREFIXES)
+            or key in SECRET_KEYS
+            or _HOST_SPECIFIC_KEY.fullmatch(key)
+        ):
             continue
-        if same_nodes and _DRIFT_NODE.fullmatch(key):
+        if same_nodes and _ANY_NODE_KEY.fullmatch(key):
             continue
         entry, value = written.get(key), keys.get(key)
-        if entry is None and (_MADE.fullmatch(key) or key in spoiled):
+        if entry is None and (_GENERATED_KEY.fullmatch(key) or key in spoiled):
             continue
-        text = None if entry is None else _text(entry)
-        if text != value and not _implied(corosync, key, value):
+        text = None if entry is None else _cmap_text(entry)
+        if text != value and not _is_link_default(corosync, key, value):
             section, _, name = re.sub(r"\.\d+(?=\.)", "", key).rpartition(".")
             option = entry.option if entry else corosync.schema.option(section, name)
             changed.append(Difference(key, value, text, entry, option))
     return tuple(changed)
 
 
-def _ports(corosync: Corosync, running: RunningMap, sockets: Sockets) -> Iterator[tuple[str, str]]:
+def _listening_ports(
+    corosync: Corosync, running: RunningMap, sockets: Sockets
+) -> Iterator[tuple[str, str]]:
     """Yields the port on which the daemon listens for each link, as a cmap key with its value."""
     member = running.member(running.own_id)
     addresses = member.addresses if member is not None else {}
@@ -491,9 +501,9 @@ def _ports(corosync: Corosync, running: RunningMap, sockets: Sockets) -> Iterato
             yield f"totem.interface.{link.number}.mcastport", str(port)
 
 
-def _implied(corosync: Corosync, key: str, value: str | None) -> bool:
+def _is_link_default(corosync: Corosync, key: str, value: str | None) -> bool:
     """Returns whether the daemon would choose this value for a link itself. Some releases store it."""
-    match = _CHOSEN.fullmatch(key)
+    match = _MULTICAST_KEY.fullmatch(key)
     link = next((link for link in corosync.links if match and str(link.number) == match[1]), None)
     if match is None or link is None:
         return False
@@ -501,24 +511,24 @@ def _implied(corosync: Corosync, key: str, value: str | None) -> bool:
         return value == str(link.port or DEFAULT_PORT + link.number)
     if link.mcastaddr or value is None:
         return False
-    group = derived(
+    group = derived_mcastaddr(
         corosync.text("totem.cluster_name") or "", link.number, 6 if ":" in value else 4
     )
     return corosync.transport != "udp" or bool(link.broadcast) or group in (None, parse(value))
 
 
-def _text(entry: Entry) -> str:
+def _cmap_text(entry: Entry) -> str:
     """Returns the value of an entry as corosync-cmapctl prints it."""
     if isinstance(entry.value, int):
         return str(entry.value)
     return entry.value.encode("latin-1", "replace").decode("utf-8", "replace")
 
 
-def _nodes(keys: Mapping[str, str]) -> list[tuple[tuple[str, str], ...]]:
+def _unordered_nodes(keys: Mapping[str, str]) -> list[tuple[tuple[str, str], ...]]:
     """Returns the keys of each node in a form that does not depend on the order of the nodes."""
     nodes: dict[str, dict[str, str]] = {}
     for key, value in keys.items():
-        match = _DRIFT_NODE.fullmatch(key)
+        match = _ANY_NODE_KEY.fullmatch(key)
         if match:
             nodes.setdefault(match[1], {})[match[2]] = value
     return sorted(tuple(sorted(node.items())) for node in nodes.values())

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import STATE, VARYING, Field, Nature, Topic, compared, varying
+from hadoctor.facts.compared import STATE, VARYING, Field, Nature, SymptomTopic, compared, varying
 
 # The services of a cluster according to the service manager: `systemctl show`, or the links of old
 # init scripts in /etc/rc?.d.
@@ -21,11 +21,11 @@ class Override(NamedTuple):
     """The line, such as `LimitNOFILE=12`. A value that may hold a secret is left out."""
 
 
-def _limit(value: float | None) -> str:
+def _format_limit(value: float | None) -> str:
     return "no limit" if value is None else f"{value:.12g}"
 
 
-def _lasting(drop_ins: tuple[str, ...]) -> tuple[str, ...]:
+def _permanent_drop_ins(drop_ins: tuple[str, ...]) -> tuple[str, ...]:
     """Returns the drop-ins without the one that Pacemaker adds to a unit while it runs the unit."""
     return tuple(path for path in drop_ins if not path.endswith("/50-pacemaker.conf"))
 
@@ -33,15 +33,15 @@ def _lasting(drop_ins: tuple[str, ...]) -> tuple[str, ...]:
 @compared(
     "unit {name}",
     whole=VARYING,
-    state=Field("at boot", topic=Topic.NONE),
+    state=Field("at boot", topic=SymptomTopic.NONE),
     active=Field("state", Nature.STATE),
-    drop_ins=Field("drop-in {}", read=_lasting),
+    drop_ins=Field("drop-in {}", read=_permanent_drop_ins),
     path="file",
     kill_mode="KillMode",
     send_sigkill="SendSIGKILL",
-    stop_seconds=Field("TimeoutStopSec", read=_limit),
-    start_seconds=Field("TimeoutStartSec", read=_limit),
-    memory_max=Field("MemoryMax", read=_limit),
+    stop_seconds=Field("TimeoutStopSec", read=_format_limit),
+    start_seconds=Field("TimeoutStartSec", read=_format_limit),
+    memory_max=Field("MemoryMax", read=_format_limit),
     overrides=Field(),
 )
 class Service(NamedTuple):
@@ -112,7 +112,7 @@ class Service(NamedTuple):
         )
 
 
-@compared(topic=Topic.DAEMONS, systemd=VARYING)
+@compared(topic=SymptomTopic.DAEMONS, systemd=VARYING)
 class Services(NamedTuple):
     services: tuple[Service, ...] = ()
     """The installed services."""
@@ -147,10 +147,10 @@ class Process(NamedTuple):
 
     @property
     def full_name(self) -> str:
-        return DAEMONS.get(self.name) or CUT.get(self.name, self.name)
+        return DAEMONS.get(self.name) or TRUNCATED_NAMES.get(self.name, self.name)
 
 
-@compared(topic=Topic.DAEMONS, whole=VARYING, processes=STATE)
+@compared(topic=SymptomTopic.DAEMONS, whole=VARYING, processes=STATE)
 class Stack(NamedTuple):
     """The running daemons of the cluster stack, and those of other cluster software such as keepalived."""
 
@@ -202,7 +202,7 @@ DAEMONS = {
     "pacemaker-contr": "pacemaker-controld",
 }
 """The kernel's names of pacemakerd's daemons, and their full names."""
-CUT = {"corosync-qdevic": "corosync-qdevice"}
+TRUNCATED_NAMES = {"corosync-qdevic": "corosync-qdevice"}
 OTHERS = {
     "heartbeat": "Heartbeat",
     "keepalived": "keepalived",
@@ -268,11 +268,13 @@ class Daemons(NamedTuple):
 
 # The units that start at boot: `systemctl list-unit-files`.
 
-KINDS = ("service", "socket", "timer", "path")
+UNIT_TYPES = ("service", "socket", "timer", "path")
 """Kinds of units that start a service: the service itself, or another unit with its name."""
 
 
-@compared(topic=Topic.RESOURCES, states=Field("unit {}, at boot", partial=True), active=VARYING)
+@compared(
+    topic=SymptomTopic.RESOURCES, states=Field("unit {}, at boot", partial=True), active=VARYING
+)
 class UnitFiles(NamedTuple):
     """Services, sockets, timers and paths that may belong to a resource, with their states in
     systemd: enabled, disabled, static, masked, alias, generated …"""
@@ -285,7 +287,7 @@ class UnitFiles(NamedTuple):
         """Returns the enabled units that start this unit: the unit itself, or the socket, timer or path
         with its name."""
         stem = unit.removesuffix(".service")
-        names = [f"{stem}.{kind}" for kind in KINDS]
+        names = [f"{stem}.{kind}" for kind in UNIT_TYPES]
         return tuple(
             name for name in names if self.states.get(name) in ("enabled", "enabled-runtime")
         )

@@ -10,22 +10,22 @@ from typing import Any, NamedTuple
 
 from hadoctor.generate.description import (
     INFINITY,
-    Clone,
-    Colocation,
+    CloneSpec,
+    ColocationSpec,
     Description,
     Element,
-    Floating,
-    Group,
-    Order,
-    Primitive,
+    FloatingIp,
+    GroupSpec,
+    OrderSpec,
+    PrimitiveSpec,
     roles,
 )
 from hadoctor.generate.read_nodes import AddressReader
-from hadoctor.generate.values import Form, Path, Values, named, shown
+from hadoctor.generate.values import Form, Path, Values, dotted_path, format_value
 from hadoctor.model.pacemaker.agents import agent as known_agent
 
 
-class Section(NamedTuple):
+class WorkloadTable(NamedTuple):
     """The TOML table of a workload, with methods that read and validate its keys."""
 
     values: Values
@@ -37,7 +37,7 @@ class Section(NamedTuple):
         """Reports every key of the table that is not in `keys`."""
         self.values.keys(self.table, self.path, keys)
 
-    def inner(self, key: str) -> Section:
+    def inner(self, key: str) -> WorkloadTable:
         """Returns the nested table `key`."""
         path = (*self.path, key)
         return self._replace(table=self.values.table(self.table.get(key, {}), path), path=path)
@@ -45,13 +45,15 @@ class Section(NamedTuple):
     def required(self, key: str, form: Form) -> str:
         """Returns the value of a required key; empty after an error."""
         if self.table.get(key, "") == "":
-            self.values.bad_key(self.path, f"[{named(self.path)}] needs '{key}': {form.words}")
+            self.values.report_key(
+                self.path, f"[{dotted_path(self.path)}] needs '{key}': {form.words}"
+            )
         return self.values.text(self.table, (*self.path, key), form, "")
 
     def port(self, key: str, default: int) -> int:
         return self.values.number(self.table, (*self.path, key), 1, 65535, default) or default
 
-    def address(self, name: str) -> Floating | None:
+    def address(self, name: str) -> FloatingIp | None:
         return self.addresses.read(self.table, self.path, name)
 
     def parameters(self, agent: str, fixed: dict[str, str], **defaults: str) -> dict[str, str]:
@@ -63,34 +65,40 @@ class Section(NamedTuple):
         assert metadata is not None, "workloads use known agents"
         self.values.keys(configured, path, tuple(metadata.parameters))
         for name in configured.keys() & fixed.keys():
-            self.values.bad_key((*path, name), f"remove {name}: it follows from the other keys")
+            self.values.report_key((*path, name), f"remove {name}: it follows from the other keys")
         return {**fixed, **defaults, **configured}
 
     def require_nodes(self, cluster: Description, *, fits: bool, words: str) -> None:
         """Reports an error unless the number of nodes `fits`. `words` describes the required number."""
         if cluster.nodes and not fits:
-            message = f"[{named(self.path)}] needs {words}, not {len(cluster.nodes)}"
-            self.values.bad_key(self.path, message)
+            message = f"[{dotted_path(self.path)}] needs {words}, not {len(cluster.nodes)}"
+            self.values.report_key(self.path, message)
 
     def require_distribution(self, cluster: Description, names: tuple[str, ...]) -> None:
         if cluster.distribution not in names:
-            self.values.bad_key(
+            self.values.report_key(
                 ("host", "distribution") if cluster.distribution else self.path,
-                f"[{named(self.path)}] needs [host] distribution = {' or '.join(map(shown, names))}",
+                (
+                    f"[{dotted_path(self.path)}] needs [host] distribution ="
+                    f" {' or '.join(map(format_value, names))}"
+                ),
             )
 
 
 # Resources that run next to the promoted instance of a clone.
 
 
-def promotable(resource: Primitive, cluster: Description, **meta: str) -> Clone:
+def promotable(resource: PrimitiveSpec, cluster: Description, **meta: str) -> CloneSpec:
     """Returns a promotable clone with an instance on each node, one of which is promoted."""
     counts = {"promoted-max": "1", "clone-max": str(len(cluster.nodes)), "clone-node-max": "1"}
-    return Clone(resource.id, {"promotable": "true", **counts, "interleave": "true", **meta})
+    return CloneSpec(resource.id, {"promotable": "true", **counts, "interleave": "true", **meta})
 
 
 def with_promoted(
-    clone: Clone, resources: Sequence[Primitive], cluster: Description, score: str = INFINITY
+    clone: CloneSpec,
+    resources: Sequence[PrimitiveSpec],
+    cluster: Description,
+    score: str = INFINITY,
 ) -> Iterator[Element]:
     """Yields the resources, and the constraints that place them with the promoted instance. If the
     colocation is mandatory, the resources also wait for the promotion."""
@@ -98,7 +106,9 @@ def with_promoted(
     name = resources[0].id
     if len(resources) > 1:
         name = f"{clone.resource}-group"
-        yield Group(name, tuple(resource.id for resource in resources))
-    yield Colocation(f"{name}-with-primary", score, name, clone.id, roles(cluster.targets)[0])
+        yield GroupSpec(name, tuple(resource.id for resource in resources))
+    yield ColocationSpec(f"{name}-with-primary", score, name, clone.id, roles(cluster.targets)[0])
     if score == INFINITY:
-        yield Order(f"{name}-after-promote", "Mandatory", (clone.id, "promote"), (name, "start"))
+        yield OrderSpec(
+            f"{name}-after-promote", "Mandatory", (clone.id, "promote"), (name, "start")
+        )

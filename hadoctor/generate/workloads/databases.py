@@ -12,7 +12,7 @@ from hadoctor.generate.configuration import address_resources
 from hadoctor.generate.description import (
     DISTRIBUTIONS,
     Description,
-    Primitive,
+    PrimitiveSpec,
     Workload,
     monitor,
     role_monitors,
@@ -20,17 +20,17 @@ from hadoctor.generate.description import (
 )
 from hadoctor.generate.read_nodes import ADDRESS_KEYS, ID
 from hadoctor.generate.values import Form
-from hadoctor.generate.workloads import Section, promotable, with_promoted
+from hadoctor.generate.workloads import WorkloadTable, promotable, with_promoted
 
 # PostgreSQL on a file system that DRBD replicates between two nodes.
 
-_DRBD_POSTGRESQL_AGENT = "ocf:heartbeat:pgsql"
-_PATH = Form(
+_POSTGRESQL_AGENT = "ocf:heartbeat:pgsql"
+_ABSOLUTE_PATH = Form(
     re.compile(r"(?:/[A-Za-z0-9_][A-Za-z0-9_.-]*)+").fullmatch, "an absolute path such as /srv/data"
 )
 
 
-def drbd_postgresql(section: Section, cluster: Description) -> Workload | None:
+def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | None:
     section.allow(
         "resource",
         "version",
@@ -44,9 +44,9 @@ def drbd_postgresql(section: Section, cluster: Description) -> Workload | None:
     section.require_distribution(cluster, DISTRIBUTIONS)
     resource = section.required("resource", ID)
     port = section.port("replication_port", 7788)
-    home, paths = _layout(section, cluster)
-    parameters = section.parameters(_DRBD_POSTGRESQL_AGENT, {}, **paths)
-    mount = _mount(section, resource, home, parameters["pgdata"])
+    home, paths = _postgresql_paths(section, cluster)
+    parameters = section.parameters(_POSTGRESQL_AGENT, {}, **paths)
+    mount = _filesystem_parameters(section, resource, home, parameters["pgdata"])
     address = section.address("postgresql-ip")
     if address is None:
         return None
@@ -54,19 +54,19 @@ def drbd_postgresql(section: Section, cluster: Description) -> Workload | None:
         *role_monitors(cluster.targets, 29, 20),
         *timeouts(start=240, stop=100, promote=90, demote=90, notify=90),
     )
-    disk = Primitive("drbd", "ocf:linbit:drbd", {"drbd_resource": resource}, operations)
+    disk = PrimitiveSpec("drbd", "ocf:linbit:drbd", {"drbd_resource": resource}, operations)
     clone = promotable(disk, cluster, notify="true")
     members = (
-        Primitive(
+        PrimitiveSpec(
             "postgresql-files",
             "ocf:heartbeat:Filesystem",
             mount,
             (monitor(20, 40), *timeouts(start=60, stop=60)),
         ),
         *address_resources(cluster, address),
-        Primitive(
+        PrimitiveSpec(
             "postgresql",
-            _DRBD_POSTGRESQL_AGENT,
+            _POSTGRESQL_AGENT,
             parameters,
             (monitor(30, 30), *timeouts(start=120, stop=120)),
         ),
@@ -82,7 +82,7 @@ def drbd_postgresql(section: Section, cluster: Description) -> Workload | None:
         operation_defaults={"timeout": "60s"},
         properties={},
         ports=((port, port),),
-        preparations=tuple(_preparations(resource, port, mount, parameters)),
+        preparations=tuple(_postgresql_preparations(resource, port, mount, parameters)),
         healthy="drbd promoted on one node, drbd-group started on the same node",
         takeover=sh(
             "Before each test, wait until `drbdadm status {}` shows both disks UpToDate.", resource
@@ -90,16 +90,18 @@ def drbd_postgresql(section: Section, cluster: Description) -> Workload | None:
     )
 
 
-def _layout(section: Section, cluster: Description) -> tuple[str, dict[str, str]]:
+def _postgresql_paths(section: WorkloadTable, cluster: Description) -> tuple[str, dict[str, str]]:
     """Returns the home directory of PostgreSQL in the distribution's packages, and the matching agent
     parameters."""
     values, path = section.values, (*section.path, "version")
     if cluster.distribution != "debian":
         if cluster.distribution and "version" in section.table:
-            values.bad_key(path, "version is only for debian: set other paths in 'parameters'")
+            values.report_key(path, "version is only for debian: set other paths in 'parameters'")
         return "/var/lib/pgsql", {"pgdata": "/var/lib/pgsql/data"}
     if "version" not in section.table:
-        values.bad_key(section.path, "the paths on debian need PostgreSQL's 'version', such as 15")
+        values.report_key(
+            section.path, "the paths on debian need PostgreSQL's 'version', such as 15"
+        )
     version = values.number(section.table, path, 10, 99, None)
     return "/var/lib/postgresql", {
         "pgctl": f"/usr/lib/postgresql/{version}/bin/pg_ctl",
@@ -108,10 +110,12 @@ def _layout(section: Section, cluster: Description) -> tuple[str, dict[str, str]
     }
 
 
-def _mount(section: Section, resource: str, home: str, data: str) -> dict[str, str]:
+def _filesystem_parameters(
+    section: WorkloadTable, resource: str, home: str, data: str
+) -> dict[str, str]:
     """Returns the parameters of the Filesystem resource."""
     values, table, path, _ = section
-    directory = values.text(table, (*path, "directory"), _PATH, home)
+    directory = values.text(table, (*path, "directory"), _ABSOLUTE_PATH, home)
     if not PurePosixPath(posixpath.normpath(data)).is_relative_to(directory):
         values.report_value(
             (*path, "directory") if "directory" in table else (*path, "parameters", "pgdata"),
@@ -124,7 +128,7 @@ def _mount(section: Section, resource: str, home: str, data: str) -> dict[str, s
     }
 
 
-def _preparations(
+def _postgresql_preparations(
     resource: str, port: int, mount: dict[str, str], postgresql: dict[str, str]
 ) -> Iterator[str]:
     yield (
@@ -155,7 +159,7 @@ def _preparations(
 _SQLSERVER_AGENT = "ocf:mssql:ag"
 
 
-def sqlserver(section: Section, cluster: Description) -> Workload | None:
+def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
     section.allow("availability_group", *ADDRESS_KEYS, "replication_port", "parameters")
     section.require_nodes(
         cluster,
@@ -172,7 +176,9 @@ def sqlserver(section: Section, cluster: Description) -> Workload | None:
         *role_monitors(cluster.targets, 11, 60),
         *timeouts(start=60, stop=60, promote=60, demote=60, notify=60),
     )
-    replica = Primitive("ag", _SQLSERVER_AGENT, parameters, operations, {"failure-timeout": "60s"})
+    replica = PrimitiveSpec(
+        "ag", _SQLSERVER_AGENT, parameters, operations, {"failure-timeout": "60s"}
+    )
     clone = promotable(replica, cluster, notify="true")
     credentials = parameters.get("monitoring_credentials_file", "/var/opt/mssql/secrets/passwd")
     return Workload(

@@ -8,14 +8,14 @@ from typing import NamedTuple
 
 from hadoctor.generate.configuration import address_resources
 from hadoctor.generate.description import (
-    Clone,
-    Colocation,
+    CloneSpec,
+    ColocationSpec,
     Description,
     Element,
-    Floating,
-    Group,
-    Order,
-    Primitive,
+    FloatingIp,
+    GroupSpec,
+    OrderSpec,
+    PrimitiveSpec,
     Workload,
     monitor,
     role_monitors,
@@ -23,7 +23,7 @@ from hadoctor.generate.description import (
 )
 from hadoctor.generate.read_nodes import ADDRESS_KEYS
 from hadoctor.generate.values import Form
-from hadoctor.generate.workloads import Section, promotable, with_promoted
+from hadoctor.generate.workloads import WorkloadTable, promotable, with_promoted
 
 # What SAP HANA and the central services of S/4HANA have in common.
 
@@ -32,12 +32,12 @@ SID = Form(
     'a capital letter, then two capitals or digits, such as "HA1"',
 )
 INSTANCE = Form(re.compile(r"[0-8][0-9]|9[0-7]").fullmatch, 'two digits in quotes, "00" to "97"')
-TOKEN = 5000
+TOKEN_TIMEOUT_MS = 5000
 PROPERTIES = {"fencing-timeout": "150s", "start-failure-is-fatal": "true"}
 OPERATION_DEFAULTS = {"timeout": "600s", "record-pending": "true"}
 
 
-def sap_provider(section: Section, cluster: Description) -> str:
+def sap_provider(section: WorkloadTable, cluster: Description) -> str:
     """Returns the class and provider of the SAP agents. Red Hat ships SUSE's agents under another
     provider."""
     section.require_distribution(cluster, ("suse", "rhel"))
@@ -54,21 +54,21 @@ def defaults(*, stickiness: int, threshold: int) -> dict[str, str]:
 
 # SAP HANA scale-up with system replication, with the classic agents or those of SAPHanaSR-angi.
 
-_AGENTS = Form(
+_HANA_AGENTS = Form(
     ("angi", "classic").__contains__, '"angi" (SAPHanaController) or "classic" (SAPHana)'
 )
-_EVERYWHERE = {"clone-node-max": "1", "interleave": "true"}
-_SCORE = 2000
+_CLONE_META = {"clone-node-max": "1", "interleave": "true"}
+_COLOCATION_SCORE = 2000
 """The colocation score for each resource of the floating IP. With INFINITY, the address's stickiness would
 prevent the takeover."""
 
 
-def hana(section: Section, cluster: Description) -> Workload | None:
+def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
     section.allow("sid", "instance", "agents", *ADDRESS_KEYS, "parameters")
     section.require_nodes(cluster, fits=len(cluster.nodes) == 2, words="2 nodes")
     provider = sap_provider(section, cluster)
     sid, number = section.required("sid", SID), section.required("instance", INSTANCE)
-    angi = section.required("agents", _AGENTS) != "classic"
+    angi = section.required("agents", _HANA_AGENTS) != "classic"
     if not angi and cluster.distribution == "suse" and not cluster.corosync_2:
         section.values.report_value(
             (*section.path, "agents"),
@@ -92,15 +92,17 @@ def hana(section: Section, cluster: Description) -> Workload | None:
             start=3600, stop=600 if angi else 3600, promote=900 if angi else 3600, demote=320
         ),
     )
-    database = Primitive("hana", agent, parameters, operations, {"priority": "100"})
+    database = PrimitiveSpec("hana", agent, parameters, operations, {"priority": "100"})
     clone = promotable(database, cluster)
     ip_resources = address_resources(cluster, address)
     return Workload(
         elements=(
             database,
             clone,
-            *_helpers(provider, instance, clone, cluster, angi=angi),
-            *with_promoted(clone, ip_resources, cluster, str(_SCORE * len(ip_resources))),
+            *_hana_monitoring(provider, instance, clone, cluster, angi=angi),
+            *with_promoted(
+                clone, ip_resources, cluster, str(_COLOCATION_SCORE * len(ip_resources))
+            ),
         ),
         addresses=(address,),
         defaults=defaults(stickiness=1000, threshold=5000),
@@ -115,27 +117,36 @@ def hana(section: Section, cluster: Description) -> Workload | None:
         takeover="Before each test, wait until `SAPHanaSR-showAttr` shows SOK for the secondary: there"
         " is no takeover without it. Unless AUTOMATED_REGISTER is true, register the former primary"
         " after a takeover (`hdbnsutil -sr_register`), then run `crm_resource --cleanup --resource hana`.",
-        token=TOKEN,
+        token=TOKEN_TIMEOUT_MS,
     )
 
 
-def _helpers(
-    provider: str, instance: dict[str, str], database: Clone, cluster: Description, *, angi: bool
+def _hana_monitoring(
+    provider: str,
+    instance: dict[str, str],
+    database: CloneSpec,
+    cluster: Description,
+    *,
+    angi: bool,
 ) -> Iterator[Element]:
     """Yields the resources that watch HANA on each node, with their constraints."""
     operations = (monitor(50 if angi else 10, 600), *timeouts(start=600, stop=300))
-    topology = Clone("hana-topology", _EVERYWHERE)
-    yield Primitive(topology.resource, f"{provider}:SAPHanaTopology", instance, operations)
+    topology = CloneSpec("hana-topology", _CLONE_META)
+    yield PrimitiveSpec(topology.resource, f"{provider}:SAPHanaTopology", instance, operations)
     yield topology
-    order = Order("hana-topology-first", "Optional", (topology.id, "start"), (database.id, "start"))
+    order = OrderSpec(
+        "hana-topology-first", "Optional", (topology.id, "start"), (database.id, "start")
+    )
     if cluster.distribution == "rhel":
         order = order._replace(kind="Mandatory", options={"symmetrical": "false"})
     yield order
     # This agent can only react to a failure by having the node fenced.
     if angi and cluster.fenced:
         operations = (monitor(120, 120), *timeouts(start=10, stop=20))
-        yield Primitive("hana-filesystem", f"{provider}:SAPHanaFilesystem", instance, operations)
-        yield Clone("hana-filesystem", _EVERYWHERE)
+        yield PrimitiveSpec(
+            "hana-filesystem", f"{provider}:SAPHanaFilesystem", instance, operations
+        )
+        yield CloneSpec("hana-filesystem", _CLONE_META)
 
 
 def _hana_preparations(sid: str, number: str, *, angi: bool) -> Iterator[str]:
@@ -170,7 +181,7 @@ _HOSTNAME = Form(
     re.compile(r"[A-Za-z][A-Za-z0-9-]{0,12}").fullmatch,
     "the virtual host name without a domain, at most 13 characters",
 )
-_AGENT = "ocf:heartbeat:SAPInstance"
+_INSTANCE_AGENT = "ocf:heartbeat:SAPInstance"
 _PORTS = ("32{}", "36{}", "39{}", "5{}13", "5{}14", "5{}16")
 """The ports of the enqueue server, message server, sapstartsrv and replication. `{}` is the instance
 number."""
@@ -180,16 +191,16 @@ class _Instance(NamedTuple):
     id: str
     number: str
     hostname: str
-    address: Floating
+    address: FloatingIp
     parameters: dict[str, str]
 
 
-def s4hana(section: Section, cluster: Description) -> Workload | None:
+def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
     section.allow("sid", "ascs", "ers")
     section.require_nodes(cluster, fits=len(cluster.nodes) >= 2, words="at least 2 nodes")
     provider = sap_provider(section, cluster)
     sid = section.required("sid", SID)
-    ascs, ers = (_instance(section.inner(key), key, sid, cluster) for key in ("ascs", "ers"))
+    ascs, ers = (_read_instance(section.inner(key), key, sid, cluster) for key in ("ascs", "ers"))
     if ascs is None or ers is None:
         return None
     for key, same in (
@@ -203,11 +214,11 @@ def s4hana(section: Section, cluster: Description) -> Workload | None:
     ports = [int(port.format(instance.number)) for instance in (ascs, ers) for port in _PORTS]
     return Workload(
         elements=(
-            *_group(ascs, provider, cluster),
-            *_group(ers, provider, cluster),
+            *_instance_group(ascs, provider, cluster),
+            *_instance_group(ers, provider, cluster),
             # Finite, because ASCS must be able to start next to the ERS when its own node is lost.
-            Colocation("ers-avoids-ascs", "-5000", "ers-group", "ascs-group"),
-            Order(
+            ColocationSpec("ers-avoids-ascs", "-5000", "ers-group", "ascs-group"),
+            OrderSpec(
                 "ascs-before-ers-stops",
                 "Optional",
                 ("ascs", "start"),
@@ -224,11 +235,13 @@ def s4hana(section: Section, cluster: Description) -> Workload | None:
         healthy="ascs-group and ers-group started on different nodes",
         takeover="Hold a lock while ASCS moves, and check in transaction SM12 that it survives. If ASCS"
         " starts on the node of the ERS, the ERS moves away as soon as another node is online.",
-        token=TOKEN,
+        token=TOKEN_TIMEOUT_MS,
     )
 
 
-def _instance(section: Section, key: str, sid: str, cluster: Description) -> _Instance | None:
+def _read_instance(
+    section: WorkloadTable, key: str, sid: str, cluster: Description
+) -> _Instance | None:
     section.allow("instance", "hostname", *ADDRESS_KEYS, "parameters")
     number = section.required("instance", INSTANCE)
     hostname = section.required("hostname", _HOSTNAME)
@@ -238,7 +251,7 @@ def _instance(section: Section, key: str, sid: str, cluster: Description) -> _In
         )
     name = f"{sid}_{key.upper()}{number}_{hostname}"
     parameters = section.parameters(
-        _AGENT,
+        _INSTANCE_AGENT,
         {"InstanceName": name, **({"IS_ERS": "true"} if key == "ers" else {})},
         START_PROFILE=f"/sapmnt/{sid}/profile/{name}",
         AUTOMATIC_RECOVER="false",
@@ -250,21 +263,21 @@ def _instance(section: Section, key: str, sid: str, cluster: Description) -> _In
     return _Instance(key, number, hostname, address, parameters)
 
 
-def _group(instance: _Instance, provider: str, cluster: Description) -> Iterator[Element]:
+def _instance_group(instance: _Instance, provider: str, cluster: Description) -> Iterator[Element]:
     is_ascs = instance.id == "ascs"
     start, stop = (600, 600) if cluster.distribution == "rhel" else (180, 240)
     members = (
         *address_resources(cluster, instance.address),
         # No monitor: recovering sapstartsrv would also restart the instance, which loses its locks.
-        Primitive(
+        PrimitiveSpec(
             f"{instance.id}-sapstartsrv",
             f"{provider}:SAPStartSrv",
             {"InstanceName": instance.parameters["InstanceName"]},
             timeouts(start=60, stop=60),
         ),
-        Primitive(
+        PrimitiveSpec(
             instance.id,
-            _AGENT,
+            _INSTANCE_AGENT,
             instance.parameters,
             (monitor(20, 60), *timeouts(start=start, stop=stop)),
             {"resource-stickiness": "5000", "priority": "100"} if is_ascs else {},
@@ -272,7 +285,7 @@ def _group(instance: _Instance, provider: str, cluster: Description) -> Iterator
     )
     yield from members
     meta = {"resource-stickiness": "3000"} if is_ascs else {}
-    yield Group(f"{instance.id}-group", tuple(member.id for member in members), meta)
+    yield GroupSpec(f"{instance.id}-group", tuple(member.id for member in members), meta)
 
 
 def _s4hana_preparations(sid: str, *instances: _Instance) -> Iterator[str]:

@@ -7,16 +7,19 @@ from __future__ import annotations
 from itertools import islice
 from typing import NamedTuple
 
-from hadoctor.model.refusal import MOST_REFUSALS, Refusal, Stage, Topic
+from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, Stage, Topic
 from hadoctor.source import Source
 from hadoctor.syntax.element import Budget, Element
 from hadoctor.syntax.xml import XmlProblem, parse
 from hadoctor.target import DEFAULTS, Release, Target, Targets, release
 
-ROOTS = ("cib", "configuration")
-_REQUIRED = ("crm_config", "nodes", "resources", "constraints")
-_SECTIONS = {
-    **{name: name for name in (*_REQUIRED, "rsc_defaults", "op_defaults", "fencing-topology")},
+ROOT_TAGS = ("cib", "configuration")
+_REQUIRED_SECTIONS = ("crm_config", "nodes", "resources", "constraints")
+_SECTION_BY_TAG = {
+    **{
+        name: name
+        for name in (*_REQUIRED_SECTIONS, "rsc_defaults", "op_defaults", "fencing-topology")
+    },
     **dict.fromkeys(("primitive", "group", "clone", "master", "bundle"), "resources"),
     **dict.fromkeys(("rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"), "constraints"),
     "cluster_property_set": "crm_config",
@@ -32,7 +35,7 @@ class LoadedCib(NamedTuple):
     cib: Element | None
     """None if the text begins with `<configuration>`."""
     configuration: Element | None
-    refusals: tuple[Refusal, ...]
+    refusals: tuple[ConfigRefusal, ...]
     complete: bool
     """Whether the text was read to the end."""
     foreign: str = ""
@@ -49,17 +52,17 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCib:
     """Parses CIB XML and validates its configuration against the schema."""
     document = parse(source, Budget(source))
     root = document.root
-    refusals = [_problem(problem) for problem in document.problems]
+    refusals = [_refusal_of_xml_problem(problem) for problem in document.problems]
     if root is None:
         return LoadedCib(None, None, None, tuple(refusals), complete=False)
-    if root.tag in _SECTIONS:
-        root = _configuration_around(root)
-    if root.tag not in ROOTS:
+    if root.tag in _SECTION_BY_TAG:
+        root = _wrap_in_configuration(root)
+    if root.tag not in ROOT_TAGS:
         return LoadedCib(root, None, None, (), False, f"XML with <{root.tag}>, not a CIB")
     configuration = root if root.tag == "configuration" else root.first("configuration")
     cib = root if root.tag == "cib" else None
     if configuration is not None and document.complete:
-        refusals += _schema(cib, configuration, targets)
+        refusals += _schema_refusals(cib, configuration, targets)
     return LoadedCib(
         root,
         cib,
@@ -70,7 +73,7 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCib:
     )
 
 
-def _configuration_around(fragment: Element) -> Element:
+def _wrap_in_configuration(fragment: Element) -> Element:
     """Returns a `<configuration>` that contains only `fragment`, which is one section or object."""
 
     def new_element(tag: str, children: list[Element]) -> Element:
@@ -78,46 +81,48 @@ def _configuration_around(fragment: Element) -> Element:
         element.children = children
         return element
 
-    name = _SECTIONS[fragment.tag]
-    sections = {tag: new_element(tag, []) for tag in _REQUIRED}
+    name = _SECTION_BY_TAG[fragment.tag]
+    sections = {tag: new_element(tag, []) for tag in _REQUIRED_SECTIONS}
     sections[name] = fragment if fragment.tag == name else new_element(name, [fragment])
     return new_element("configuration", list(sections.values()))
 
 
-def _problem(problem: XmlProblem) -> Refusal:
+def _refusal_of_xml_problem(problem: XmlProblem) -> ConfigRefusal:
     if problem.fatal:
-        return Refusal(Stage.SYNTAX, problem.message, problem.at)
+        return ConfigRefusal(Stage.SYNTAX, problem.message, problem.at)
     # Pacemaker drops text between elements, but rejects a CDATA section.
     stage = Stage.SCHEMA if problem.refused else Stage.LOSS
-    return Refusal(stage, problem.message, problem.at, about=Topic.SCHEMA)
+    return ConfigRefusal(stage, problem.message, problem.at, about=Topic.SCHEMA)
 
 
-def schema_name(cib: Element | None, targets: Targets) -> str | None:
+def schema_version_of_cib(cib: Element | None, targets: Targets) -> str | None:
     """Returns the version of the schema that the CIB names, such as `3.9`; None if that schema is unknown.
 
     If the CIB names no schema, the newest one of the target release applies."""
     name = None if cib is None else cib.get("validate-with")
     if name is None:
-        name = newest(targets.pacemaker)
-    return name.removeprefix("pacemaker-") if name in NAMES else None
+        name = newest_schema(targets.pacemaker)
+    return name.removeprefix("pacemaker-") if name in SCHEMA_NAMES else None
 
 
-def _schema(cib: Element | None, configuration: Element, targets: Targets) -> list[Refusal]:
+def _schema_refusals(
+    cib: Element | None, configuration: Element, targets: Targets
+) -> list[ConfigRefusal]:
     from hadoctor.model.cib.schema import validate
 
-    version = schema_name(cib, targets)
-    return [] if version is None else list(islice(validate(configuration, version), MOST_REFUSALS))
+    version = schema_version_of_cib(cib, targets)
+    return [] if version is None else list(islice(validate(configuration, version), MAX_REFUSALS))
 
 
 # The schemas and feature sets of the CIB, by release. Source: xml/ and include/crm/crm.h of
 # Pacemaker 2.0.0 to 3.0.2.
 
-_NUMBERS = (
+_SCHEMA_VERSIONS = (
     *("1.0 1.2 1.3 2.0 2.1 2.2 2.3 2.4 2.5 2.6 2.7 2.8 2.9 2.10".split()),
     *("3.0 3.1 3.2 3.3 3.4 3.5 3.6 3.7 3.8 3.9 3.10 4.0".split()),
 )
-NAMES = tuple(f"pacemaker-{text}" for text in _NUMBERS)
-_SINCE = (
+SCHEMA_NAMES = tuple(f"pacemaker-{text}" for text in _SCHEMA_VERSIONS)
+_SCHEMA_RELEASES = (
     ("pacemaker-4.0", "3.0"),
     ("pacemaker-3.10", "2.1.8"),
     ("pacemaker-3.9", "2.1.5"),
@@ -129,7 +134,7 @@ _SINCE = (
     ("pacemaker-3.1", "2.0"),
 )
 """Each schema that was the newest of a release, with the first release that has it."""
-SHIPPED = tuple(name for name, _ in _SINCE)
+SHIPPED_SCHEMAS = tuple(name for name, _ in _SCHEMA_RELEASES)
 """The names of the schemas that were the newest of a release, newest first."""
 _FEATURE_SETS = (
     ("3.20.5", "3.0.2"),
@@ -150,40 +155,46 @@ _FEATURE_SETS = (
     ("3.1.0", "2.0.0"),
 )
 """Each value of `crm_feature_set`, with the first release that has it."""
-NEWEST_FEATURES = _FEATURE_SETS[0][0]
+NEWEST_FEATURE_SET = _FEATURE_SETS[0][0]
 
 
-def number(name: str) -> tuple[int, int]:
+def schema_version(name: str) -> tuple[int, int]:
     """Returns the version in the name of a schema as numbers, for comparisons."""
     major, _, minor = name.removeprefix("pacemaker-").partition(".")
     return int(major), int(minor)
 
 
-def number_of(name: str) -> str:
+def schema_version_text(name: str) -> str:
     """Returns the version in the name of a schema as text: `3.9` for `pacemaker-3.9`."""
     return name.removeprefix("pacemaker-")
 
 
-def translated(name: str | None) -> bool:
+def is_translated_schema(name: str | None) -> bool:
     """Returns whether Pacemaker 2 and 3 convert a CIB with this schema each time they read it."""
-    return name in NAMES and number(name) < (3, 0)
+    return name in SCHEMA_NAMES and schema_version(name) < (3, 0)
 
 
-def newest(target: Target) -> str:
+def newest_schema(target: Target) -> str:
     """Returns the name of the newest schema that a release of Pacemaker has."""
-    return next((name for name, since in _SINCE if target.since(since)), SHIPPED[-1])
+    return next(
+        (name for name, since in _SCHEMA_RELEASES if target.since(since)), SHIPPED_SCHEMAS[-1]
+    )
 
 
 def feature_set(target: Target) -> str:
     return next(features for features, since in _FEATURE_SETS if target.since(since))
 
 
-def first_with_schema(name: str) -> Release:
+def first_release_with_schema(name: str) -> Release:
     """Returns the first release that has the schema `name`, which must be in `SCHEMA_NAMES`."""
-    return min(release(since) for schema, since in _SINCE if number(schema) >= number(name))
+    return min(
+        release(since)
+        for schema, since in _SCHEMA_RELEASES
+        if schema_version(schema) >= schema_version(name)
+    )
 
 
-def first_with_features(features: Release) -> Release:
+def first_release_with_feature_set(features: Release) -> Release:
     """Returns the first release that writes this feature set, or else the closest known one below it.
 
     The result is empty for the feature sets of releases before 2.0."""
@@ -192,7 +203,7 @@ def first_with_features(features: Release) -> Release:
     )
 
 
-def may_have(target: Target, since: Release) -> bool:
+def may_have_features_of(target: Target, since: Release) -> bool:
     """Returns whether the target may have a schema or feature set that was added in the release `since`.
 
     Distributions backport both within a series, so the third number of the release counts only if the user
@@ -200,7 +211,7 @@ def may_have(target: Target, since: Release) -> bool:
     return since <= target.release if target.pinned else since[:2] <= target.release[:2]
 
 
-def outdated(name: str, target: Target) -> bool:
+def is_outdated_schema(name: str, target: Target) -> bool:
     """Returns whether a schema has an older major version than the target's newest schema. Pacemaker
     converts such a CIB."""
-    return number(name)[0] < number(newest(target))[0]
+    return schema_version(name)[0] < schema_version(newest_schema(target))[0]

@@ -30,24 +30,24 @@ def render(element: Element, indent: int = 2) -> str:
         if isinstance(item, str):
             lines.append(f"{margin}{item}")
             continue
-        head = f"{margin}<{item.tag}{_attributes(item)}"
+        head = f"{margin}<{item.tag}{_format_attributes(item)}"
         if not item.children and not item.comments:
             lines.append(f"{head}/>")
             continue
         lines.append(f"{head}>")
         todo.append((level, f"</{item.tag}>"))
-        todo.extend((level + 1, part) for part in reversed(_inside(item)))
+        todo.extend((level + 1, part) for part in reversed(_children_and_comments(item)))
     return "\n".join(lines) + "\n"
 
 
-def _attributes(element: Element) -> str:
+def _format_attributes(element: Element) -> str:
     names = sorted(element.attributes, key=lambda name: name != "id")
     return "".join(
         f' {name}="{element.attributes[name].text.translate(VALUE_ESCAPES)}"' for name in names
     )
 
 
-def _inside(element: Element) -> list[Element | str]:
+def _children_and_comments(element: Element) -> list[Element | str]:
     """Returns the children, and each comment as text before the child that it belongs to."""
     if not element.comments:
         return list(element.children)
@@ -56,14 +56,14 @@ def _inside(element: Element) -> list[Element | str]:
     used = 0
     for index, child in enumerate(element.children):
         while used < len(comments) and comments[used].before <= index:
-            content.append(_comment(comments[used].text))
+            content.append(_format_comment(comments[used].text))
             used += 1
         content.append(child)
-    content.extend(_comment(comment.text) for comment in comments[used:])
+    content.extend(_format_comment(comment.text) for comment in comments[used:])
     return content
 
 
-def _comment(text: str) -> str:
+def _format_comment(text: str) -> str:
     """Returns the text as an XML comment, which must not contain two hyphens in a row."""
     while "--" in text:
         text = text.replace("--", "- -")
@@ -72,7 +72,7 @@ def _comment(text: str) -> str:
 
 # The canonical text of a configuration, for comparisons.
 
-_VALUE = str.maketrans(
+_CANONICAL_ESCAPES = str.maketrans(
     {"&": "&amp;", "<": "&lt;", '"': "&quot;", "\t": "&#x9;", "\n": "&#xA;", "\r": "&#xD;"}
 )
 
@@ -90,7 +90,7 @@ def canonical(configuration: Element) -> str:
             parts.append(item)
             continue
         attributes = "".join(
-            f' {name}="{value.text.translate(_VALUE)}"'
+            f' {name}="{value.text.translate(_CANONICAL_ESCAPES)}"'
             for name, value in sorted(item.attributes.items())
         )
         parts.append(f"<{item.tag}{attributes}>")

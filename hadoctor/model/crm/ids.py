@@ -7,20 +7,27 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.finding import Note
-from hadoctor.model.crm.objects import DEFAULTS, FENCING_ID, KINDS, SETTINGS, bare, container_types
-from hadoctor.model.refusal import Refusal, Stage, Topic
+from hadoctor.model.crm.objects import (
+    DEFAULTS,
+    FENCING_ID,
+    KINDS,
+    OPTION_SETS,
+    container_types,
+    copy_without_children,
+)
+from hadoctor.model.refusal import ConfigRefusal, Stage, Topic
 from hadoctor.syntax.element import Element, Value
 from hadoctor.target import Target
 
 if TYPE_CHECKING:
-    from hadoctor.model.crm.dump.tree import Node
+    from hadoctor.model.crm.dump.tree import TreeNode
 
 # The ids that the shell generates for elements without one.
 #
 # OWNER-KIND for lists and rules, LIST-NAME for pairs, RESOURCE-NAME-INTERVAL for operations, and only
 # the owner's id for the rest. If an id is taken, -0, -1, ... is appended.
 
-_SUFFIX = {
+_SUFFIXES = {
     "instance_attributes": "instance_attributes",
     "meta_attributes": "meta_attributes",
     "utilization": "utilization",
@@ -34,7 +41,7 @@ _SUFFIX = {
     "write": "write",
     "deny": "deny",
 }
-_OWNER = {
+_FALLBACK_PREFIXES = {
     "node": "node",
     "primitive": "rsc",
     "template": "rsc",
@@ -46,7 +53,7 @@ _OWNER = {
 }
 """For each kind of object, the prefix for the ids of its parts if the object itself has no id."""
 
-WITHOUT = frozenset(
+TAGS_WITHOUT_ID = frozenset(
     {
         "operations",
         "fencing-topology",
@@ -63,7 +70,7 @@ WITHOUT = frozenset(
         "crmsh-ref",
     }
 )
-_TRIES = 99
+_MAX_ATTEMPTS = 99
 """The number of suffixes to try. After suffix 98 the shell gives up and uses the taken id again."""
 
 _NUMBER = re.compile(r"\d+$")
@@ -75,13 +82,13 @@ def is_object_id(text: str) -> bool:
     return _OBJECT_ID.match(text) is not None
 
 
-class Ids:
+class IdRegistry:
     """The ids taken so far while a configuration is being built."""
 
     def __init__(self, crmsh: Target) -> None:
         self._taken: set[str] = set()
-        self._dots = crmsh.since("4.6.2")
-        self._without = WITHOUT | {*container_types(crmsh)}
+        self._replaces_hash_sign = crmsh.since("4.6.2")
+        self._without = TAGS_WITHOUT_ID | {*container_types(crmsh)}
 
     def take(self, text: str) -> None:
         """Marks an id as taken."""
@@ -91,16 +98,16 @@ class Ids:
     def make(self, element: Element, owner: str) -> str:
         """Generates and reserves an id for an element that belongs to the object or list with the id
         `owner`."""
-        new_id = proposal(element, owner)
+        new_id = propose_id(element, owner)
         if new_id in self._taken:
-            new_id = self._free(new_id)
-        if self._dots:
+            new_id = self._with_free_suffix(new_id)
+        if self._replaces_hash_sign:
             new_id = new_id.replace("#", ".")
         self._taken.add(new_id)
         return new_id
 
-    def _free(self, wanted: str) -> str:
-        for number in range(_TRIES):
+    def _with_free_suffix(self, wanted: str) -> str:
+        for number in range(_MAX_ATTEMPTS):
             if f"{wanted}-{number}" not in self._taken:
                 return f"{wanted}-{number}"
         return wanted
@@ -121,7 +128,7 @@ class Ids:
         """Assigns ids to all elements of an object, in text order. Returns the elements that have an id-ref
         instead."""
         referring: list[Element] = []
-        todo = [(root, _OWNER.get(root.tag, ""))]
+        todo = [(root, _FALLBACK_PREFIXES.get(root.tag, ""))]
         tags_without_id = self._without
         while todo:
             element, owner = todo.pop()
@@ -139,7 +146,7 @@ class Ids:
         return referring
 
 
-def proposal(element: Element | Node, owner: str) -> str:
+def propose_id(element: Element | TreeNode, owner: str) -> str:
     """Returns the id that the shell tries first for an element of the object or list with the id
     `owner`."""
     tag = element.tag
@@ -151,18 +158,18 @@ def proposal(element: Element | Node, owner: str) -> str:
         interval = element.get("interval")
         name = f"{owner}-{element.get('name')}"
         return f"{name}-{interval}" if interval else name
-    suffix = _SUFFIX.get(tag)
+    suffix = _SUFFIXES.get(tag)
     return f"{owner}-{suffix}" if suffix else owner
 
 
 # Assigns ids to the statements of a file. Each statement needs an id, and the ids must be unique.
 
-_MERGED = SETTINGS | {"node"}
+_MERGEABLE_TAGS = OPTION_SETS | {"node"}
 """Kinds for which a session may have several statements about the same object."""
-_FORM = "a letter or _, then letters, digits, _ . or -"
+_ID_SYNTAX = "a letter or _, then letters, digits, _ . or -"
 
 
-class Identified(NamedTuple):
+class IdentifiedStatement(NamedTuple):
     """A statement with its id. `element` is the element that has the id: the statement itself, or for
     rsc_defaults and op_defaults the list inside it."""
 
@@ -175,29 +182,35 @@ class Identified(NamedTuple):
         return self.statement.tag
 
 
-class Statements(NamedTuple):
+class IdentifiedStatements(NamedTuple):
     """The statements that have a valid and unique id (`good`), and the errors in the others."""
 
-    good: list[Identified]
-    refusals: list[Refusal]
+    good: list[IdentifiedStatement]
+    refusals: list[ConfigRefusal]
     left_out: set[str]
     """Ids of rejected statements; references to them are not reported."""
 
 
-def identify(statements: Iterable[Element], ids: Ids, session: bool) -> Statements:
+def identify_statements(
+    statements: Iterable[Element], ids: IdRegistry, session: bool
+) -> IdentifiedStatements:
     """Determines the id of each statement, in order, and rejects invalid and duplicate ids.
 
     `monitor` statements get their ids here, before all other elements."""
-    seen = _Seen({}, {})
-    result = Statements([], [], set())
+    seen = _SeenIds({}, {})
+    result = IdentifiedStatements([], [], set())
     for statement in statements:
-        element = _carrier(statement)
+        element = _element_with_id(statement)
         if element is None:
             message = f"the crm shell crashes on an empty {statement.tag}"
-            result.refusals.append(Refusal(Stage.CRASH, message, statement.span))
+            result.refusals.append(ConfigRefusal(Stage.CRASH, message, statement.span))
             continue
-        identified = Identified(_id(statement.tag, element, ids), statement, element)
-        refusal = _bad(identified) or _double(identified, seen.first(identified), session)
+        identified = IdentifiedStatement(
+            _statement_id(statement.tag, element, ids), statement, element
+        )
+        refusal = _check_id_syntax(identified) or _check_duplicate(
+            identified, seen.first(identified), session
+        )
         if refusal is None:
             seen.add(identified)
             result.good.append(identified)
@@ -209,21 +222,21 @@ def identify(statements: Iterable[Element], ids: Ids, session: bool) -> Statemen
     return result
 
 
-class _Seen(NamedTuple):
+class _SeenIds(NamedTuple):
     """The first statement seen for each id. Node ids have a namespace of their own."""
 
     nodes: dict[str, Element]
     others: dict[str, Element]
 
-    def first(self, identified: Identified) -> Element | None:
+    def first(self, identified: IdentifiedStatement) -> Element | None:
         return (self.nodes if identified.tag == "node" else self.others).get(identified.id)
 
-    def add(self, identified: Identified) -> None:
+    def add(self, identified: IdentifiedStatement) -> None:
         names = self.nodes if identified.tag == "node" else self.others
         names.setdefault(identified.id, identified.statement)
 
 
-def _carrier(statement: Element) -> Element | None:
+def _element_with_id(statement: Element) -> Element | None:
     """Returns the element that has the statement's id, or None for defaults without a list."""
     if statement.tag not in DEFAULTS:
         return statement
@@ -232,13 +245,13 @@ def _carrier(statement: Element) -> Element | None:
     nvset = statement.children[0]
     if not statement.comments:
         return nvset
-    copy = bare(nvset)
+    copy = copy_without_children(nvset)
     copy.children = nvset.children
     copy.comments = [*statement.comments, *nvset.comments]
     return copy
 
 
-def _id(tag: str, element: Element, ids: Ids) -> str:
+def _statement_id(tag: str, element: Element, ids: IdRegistry) -> str:
     """Returns the id of a statement: the written one, a generated one, or the default for its kind."""
     if tag == "fencing-topology":
         return FENCING_ID
@@ -252,47 +265,56 @@ def _id(tag: str, element: Element, ids: Ids) -> str:
     return default
 
 
-def _bad(identified: Identified) -> Refusal | None:
+def _check_id_syntax(identified: IdentifiedStatement) -> ConfigRefusal | None:
     kind = KINDS[identified.tag]
     if not identified.id:
         if identified.element.get("uname") is not None:
             return None
-        return Refusal(
-            Stage.STRUCTURE, f"{kind.spoken} without an id", identified.element.span, about=Topic.ID
+        return ConfigRefusal(
+            Stage.STRUCTURE,
+            f"{kind.with_article} without an id",
+            identified.element.span,
+            about=Topic.ID,
         )
     if identified.tag == "node" or is_object_id(identified.id):
         return None
-    message = f"'{identified.id}' is not a valid id for {kind.spoken}"
-    return Refusal(Stage.STRUCTURE, message, identified.element.place("id"), _FORM, about=Topic.ID)
+    message = f"'{identified.id}' is not a valid id for {kind.with_article}"
+    return ConfigRefusal(
+        Stage.STRUCTURE, message, identified.element.place("id"), _ID_SYNTAX, about=Topic.ID
+    )
 
 
-def _double(identified: Identified, first: Element | None, session: bool) -> Refusal | None:
+def _check_duplicate(
+    identified: IdentifiedStatement, first: Element | None, session: bool
+) -> ConfigRefusal | None:
     """Returns the error for an id that the statement `first` already uses, unless the shell merges the
     two."""
-    if first is None or (session and first.tag == identified.tag and identified.tag in _MERGED):
+    if first is None or (
+        session and first.tag == identified.tag and identified.tag in _MERGEABLE_TAGS
+    ):
         return None
     kind = KINDS[identified.tag]
     expected = ""
     if first.tag != identified.tag:
-        message = f"the id '{identified.id}' is already used by {KINDS[first.tag].spoken}"
+        message = f"the id '{identified.id}' is already used by {KINDS[first.tag].with_article}"
     elif identified.tag == "fencing-topology":
         message = "a second fencing_topology"
         expected = "one statement with all levels"
     else:
         message = f"duplicate {kind.keyword} '{identified.id}'"
-        if identified.tag in SETTINGS:
+        if identified.tag in OPTION_SETS:
             expected = "one statement with all options"
     note = Note(first.span, "the first one")
-    return Refusal(
+    return ConfigRefusal(
         Stage.STRUCTURE, message, identified.element.place("id"), expected, (note,), Topic.ID
     )
 
 
-def named(identified: Identified) -> Element:
+def identified_element(identified: IdentifiedStatement) -> Element:
     """Returns the element of a statement, or a copy with the id added if the text has none."""
     if identified.element.id == identified.id or identified.tag in {"node", "fencing-topology"}:
         return identified.element
-    copy = bare(identified.element)
+    copy = copy_without_children(identified.element)
     copy.attributes["id"] = Value(identified.id)
     copy.children = identified.element.children
     return copy

@@ -8,39 +8,44 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import islice
 from typing import NamedTuple
 
-from hadoctor.model.cib.load import newest, number_of
+from hadoctor.model.cib.load import newest_schema, schema_version_text
 from hadoctor.model.crm import merging
-from hadoctor.model.crm.ids import Identified, Ids, identify, named
-from hadoctor.model.crm.merging import mend, merge_node, pour
+from hadoctor.model.crm.ids import (
+    IdentifiedStatement,
+    IdRegistry,
+    identified_element,
+    identify_statements,
+)
+from hadoctor.model.crm.merging import correct_parameter_names, merge_node, merge_options
 from hadoctor.model.crm.objects import (
     CONSTRAINTS,
     CONTAINERS,
     KINDS,
+    OPTION_SETS,
     SECTIONS,
-    SETTINGS,
+    CrmObject,
+    CrmObjects,
+    DefinedIds,
     Dialect,
-    Names,
-    Object,
-    Objects,
-    lists_of,
+    schema_values,
 )
-from hadoctor.model.crm.reading import faults, read
-from hadoctor.model.crm.session import Unwrapped, lost_words, unwrap
-from hadoctor.model.refusal import MOST_REFUSALS, Refusal, Stage, Topic
+from hadoctor.model.crm.reading import read_statement, script_errors
+from hadoctor.model.crm.session import Unwrapped, check_shell_quoting, unwrap
+from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, Stage, Topic
 from hadoctor.source import Source, Span, TooLargeError
-from hadoctor.syntax.crm import Script, parse
+from hadoctor.syntax.crm import CrmScript, parse
 from hadoctor.syntax.element import Budget, Element
-from hadoctor.target import DEFAULTS, PACEMAKERS, Target, Targets
+from hadoctor.target import DEFAULTS, PACEMAKER_TARGETS, Target, Targets
 
 
-class Loaded(NamedTuple):
+class LoadedCrm(NamedTuple):
     """The result of loading crm text. `configuration` contains everything that could be read, even if some
     statements were rejected."""
 
     source: Source
-    script: Script
+    script: CrmScript
     configuration: Element
-    refusals: tuple[Refusal, ...]
+    refusals: tuple[ConfigRefusal, ...]
     session: Span | None = None
     """The first place that shows that the text is a pasted session rather than a file to load. If there is
     such a place, the text was read as the commands of that session."""
@@ -68,15 +73,15 @@ class Loaded(NamedTuple):
         )
 
 
-def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
+def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
     """Parses crm text, builds its configuration, and validates that against the CIB schema."""
     from hadoctor.model.cib.schema import validate
 
     unwrapped = unwrap(source)
     script = parse(unwrapped.source)
     # An empty CIB has the newest schema.
-    schema = number_of(newest(targets.pacemaker))
-    dialect = Dialect(targets.crmsh, session=unwrapped.at is not None, lists=lists_of(schema))
+    schema = schema_version_text(newest_schema(targets.pacemaker))
+    dialect = Dialect(targets.crmsh, session=unwrapped.at is not None, lists=schema_values(schema))
     elements: list[Element] = []
     refusals = list(_text_faults(script, unwrapped))
     unread: list[str] = []
@@ -88,20 +93,20 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
         if (
             dialect.session
             and not unwrapped.batch
-            and _VARIABLE.search(" ".join(word.text for word in statement.words))
+            and _SHELL_EXPANSION.search(" ".join(word.text for word in statement.words))
         ):
             variables.append(statement.span)
             continue
-        parsed = _lost_word(statement.span, expanded) or read(statement, dialect)
-        if isinstance(parsed, Refusal):
+        parsed = _find_lost_word(statement.span, expanded) or read_statement(statement, dialect)
+        if isinstance(parsed, ConfigRefusal):
             refusals.append(parsed)
             unread += [word.text for word in statement.words[1:2]]
-            if len(refusals) > MOST_REFUSALS:
-                raise TooLargeError(f"more than {MOST_REFUSALS:,} lines are not crm statements")
+            if len(refusals) > MAX_REFUSALS:
+                raise TooLargeError(f"more than {MAX_REFUSALS:,} lines are not crm statements")
         else:
-            _count(parsed, budget)
+            _charge_budget(parsed, budget)
             elements.append(parsed)
-    incomplete = _incomplete(elements) if dialect.session else set()
+    incomplete = _incomplete_containers(elements) if dialect.session else set()
     assembly = assemble(
         elements, unwrapped.source, dialect, pacemaker=targets.pacemaker, unread=unread
     )
@@ -111,19 +116,19 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
         refusals = [
             refusal
             for refusal in refusals
-            if refusal.topic not in _ELSEWHERE and not refusal.missing
+            if refusal.topic not in _REFERENCE_TOPICS and not refusal.missing
         ]
     reported = {(refusal.at.start, refusal.at.end) for refusal in refusals}
-    for refusal in islice(validate(assembly.configuration, schema), MOST_REFUSALS):
+    for refusal in islice(validate(assembly.configuration, schema), MAX_REFUSALS):
         # Do not report again what the shell has already rejected, nor a missing name whose
         # statement could not be read.
         if (refusal.at.start, refusal.at.end) in reported or refusal.at.start in incomplete:
             continue
-        if refusal.topic in _ELSEWHERE and (dialect.session or refusal.at.text in unread):
+        if refusal.topic in _REFERENCE_TOPICS and (dialect.session or refusal.at.text in unread):
             continue
         refusals.append(refusal)
     refusals.sort(key=lambda refusal: (refusal.at.start, refusal.at.end))
-    return Loaded(
+    return LoadedCrm(
         unwrapped.source,
         script,
         assembly.configuration,
@@ -136,7 +141,7 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
     )
 
 
-def _count(statement: Element, budget: Budget) -> None:
+def _charge_budget(statement: Element, budget: Budget) -> None:
     # Each element will get an id that begins with that of its statement.
     """Charges the elements of a statement to the size budget."""
     id_cost = 1 + len(statement.id) // 64
@@ -146,21 +151,21 @@ def _count(statement: Element, budget: Budget) -> None:
         todo += element.children
 
 
-def _lost_word(statement: Span, expanded: dict[int, bool]) -> Refusal | None:
+def _find_lost_word(statement: Span, expanded: dict[int, bool]) -> ConfigRefusal | None:
     """Returns the error for a word of the statement that the POSIX shell would remove, if there is one.
 
     `expanded` maps each line that passes through a POSIX shell to whether it is in a here-document."""
     if not expanded or statement.line not in expanded:
         return None
-    return next(lost_words(statement, document=expanded[statement.line]), None)
+    return next(check_shell_quoting(statement, document=expanded[statement.line]), None)
 
 
 # Names used in a session may exist in the cluster where it was typed.
-_ELSEWHERE = (Topic.REFERENCE, Topic.CONSTRAINT, Topic.MEMBER)
-_VARIABLE = re.compile(r"`|\$(?:[{(@*]|(?!(?:id|id-ref|role)=)\w)")
+_REFERENCE_TOPICS = (Topic.REFERENCE, Topic.CONSTRAINT, Topic.MEMBER)
+_SHELL_EXPANSION = re.compile(r"`|\$(?:[{(@*]|(?!(?:id|id-ref|role)=)\w)")
 
 
-def _incomplete(elements: list[Element]) -> set[int]:
+def _incomplete_containers(elements: list[Element]) -> set[int]:
     """Returns the start offsets of the containers that have a member which the text does not define."""
     known = {element.id for element in elements}
     return {
@@ -170,15 +175,15 @@ def _incomplete(elements: list[Element]) -> set[int]:
     }
 
 
-def _text_faults(script: Script, unwrapped: Unwrapped) -> Iterator[Refusal]:
+def _text_faults(script: CrmScript, unwrapped: Unwrapped) -> Iterator[ConfigRefusal]:
     if unwrapped.colours is not None:
-        yield Refusal(
+        yield ConfigRefusal(
             Stage.SYNTAX,
             "colour codes of a terminal in the text",
             unwrapped.colours,
             "the output of 'crm -D plain configure show'",
         )
-    yield from faults(script)
+    yield from script_errors(script)
 
 
 # Builds the configuration that the shell stores from the statements of a file.
@@ -193,7 +198,7 @@ class Assembly(NamedTuple):
     parts."""
 
     configuration: Element
-    refusals: tuple[Refusal, ...]
+    refusals: tuple[ConfigRefusal, ...]
     """All errors, in text order."""
     objects: Mapping[str, Element]
     """The objects other than nodes by id, as they are in the configuration."""
@@ -204,17 +209,17 @@ def assemble(
     source: Source,
     dialect: Dialect,
     *,
-    pacemaker: Target = PACEMAKERS["2.1"],
+    pacemaker: Target = PACEMAKER_TARGETS["2.1"],
     unread: Collection[str] = (),
 ) -> Assembly:
     """Combines statements as `crm configure load update` does, or one by one for a session. Their elements
     become parts of the configuration.
 
     `unread` holds the ids of statements that could not be read. References to them are not reported."""
-    assembler = _Work(dialect, pacemaker)
-    statements = identify(elements, assembler.ids, dialect.session)
+    assembler = _Assembler(dialect, pacemaker)
+    statements = identify_statements(elements, assembler.ids, dialect.session)
     assembler.refusals.extend(statements.refusals)
-    assembler.names = Names(
+    assembler.names = DefinedIds(
         {
             identified.id: identified.tag
             for identified in statements.good
@@ -227,60 +232,60 @@ def assemble(
         order = sorted(order, key=lambda identified: KINDS[identified.tag].rank)
     for identified in order:
         assembler.create(identified)
-    assembler.refusals.extend(merging.check(assembler.objects))
-    assembler.refusals.extend(check_constrained(assembler.objects, assembler.names))
+    assembler.refusals.extend(merging.check_members(assembler.objects))
+    assembler.refusals.extend(check_constraint_resources(assembler.objects, assembler.names))
     if dialect.crmsh.since("4.6.2"):
-        assembler.refusals.extend(check_fatal(assembler.objects, dialect.crmsh))
+        assembler.refusals.extend(check_fatal_errors(assembler.objects, dialect.crmsh))
     if not any(refusal.refused for refusal in assembler.refusals):
-        assembler.refusals.extend(check_reread(assembler.objects, source, dialect.crmsh))
+        assembler.refusals.extend(check_round_trip(assembler.objects, source, dialect.crmsh))
     refusals = sorted(assembler.refusals, key=lambda refusal: (refusal.at.start, refusal.at.end))
     return Assembly(
-        configuration(assembler.objects, source, pacemaker),
+        build_configuration(assembler.objects, source, pacemaker),
         tuple(refusals),
         {obj.id: obj.element for obj in assembler.objects if not obj.is_node},
     )
 
 
-class _Work:
+class _Assembler:
     """The configuration under construction, and the errors so far."""
 
     def __init__(self, dialect: Dialect, pacemaker: Target) -> None:
         self.crmsh = dialect.crmsh
         self.pacemaker = pacemaker
-        self.ids = Ids(dialect.crmsh)
-        self.objects = Objects()
-        self.names = Names({}, ())
-        self.refusals: list[Refusal] = []
+        self.ids = IdRegistry(dialect.crmsh)
+        self.objects = CrmObjects()
+        self.names = DefinedIds({}, ())
+        self.refusals: list[ConfigRefusal] = []
 
-    def create(self, identified: Identified) -> None:
+    def create(self, identified: IdentifiedStatement) -> None:
         """Creates the object of one statement, or merges the statement into the existing object."""
         tag = identified.tag
-        element = named(identified)
+        element = identified_element(identified)
         referring = self.ids.fill(element)
         if referring:
-            crashes = list(unreadable(referring))
+            crashes = list(check_quoted_references(referring))
             if crashes:
                 self.refusals.extend(crashes)
                 return
-            resolve(referring, self.objects)
+            resolve_references(referring, self.objects)
         if tag == "op":
-            self.refusals.extend(merging.attach(element, self.objects, self.names))
-        elif tag in SETTINGS:
-            self._settings(identified, element)
+            self.refusals.extend(merging.attach_operation(element, self.objects, self.names))
+        elif tag in OPTION_SETS:
+            self._add_option_set(identified, element)
         elif tag == "node":
             self._node(identified, element)
         else:
-            self._other(identified, element)
+            self._add_object(identified, element)
 
-    def _node(self, identified: Identified, element: Element) -> None:
+    def _node(self, identified: IdentifiedStatement, element: Element) -> None:
         """Adds a node, or merges the statement into the existing node."""
         existing = self.objects.node(identified.id)
         if existing is None:
-            self.objects.add(Object(element, identified.id, "node", identified.statement))
+            self.objects.add(CrmObject(element, identified.id, "node", identified.statement))
             return
         merge_node(existing, element)
 
-    def _settings(self, identified: Identified, element: Element) -> None:
+    def _add_option_set(self, identified: IdentifiedStatement, element: Element) -> None:
         option_set = self.objects.find(identified.id)
         if (
             option_set is None
@@ -293,22 +298,22 @@ class _Work:
                 element.tag, element.source, element.start, element.end, element.head_end
             )
             empty_set.attributes["id"] = element.attributes["id"]
-            option_set = Object(empty_set, identified.id, identified.tag, identified.statement)
+            option_set = CrmObject(empty_set, identified.id, identified.tag, identified.statement)
             self.objects.add(option_set)
-        pour(option_set, element, self.ids)
+        merge_options(option_set, element, self.ids)
 
-    def _other(self, identified: Identified, element: Element) -> None:
-        obj = Object(element, identified.id, identified.tag, identified.statement)
+    def _add_object(self, identified: IdentifiedStatement, element: Element) -> None:
+        obj = CrmObject(element, identified.id, identified.tag, identified.statement)
         if obj.tag in CONTAINERS:
-            self.refusals.extend(merging.adopt(obj, self.objects, self.names))
+            self.refusals.extend(merging.adopt_members(obj, self.objects, self.names))
         elif obj.tag in {"primitive", "template"}:
-            mend(obj.element, self.pacemaker)
+            correct_parameter_names(obj.element, self.pacemaker)
         self.objects.add(obj)
 
 
 # Checks that the resources named in constraints exist.
 
-_ATTRIBUTES = {
+_RESOURCE_ATTRIBUTES = {
     "rsc_location": (),
     "rsc_colocation": ("rsc", "with-rsc"),
     "rsc_order": ("first", "then"),
@@ -316,7 +321,7 @@ _ATTRIBUTES = {
 }
 
 
-def references(constraint: Element) -> Iterator[tuple[str, Span]]:
+def constraint_resources(constraint: Element) -> Iterator[tuple[str, Span]]:
     """Yields the name and position of each resource in a constraint, as the shell looks them up."""
     if constraint.tag == "rsc_location" and constraint.get("rsc"):
         yield constraint.attributes["rsc"].text, constraint.place("rsc")
@@ -331,21 +336,21 @@ def references(constraint: Element) -> Iterator[tuple[str, Span]]:
             yield member.id, member.place("id")
     if in_sets:
         return
-    for name in _ATTRIBUTES[constraint.tag]:
+    for name in _RESOURCE_ATTRIBUTES[constraint.tag]:
         if name in constraint.attributes:
             yield constraint.attributes[name].text, constraint.place(name)
 
 
-def check_constrained(objects: Objects, names: Names) -> Iterator[Refusal]:
+def check_constraint_resources(objects: CrmObjects, names: DefinedIds) -> Iterator[ConfigRefusal]:
     """Yields an error for each unknown resource in a constraint. The shell accepts any object as a
     resource, even a template or another constraint."""
     for constraint in objects:
         if constraint.tag not in CONSTRAINTS:
             continue
-        for name, place in references(constraint.element):
+        for name, place in constraint_resources(constraint.element):
             if objects.other(name) is not None or names.unread(name):
                 continue
-            yield Refusal(
+            yield ConfigRefusal(
                 Stage.STRUCTURE,
                 f"unknown resource '{name}' in {constraint.keyword} '{constraint.id}'",
                 place,
@@ -358,51 +363,53 @@ def check_constrained(objects: Objects, names: Names) -> Iterator[Refusal]:
 # Configurations that newer shells refuse to commit even if forced. Older shells accept them or only warn.
 
 
-def check_fatal(objects: Objects, crmsh: Target) -> Iterator[Refusal]:
+def check_fatal_errors(objects: CrmObjects, crmsh: Target) -> Iterator[ConfigRefusal]:
     # 5.0.0 checks remote resources, too, but its release candidate in Debian 13 does not.
     """Yields the errors for misplaced remote resources and unsupported operations."""
     checks_remote = crmsh.since("5.0.1")
     for obj in objects:
         if checks_remote and obj.tag == "group":
-            yield from _grouped(obj)
+            yield from _check_remote_in_group(obj)
         elif checks_remote and obj.tag in {"rsc_colocation", "rsc_order"}:
-            yield from _constrained(obj, objects)
+            yield from _check_remote_in_constraint(obj, objects)
         elif obj.tag in {"primitive", "template"}:
-            yield from _operations(obj, objects)
+            yield from _check_operations(obj, objects)
 
 
-def _grouped(group: Object) -> Iterator[Refusal]:
+def _check_remote_in_group(group: CrmObject) -> Iterator[ConfigRefusal]:
     for member in group.element.all("primitive"):
         if _is_remote(member):
             message = f"the remote resource '{member.id}' cannot be in group '{group.id}'"
-            yield Refusal(Stage.STRUCTURE, message, group.written.span)
+            yield ConfigRefusal(Stage.STRUCTURE, message, group.written.span)
 
 
-def _constrained(constraint: Object, objects: Objects) -> Iterator[Refusal]:
+def _check_remote_in_constraint(
+    constraint: CrmObject, objects: CrmObjects
+) -> Iterator[ConfigRefusal]:
     """Yields an error for each remote resource in a colocation or order constraint. The shell does not
     check resource sets."""
     if constraint.element.first("resource_set") is not None:
         return
-    for name, place in references(constraint.element):
+    for name, place in constraint_resources(constraint.element):
         resource = objects.other(name)
         if resource is not None and _is_remote(resource.element):
             message = (
                 f"the remote resource '{resource.id}' cannot be in {constraint.keyword}"
                 f" '{constraint.id}'"
             )
-            yield Refusal(Stage.STRUCTURE, message, place)
+            yield ConfigRefusal(Stage.STRUCTURE, message, place)
 
 
-def _operations(resource: Object, objects: Objects) -> Iterator[Refusal]:
+def _check_operations(resource: CrmObject, objects: CrmObjects) -> Iterator[ConfigRefusal]:
     """Yields an error for each operation that the agent does not support. Unknown agents are not
     checked."""
     operations = [
         op for container in resource.element.all("operations") for op in container.all("op")
     ]
-    names = {op.get("name") or "" for op in operations} - _ALWAYS
+    names = {op.get("name") or "" for op in operations} - _ALWAYS_SUPPORTED
     if not names:
         return
-    from hadoctor.model.pacemaker.agents import packaged
+    from hadoctor.model.pacemaker.agents import packaged_agent
 
     template_id = resource.element.get("template")
     template = objects.find(template_id) if template_id else resource
@@ -410,15 +417,15 @@ def _operations(resource: Object, objects: Objects) -> Iterator[Refusal]:
         return
     agent_class = template.element.get("class") or ""
     provider = (template.element.get("provider") or "") if agent_class == "ocf" else ""
-    metadata = packaged(agent_class, provider, template.element.get("type") or "")
+    metadata = packaged_agent(agent_class, provider, template.element.get("type") or "")
     if metadata is None:
         return
-    supported = {action.name for action in metadata.actions} - _NOT_OPERATIONS | _ALWAYS
+    supported = {action.name for action in metadata.actions} - _NOT_OPERATIONS | _ALWAYS_SUPPORTED
     if agent_class == "stonith":
         supported |= {"start", "stop"}
     for op in operations:
         if (name := op.get("name") or "") not in supported:
-            yield Refusal(
+            yield ConfigRefusal(
                 Stage.STRUCTURE,
                 f"{resource.keyword} '{resource.id}' has the operation '{name}', which"
                 f" {metadata.name} does not support",
@@ -427,7 +434,7 @@ def _operations(resource: Object, objects: Objects) -> Iterator[Refusal]:
             )
 
 
-_ALWAYS = frozenset({"monitor"})
+_ALWAYS_SUPPORTED = frozenset({"monitor"})
 _NOT_OPERATIONS = frozenset({"meta-data", "validate-all"})
 
 
@@ -438,7 +445,7 @@ def _is_remote(element: Element) -> bool:
 # References: `id-ref` to lists, rules, pairs and operations of other objects.
 
 
-def resolve(referring: Iterable[Element], objects: Objects) -> None:
+def resolve_references(referring: Iterable[Element], objects: CrmObjects) -> None:
     """Replaces each reference to an object by a reference to its first list of the same kind.
 
     `$id-ref=web` in `params` means the first instance_attributes of the object `web`, if that object was
@@ -451,30 +458,30 @@ def resolve(referring: Iterable[Element], objects: Objects) -> None:
             element.attributes["id-ref"] = reference.with_text(list_id)
 
 
-def unreadable(referring: Iterable[Element]) -> Iterator[Refusal]:
+def check_quoted_references(referring: Iterable[Element]) -> Iterator[ConfigRefusal]:
     """Yields an error for each reference that contains a double quote. Such a reference crashes the shell,
     which puts it between quotes in an XPath."""
     for element in referring:
         reference = element.attributes["id-ref"].text
         if '"' in reference:
             message = f"the crm shell crashes on the quote in the reference '{reference}'"
-            yield Refusal(Stage.CRASH, message, element.place("id-ref"))
+            yield ConfigRefusal(Stage.CRASH, message, element.place("id-ref"))
 
 
 # Builds the configuration as one tree, with the objects in their sections.
 
-_CHANGED = str.maketrans({"\t": "    ", "\n": "\\n", "\r": "\\r", "\x7f": "\\177"})
+_PACEMAKER_ESCAPES = str.maketrans({"\t": "    ", "\n": "\\n", "\r": "\\r", "\x7f": "\\177"})
 """The text that Pacemaker before 2.1.10 writes in place of each control character in a value."""
 _TAB = re.compile(rb"\t(?<=\S\t)")
 """A tab that does not indent a line, in a text whose spaces were removed. The pattern starts with the tab
 because that makes the search fast."""
 
 
-def configuration(objects: Objects, source: Source, pacemaker: Target) -> Element:
+def build_configuration(objects: CrmObjects, source: Source, pacemaker: Target) -> Element:
     """Returns the `<configuration>` element with each top-level object in its section. Optional sections
     are created in the order in which they are needed."""
     root = Element("configuration", source, 0, len(source.data), 0)
-    sections = {tag: _section(tag, root) for tag in SECTIONS}
+    sections = {tag: _add_section(tag, root) for tag in SECTIONS}
     for obj in objects:
         if obj.parent is not None:
             continue
@@ -483,31 +490,31 @@ def configuration(objects: Objects, source: Source, pacemaker: Target) -> Elemen
             root.children.append(obj.element)
             continue
         if tag not in sections:
-            sections[tag] = _section(tag, root)
+            sections[tag] = _add_section(tag, root)
         sections[tag].children.append(obj.element)
-    if pacemaker.before("2.1.8") and _sections_suspicious(source.data):
-        _spoil(root)
+    if pacemaker.before("2.1.8") and _may_have_control_characters(source.data):
+        _escape_control_characters(root)
     return root
 
 
-def _section(tag: str, root: Element) -> Element:
+def _add_section(tag: str, root: Element) -> Element:
     section = Element(tag, root.source, root.start, root.end, root.start)
     root.children.append(section)
     return section
 
 
-def _sections_suspicious(text: bytes) -> bool:
+def _may_have_control_characters(text: bytes) -> bool:
     """Returns whether a value may have one of the characters that Pacemaker changes."""
     return b"&#" in text or b"\x7f" in text or _TAB.search(text.translate(None, b" ")) is not None
 
 
-def _spoil(root: Element) -> None:
+def _escape_control_characters(root: Element) -> None:
     """Escapes the control characters in all ASCII values as older releases of Pacemaker do."""
     for element in root.walk():
         attributes = element.attributes
         for name, value in list(attributes.items()):
             if value.text.isascii() and not value.text.isprintable():
-                attributes[name] = value.with_text(value.text.translate(_CHANGED))
+                attributes[name] = value.with_text(value.text.translate(_PACEMAKER_ESCAPES))
 
 
 # Objects on which the shell crashes while it loads them. The shell prints each new object in the crm
@@ -515,9 +522,9 @@ def _spoil(root: Element) -> None:
 # is stored, on quotes and backslashes that it prints unescaped, and on elements that the language cannot
 # express.
 
-_DANGEROUS = frozenset("\\'\"\n")
-_DANGER = re.compile(r"[\\'\"\n]")
-_IN_QUOTES = frozenset("\\\n")
+_DANGEROUS_CHARACTERS = frozenset("\\'\"\n")
+_DANGEROUS_PATTERN = re.compile(r"[\\'\"\n]")
+_DANGEROUS_IN_QUOTES = frozenset("\\\n")
 """Dangerous characters in a value that is printed between quotes."""
 
 
@@ -525,20 +532,22 @@ _BACKSLASH = re.compile(rb"\\(?![ \t\r]*\n)")
 _XML = re.compile(rb"\bxml\b")
 
 
-def check_reread(objects: Iterable[Object], source: Source, crmsh: Target) -> Iterator[Refusal]:
+def check_round_trip(
+    objects: Iterable[CrmObject], source: Source, crmsh: Target
+) -> Iterator[ConfigRefusal]:
     """Yields an error for each object that crashes the shell when it is printed and read back. The shell
     does not print sets of options while loading."""
-    if not _reread_suspicious(source.data):
+    if not _may_crash_round_trip(source.data):
         return
     for obj in objects:
-        if obj.tag in SETTINGS:
+        if obj.tag in OPTION_SETS:
             continue
-        at = _suspicion(obj.made)
-        if at is not None and (message := _death(obj, crmsh)):
-            yield Refusal(Stage.CRASH, message, at)
+        at = _find_risky_span(obj.made)
+        if at is not None and (message := _crash_message(obj, crmsh)):
+            yield ConfigRefusal(Stage.CRASH, message, at)
 
 
-def _reread_suspicious(text: bytes) -> bool:
+def _may_crash_round_trip(text: bytes) -> bool:
     """Returns whether the text may contain an object that crashes the shell. Three separate searches take a
     tenth of the time of a combined one."""
     if b"'" in text or _BACKSLASH.search(text):
@@ -547,7 +556,7 @@ def _reread_suspicious(text: bytes) -> bool:
     return b"xml" in lower and _XML.search(lower) is not None
 
 
-def _suspicion(root: Element) -> Span | None:
+def _find_risky_span(root: Element) -> Span | None:
     """Returns the position of XML or of a value that the shell may print wrongly, or None."""
     if root.start >= 0 and root.source.text[root.start : root.start + 1] == "<":
         return root.span
@@ -556,45 +565,45 @@ def _suspicion(root: Element) -> Span | None:
     while todo:
         element = todo.pop()
         texts += [value.text for value in element.attributes.values()]
-        todo += [child for child in element.children if child.tag not in _OTHERS]
+        todo += [child for child in element.children if child.tag not in _MEMBER_TAGS]
     # Most objects have no dangerous character, so all their values are searched as one text first.
-    return _placed(root) if _DANGER.search(" ".join(texts)) else None
+    return _find_dangerous_value(root) if _DANGEROUS_PATTERN.search(" ".join(texts)) else None
 
 
-def _placed(root: Element) -> Span | None:
+def _find_dangerous_value(root: Element) -> Span | None:
     """Returns the position of a value that contains a dangerous character, or None."""
     todo = [root]
     while todo:
         element = todo.pop()
         for name, value in element.attributes.items():
             quoted = name == "value" and element.tag == "nvpair"
-            dangerous = _IN_QUOTES if quoted else _DANGEROUS
+            dangerous = _DANGEROUS_IN_QUOTES if quoted else _DANGEROUS_CHARACTERS
             if not dangerous.isdisjoint(value.text):
                 return element.place(name)
-        todo.extend(child for child in element.children if child.tag not in _OTHERS)
+        todo.extend(child for child in element.children if child.tag not in _MEMBER_TAGS)
     return None
 
 
-_OTHERS = frozenset({"primitive", "group"})
+_MEMBER_TAGS = frozenset({"primitive", "group"})
 """The tags of members. Members are separate objects, and their container prints only their names."""
 
 
-def _death(obj: Object, crmsh: Target) -> str:
+def _crash_message(obj: CrmObject, crmsh: Target) -> str:
     """Prints an object and reads it back. Returns the message for a crash, or an empty string."""
     from hadoctor.model.crm.dump.objects import WRITERS
-    from hadoctor.model.crm.dump.tree import Look, UnprintableError, from_element
+    from hadoctor.model.crm.dump.tree import PrintContext, UnprintableError, from_element
 
     if obj.tag == "rsc_location" and not _has_target(obj.made):
         return ""  # it prints an error and continues
     label = f"{obj.keyword} '{obj.id}'"
     try:
-        lines = WRITERS[obj.tag](from_element(obj.made), Look(crmsh))
+        lines = WRITERS[obj.tag](from_element(obj.made), PrintContext(crmsh))
     except UnprintableError:
         return f"the crm shell crashes on {label}: its language cannot express it"
     printed = Source("", " ".join(lines).encode("utf-8", "surrogateescape"))
     for statement in parse(printed).statements:
-        reread = read(statement, Dialect(crmsh))
-        if isinstance(reread, Refusal) and reread.stage is Stage.CRASH:
+        reread = read_statement(statement, Dialect(crmsh))
+        if isinstance(reread, ConfigRefusal) and reread.stage is Stage.CRASH:
             return f"the crm shell crashes on {label}: it cannot read its own output"
     return ""
 

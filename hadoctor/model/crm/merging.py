@@ -7,28 +7,35 @@ import re
 from collections.abc import Container, Hashable, Iterator
 
 from hadoctor.finding import Note
-from hadoctor.model.crm.ids import Ids
+from hadoctor.model.crm.ids import IdRegistry
 from hadoctor.model.crm.objects import (
     CONTAINERS,
     KINDS,
     MEMBERS,
     NVSETS,
     RESOURCES,
-    Names,
-    Object,
-    Objects,
+    CrmObject,
+    CrmObjects,
+    DefinedIds,
 )
-from hadoctor.model.refusal import Refusal, Stage, Topic
-from hadoctor.syntax.element import Comment, Element, Value
+from hadoctor.model.refusal import ConfigRefusal, Stage, Topic
+from hadoctor.syntax.element import Element, ElementComment, Value
 from hadoctor.target import Target
 
 # Members of groups, clones and bundles, which move from the top level into their container.
 
-_ANY = "a primitive or group"
-_HOLDS = {"group": "primitives", "clone": _ANY, "master": _ANY, "bundle": "a primitive"}
+_PRIMITIVE_OR_GROUP = "a primitive or group"
+_EXPECTED_MEMBERS = {
+    "group": "primitives",
+    "clone": _PRIMITIVE_OR_GROUP,
+    "master": _PRIMITIVE_OR_GROUP,
+    "bundle": "a primitive",
+}
 
 
-def adopt(container: Object, objects: Objects, names: Names) -> Iterator[Refusal]:
+def adopt_members(
+    container: CrmObject, objects: CrmObjects, names: DefinedIds
+) -> Iterator[ConfigRefusal]:
     """Replaces the member names of a container by the members themselves, and yields the errors.
 
     Unknown names are reported and left out. The shell does the same and stores the rest."""
@@ -40,20 +47,20 @@ def adopt(container: Object, objects: Objects, names: Names) -> Iterator[Refusal
             continue
         member = objects.other(child.id)
         if member is None:
-            yield from _missing(container, child, names)
+            yield from _report_missing_member(container, child, names)
         elif member.tag not in MEMBERS:
             kept.append(member.element)
-            yield _unfit(container, child, member)
+            yield _wrong_kind_error(container, child, member)
         elif member.parent is None or member.parent is container:
             kept.append(member.element)
             member.parent = container
         else:
-            yield _taken(container, child, member)
-    element.children = _last_ones(kept)
-    yield from _inline(container, objects)
+            yield _already_member_error(container, child, member)
+    element.children = _drop_repeated_members(kept)
+    yield from _adopt_inline_members(container, objects)
 
 
-def _last_ones(children: list[Element]) -> list[Element]:
+def _drop_repeated_members(children: list[Element]) -> list[Element]:
     """Returns the children with only the last occurrence of each member: `p1 p*` contains `p1` once."""
     last = {child.id: index for index, child in enumerate(children) if child.tag in MEMBERS}
     return [
@@ -63,13 +70,13 @@ def _last_ones(children: list[Element]) -> list[Element]:
     ]
 
 
-def _inline(outer: Object, objects: Objects) -> Iterator[Refusal]:
+def _adopt_inline_members(outer: CrmObject, objects: CrmObjects) -> Iterator[ConfigRefusal]:
     """Makes members that are defined inside an `xml` statement replace the elements from their own
     statements, and yields the errors."""
     todo = [outer]
     while todo:
         container = todo.pop()
-        container.element.children = _last_ones(container.element.children)
+        container.element.children = _drop_repeated_members(container.element.children)
         for child in container.element.children:
             if child.tag not in MEMBERS:
                 continue
@@ -77,10 +84,10 @@ def _inline(outer: Object, objects: Objects) -> Iterator[Refusal]:
             if member is None or member.element is child:
                 continue
             if member.parent is not None and member.parent is not container:
-                yield _taken(container, child, member)
+                yield _already_member_error(container, child, member)
             elif member.tag != child.tag:
-                yield _refusal(
-                    f"'{child.id}' is {KINDS[member.tag].spoken}, not {KINDS[child.tag].spoken}",
+                yield _member_error(
+                    f"'{child.id}' is {KINDS[member.tag].with_article}, not {KINDS[child.tag].with_article}",
                     child,
                     member,
                 )
@@ -92,7 +99,7 @@ def _inline(outer: Object, objects: Objects) -> Iterator[Refusal]:
                     todo.append(member)
 
 
-def check(objects: Objects) -> Iterator[Refusal]:
+def check_members(objects: CrmObjects) -> Iterator[ConfigRefusal]:
     """Checks the members of all containers once all objects are known. Each member needs its own statement
     and a valid kind, and may be listed only once."""
     for container in objects:
@@ -104,7 +111,7 @@ def check(objects: Objects) -> Iterator[Refusal]:
                 continue
             member = objects.other(child.id)
             if member is None:
-                yield Refusal(
+                yield ConfigRefusal(
                     Stage.STRUCTURE,
                     f"'{child.id}' in {container.keyword} '{container.id}' also needs a statement of"
                     " its own",
@@ -114,9 +121,9 @@ def check(objects: Objects) -> Iterator[Refusal]:
             elif (member.tag not in MEMBERS and child is not member.element) or (
                 container.tag == "group" and member.tag == "group"
             ):
-                yield _unfit(container, child, member)
+                yield _wrong_kind_error(container, child, member)
             if child.id in seen:
-                yield _refusal(
+                yield _member_error(
                     f"'{child.id}' is listed twice in {container.keyword} '{container.id}'",
                     child,
                     member,
@@ -124,29 +131,33 @@ def check(objects: Objects) -> Iterator[Refusal]:
             seen.add(child.id)
 
 
-def _missing(container: Object, child: Element, names: Names) -> Iterator[Refusal]:
+def _report_missing_member(
+    container: CrmObject, child: Element, names: DefinedIds
+) -> Iterator[ConfigRefusal]:
     """Yields the error for a member that does not exist yet, unless its statement could not be read."""
     if names.unread(child.id):
         return
     dropped = f"the crm shell drops '{child.id}' from {container.keyword} '{container.id}'"
-    expected, near = _HOLDS.get(container.tag, "resources"), ""
+    expected, near = _EXPECTED_MEMBERS.get(container.tag, "resources"), ""
     tag = names.tag(child.id)
     if child.id == container.id:
         message = f"{dropped}, which cannot contain itself"
     elif tag in RESOURCES:
-        message = f"{dropped}: it is {KINDS[tag].spoken}, which the shell creates later"
+        message = f"{dropped}: it is {KINDS[tag].with_article}, which the shell creates later"
     elif tag:
-        message = f"{dropped}: it is {KINDS[tag].spoken}"
+        message = f"{dropped}: it is {KINDS[tag].with_article}"
     else:
         message, expected = f"{dropped}: it does not exist", ""
         near = names.near(child.id) or ""
-    yield Refusal(Stage.LOSS, message, child.place("id"), expected, near=near, missing=not tag)
+    yield ConfigRefusal(
+        Stage.LOSS, message, child.place("id"), expected, near=near, missing=not tag
+    )
 
 
-def _taken(container: Object, child: Element, member: Object) -> Refusal:
+def _already_member_error(container: CrmObject, child: Element, member: CrmObject) -> ConfigRefusal:
     owner = member.parent
     assert owner is not None
-    return Refusal(
+    return ConfigRefusal(
         Stage.STRUCTURE,
         f"'{member.id}' cannot be in {container.keyword} '{container.id}': it is already in {owner.keyword}"
         f" '{owner.id}'",
@@ -156,21 +167,23 @@ def _taken(container: Object, child: Element, member: Object) -> Refusal:
     )
 
 
-def _unfit(container: Object, child: Element, member: Object) -> Refusal:
-    return _refusal(
+def _wrong_kind_error(container: CrmObject, child: Element, member: CrmObject) -> ConfigRefusal:
+    return _member_error(
         f"{container.keyword} '{container.id}' cannot contain '{member.id}',"
-        f" which is {KINDS[member.tag].spoken}",
+        f" which is {KINDS[member.tag].with_article}",
         child,
         member,
-        _HOLDS.get(container.tag, "resources"),
+        _EXPECTED_MEMBERS.get(container.tag, "resources"),
     )
 
 
-def _refusal(message: str, child: Element, member: Object | None, expected: str = "") -> Refusal:
+def _member_error(
+    message: str, child: Element, member: CrmObject | None, expected: str = ""
+) -> ConfigRefusal:
     notes: tuple[Note, ...] = ()
     if member is not None and member.written.start != child.start:
         notes = (Note(member.written.span, f"{member.keyword} '{member.id}'"),)
-    return Refusal(Stage.STRUCTURE, message, child.place("id"), expected, notes, Topic.MEMBER)
+    return ConfigRefusal(Stage.STRUCTURE, message, child.place("id"), expected, notes, Topic.MEMBER)
 
 
 # The `monitor` statement: an operation for a primitive that is defined elsewhere.
@@ -189,7 +202,7 @@ _MILLISECONDS = {
     "h": (3_600_000, 1),
     "hr": (3_600_000, 1),
 }
-_DIGITS = 18
+_MAX_DIGITS = 18
 """The maximum number of digits that are converted. Longer numbers are compared as text, because converting
 them takes more than linear time."""
 
@@ -203,34 +216,36 @@ def shell_milliseconds(text: str | None) -> int | str:
     unit = _MILLISECONDS.get((match[2] or "").lower())
     if unit is None:
         return -1
-    if len(match[1]) > _DIGITS:
+    if len(match[1]) > _MAX_DIGITS:
         return match[0]
     return int(match[1]) * unit[0] // unit[1]
 
 
-def _operations(owner: Object) -> dict[Hashable, Element]:
+def _operation_index(owner: CrmObject) -> dict[Hashable, Element]:
     """Returns the operations of a primitive by name and interval. If there are duplicates, the first is
     used."""
     if owner.index is None:
         owner.index = {}
         for operations in owner.element.all("operations"):
             for op in operations.all("op"):
-                owner.index.setdefault(_key(op), op)
+                owner.index.setdefault(_operation_key(op), op)
     return owner.index
 
 
-def _key(op: Element) -> tuple[str | None, int | str]:
+def _operation_key(op: Element) -> tuple[str | None, int | str]:
     return op.get("name"), shell_milliseconds(op.get("interval"))
 
 
-def attach(op: Element, objects: Objects, names: Names) -> Iterator[Refusal]:
+def attach_operation(
+    op: Element, objects: CrmObjects, names: DefinedIds
+) -> Iterator[ConfigRefusal]:
     """Adds the operation of a `monitor` statement to its primitive, or yields the reason why that is
     impossible."""
     name = op.get("rsc") or ""
     owner = objects.other(name)
     if owner is None:
         if not names.unread(name):
-            yield Refusal(
+            yield ConfigRefusal(
                 Stage.STRUCTURE,
                 f"monitor for unknown resource '{name}'",
                 op.place("rsc"),
@@ -239,13 +254,13 @@ def attach(op: Element, objects: Objects, names: Names) -> Iterator[Refusal]:
             )
         return
     if owner.tag != "primitive":
-        message = f"monitor for '{owner.id}', which is {KINDS[owner.tag].spoken}"
-        yield Refusal(Stage.STRUCTURE, message, op.place("rsc"), "a primitive")
+        message = f"monitor for '{owner.id}', which is {KINDS[owner.tag].with_article}"
+        yield ConfigRefusal(Stage.STRUCTURE, message, op.place("rsc"), "a primitive")
         return
-    known = _operations(owner)
-    duplicate = known.get(_key(op))
+    known = _operation_index(owner)
+    duplicate = known.get(_operation_key(op))
     if duplicate is not None:
-        yield Refusal(
+        yield ConfigRefusal(
             Stage.STRUCTURE,
             f"'{owner.id}' already has a {op.get('name')} with interval {duplicate.get('interval')}",
             op.place("interval"),
@@ -253,17 +268,19 @@ def attach(op: Element, objects: Objects, names: Names) -> Iterator[Refusal]:
             (Note(duplicate.span, "the first one"),),
         )
         return
-    _append(owner.element, op)
-    known[_key(op)] = op
+    _append_operation(owner.element, op)
+    known[_operation_key(op)] = op
     owner.grown(op)
 
 
-def _append(primitive: Element, op: Element) -> None:
+def _append_operation(primitive: Element, op: Element) -> None:
     """Appends an operation to a primitive. The operation's comments go before the comments of the
     primitive."""
     op.attributes.pop("rsc", None)
     if op.comments:
-        above = [Comment(comment.text, 0, comment.start, comment.end) for comment in op.comments]
+        above = [
+            ElementComment(comment.text, 0, comment.start, comment.end) for comment in op.comments
+        ]
         primitive.comments = [*above, *primitive.comments]
         op.comments = []
     operations = primitive.first("operations")
@@ -276,13 +293,13 @@ def _append(primitive: Element, op: Element) -> None:
 # Lists of options: property, rsc_defaults, op_defaults, and repeated `node` statements.
 
 
-def pour(target: Object, source: Element, ids: Ids) -> None:
+def merge_options(target: CrmObject, source: Element, ids: IdRegistry) -> None:
     """Merges the pairs and rules of one statement into the set `target`, as the shell does.
 
     An existing name gets the new value and keeps its position and id. A pair without a value is appended as
     it is. A rule with a known id replaces the old rule."""
     option_set = target.element
-    known = _known(target)
+    known = _option_index(target)
     seen = {comment.text for comment in option_set.comments}
     for comment in source.comments:
         if comment.text not in seen:
@@ -290,7 +307,7 @@ def pour(target: Object, source: Element, ids: Ids) -> None:
             option_set.add_comment(comment._replace(before=len(option_set.children)))
     for child in source.children:
         if child.tag == "nvpair" and "value" in child.attributes:
-            existing = known.get(_name(child))
+            existing = known.get(_name_key(child))
             if existing is not None:
                 existing.attributes["value"] = child.attributes["value"]
                 continue
@@ -303,36 +320,36 @@ def pour(target: Object, source: Element, ids: Ids) -> None:
             known["id", child.id] = child
             continue
         option_set.children.append(child)
-        _note(child, known)
+        _index_option(child, known)
         target.grown(child)
 
 
-def _known(target: Object) -> dict[Hashable, Element]:
+def _option_index(target: CrmObject) -> dict[Hashable, Element]:
     """Returns the children of a set by name and by id. If there are duplicates, the first is used."""
     if target.index is None:
         target.index = {}
         for child in target.element.children:
-            _note(child, target.index)
+            _index_option(child, target.index)
     return target.index
 
 
-def _note(child: Element, known: dict[Hashable, Element]) -> None:
-    known.setdefault(_name(child), child)
+def _index_option(child: Element, known: dict[Hashable, Element]) -> None:
+    known.setdefault(_name_key(child), child)
     if "id" in child.attributes:
         known.setdefault(("id", child.id), child)
 
 
-def _name(child: Element) -> Hashable:
+def _name_key(child: Element) -> Hashable:
     return "name", child.get("name")
 
 
-def merge_node(target: Object, source: Element) -> None:
+def merge_node(target: CrmObject, source: Element) -> None:
     """Merges the lists of a second `node` statement into the existing node."""
     node = target.element
     if target.index is None:
         target.index = {}
         for child in node.children:
-            _note_list(child, target.index)
+            _index_list(child, target.index)
     added: list[Element] = []
     for child in source.children:
         if child.tag not in NVSETS:
@@ -345,11 +362,11 @@ def merge_node(target: Object, source: Element) -> None:
             target.grown(pair)
     node.children.extend(added)
     for child in added:
-        _note_list(child, target.index)
+        _index_list(child, target.index)
         target.grown(child)
 
 
-def _note_list(child: Element, index: dict[Hashable, Element]) -> None:
+def _index_list(child: Element, index: dict[Hashable, Element]) -> None:
     """Adds a list and its pairs to the index, if it is the first list of its kind."""
     if child.tag in NVSETS and child.tag not in index:
         index[child.tag] = child
@@ -377,7 +394,7 @@ def _merge_pairs(target: Element, source: Element, index: dict[Hashable, Element
 # Parameter names that the shell corrects: `cidr-netmask` becomes `cidr_netmask`.
 
 
-def mend(resource: Element, pacemaker: Target) -> None:
+def correct_parameter_names(resource: Element, pacemaker: Target) -> None:
     """Replaces `-` by `_` in parameter names that the agent does not know, if the agent knows the result.
 
     The generated ids stay as they are. A primitive that takes its agent from a template is not changed."""
@@ -391,7 +408,7 @@ def mend(resource: Element, pacemaker: Target) -> None:
     ]
     if not pairs:
         return
-    known = _parameters(resource, pacemaker)
+    known = _known_parameters(resource, pacemaker)
     for pair in pairs:
         name = pair.attributes["name"]
         corrected = name.text.replace("-", "_")
@@ -399,7 +416,7 @@ def mend(resource: Element, pacemaker: Target) -> None:
             pair.attributes["name"] = name.with_text(corrected)
 
 
-def _parameters(resource: Element, pacemaker: Target) -> Container[str]:
+def _known_parameters(resource: Element, pacemaker: Target) -> Container[str]:
     """Returns the parameter names that the shell knows for the agent. For a fence device, they include the
     parameters of the fencer."""
     from hadoctor.model.pacemaker.agents import agent

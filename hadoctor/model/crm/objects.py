@@ -9,12 +9,12 @@ from typing import NamedTuple
 
 from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
-from hadoctor.target import CRMSHS, Target
+from hadoctor.target import CRMSH_TARGETS, Target
 
 # The kinds of objects in the shell: statement, element, section, order of creation.
 
 
-class Kind(NamedTuple):
+class ObjectKind(NamedTuple):
     """One kind of object. The shell creates objects in the order of `rank`, whatever their order in the
     file."""
 
@@ -26,7 +26,7 @@ class Kind(NamedTuple):
     default_id: str = ""
 
     @property
-    def spoken(self) -> str:
+    def with_article(self) -> str:
         """Returns the keyword with its indefinite article, for messages."""
         vowel = self.keyword.startswith(("a", "o", "ms", "rsc"))
         return f"{'an' if vowel else 'a'} {self.keyword}"
@@ -35,28 +35,28 @@ class Kind(NamedTuple):
 KINDS = {
     kind.tag: kind
     for kind in (
-        Kind("node", "node", "nodes", 0),
-        Kind("template", "rsc_template", "resources", 1),
-        Kind("primitive", "primitive", "resources", 2),
-        Kind("bundle", "bundle", "resources", 3),
-        Kind("group", "group", "resources", 4),
-        Kind("master", "ms", "resources", 5),
-        Kind("clone", "clone", "resources", 6),
-        Kind("op", "monitor", "operations", 7),
-        Kind("tag", "tag", "tags", 8),
-        Kind("rsc_location", "location", "constraints", 9),
-        Kind("rsc_colocation", "colocation", "constraints", 9),
-        Kind("rsc_order", "order", "constraints", 9),
-        Kind("rsc_ticket", "rsc_ticket", "constraints", 10),
-        Kind("fencing-topology", "fencing_topology", "", 10),
-        Kind("cluster_property_set", "property", "crm_config", 11, "cib-bootstrap-options"),
-        Kind("rsc_defaults", "rsc_defaults", "rsc_defaults", 12, "rsc-options"),
-        Kind("op_defaults", "op_defaults", "op_defaults", 13, "op-options"),
-        Kind("acl_role", "role", "acls", 14),
-        Kind("acl_target", "acl_target", "acls", 15),
-        Kind("acl_group", "acl_group", "acls", 15),
-        Kind("acl_user", "user", "acls", 15),
-        Kind("alert", "alert", "alerts", 16),
+        ObjectKind("node", "node", "nodes", 0),
+        ObjectKind("template", "rsc_template", "resources", 1),
+        ObjectKind("primitive", "primitive", "resources", 2),
+        ObjectKind("bundle", "bundle", "resources", 3),
+        ObjectKind("group", "group", "resources", 4),
+        ObjectKind("master", "ms", "resources", 5),
+        ObjectKind("clone", "clone", "resources", 6),
+        ObjectKind("op", "monitor", "operations", 7),
+        ObjectKind("tag", "tag", "tags", 8),
+        ObjectKind("rsc_location", "location", "constraints", 9),
+        ObjectKind("rsc_colocation", "colocation", "constraints", 9),
+        ObjectKind("rsc_order", "order", "constraints", 9),
+        ObjectKind("rsc_ticket", "rsc_ticket", "constraints", 10),
+        ObjectKind("fencing-topology", "fencing_topology", "", 10),
+        ObjectKind("cluster_property_set", "property", "crm_config", 11, "cib-bootstrap-options"),
+        ObjectKind("rsc_defaults", "rsc_defaults", "rsc_defaults", 12, "rsc-options"),
+        ObjectKind("op_defaults", "op_defaults", "op_defaults", 13, "op-options"),
+        ObjectKind("acl_role", "role", "acls", 14),
+        ObjectKind("acl_target", "acl_target", "acls", 15),
+        ObjectKind("acl_group", "acl_group", "acls", 15),
+        ObjectKind("acl_user", "user", "acls", 15),
+        ObjectKind("alert", "alert", "alerts", 16),
     )
 }
 
@@ -69,7 +69,7 @@ MEMBERS = frozenset({"primitive", "group"})
 """The possible members of a container; a group accepts only primitives."""
 CONSTRAINTS = frozenset({"rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"})
 DEFAULTS = frozenset({"rsc_defaults", "op_defaults"})
-SETTINGS = DEFAULTS | {"cluster_property_set"}
+OPTION_SETS = DEFAULTS | {"cluster_property_set"}
 """Kinds whose statements are lists of options; their pairs are merged into the set by name."""
 NVSETS = frozenset({"instance_attributes", "meta_attributes", "utilization"})
 
@@ -79,11 +79,11 @@ FENCING_ID = "fencing_topology"
 
 # The names in a text, for "did you mean" suggestions.
 
-_COMPARISONS = 50_000
+_MAX_SUGGESTION_COMPARISONS = 50_000
 """Maximum comparisons in one run; after that, nothing is suggested."""
 
 
-class Names:
+class DefinedIds:
     """The ids that the statements of a text define, with their kinds.
 
     `unread` holds the ids of statements that could not be read. References to them are not reported."""
@@ -91,7 +91,7 @@ class Names:
     def __init__(self, kinds: Mapping[str, str], unread: Collection[str]) -> None:
         self._kinds = kinds
         self._unread = frozenset(unread)
-        self._left = _COMPARISONS
+        self._left = _MAX_SUGGESTION_COMPARISONS
 
     def unread(self, name: str) -> bool:
         """Returns whether the statement with this id could not be read."""
@@ -112,15 +112,15 @@ class Names:
 
 # The objects of a configuration under construction, looked up by name.
 
-_GLOB = frozenset("*?[")
-_LOOKS = 1_000_000
+_WILDCARDS = frozenset("*?[")
+_MAX_WILDCARD_COMPARISONS = 1_000_000
 """The maximum number of names that are compared with wildcard patterns. After that, wildcards are ordinary
 characters. This bounds the time for texts that are full of them."""
-_COMPILING = 100
+_COMPILE_COST = 100
 """The cost of compiling a pattern, in comparisons."""
 
 
-class Object:
+class CrmObject:
     """An object of the crm shell: the element that a statement created, and its container."""
 
     __slots__ = ("_firsts", "element", "id", "index", "made", "parent", "tag", "written")
@@ -136,7 +136,7 @@ class Object:
         meta_attributes."""
         self.written = written
         """The statement as it was written, for the positions in messages."""
-        self.parent: Object | None = None
+        self.parent: CrmObject | None = None
         """The group, clone or bundle that contains the object."""
         self.index: dict[Hashable, Element] | None = None
         """A cache of the object's operations, pairs or lists, for merging further statements into it."""
@@ -172,7 +172,7 @@ class Object:
         self.index = None
 
 
-class Objects:
+class CrmObjects:
     """All objects in the order of their creation.
 
     Names in the text are patterns: the shell looks them up with `*`, `?` and `[]` as wildcards, and
@@ -180,15 +180,15 @@ class Objects:
     """
 
     def __init__(self) -> None:
-        self._all: list[Object] = []
-        self._others: dict[str, Object] = {}
-        self._nodes: dict[str, Object] = {}
-        self._looks = 0
+        self._all: list[CrmObject] = []
+        self._others: dict[str, CrmObject] = {}
+        self._nodes: dict[str, CrmObject] = {}
+        self._comparison_count = 0
 
-    def __iter__(self) -> Iterator[Object]:
+    def __iter__(self) -> Iterator[CrmObject]:
         return iter(self._all)
 
-    def add(self, obj: Object) -> None:
+    def add(self, obj: CrmObject) -> None:
         self._all.append(obj)
         if obj.is_node:
             self._nodes.setdefault(obj.id, obj)
@@ -196,32 +196,32 @@ class Objects:
         else:
             self._others.setdefault(obj.id, obj)
 
-    def other(self, name: str) -> Object | None:
+    def other(self, name: str) -> CrmObject | None:
         """Returns the object with this name, ignoring nodes. The shell calls all such objects resources."""
-        if _GLOB.isdisjoint(name):
+        if _WILDCARDS.isdisjoint(name):
             return self._others.get(name)
         return self._match(name, nodes=False)
 
-    def node(self, name: str) -> Object | None:
-        if _GLOB.isdisjoint(name):
+    def node(self, name: str) -> CrmObject | None:
+        if _WILDCARDS.isdisjoint(name):
             return self._nodes.get(name)
         return self._match(name, nodes=True)
 
-    def find(self, name: str) -> Object | None:
+    def find(self, name: str) -> CrmObject | None:
         """Returns the object of any kind with this name. Nodes are searched last."""
         return self.other(name) or self.node(name)
 
-    def _match(self, pattern: str, nodes: bool) -> Object | None:
+    def _match(self, pattern: str, nodes: bool) -> CrmObject | None:
         import re
         from fnmatch import translate
 
         names = self._nodes if nodes else self._others
-        if self._looks > _LOOKS:
+        if self._comparison_count > _MAX_WILDCARD_COMPARISONS:
             return names.get(pattern)
-        self._looks += len(self._all) + _COMPILING
+        self._comparison_count += len(self._all) + _COMPILE_COST
         match = re.compile(translate(pattern)).match
         for obj in self._all:
-            if obj.is_node is nodes and any(map(match, _names(obj))):
+            if obj.is_node is nodes and any(map(match, _object_names(obj))):
                 return obj
         return None
 
@@ -229,12 +229,12 @@ class Objects:
         """Returns the ids that a constraint can refer to."""
         return self._others.keys()
 
-    def last(self, tag: str) -> Object | None:
+    def last(self, tag: str) -> CrmObject | None:
         """Returns the most recently created object of this kind."""
         return next((obj for obj in reversed(self._all) if obj.tag == tag), None)
 
 
-def _names(obj: Object) -> tuple[str, ...]:
+def _object_names(obj: CrmObject) -> tuple[str, ...]:
     if not obj.is_node:
         return (obj.id,)
     return tuple(filter(None, (obj.id, obj.element.get("uname"))))
@@ -243,7 +243,7 @@ def _names(obj: Object) -> tuple[str, ...]:
 # Copies of elements.
 
 
-def bare(element: Element) -> Element:
+def copy_without_children(element: Element) -> Element:
     """Returns a copy of an element with its attributes and comments, but without children."""
     # Bypasses __init__, which would only create containers to be replaced.
     copy = Element.__new__(Element)
@@ -258,13 +258,13 @@ def bare(element: Element) -> Element:
     return copy
 
 
-def deep(element: Element) -> Element:
+def deep_copy(element: Element) -> Element:
     """Returns a deep copy of an element. It does not recurse, so any depth is safe."""
-    root = bare(element)
+    root = copy_without_children(element)
     todo = [(element, root)]
     while todo:
         original, copy = todo.pop()
-        copy.children = [bare(child) for child in original.children]
+        copy.children = [copy_without_children(child) for child in original.children]
         todo.extend(zip(original.children, copy.children, strict=True))
     return root
 
@@ -272,7 +272,7 @@ def deep(element: Element) -> Element:
 # Everything besides the text itself that affects how crm text is read.
 
 _ROLES = ("Stopped", "Started", "Promoted", "Unpromoted", "Master", "Slave")
-_OPERATION = (
+_OPERATION_ATTRIBUTES = (
     "id",
     "name",
     "interval",
@@ -287,7 +287,7 @@ _OPERATION = (
 )
 
 
-class Lists(NamedTuple):
+class SchemaValues(NamedTuple):
     """The allowed values that the shell takes from the schema of the CIB. The defaults are those of schema
     3.7 and later."""
 
@@ -296,7 +296,7 @@ class Lists(NamedTuple):
     kinds: tuple[str, ...] = ("Optional", "Mandatory", "Serialize")
     """The kinds of order constraints."""
     expression_types: tuple[str, ...] = ("string", "integer", "number", "version")
-    operation: frozenset[str] = frozenset(_OPERATION)
+    operation: frozenset[str] = frozenset(_OPERATION_ATTRIBUTES)
     """Names that are attributes of an operation; any other name is a parameter."""
     promoted: bool = True
     """Whether the schema knows the roles Promoted and Unpromoted."""
@@ -304,13 +304,13 @@ class Lists(NamedTuple):
     """Whether ACL roles have `acl_permission` elements instead of `read`, `write` and `deny`."""
 
 
-def lists_of(schema: str) -> Lists:
+def schema_values(schema: str) -> SchemaValues:
     """Returns the allowed values for a schema version such as `3.9`."""
     major, _, minor = schema.partition(".")
     if not (major.isdigit() and minor.isdigit()):
-        return Lists()
+        return SchemaValues()
     version = (int(major), int(minor))
-    values = Lists(permissions=version >= (2, 0))
+    values = SchemaValues(permissions=version >= (2, 0))
     if version < (3, 7):
         roles = tuple(role for role in _ROLES if not role.lower().endswith("promoted"))
         values = values._replace(roles=roles, promoted=False)
@@ -321,8 +321,8 @@ def lists_of(schema: str) -> Lists:
     return values
 
 
-_NEWER = {"Master": "Promoted", "Slave": "Unpromoted"}
-_OLDER = {"Promoted": "Master", "Unpromoted": "Slave"}
+_NEW_ROLE_NAMES = {"Master": "Promoted", "Slave": "Unpromoted"}
+_OLD_ROLE_NAMES = {"Promoted": "Master", "Unpromoted": "Slave"}
 
 
 def container_types(crmsh: Target) -> tuple[str, ...]:
@@ -346,12 +346,12 @@ def node_types(crmsh: Target) -> tuple[str, ...]:
 class Dialect(NamedTuple):
     """The release of the shell and the circumstances in which it reads a statement."""
 
-    crmsh: Target = CRMSHS["4.4"]
+    crmsh: Target = CRMSH_TARGETS["4.4"]
     nodes: tuple[str, ...] = ()
     """Names of the nodes in the CIB when the statement is read."""
     session: bool = False
     """Whether the statement was typed or is in a script, rather than in a file to load."""
-    lists: Lists = Lists()
+    lists: SchemaValues = SchemaValues()
     keeps_roles: bool = False
     """Whether Master and Slave stay unchanged. crmsh 5 keeps them when it reads back its own output."""
 
@@ -368,12 +368,12 @@ class Dialect(NamedTuple):
         if name not in ("role", "target-role"):
             return text
         if not self.lists.promoted:
-            return _OLDER.get(text, text)
-        return _NEWER.get(text, text) if self.five and not self.keeps_roles else text
+            return _OLD_ROLE_NAMES.get(text, text)
+        return _NEW_ROLE_NAMES.get(text, text) if self.five and not self.keeps_roles else text
 
 
 @lru_cache(maxsize=256)
-def provider(type: str) -> str:
+def default_provider(type: str) -> str:
     """Returns the provider that the shell uses for an OCF agent that is written without one."""
     from hadoctor.model.pacemaker.agents import ocf_providers
 

@@ -21,7 +21,7 @@ from copy import copy
 from typing import NamedTuple
 
 from hadoctor.model.crm.objects import KINDS
-from hadoctor.model.refusal import Refusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, Stage
 from hadoctor.source import Source, Span, suggest
 from hadoctor.syntax.derived import origin
 
@@ -36,27 +36,29 @@ KEYWORDS = frozenset(kind.keyword for kind in KINDS.values()) | {
     *("collocation", "fencing-topology", "master", "resource", "xml"),
 }
 
-_ANSI = re.compile(rb"\x1b\[[0-9;?]*[A-Za-z]|\x1b\([A-Z0-9]")
+_ANSI_ESCAPE = re.compile(rb"\x1b\[[0-9;?]*[A-Za-z]|\x1b\([A-Z0-9]")
 CRM_PROMPT = r"crm\([^()\s]*\)[\w/ ]*\#[ \t]*"
-_WITH_VALUE = r"(?-i:-[fcDHXol])[ \t]+\S+"
+_OPTION_WITH_VALUE = r"(?-i:-[fcDHXol])[ \t]+\S+"
 # The lookaheads leave only one way to match `-f -f -f`; a hostile line would take forever otherwise.
-_OPTIONS = rf"(?:[ \t]+(?:{_WITH_VALUE}|(?!{_WITH_VALUE})-\S+)(?!\S))*(?![ \t]+-\S)"
+_OPTIONS = rf"(?:[ \t]+(?:{_OPTION_WITH_VALUE}|(?!{_OPTION_WITH_VALUE})-\S+)(?!\S))*(?![ \t]+-\S)"
 _CONFIGURE = r"[ \t]+(?:cfg|conf(?:i(?:g(?:u(?:r(?:e)?)?)?)?)?)(?=[ \t\\]|$)[ \t]*"
-_LINE = (
+_CRM_LINE = (
     rf"(?i)[ \t]*(?:(?P<crm>{CRM_PROMPT})(?:(?:sudo )?crm{_OPTIONS}{_CONFIGURE})?"
     rf"|crm(?={_OPTIONS}[ \t\\]|{_OPTIONS}$)(?P<configure>{_OPTIONS}{_CONFIGURE})?)"
 )
 """The pattern for a crm prompt or a `crm` command at the start of a line. It is not compiled here, because
 that is slow and most runs see no session."""
-_INPUT = re.compile(r" <<('?)EOF\1$")
+_HEREDOC_START = re.compile(r" <<('?)EOF\1$")
 _CONFIGURE_ALONE = re.compile(_CONFIGURE.removeprefix(r"[ \t]+"), re.IGNORECASE)
-_BEGINNING = re.compile(r"(?m)\\\s*\n[^\n\\]*|^[ \t]*([A-Za-z_-]+)(?!\S)")
+_LINE_START = re.compile(r"(?m)\\\s*\n[^\n\\]*|^[ \t]*([A-Za-z_-]+)(?!\S)")
 """The first word of a line, unless the line continues another."""
-_LOGICAL = re.compile(r"(?s).*?(?:(?<![\\\r])(?=\r?\n)|\Z)")
-_FIRST = re.compile(r"[^\s\\]+")
+_LOGICAL_LINE = re.compile(r"(?s).*?(?:(?<![\\\r])(?=\r?\n)|\Z)")
+_FIRST_WORD = re.compile(r"[^\s\\]+")
 _VARIABLE = r"(?P<lost>\$(?:role|id-ref|id)(?==))"
-_LOST = rf"""\\.|'[^']*'|"[^"$]*"|{_VARIABLE}|(?<!\S)(?P<comment>#(?:uname|kind|id|site-name)\b)"""
-_LOST_IN_DOCUMENT = rf"\\.|{_VARIABLE}"
+_LOST_ON_COMMAND_LINE = (
+    rf"""\\.|'[^']*'|"[^"$]*"|{_VARIABLE}|(?<!\S)(?P<comment>#(?:uname|kind|id|site-name)\b)"""
+)
+_LOST_IN_HEREDOC = rf"\\.|{_VARIABLE}"
 
 
 class Unwrapped(NamedTuple):
@@ -81,41 +83,41 @@ class Unwrapped(NamedTuple):
 def unwrap(source: Source) -> Unwrapped:
     """Returns the text with its wrappings replaced by spaces, and without terminal escape sequences."""
     colours = None
-    if b"\x1b" in source.data and (match := _ANSI.search(source.data)):
-        plain = Source(source.name, _ANSI.sub(b"", source.data))
+    if b"\x1b" in source.data and (match := _ANSI_ESCAPE.search(source.data)):
+        plain = Source(source.name, _ANSI_ESCAPE.sub(b"", source.data))
         colours = Span(plain, match.start(), min(match.start() + 1, len(plain.data)))
         source = plain
-    if b"crm" in source.data and any(map(re.compile(_LINE).match, _lines(source.text))):
-        masked = _Masked(source)
+    if b"crm" in source.data and any(map(re.compile(_CRM_LINE).match, _split_lines(source.text))):
+        masked = _MaskedText(source)
         if masked.at is not None:
-            at = _reading(source, masked.text).span(*masked.at)
+            at = _with_text(source, masked.text).span(*masked.at)
             comments = origin(at).text.startswith("#")
             return Unwrapped(at.source, at, comments, colours, expanded=tuple(masked.expanded))
-    return _batch(source)._replace(colours=colours)
+    return _unwrap_batch(source)._replace(colours=colours)
 
 
 def statement_of(command: str) -> str:
     """Returns the text after `crm configure` on a command line, or an empty string for any other
     command."""
-    match = re.match(_LINE, command)
+    match = re.match(_CRM_LINE, command)
     return command[match.end() :].strip() if match and match["configure"] else ""
 
 
-def lost_words(statement: Span, *, document: bool) -> Iterator[Refusal]:
+def check_shell_quoting(statement: Span, *, document: bool) -> Iterator[ConfigRefusal]:
     """Yields an error for each word of the crm language that a POSIX shell treats as a variable or a
     comment.
 
     `document` says whether the statement is in a here-document."""
     source, start, end = statement
-    pattern = re.compile(_LOST_IN_DOCUMENT if document else _LOST)
+    pattern = re.compile(_LOST_IN_HEREDOC if document else _LOST_ON_COMMAND_LINE)
     for match in pattern.finditer(source.text, start, end):
         if match.lastgroup:
             meaning = "a variable and removes it" if match["lost"] else "the start of a comment"
             message = f"the shell takes '{match[0]}' for {meaning}"
-            yield Refusal(Stage.SYNTAX, message, source.span(*match.span()), f"\\{match[0]}")
+            yield ConfigRefusal(Stage.SYNTAX, message, source.span(*match.span()), f"\\{match[0]}")
 
 
-def _reading(source: Source, text: str) -> Source:
+def _with_text(source: Source, text: str) -> Source:
     """Returns a copy of the source with a different text. The parser sees the new text, while reports still
     show the original bytes."""
     masked = copy(source)
@@ -123,27 +125,27 @@ def _reading(source: Source, text: str) -> Source:
     return masked
 
 
-def _batch(source: Source) -> Unwrapped:
+def _unwrap_batch(source: Source) -> Unwrapped:
     """Unwraps input for `crm configure < FILE` or `crm -f FILE`, which run it line by line."""
     pieces: list[str] = []
     first, position, text = None, 0, source.text
-    for match in _BEGINNING.finditer(text):
+    for match in _LINE_START.finditer(text):
         word = (match[1] or "").lower()
         if word == "configure" or word in COMMANDS:
-            start, line = match.start(1), _LOGICAL.match(text, match.start(1))
+            start, line = match.start(1), _LOGICAL_LINE.match(text, match.start(1))
             assert line is not None
             kept = word == "configure" and not COMMANDS.intersection(line[0].split()[1:2])
             end = match.end(1) if kept else line.end()
             if start >= position:
-                pieces += text[position:start], _blank(text[start:end])
+                pieces += text[position:start], _blank_out(text[start:end])
                 first, position = first or match.span(1), end
     if first is None:
         return Unwrapped(source)
-    at = _reading(source, "".join(pieces) + text[position:]).span(*first)
+    at = _with_text(source, "".join(pieces) + text[position:]).span(*first)
     return Unwrapped(at.source, at, batch=True)
 
 
-class _Masked:
+class _MaskedText:
     """Replaces the wrappings in a text by spaces. `text` is the result, and `at` holds the offsets of the
     first wrapping."""
 
@@ -161,9 +163,9 @@ class _Masked:
     def _lines(self, text: str) -> Iterator[str]:
         at = 0
         continued = hidden = False
-        for number, line in enumerate(_lines(text), 1):
+        for number, line in enumerate(_split_lines(text), 1):
             if continued:
-                masked = _blank(line) if hidden else re.sub(r"\A([ \t]*)> ", r"\1  ", line)
+                masked = _blank_out(line) if hidden else re.sub(r"\A([ \t]*)> ", r"\1  ", line)
                 if self.at is None:
                     masked = line
             else:
@@ -180,45 +182,45 @@ class _Masked:
         """Masks a line that does not continue the previous one. `at` is its offset in the text."""
         if self.input and line.strip() == "EOF":
             self.input = False
-            return _blank(line)
-        match = None if self.input else re.match(_LINE, line)
+            return _blank_out(line)
+        match = None if self.input else re.match(_CRM_LINE, line)
         if match is None:
-            return self._bare(line)
+            return self._mask_plain_line(line)
         self.at = self.at or (at + len(line) - len(line.lstrip()), at + match.end())
-        if heredoc := _INPUT.search(line):
+        if heredoc := _HEREDOC_START.search(line):
             self.input, self.literal = True, bool(heredoc[1])
         if heredoc or (match["crm"] is None and match["configure"] is None):
-            return _blank(line)
+            return _blank_out(line)
         self.command = match["crm"] is None
-        return _blank(line[: match.end()]) + self._statement(line[match.end() :])
+        return _blank_out(line[: match.end()]) + self._statement(line[match.end() :])
 
-    def _bare(self, line: str) -> str:
+    def _mask_plain_line(self, line: str) -> str:
         """Masks a line that has no prompt or `crm` command. Such a line can be a statement, a command or a
         command's output."""
-        first = _FIRST.search(line)
+        first = _FIRST_WORD.search(line)
         word = first[0].lower() if first else ""
         if not self.input and _is_prose(line):
-            return _blank(line)
+            return _blank_out(line)
         if word in KEYWORDS or not word or word.startswith("#"):
             return line
         if _CONFIGURE_ALONE.match(line.lstrip()):
             return self._statement(line)
         if word in COMMANDS or not (self.input or suggest(word, list(KEYWORDS))):
-            return _blank(line)
+            return _blank_out(line)
         return line
 
     def _statement(self, text: str) -> str:
         """Masks the text after a prompt or `crm configure`, keeping only a statement."""
         before = ""
-        first = _FIRST.search(text)
+        first = _FIRST_WORD.search(text)
         word = first[0].lower() if first else ""
         if first is not None and _CONFIGURE_ALONE.match(word):
             # The word `configure`, possibly followed by a statement.
-            before, text = _blank(text[: first.end()]), text[first.end() :]
-            first = _FIRST.search(text)
+            before, text = _blank_out(text[: first.end()]), text[first.end() :]
+            first = _FIRST_WORD.search(text)
             word = first[0].lower() if first else ""
         if not word or word in COMMANDS or word == "#":
-            return before + _blank(text)
+            return before + _blank_out(text)
         return before + text
 
 
@@ -231,10 +233,10 @@ def _is_prose(line: str) -> bool:
     return first[:1].isupper() and "=" not in line
 
 
-def _blank(text: str) -> str:
+def _blank_out(text: str) -> str:
     return re.sub(r"[^\r\n]", " ", text)
 
 
-def _lines(text: str) -> Iterator[str]:
+def _split_lines(text: str) -> Iterator[str]:
     """Yields the lines as the shell splits them: a lone carriage return also ends a line."""
     return (match[0] for match in re.finditer(r"[^\r\n]*(?:\r\n?|\n)|[^\r\n]+", text))

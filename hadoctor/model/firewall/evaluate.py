@@ -9,45 +9,51 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.model.firewall.packets import Cast, Direction, Packet, Ports, State
+from hadoctor.model.firewall.packets import (
+    ConnectionState,
+    DestinationKind,
+    Direction,
+    Packet,
+    Ports,
+)
 from hadoctor.model.firewall.ruleset import (
     PROTOCOLS,
     Action,
     Chain,
-    Choice,
-    Doubt,
-    Field,
-    Rule,
+    FieldValues,
+    FirewallRule,
+    PacketField,
+    RuleCondition,
     RuleSet,
     Table,
-    Test,
-    Values,
+    UncertainCondition,
     Verb,
+    VerdictMap,
 )
 
-_DEPTH = 64
+_MAX_JUMP_DEPTH = 64
 """The maximum number of nested jumps that are followed; the kernel allows 16 (NFT_JUMP_STACK_SIZE)."""
-_UNKNOWN = {
-    Field.SPORT: "its source port is unknown",
-    Field.IIF: "its interface is unknown",
-    Field.OIF: "its interface is unknown",
-    Field.STATE: "it is uncertain whether the connection is tracked",
-    Field.RETURN: "the return route is unknown",
+_UNKNOWN_FIELD_REASONS = {
+    PacketField.SPORT: "its source port is unknown",
+    PacketField.IIF: "its interface is unknown",
+    PacketField.OIF: "its interface is unknown",
+    PacketField.STATE: "it is uncertain whether the connection is tracked",
+    PacketField.RETURN: "the return route is unknown",
 }
-_PERHAPS = "it is uncertain whether it applies"
+_MAY_NOT_APPLY = "it is uncertain whether it applies"
 
 
 class Allowed(NamedTuple):
-    rule: Rule | None
+    rule: FirewallRule | None
     """The rule or policy that accepts the packet; None if no chain is on its path."""
 
 
 class Blocked(NamedTuple):
-    rule: Rule
+    rule: FirewallRule
 
 
 class Undecided(NamedTuple):
-    rule: Rule | None
+    rule: FirewallRule | None
     """The rule that makes the verdict uncertain."""
     why: str
 
@@ -55,15 +61,15 @@ class Undecided(NamedTuple):
 Verdict = Allowed | Blocked | Undecided
 
 
-class _End(NamedTuple):
+class _ChainResult(NamedTuple):
     """The possible results of a chain for a packet, each with the first rule that leads to it."""
 
-    accepts: Rule | None = None
-    drops: Rule | None = None
-    unknown: tuple[Rule, str] | None = None
+    accepts: FirewallRule | None = None
+    drops: FirewallRule | None = None
+    unknown: tuple[FirewallRule, str] | None = None
     through: bool = False
     """Whether the packet can reach the end of the chain, or return from it."""
-    doubt: tuple[Rule, str] | None = None
+    doubt: tuple[FirewallRule, str] | None = None
     """The first rule that may or may not apply, with the reason, if that can make a difference."""
     untracks: bool | None = False
     """Whether the chain disables connection tracking for the packet; None if uncertain."""
@@ -71,9 +77,9 @@ class _End(NamedTuple):
 
 def verdict(ruleset: RuleSet, packet: Packet) -> Verdict:
     """Returns whether the rules allow or block the packet, or why that is uncertain."""
-    allowed: Rule | None = None
+    allowed: FirewallRule | None = None
     undecided: Undecided | None = None
-    for _, chain_verdict in walked(ruleset, packet):
+    for _, chain_verdict in chain_verdicts(ruleset, packet):
         if isinstance(chain_verdict, Blocked):
             return chain_verdict
         if isinstance(chain_verdict, Undecided):
@@ -88,42 +94,44 @@ def verdict(ruleset: RuleSet, packet: Packet) -> Verdict:
     return undecided or Allowed(allowed)
 
 
-def walked(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[Stop, Verdict]]:
+def chain_verdicts(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[PathStep, Verdict]]:
     """Yields each base chain on the packet's path with its verdict, including the chains after one that
     blocks."""
-    for stop, result in _ends(ruleset, packet):
-        yield stop, _verdict(stop, result)
+    for stop, result in _chain_results(ruleset, packet):
+        yield stop, _chain_verdict(stop, result)
 
 
 def untracked(ruleset: RuleSet, packet: Packet) -> bool | None:
     """Returns whether a rule disables connection tracking for the packet, so that nothing counts as a reply
     to it."""
     is_untracked: bool | None = False
-    for stop, result in _ends(ruleset, packet):
-        is_untracked = _either(is_untracked, _untracks(stop, result), True)
+    for stop, result in _chain_results(ruleset, packet):
+        is_untracked = _uncertain_or(is_untracked, _untracks(stop, result), True)
     return is_untracked
 
 
-def _ends(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[Stop, _End]]:
+def _chain_results(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[PathStep, _ChainResult]]:
     """Yields each base chain that sees the packet, with the result of evaluating it."""
     is_untracked: bool | None = False
-    for stop in stops(ruleset, packet):
-        if stop.chain.kind == "nat" and packet.state is State.ESTABLISHED:
+    for stop in path_steps(ruleset, packet):
+        if stop.chain.kind == "nat" and packet.state is ConnectionState.ESTABLISHED:
             # Only the first packet of a connection goes through these chains.
             continue
-        result = _Walk(stop.table, values(packet, stop, is_untracked)).chain(stop.chain.name, 0)
+        result = _TableEvaluator(stop.table, field_values(packet, stop, is_untracked)).chain(
+            stop.chain.name, 0
+        )
         yield stop, result
-        is_untracked = _either(is_untracked, _untracks(stop, result), True)
+        is_untracked = _uncertain_or(is_untracked, _untracks(stop, result), True)
 
 
-def _untracks(stop: Stop, result: _End) -> bool | None:
+def _untracks(stop: PathStep, result: _ChainResult) -> bool | None:
     """Returns whether the chain disables connection tracking for the packet; None if uncertain. A chain can
     only do so if it runs before the connection is looked up."""
-    return result.untracks if stop.chain.priority < TRACKING else False
+    return result.untracks if stop.chain.priority < CONNTRACK_PRIORITY else False
 
 
-def _verdict(stop: Stop, result: _End) -> Verdict:
-    policy = _policy(stop)
+def _chain_verdict(stop: PathStep, result: _ChainResult) -> Verdict:
+    policy = _policy_rule(stop)
     accepts, drops = result.accepts, result.drops
     if result.through and stop.chain.policy is Verb.DROP:
         drops = drops or policy
@@ -132,30 +140,30 @@ def _verdict(stop: Stop, result: _End) -> Verdict:
     if result.unknown:
         return Undecided(*result.unknown)
     if drops and (accepts or not stop.surely):
-        rule, why = result.doubt or (drops, stop.doubt or _PERHAPS)
+        rule, why = result.doubt or (drops, stop.doubt or _MAY_NOT_APPLY)
         return Undecided(rule, why)
     return Blocked(drops) if drops else Allowed(accepts)
 
 
-def _policy(stop: Stop) -> Rule:
+def _policy_rule(stop: PathStep) -> FirewallRule:
     """Returns the policy of a base chain as a rule without conditions."""
     word = "drop" if stop.chain.policy is Verb.DROP else "accept"
     action = Action(stop.chain.policy)
-    return Rule(f"policy {word}", (), action, stop.table.label, stop.chain.name)
+    return FirewallRule(f"policy {word}", (), action, stop.table.label, stop.chain.name)
 
 
-_NOTHING = _End(through=True)
+_NO_MATCH = _ChainResult(through=True)
 """The result of a chain without a matching rule."""
 
 
-class _Walk:
+class _TableEvaluator:
     """The chains of one table, evaluated for one packet."""
 
-    def __init__(self, table: Table, packet: Values) -> None:
+    def __init__(self, table: Table, packet: FieldValues) -> None:
         self._chains, self._packet = table.chains, packet
-        self._known: dict[str, _End | None] = {}
+        self._known: dict[str, _ChainResult | None] = {}
 
-    def chain(self, name: str, depth: int) -> _End:
+    def chain(self, name: str, depth: int) -> _ChainResult:
         """Returns the result of the named chain. While a chain is being evaluated, its cache entry is None,
         which reveals loops."""
         if name not in self._known:
@@ -167,11 +175,11 @@ class _Walk:
                 del self._known[name]
                 return result
             self._known[name] = result
-        return self._known[name] or _End()
+        return self._known[name] or _ChainResult()
 
-    def _ends(self, chain: Chain, depth: int) -> _End:
+    def _ends(self, chain: Chain, depth: int) -> _ChainResult:
         """Evaluates the rules of a chain in order, until one certainly leaves the chain."""
-        result = _End()
+        result = _ChainResult()
         for rule in chain.rules:
             applies, why = self._applies(rule)
             if applies is False:
@@ -180,10 +188,10 @@ class _Walk:
             if rule.untrack and result.untracks is not True:
                 result = result._replace(untracks=True if certain else None)
                 self._untrack(certain and depth == 0)
-            if isinstance(rule.action, Choice):
+            if isinstance(rule.action, VerdictMap):
                 result, stopped = self._choose(result, rule, rule.action, certain, why, depth)
             else:
-                result, stopped = self._act(result, rule, rule.action, certain, why, depth)
+                result, stopped = self._apply_action(result, rule, rule.action, certain, why, depth)
             if stopped:
                 return result
         return result._replace(through=True)
@@ -191,13 +199,13 @@ class _Walk:
     def _untrack(self, certain: bool) -> None:
         """Marks the packet as untracked, or its state as unknown if not `certain`. Drops the cached
         results, which are for the old state."""
-        before = self._packet[Field.STATE]
+        before = self._packet[PacketField.STATE]
         state = "untracked" if certain else None
         if before not in (state, "untracked"):
-            self._packet = {**self._packet, Field.STATE: state}
+            self._packet = {**self._packet, PacketField.STATE: state}
             self._known = {name: None for name, result in self._known.items() if result is None}
 
-    def _applies(self, rule: Rule) -> tuple[bool | None, str]:
+    def _applies(self, rule: FirewallRule) -> tuple[bool | None, str]:
         """Returns whether the rule applies to the packet: False if a condition fails, or None and the
         reason if a condition is uncertain."""
         why = ""
@@ -206,23 +214,31 @@ class _Walk:
             if holds is False:
                 return False, ""
             if holds is None and not why:
-                why = self._why(test)
+                why = self._test_reason(test)
         return (None, why) if why else (True, "")
 
-    def _why(self, test: Test) -> str:
-        if isinstance(test, Doubt):
+    def _test_reason(self, test: RuleCondition) -> str:
+        if isinstance(test, UncertainCondition):
             return test.why
         return self._unknown(test.fields)
 
-    def _unknown(self, fields: tuple[Field, ...]) -> str:
+    def _unknown(self, fields: tuple[PacketField, ...]) -> str:
         """Returns the reason for an uncertain match, based on the first of `fields` that is unknown for
         this packet."""
-        missing = next((field for field in fields if self._packet[field] is None), Field.SPORT)
-        return _UNKNOWN.get(missing, "the packet is not fully known")
+        missing = next(
+            (field for field in fields if self._packet[field] is None), PacketField.SPORT
+        )
+        return _UNKNOWN_FIELD_REASONS.get(missing, "the packet is not fully known")
 
     def _choose(
-        self, result: _End, rule: Rule, choice: Choice, certain: bool, why: str, depth: int
-    ) -> tuple[_End, bool]:
+        self,
+        result: _ChainResult,
+        rule: FirewallRule,
+        choice: VerdictMap,
+        certain: bool,
+        why: str,
+        depth: int,
+    ) -> tuple[_ChainResult, bool]:
         """Applies a verdict map. Returns the updated result, and whether evaluation certainly leaves the
         chain."""
         if choice.doubt:
@@ -233,58 +249,64 @@ class _Walk:
                 continue
             entry_certain = certain and matches is True
             reason = why or ("" if matches else self._unknown(choice.fields))
-            result, stopped = self._act(result, rule, action, entry_certain, reason, depth)
+            result, stopped = self._apply_action(result, rule, action, entry_certain, reason, depth)
             if stopped or matches is True:
                 return result, stopped
         if choice.otherwise is None:
             return result, False
-        return self._act(result, rule, choice.otherwise, certain, why, depth)
+        return self._apply_action(result, rule, choice.otherwise, certain, why, depth)
 
-    def _act(
-        self, result: _End, rule: Rule, action: Action, certain: bool, why: str, depth: int
-    ) -> tuple[_End, bool]:
+    def _apply_action(
+        self,
+        result: _ChainResult,
+        rule: FirewallRule,
+        action: Action,
+        certain: bool,
+        why: str,
+        depth: int,
+    ) -> tuple[_ChainResult, bool]:
         """Applies the action of one rule. Returns the updated result, and whether evaluation certainly
         leaves the chain.
 
         `certain` is false if the rule may not apply; `why` then gives the reason."""
         if action.verb is Verb.NEXT:
             return result, False
-        inner = _End()
+        inner = _ChainResult()
         if action.verb in (Verb.JUMP, Verb.GOTO):
             inner = self._jump(rule, action.target, depth)
-            if inner == _NOTHING and action.verb is Verb.JUMP:
+            if inner == _NO_MATCH and action.verb is Verb.JUMP:
                 return result, False
         elif action.verb is Verb.ACCEPT:
-            inner = _End(accepts=rule)
+            inner = _ChainResult(accepts=rule)
         elif action.verb is Verb.DROP:
-            inner = _End(drops=rule)
+            inner = _ChainResult(drops=rule)
         elif action.verb is Verb.UNKNOWN:
-            inner = _End(unknown=(rule, action.target))
+            inner = _ChainResult(unknown=(rule, action.target))
         leaves = action.verb is Verb.RETURN or (action.verb is Verb.GOTO and inner.through)
-        result = _End(
+        result = _ChainResult(
             result.accepts or inner.accepts,
             result.drops or inner.drops,
             result.unknown or inner.unknown,
             result.through or leaves,
             result.doubt or inner.doubt or (None if certain else (rule, why)),
-            _either(result.untracks, inner.untracks, certain),
+            _uncertain_or(result.untracks, inner.untracks, certain),
         )
         return result, certain and not (action.verb is Verb.JUMP and inner.through)
 
-    def _jump(self, rule: Rule, target: str, depth: int) -> _End:
+    def _jump(self, rule: FirewallRule, target: str, depth: int) -> _ChainResult:
         why = ""
         if target not in self._chains:
             why = f"there is no chain '{target}'"
         elif self._known.get(target, rule) is None:
             why = f"the chains form a loop at '{target}'"
-        elif depth >= _DEPTH:
+        elif depth >= _MAX_JUMP_DEPTH:
             why = "there are too many nested jumps"
         if why:
-            return _End(unknown=(rule, why))
+            return _ChainResult(unknown=(rule, why))
         return self.chain(target, depth + 1)
 
 
-def _either(before: bool | None, inner: bool | None, certain: bool) -> bool | None:
+def _uncertain_or(before: bool | None, inner: bool | None, certain: bool) -> bool | None:
     """Returns `before or inner` in three-valued logic, where None means uncertain. If not `certain`, a true
     `inner` counts as uncertain."""
     if before is True or (inner is True and certain):
@@ -297,20 +319,20 @@ def _either(before: bool | None, inner: bool | None, certain: bool) -> bool | No
 #
 # Source: Linux, net/netfilter (nf_hooks, nf_conntrack, nft_meta, nft_ct).
 
-TRACKING = -200
+CONNTRACK_PRIORITY = -200
 """The priority at which connection tracking looks at packets."""
-DISCOVERY = "icmpv6"
+NEIGHBOUR_DISCOVERY = "icmpv6"
 """The only ICMPv6 messages considered here are those of neighbour discovery, which are never
 tracked."""
-_NONE = Ports(-1, -1)
-_WAYS = {
+_NO_PORTS = Ports(-1, -1)
+_HOOKS = {
     Direction.IN: ("ingress", "prerouting", "input"),
     Direction.OUT: ("output", "postrouting", "egress"),
 }
-_FAMILIES = {4: ("ip", "inet"), 6: ("ip6", "inet")}
+_TABLE_FAMILIES = {4: ("ip", "inet"), 6: ("ip6", "inet")}
 
 
-class Stop(NamedTuple):
+class PathStep(NamedTuple):
     """A base chain on the path of a packet."""
 
     table: Table
@@ -322,35 +344,35 @@ class Stop(NamedTuple):
     """Why it is uncertain whether the packet passes through the chain."""
 
 
-def stops(ruleset: RuleSet, packet: Packet) -> Iterator[Stop]:
+def path_steps(ruleset: RuleSet, packet: Packet) -> Iterator[PathStep]:
     """Yields the base chains on the packet's path, in the kernel's order."""
-    hooks = _WAYS[packet.direction]
+    hooks = _HOOKS[packet.direction]
     path = []
     for table in ruleset.tables:
         if table.dormant:
             continue
         for chain in table.chains.values():
-            stop = _stop(table, chain, packet) if chain.hook in hooks else None
+            stop = _path_step(table, chain, packet) if chain.hook in hooks else None
             if stop:
                 path.append(stop)
     yield from sorted(path, key=lambda step: (hooks.index(step.chain.hook), step.chain.priority))
 
 
-def _stop(table: Table, chain: Chain, packet: Packet) -> Stop | None:
+def _path_step(table: Table, chain: Chain, packet: Packet) -> PathStep | None:
     """Returns the chain as a step on the packet's path, or None if the chain never sees the packet."""
     if table.family == "bridge":
-        return Stop(table, chain, False, "it only applies to bridges")
+        return PathStep(table, chain, False, "it only applies to bridges")
     if chain.hook in ("ingress", "egress"):
         if table.family not in ("netdev", "inet"):
             return None
         if chain.devices and packet.interface:
             # The underlying devices (of a bond, a VLAN, a bridge) are not known here.
-            return Stop(table, chain, True) if packet.interface in chain.devices else None
-        return Stop(table, chain, False, "its interfaces are unknown")
-    return Stop(table, chain, True) if table.family in _FAMILIES[packet.family] else None
+            return PathStep(table, chain, True) if packet.interface in chain.devices else None
+        return PathStep(table, chain, False, "its interfaces are unknown")
+    return PathStep(table, chain, True) if table.family in _TABLE_FAMILIES[packet.family] else None
 
 
-def values(packet: Packet, stop: Stop, untracked: bool | None) -> Values:
+def field_values(packet: Packet, stop: PathStep, untracked: bool | None) -> FieldValues:
     """Returns the values of the packet's fields as a rule in this chain sees them.
 
     `untracked` says whether a rule has disabled connection tracking for the packet; None if uncertain."""
@@ -362,61 +384,61 @@ def values(packet: Packet, stop: Stop, untracked: bool | None) -> Values:
         pass
     elif untracked:
         state = "untracked"
-    elif stop.chain.priority <= TRACKING and stop.chain.hook in ("prerouting", "output"):
+    elif stop.chain.priority <= CONNTRACK_PRIORITY and stop.chain.hook in ("prerouting", "output"):
         # Not looked up yet: the state is invalid, unless a rule has disabled tracking.
         state = "invalid" if untracked is False else None
-    elif packet.protocol == DISCOVERY:
+    elif packet.protocol == NEIGHBOUR_DISCOVERY:
         state = "untracked"
     elif untracked is False:
         state = packet.state.value
-        ct_direction = "original" if packet.state is State.NEW else None
+        ct_direction = "original" if packet.state is ConnectionState.NEW else None
     interface = packet.interface or None
     ports = packet.source_port, packet.destination_port
-    icmp_type = _NONE
-    if packet.protocol == DISCOVERY:
-        ports, icmp_type = (_NONE, _NONE), packet.destination_port
+    icmp_type = _NO_PORTS
+    if packet.protocol == NEIGHBOUR_DISCOVERY:
+        ports, icmp_type = (_NO_PORTS, _NO_PORTS), packet.destination_port
     knows_interface = stop.table.family != "bridge"
     return {
-        Field.FAMILY: (packet.family, packet.family),
-        Field.PROTOCOL: (PROTOCOLS[packet.protocol], PROTOCOLS[packet.protocol]),
-        Field.SADDR: (packet.source.value, packet.source.value),
-        Field.DADDR: (packet.destination.value, packet.destination.value),
-        Field.SPORT: (ports[0].low, ports[0].high),
-        Field.DPORT: (ports[1].low, ports[1].high),
-        Field.MESSAGE: (icmp_type.low, icmp_type.high),
-        Field.IIF: (interface if incoming else "") if knows_interface else None,
-        Field.OIF: ("" if incoming else interface) if knows_interface else None,
-        Field.STATE: state,
+        PacketField.FAMILY: (packet.family, packet.family),
+        PacketField.PROTOCOL: (PROTOCOLS[packet.protocol], PROTOCOLS[packet.protocol]),
+        PacketField.SADDR: (packet.source.value, packet.source.value),
+        PacketField.DADDR: (packet.destination.value, packet.destination.value),
+        PacketField.SPORT: (ports[0].low, ports[0].high),
+        PacketField.DPORT: (ports[1].low, ports[1].high),
+        PacketField.MESSAGE: (icmp_type.low, icmp_type.high),
+        PacketField.IIF: (interface if incoming else "") if knows_interface else None,
+        PacketField.OIF: ("" if incoming else interface) if knows_interface else None,
+        PacketField.STATE: state,
         # Rules that rewrite addresses are on the path, too, and make the result uncertain.
-        Field.STATUS: "none",
-        Field.WAY: ct_direction,
-        Field.CAST: _cast(packet),
-        Field.SOURCE_TYPE: _source(packet),
-        Field.DESTINATION_TYPE: _type(packet),
-        Field.RETURN: _return(packet),
+        PacketField.STATUS: "none",
+        PacketField.CT_DIRECTION: ct_direction,
+        PacketField.CAST: _packet_type(packet),
+        PacketField.SOURCE_TYPE: _source_type(packet),
+        PacketField.DESTINATION_TYPE: _destination_type(packet),
+        PacketField.RETURN: _return_route(packet),
     }
 
 
-def _cast(packet: Packet) -> str | None:
+def _packet_type(packet: Packet) -> str | None:
     if packet.direction is Direction.OUT:
         return None
-    return "host" if packet.cast is Cast.UNICAST else packet.cast.value
+    return "host" if packet.cast is DestinationKind.UNICAST else packet.cast.value
 
 
-def _source(packet: Packet) -> str | None:
+def _source_type(packet: Packet) -> str | None:
     if packet.direction is Direction.OUT or packet.itself:
         return "local"
     # An IPv6 address without a route has the type unreachable, not unicast.
     return "unicast" if packet.family == 4 or packet.returns is not False else None
 
 
-def _type(packet: Packet) -> str:
-    if packet.cast is not Cast.UNICAST:
-        return "multicast" if packet.cast is Cast.MULTICAST else "broadcast"
+def _destination_type(packet: Packet) -> str:
+    if packet.cast is not DestinationKind.UNICAST:
+        return "multicast" if packet.cast is DestinationKind.MULTICAST else "broadcast"
     return "local" if packet.direction is Direction.IN or packet.itself else "unicast"
 
 
-def _return(packet: Packet) -> str | None:
+def _return_route(packet: Packet) -> str | None:
     if packet.returns is None or packet.direction is Direction.OUT:
         return None
     return "found" if packet.returns else "missing"

@@ -7,26 +7,26 @@ import re
 from collections.abc import Callable, Sequence
 
 from hadoctor.model.firewall import ruleset
-from hadoctor.model.firewall.nft import TARGETS_ON
+from hadoctor.model.firewall.nft import NON_TERMINATING_TARGETS
 from hadoctor.model.firewall.ruleset import (
     Action,
     Chain,
-    Condition,
-    Doubt,
-    Field,
-    Numbers,
-    Rule,
+    FieldCondition,
+    FirewallRule,
+    NameSet,
+    NumberSet,
+    PacketField,
+    RuleCondition,
     RuleSet,
     Span,
     Table,
-    Test,
+    UncertainCondition,
     Verb,
-    Words,
-    pool,
+    value_set,
 )
 
-_PRIORITY = {"raw": -300, "mangle": -150, "nat": 100, "filter": 0, "security": 50}
-_DESTINATION = -100
+_TABLE_PRIORITIES = {"raw": -300, "mangle": -150, "nat": 100, "filter": 0, "security": 50}
+_DNAT_PRIORITY = -100
 """The priority of the nat table before the routing decision."""
 _HOOKS = ("PREROUTING", "INPUT", "FORWARD", "OUTPUT", "POSTROUTING")
 _INCOMPATIBLE = re.compile(r"# Table [`'](?P<name>[^`']+)' is incompatible")
@@ -42,12 +42,12 @@ def read(text: str, family: int) -> RuleSet:
     tables: list[Table] = []
     problems: list[str] = []
     hidden_tables: list[str] = []
-    builder: _Table | None = None
+    builder: _TableBuilder | None = None
     label = "ip" if family == 4 else "ip6"
     for number, raw in enumerate(lines, 1):
         line = raw.rstrip("\r")
         if line.startswith("*"):
-            builder = _Table(label, line[1:].strip(), tool)
+            builder = _TableBuilder(label, line[1:].strip(), tool)
         elif builder and line.startswith(":"):
             builder.declare(line)
         elif builder and line.startswith(("-A ", "[")):
@@ -63,13 +63,13 @@ def read(text: str, family: int) -> RuleSet:
     return RuleSet(tuple(tables), tuple(problems), tuple(hidden_tables))
 
 
-class _Table:
+class _TableBuilder:
     """Collects the chains and rules of one table, line by line."""
 
     def __init__(self, family: str, name: str, tool: str) -> None:
         self._family, self._name, self._tool = family, name, tool
         self._policies: dict[str, str] = {}
-        self._rules: dict[str, list[Rule]] = {}
+        self._rules: dict[str, list[FirewallRule]] = {}
 
     def declare(self, line: str) -> None:
         """Records a chain declaration such as `:INPUT DROP [0:0]`. User-defined chains have a dash as
@@ -81,7 +81,7 @@ class _Table:
         if line.startswith("["):
             # With `iptables-save -c`, each rule begins with its counters.
             line = line.partition("] ")[2]
-        parsed = rule(line, family, f"{self._family} {self._name}", number)
+        parsed = parse_rule(line, family, f"{self._family} {self._name}", number)
         if parsed:
             self._rules.setdefault(parsed.chain, []).append(parsed)
 
@@ -96,9 +96,9 @@ class _Table:
         policy = self._policies.get(name, "-")
         if name not in _HOOKS or policy == "-":
             return Chain(name, rules)
-        priority = _PRIORITY.get(self._name, 0)
+        priority = _TABLE_PRIORITIES.get(self._name, 0)
         if self._name == "nat" and name in ("PREROUTING", "OUTPUT"):
-            priority = _DESTINATION
+            priority = _DNAT_PRIORITY
         kind = "nat" if self._name == "nat" else "filter"
         verb = Verb.DROP if policy == "DROP" else Verb.ACCEPT
         return Chain(name, rules, name.lower(), priority, verb, kind)
@@ -107,17 +107,17 @@ class _Table:
 # The matches of iptables as conditions. The functions in the table of match options all take the option's
 # value, the address family, and whether `!` precedes the option.
 
-NEVER = Condition((Field.FAMILY,), Numbers((), ()))
+NEVER = FieldCondition((PacketField.FAMILY,), NumberSet((), ()))
 """A condition that matches no packet."""
-BARE = frozenset(("socket", "unclean", "quota2"))
+MODULES_WITHOUT_OPTIONS = frozenset(("socket", "unclean", "quota2"))
 """Modules that restrict packets even without an option."""
-_TYPES6 = {
+_IPV6_ADDRESS_TYPES = {
     "local": ("local",),
     "unicast": ("local", "unicast"),
     "multicast": ("multicast",),
 }
 _STATES = {"NEW", "ESTABLISHED", "RELATED", "INVALID", "UNTRACKED"}
-_DOUBTS = {
+_UNCERTAIN_MODULES = {
     "limit": "it limits the packet rate",
     "hashlimit": "it limits the packet rate",
     "connlimit": "it limits the number of connections",
@@ -129,162 +129,168 @@ _DOUBTS = {
     "statistic": "it matches at random",
     "time": "it depends on the time",
 }
-_NOT_KNOWN = Doubt("hadoctor cannot evaluate the value")
+_UNKNOWN_VALUE = UncertainCondition("hadoctor cannot evaluate the value")
 
 
-def why(module: str, option: str) -> str:
+def uncertainty_reason(module: str, option: str) -> str:
     """Returns why a match is uncertain."""
     name = f"{module} {option}".strip()
-    return _DOUBTS.get(module, f"hadoctor cannot evaluate '{name}'")
+    return _UNCERTAIN_MODULES.get(module, f"hadoctor cannot evaluate '{name}'")
 
 
-def _condition(field: Field, spans: Sequence[Span | None], negated: bool) -> Test:
+def _condition(field: PacketField, spans: Sequence[Span | None], negated: bool) -> RuleCondition:
     known = [span for span in spans if span is not None]
     if len(known) < len(spans):
-        return _NOT_KNOWN
-    return Condition((field,), pool([(span,) for span in known]), negated)
+        return _UNKNOWN_VALUE
+    return FieldCondition((field,), value_set([(span,) for span in known]), negated)
 
 
-def _address(field: Field, text: str, family: int, negated: bool) -> Test:
-    spans = [ruleset.cidr(network, family) for network in text.split(",")]
+def _address_condition(field: PacketField, text: str, family: int, negated: bool) -> RuleCondition:
+    spans = [ruleset.parse_cidr(network, family) for network in text.split(",")]
     return _condition(field, spans, negated)
 
 
-def source(text: str, family: int, negated: bool) -> Test:
-    return _address(Field.SADDR, text, family, negated)
+def match_source(text: str, family: int, negated: bool) -> RuleCondition:
+    return _address_condition(PacketField.SADDR, text, family, negated)
 
 
-def destination(text: str, family: int, negated: bool) -> Test:
-    return _address(Field.DADDR, text, family, negated)
+def match_destination(text: str, family: int, negated: bool) -> RuleCondition:
+    return _address_condition(PacketField.DADDR, text, family, negated)
 
 
-def _range(field: Field, text: str, family: int, negated: bool) -> Test:
+def _range_condition(field: PacketField, text: str, family: int, negated: bool) -> RuleCondition:
     first, _, last = text.partition("-")
-    low, high = ruleset.address(first, family), ruleset.address(last or first, family)
+    low, high = ruleset.parse_address(first, family), ruleset.parse_address(last or first, family)
     span = (low, high) if low is not None and high is not None else None
     return _condition(field, [span], negated)
 
 
-def source_range(text: str, family: int, negated: bool) -> Test:
-    return _range(Field.SADDR, text, family, negated)
+def match_source_range(text: str, family: int, negated: bool) -> RuleCondition:
+    return _range_condition(PacketField.SADDR, text, family, negated)
 
 
-def destination_range(text: str, family: int, negated: bool) -> Test:
-    return _range(Field.DADDR, text, family, negated)
+def match_destination_range(text: str, family: int, negated: bool) -> RuleCondition:
+    return _range_condition(PacketField.DADDR, text, family, negated)
 
 
-def protocol(text: str, family: int, negated: bool) -> Test:
+def match_protocol(text: str, family: int, negated: bool) -> RuleCondition:
     if text in ("all", "0"):
-        return Condition((Field.PROTOCOL,), Numbers((0,), (255,)), negated)
-    number = ruleset.protocol(text)
-    return _condition(Field.PROTOCOL, [None if number is None else (number, number)], negated)
+        return FieldCondition((PacketField.PROTOCOL,), NumberSet((0,), (255,)), negated)
+    number = ruleset.parse_protocol(text)
+    return _condition(PacketField.PROTOCOL, [None if number is None else (number, number)], negated)
 
 
-def _ports(field: Field, text: str, negated: bool) -> Test:
+def _port_condition(field: PacketField, text: str, negated: bool) -> RuleCondition:
     spans: list[Span | None] = []
     for port_range in text.split(","):
         first, colon, last = port_range.partition(":")
-        low = ruleset.port(first or "0")
-        high = ruleset.port(last or "65535") if colon else low
+        low = ruleset.parse_port(first or "0")
+        high = ruleset.parse_port(last or "65535") if colon else low
         spans.append((low, high) if low is not None and high is not None else None)
     return _condition(field, spans, negated)
 
 
-def source_port(text: str, family: int, negated: bool) -> Test:
-    return _ports(Field.SPORT, text, negated)
+def match_source_port(text: str, family: int, negated: bool) -> RuleCondition:
+    return _port_condition(PacketField.SPORT, text, negated)
 
 
-def destination_port(text: str, family: int, negated: bool) -> Test:
-    return _ports(Field.DPORT, text, negated)
+def match_destination_port(text: str, family: int, negated: bool) -> RuleCondition:
+    return _port_condition(PacketField.DPORT, text, negated)
 
 
-def _names(field: Field, names: list[str], negated: bool) -> Condition:
-    return Condition((field,), pool([(name,) for name in names]), negated)
+def _name_condition(field: PacketField, names: list[str], negated: bool) -> FieldCondition:
+    return FieldCondition((field,), value_set([(name,) for name in names]), negated)
 
 
-def input_interface(text: str, family: int, negated: bool) -> Test:
-    return _names(Field.IIF, [_wild(text)], negated)
+def match_input_interface(text: str, family: int, negated: bool) -> RuleCondition:
+    return _name_condition(PacketField.IIF, [_convert_wildcard(text)], negated)
 
 
-def output_interface(text: str, family: int, negated: bool) -> Test:
-    return _names(Field.OIF, [_wild(text)], negated)
+def match_output_interface(text: str, family: int, negated: bool) -> RuleCondition:
+    return _name_condition(PacketField.OIF, [_convert_wildcard(text)], negated)
 
 
-def _wild(text: str) -> str:
+def _convert_wildcard(text: str) -> str:
     """Returns an interface name with iptables' wildcard, a trailing plus, replaced by a star. For iptables
     a star is an ordinary character, but nobody uses it in names."""
     return f"{text[:-1]}*" if text.endswith("+") else text
 
 
-def state(text: str, family: int, negated: bool) -> Test:
+def match_state(text: str, family: int, negated: bool) -> RuleCondition:
     names = set(text.split(","))
     states = names - {"DNAT", "SNAT"}
     if not states:
-        return _names(Field.STATUS, [name.lower() for name in sorted(names)], negated)
+        return _name_condition(
+            PacketField.STATUS, [name.lower() for name in sorted(names)], negated
+        )
     # One matching word is enough, and the cluster's packets are assumed not to be rewritten, so only the
     # states decide.
     if states <= _STATES:
-        return _names(Field.STATE, [name.lower() for name in sorted(states)], negated)
-    return Doubt("it names an unknown connection state")
+        return _name_condition(
+            PacketField.STATE, [name.lower() for name in sorted(states)], negated
+        )
+    return UncertainCondition("it names an unknown connection state")
 
 
-def message(text: str, family: int, negated: bool) -> Test:
+def match_icmpv6_type(text: str, family: int, negated: bool) -> RuleCondition:
     """Returns the condition for `--icmpv6-type`. iptables-save writes the type as a number. A type followed
     by a code gives an uncertain condition."""
-    number = ruleset.message(text)
-    return _condition(Field.MESSAGE, [None if number is None else (number, number)], negated)
+    number = ruleset.parse_icmpv6_type(text)
+    return _condition(PacketField.MESSAGE, [None if number is None else (number, number)], negated)
 
 
-def way(text: str, family: int, negated: bool) -> Test:
-    return _names(Field.WAY, [text.lower()], negated)
+def match_ct_direction(text: str, family: int, negated: bool) -> RuleCondition:
+    return _name_condition(PacketField.CT_DIRECTION, [text.lower()], negated)
 
 
-def source_type(text: str, family: int, negated: bool) -> Test:
-    return _type(Field.SOURCE_TYPE, text, family, negated)
+def match_source_type(text: str, family: int, negated: bool) -> RuleCondition:
+    return _address_type_condition(PacketField.SOURCE_TYPE, text, family, negated)
 
 
-def destination_type(text: str, family: int, negated: bool) -> Test:
-    return _type(Field.DESTINATION_TYPE, text, family, negated)
+def match_destination_type(text: str, family: int, negated: bool) -> RuleCondition:
+    return _address_type_condition(PacketField.DESTINATION_TYPE, text, family, negated)
 
 
-def _type(field: Field, text: str, family: int, negated: bool) -> Test:
+def _address_type_condition(
+    field: PacketField, text: str, family: int, negated: bool
+) -> RuleCondition:
     """Returns the condition for `--src-type` or `--dst-type`.
 
     In IPv6, the node's own addresses are also unicast, and an address must have all of the listed types:
     xt_addrtype uses another function for the same option."""
     types = text.lower().split(",")
     if family == 4:
-        return _names(field, types, negated)
-    if not set(types) <= _TYPES6.keys():
-        return _NOT_KNOWN
-    matching = set.intersection(*(set(_TYPES6[name]) for name in types))
-    return _names(field, sorted(matching), negated)
+        return _name_condition(field, types, negated)
+    if not set(types) <= _IPV6_ADDRESS_TYPES.keys():
+        return _UNKNOWN_VALUE
+    matching = set.intersection(*(set(_IPV6_ADDRESS_TYPES[name]) for name in types))
+    return _name_condition(field, sorted(matching), negated)
 
 
-def cast(text: str, family: int, negated: bool) -> Test:
-    return _names(Field.CAST, ["host" if text == "unicast" else text], negated)
+def match_packet_type(text: str, family: int, negated: bool) -> RuleCondition:
+    return _name_condition(PacketField.CAST, ["host" if text == "unicast" else text], negated)
 
 
-def returns(inverted: bool, arguments: Sequence[str]) -> Test:
+def match_reverse_path(inverted: bool, arguments: Sequence[str]) -> RuleCondition:
     """Returns the condition for the rpfilter module. With `--loose` any return route is enough, and whether
     one exists is unknown here."""
     if "--loose" in arguments:
-        return Doubt("the routing table is unknown")
-    return Condition((Field.RETURN,), Words(frozenset({"found"}), ()), inverted)
+        return UncertainCondition("the routing table is unknown")
+    return FieldCondition((PacketField.RETURN,), NameSet(frozenset({"found"}), ()), inverted)
 
 
 # A rule of iptables: `-A CHAIN`, matches, a target (iptables(8), iptables-extensions(8)).
 
 _WORD = re.compile(r'"((?:[^"\\]|\\.)*)"?|([^\s"]+)')
 _NEXT = Action(Verb.NEXT)
-_FINAL = {
+_TERMINATING_TARGETS = {
     "ACCEPT": Verb.ACCEPT,
     "DROP": Verb.DROP,
     "REJECT": Verb.DROP,
     "TARPIT": Verb.DROP,
     "RETURN": Verb.RETURN,
 }
-_UNKNOWN = {
+_UNCERTAIN_TARGETS = {
     "QUEUE": "it leaves the decision to a program",
     "NFQUEUE": "it leaves the decision to a program",
     "DNAT": "its destination is rewritten",
@@ -297,7 +303,7 @@ _UNKNOWN = {
 }
 # The number of arguments of options that can be skipped: they either do not affect the result, or only
 # modify another option that is evaluated.
-_ARGUMENTS = {
+_SKIPPED_OPTIONS = {
     "--comment": 1,
     "--limit-burst": 1,
     "--name": 1,
@@ -315,31 +321,31 @@ _ARGUMENTS = {
     "--return-nomatch": 0,
 }
 # The match options that take one value, each with the function that makes its condition.
-_ONE: dict[str, Callable[[str, int, bool], Test]] = {
-    "-s": source,
-    "-d": destination,
-    "-p": protocol,
-    "-i": input_interface,
-    "-o": output_interface,
-    "--sport": source_port,
-    "--source-port": source_port,
-    "--dport": destination_port,
-    "--destination-port": destination_port,
-    "--sports": source_port,
-    "--source-ports": source_port,
-    "--dports": destination_port,
-    "--destination-ports": destination_port,
-    "--icmpv6-type": message,
-    "--ctstate": state,
-    "--state": state,
-    "--ctdir": way,
-    "--src-type": source_type,
-    "--dst-type": destination_type,
-    "--src-range": source_range,
-    "--dst-range": destination_range,
-    "--pkt-type": cast,
+_MATCH_OPTIONS: dict[str, Callable[[str, int, bool], RuleCondition]] = {
+    "-s": match_source,
+    "-d": match_destination,
+    "-p": match_protocol,
+    "-i": match_input_interface,
+    "-o": match_output_interface,
+    "--sport": match_source_port,
+    "--source-port": match_source_port,
+    "--dport": match_destination_port,
+    "--destination-port": match_destination_port,
+    "--sports": match_source_port,
+    "--source-ports": match_source_port,
+    "--dports": match_destination_port,
+    "--destination-ports": match_destination_port,
+    "--icmpv6-type": match_icmpv6_type,
+    "--ctstate": match_state,
+    "--state": match_state,
+    "--ctdir": match_ct_direction,
+    "--src-type": match_source_type,
+    "--dst-type": match_destination_type,
+    "--src-range": match_source_range,
+    "--dst-range": match_destination_range,
+    "--pkt-type": match_packet_type,
 }
-_LONG = {
+_LONG_OPTIONS = {
     "--protocol": "-p",
     "--source": "-s",
     "--src": "-s",
@@ -352,10 +358,10 @@ _LONG = {
     "--match": "-m",
 }
 # Modules that match nothing in a cluster's traffic.
-_NEVER = frozenset("rt frag hbh dst mh ah esp icmp igmp".split())
+_NEVER_MATCHING_MODULES = frozenset("rt frag hbh dst mh ah esp icmp igmp".split())
 
 
-def words(line: str) -> list[str]:
+def split_words(line: str) -> list[str]:
     """Splits a line into words; a quoted part is one word."""
     if '"' not in line:
         return line.split()
@@ -365,26 +371,26 @@ def words(line: str) -> list[str]:
     ]
 
 
-def rule(line: str, family: int, table: str, number: int) -> Rule | None:
+def parse_rule(line: str, family: int, table: str, number: int) -> FirewallRule | None:
     """Parses an `-A` line; returns None for any other line. `number` is the line number."""
-    arguments = words(line)
+    arguments = split_words(line)
     if len(arguments) < 2 or arguments[0] != "-A":
         return None
-    reader = _Reader(arguments[2:], family)
+    reader = _RuleParser(arguments[2:], family)
     action, untrack = reader.read()
-    return Rule(
+    return FirewallRule(
         line, tuple(reader.tests), action, table, arguments[1], number, reader.comment, untrack
     )
 
 
-class _Reader:
+class _RuleParser:
     """Parses the arguments of one rule into its conditions, comment and action."""
 
     def __init__(self, arguments: list[str], family: int) -> None:
         self._words, self._at = arguments, 0
         self._family = family
         self._module = ""
-        self.tests: list[Test] = []
+        self.tests: list[RuleCondition] = []
         self.comment = ""
 
     def read(self) -> tuple[Action, bool]:
@@ -392,7 +398,7 @@ class _Reader:
         negated = False
         while self._at < len(self._words):
             word = self._take()
-            option = _LONG.get(word, word)
+            option = _LONG_OPTIONS.get(word, word)
             if option == "!":
                 negated = True
                 continue
@@ -410,42 +416,42 @@ class _Reader:
     def _match(self, option: str, negated: bool) -> None:
         if option == "-m":
             self._enter(self._take())
-        elif option in _ONE:
+        elif option in _MATCH_OPTIONS:
             value = self._take()
             if value == "!":
                 # The notation before iptables 1.4.3.
                 negated, value = True, self._take()
-            self.tests.append(_ONE[option](value, self._family, negated))
+            self.tests.append(_MATCH_OPTIONS[option](value, self._family, negated))
         elif option == "--ports":
-            self.tests.append(Doubt("it matches either port"))
+            self.tests.append(UncertainCondition("it matches either port"))
             self._take()
         elif option == "--match-set":
-            self.tests.append(Doubt("the ipsets are unknown"))
+            self.tests.append(UncertainCondition("the ipsets are unknown"))
             self._at += 2
         elif option == "--set" and self._module == "recent":
             # Adds the address to a list; always matches.
             pass
         elif option == "--comment":
             self.comment = self._take()
-        elif option in _ARGUMENTS:
-            self._at += _ARGUMENTS[option]
+        elif option in _SKIPPED_OPTIONS:
+            self._at += _SKIPPED_OPTIONS[option]
         elif option == "-c":
             self._at += 2
-        elif self._module in _NEVER:
+        elif self._module in _NEVER_MATCHING_MODULES:
             self._skip()
         else:
-            self.tests.append(Doubt(why(self._module, option)))
+            self.tests.append(UncertainCondition(uncertainty_reason(self._module, option)))
             self._skip()
 
     def _enter(self, module: str) -> None:
         """Starts the match module named by `-m`, and adds the condition that the module itself implies."""
         self._module = module
-        if module in _NEVER:
+        if module in _NEVER_MATCHING_MODULES:
             self.tests.append(NEVER)
         elif module == "rpfilter":
-            self.tests.append(returns("--invert" in self._words, self._words))
-        elif module in BARE:
-            self.tests.append(Doubt(why(module, "")))
+            self.tests.append(match_reverse_path("--invert" in self._words, self._words))
+        elif module in MODULES_WITHOUT_OPTIONS:
+            self.tests.append(UncertainCondition(uncertainty_reason(module, "")))
 
     def _skip(self) -> None:
         """Skips the values of an option whose number of values is unknown."""
@@ -455,12 +461,12 @@ class _Reader:
     def _target(self, name: str, *, goto: bool) -> tuple[Action, bool]:
         if goto:
             return Action(Verb.GOTO, name), False
-        if name in _FINAL:
-            return Action(_FINAL[name]), False
+        if name in _TERMINATING_TARGETS:
+            return Action(_TERMINATING_TARGETS[name]), False
         if name in ("NOTRACK", "CT"):
             return _NEXT, name == "NOTRACK" or "--notrack" in self._words[self._at :]
-        if name in TARGETS_ON or not name:
+        if name in NON_TERMINATING_TARGETS or not name:
             return _NEXT, False
-        if name in _UNKNOWN:
-            return Action(Verb.UNKNOWN, _UNKNOWN[name]), False
+        if name in _UNCERTAIN_TARGETS:
+            return Action(Verb.UNKNOWN, _UNCERTAIN_TARGETS[name]), False
         return Action(Verb.JUMP, name), False

@@ -9,17 +9,17 @@ from typing import NamedTuple
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import ruleset
-from hadoctor.model.firewall.evaluate import Blocked, walked
-from hadoctor.model.firewall.packets import SERVICES, Direction, Packet, State
-from hadoctor.model.firewall.ruleset import Action, Rule, RuleSet, Table
+from hadoctor.model.firewall.evaluate import Blocked, chain_verdicts
+from hadoctor.model.firewall.packets import SERVICES, ConnectionState, Direction, Packet
+from hadoctor.model.firewall.ruleset import Action, FirewallRule, RuleSet, Table
 
 # Which tool manages the rules of a node, according to firewalld itself and to traces in the
 # rules.
 
-_DISPATCH = ("INPUT_ZONES", "INPUT_POLICIES", "INPUT_dispatch")
+_FIREWALLD_DISPATCH_CHAINS = ("INPUT_ZONES", "INPUT_POLICIES", "INPUT_dispatch")
 """The chain in which firewalld chooses the zone, in releases 1.3, 2.3 and 2.5."""
-_UFW = ("ufw-before-input", "ufw6-before-input")
-_ENGINES = {
+_UFW_CHAINS = ("ufw-before-input", "ufw6-before-input")
+_RULE_GENERATORS = {
     # Each program, with the name prefixes of its tables and chains.
     "docker": ("DOCKER", "docker-"),
     "libvirt": ("LIBVIRT_", "libvirt_network"),
@@ -32,21 +32,23 @@ _ENGINES = {
 """Programs that regenerate their rules and insert them before other rules."""
 
 
-_SCOPE = re.compile(r"(?:filter_)?(IN|OUT)_(policy_)?(.+?)(_pre|_log|_deny|_allow|_post|_to_HOST)?")
+_FIREWALLD_CHAIN = re.compile(
+    r"(?:filter_)?(IN|OUT)_(policy_)?(.+?)(_pre|_log|_deny|_allow|_post|_to_HOST)?"
+)
 """The chains of a zone or policy; firewalld has `_to_HOST` since 2.5.0."""
-_PRIORITY = {"_pre": -32768, "_deny": -1}
+_RICH_RULE_PRIORITIES = {"_pre": -32768, "_deny": -1}
 """The priority for a rich rule that takes effect before this part of a zone:
 firewalld.richlanguage(5)."""
 
 
-class Keeper(NamedTuple):
+class Manager(NamedTuple):
     """The tool that manages a blocking rule, and how to override the rule with that tool."""
 
     tool: str
     """ufw, firewalld, nft, iptables, ip6tables, iptables-legacy or ip6tables-legacy."""
     first: bool = False
     """Whether a new rule has to be inserted first, because an explicit rule blocks."""
-    hopeless: str = ""
+    why_impossible: str = ""
     """Why no rule of this manager can override the blocking rule; empty if one can."""
     scope: str = ""
     """firewalld: the zone or policy that blocks, if the rule tells: `--zone=public` or
@@ -55,7 +57,7 @@ class Keeper(NamedTuple):
     """firewalld: the priority that a rich rule needs to come before the blocking one."""
 
 
-def table_of(ruleset: RuleSet, rule: Rule) -> Table | None:
+def table_of(ruleset: RuleSet, rule: FirewallRule) -> Table | None:
     """Returns the table that contains this very rule object. The name is not enough: both backends of
     iptables have a table `ip filter`, and may have the same rule in it."""
     rules = (
@@ -67,68 +69,77 @@ def table_of(ruleset: RuleSet, rule: Rule) -> Table | None:
     return next((table for table, candidate in rules if candidate is rule), None)
 
 
-def keeper(table: Table, rule: Rule) -> Keeper:
+def manager_of(table: Table, rule: FirewallRule) -> Manager:
     """Returns the manager that has to accept a packet which this rule or chain policy blocks."""
-    program = _engine(table, rule)
+    program = _rule_generator(table, rule)
     if program:
-        return Keeper(table.tool, hopeless=f"{program} manages this rule and would restore it")
-    if table.name.startswith("firewalld_"):
-        return Keeper(
-            "firewalld", hopeless="firewalld blocks everything (panic mode, or still starting)"
+        return Manager(
+            table.tool, why_impossible=f"{program} manages this rule and would restore it"
         )
-    if table.name == "firewalld" or any(name in table.chains for name in _DISPATCH):
-        firewalld = _managers_firewalld(table, rule)
+    if table.name.startswith("firewalld_"):
+        return Manager(
+            "firewalld",
+            why_impossible="firewalld blocks everything (panic mode, or still starting)",
+        )
+    if table.name == "firewalld" or any(
+        name in table.chains for name in _FIREWALLD_DISPATCH_CHAINS
+    ):
+        firewalld = _firewalld_manager(table, rule)
         if firewalld:
             return firewalld
-    if any(name.startswith(_UFW) for name in table.chains):
+    if any(name.startswith(_UFW_CHAINS) for name in table.chains):
         if rule.number == 0 or rule.chain.startswith(("ufw-user", "ufw6-user", "ufw-skip")):
-            return Keeper("ufw", first=rule.number != 0)
+            return Manager("ufw", first=rule.number != 0)
         if rule.chain.startswith(("ufw-reject", "ufw6-reject", "ufw-after", "ufw6-after")):
-            return Keeper("ufw")
+            return Manager("ufw")
         if rule.chain.startswith(("ufw", "ufw6")):
-            return Keeper("ufw", hopeless="it takes precedence over the rules of 'ufw allow'")
-    return Keeper(table.tool, first=True)
+            return Manager(
+                "ufw", why_impossible="it takes precedence over the rules of 'ufw allow'"
+            )
+    return Manager(table.tool, first=True)
 
 
-def _managers_firewalld(table: Table, rule: Rule) -> Keeper | None:
+def _firewalld_manager(table: Table, rule: FirewallRule) -> Manager | None:
     """Returns how to override a rule of firewalld, or None if the rule is not firewalld's. With its
     iptables backend, the same tables may contain rules of other programs."""
-    match = _SCOPE.fullmatch(rule.chain)
+    match = _FIREWALLD_CHAIN.fullmatch(rule.chain)
     if match and (match[2] or match[1] == "IN"):
         scope = f"--{'policy' if match[2] else 'zone'}={match[3]}"
-        return Keeper("firewalld", scope=scope, priority=_PRIORITY.get(match[4], 0))
+        return Manager("firewalld", scope=scope, priority=_RICH_RULE_PRIORITIES.get(match[4], 0))
     # From 2.0 to 2.4 the target of a zone follows the jump to it, outside the zone's own chains.
     if rule.chain == "filter_INPUT_POLICIES":
-        return Keeper("firewalld", scope=_zone_before(table, rule))
+        return Manager("firewalld", scope=_zone_before(table, rule))
     if rule.chain == "INPUT_POLICIES":
         # With iptables, the chains of zones and policies look alike: firewalld has to be asked.
-        return Keeper("firewalld")
+        return Manager("firewalld")
     is_final_reject = rule.chain in ("filter_INPUT", "INPUT") and "reject" in rule.text.lower()
     if is_final_reject or rule.number == 0:
-        return Keeper("firewalld")
+        return Manager("firewalld")
     if table.name == "firewalld":
-        return Keeper(
-            "firewalld", hopeless="it takes precedence over the zones, or belongs to none"
+        return Manager(
+            "firewalld", why_impossible="it takes precedence over the zones, or belongs to none"
         )
     return None
 
 
-def _zone_before(table: Table, rule: Rule) -> str:
+def _zone_before(table: Table, rule: FirewallRule) -> str:
     """Returns the `--zone` option for the last zone that the chain jumps to before this rule."""
     scope = ""
     for earlier in table.chains[rule.chain].rules:
         if earlier is rule:
             break
-        match = isinstance(earlier.action, Action) and _SCOPE.fullmatch(earlier.action.target)
+        match = isinstance(earlier.action, Action) and _FIREWALLD_CHAIN.fullmatch(
+            earlier.action.target
+        )
         if match and not match[2]:
             scope = f"--zone={match[3]}"
     return scope
 
 
-def _engine(table: Table, rule: Rule) -> str:
+def _rule_generator(table: Table, rule: FirewallRule) -> str:
     """Returns the program that created the rule and its chain, if that program regenerates them regularly;
     otherwise an empty string."""
-    for program, prefixes in _ENGINES.items():
+    for program, prefixes in _RULE_GENERATORS.items():
         if table.name.startswith(prefixes) or rule.chain.startswith(prefixes):
             return program
     return ""
@@ -147,7 +158,7 @@ class Zone(NamedTuple):
     default: bool = False
 
 
-def zones(text: str, default: str = "") -> tuple[Zone, ...]:
+def parse_zones(text: str, default: str = "") -> tuple[Zone, ...]:
     """Parses the output of `firewall-cmd --list-all-zones`.
 
     `default` is the output of `firewall-cmd --get-default-zone`; newer releases also mark the default zone
@@ -164,11 +175,11 @@ def zones(text: str, default: str = "") -> tuple[Zone, ...]:
                 parsed[-1] = parsed[-1]._replace(rich=(*parsed[-1].rich, line.strip()))
                 continue
             in_rich = key == "rich rules"
-            parsed[-1] = _with(parsed[-1], key, value.strip())
+            parsed[-1] = _with_setting(parsed[-1], key, value.strip())
     return tuple(parsed)
 
 
-def _with(zone: Zone, key: str, value: str) -> Zone:
+def _with_setting(zone: Zone, key: str, value: str) -> Zone:
     items = tuple(value.split())
     if key == "target":
         return zone._replace(target=value)
@@ -189,7 +200,7 @@ def zone_of(all_zones: Sequence[Zone], interface: str, source: Literal) -> Zone 
     uncertain."""
     for zone in all_zones:
         for text in zone.sources:
-            spans = {family: ruleset.cidr(text, family) for family in (4, 6)}
+            spans = {family: ruleset.parse_cidr(text, family) for family in (4, 6)}
             span = spans[source.family]
             if spans[4] is None and spans[6] is None:
                 return None
@@ -204,13 +215,13 @@ def zone_of(all_zones: Sequence[Zone], interface: str, source: Literal) -> Zone 
 # Only what a cluster needs is compared: there may be many temporary rules, for good reasons (e.g.
 # from fail2ban).
 
-SERVICE = "high-availability"
+FIREWALLD_SERVICE = "high-availability"
 """firewalld's service for the ports of a cluster."""
-HELPERS = frozenset(service.port for service in SERVICES)
+SERVICE_PORTS = frozenset(service.port for service in SERVICES)
 _PORTS = re.compile(r"(?<![\d.])(\d{2,5})(?:-(\d{2,5}))?(?![\d.])")
 
 
-class Passing(NamedTuple):
+class ZoneDifference(NamedTuple):
     """An entry of a zone that is in only one of firewalld's runtime and permanent configurations."""
 
     zone: str
@@ -225,41 +236,44 @@ class Passing(NamedTuple):
         return f"--{verb}-rich-rule={self.what}" if kind == "rule" else f"--{verb}-{kind}={value}"
 
 
-def ports_of(corosync: Corosync) -> set[int]:
+def link_ports(corosync: Corosync) -> set[int]:
     """Returns the ports that corosync's links may use."""
     return {port for link in corosync.links for port in (link.port, link.port - 1)} or {5405}
 
 
-def passing(
+def zone_differences(
     runtime: Sequence[Zone], permanent: Sequence[Zone], ports: Collection[int]
-) -> Iterator[Passing]:
+) -> Iterator[ZoneDifference]:
     """Yields the cluster's entries that differ between the runtime and the permanent zones. `ports` are the
     ports of corosync's links."""
-    wanted = HELPERS | set(ports)
+    wanted = SERVICE_PORTS | set(ports)
     permanent_by_name = {zone.name: zone for zone in permanent}
     for zone in runtime:
         permanent_zone = permanent_by_name.get(zone.name)
         if permanent_zone is None:
             continue
-        active, saved = set(_entries(zone, wanted)), set(_entries(permanent_zone, wanted))
+        active, saved = (
+            set(_cluster_entries(zone, wanted)),
+            set(_cluster_entries(permanent_zone, wanted)),
+        )
         for entry in sorted(active ^ saved):
-            yield Passing(zone.name, entry, entry in active)
+            yield ZoneDifference(zone.name, entry, entry in active)
 
 
-def _entries(zone: Zone, wanted: Collection[int]) -> Iterator[str]:
+def _cluster_entries(zone: Zone, wanted: Collection[int]) -> Iterator[str]:
     """Yields the services, ports and rich rules of a zone that concern the cluster's service or the
     `wanted` ports."""
-    if SERVICE in zone.services:
-        yield f"service {SERVICE}"
+    if FIREWALLD_SERVICE in zone.services:
+        yield f"service {FIREWALLD_SERVICE}"
     for port in zone.ports:
-        if _about(port, wanted):
+        if _mentions_port(port, wanted):
             yield f"port {port}"
     for rich in zone.rich:
-        if SERVICE in rich or _about(rich, wanted):
+        if FIREWALLD_SERVICE in rich or _mentions_port(rich, wanted):
             yield rich
 
 
-def _about(text: str, wanted: Collection[int]) -> bool:
+def _mentions_port(text: str, wanted: Collection[int]) -> bool:
     spans = ((int(low), int(high or low)) for low, high in _PORTS.findall(text))
     return any(low <= port <= high for low, high in spans for port in wanted)
 
@@ -267,7 +281,7 @@ def _about(text: str, wanted: Collection[int]) -> bool:
 # Whether a service loads a certain file of firewall rules at boot.
 
 
-def names(text: str, path: str) -> bool:
+def mentions_path(text: str, path: str) -> bool:
     """Returns whether a text, such as the ExecStart of a service, contains exactly this path and not just a
     longer one."""
     return re.search(rf"(?<![\w./-]){re.escape(path)}(?![\w./-])", text) is not None
@@ -283,7 +297,7 @@ TAG = "hadoctor"
 """The prefix of the comments on the rules that hadoctor adds."""
 
 
-class Gate(NamedTuple):
+class PeerFlow(NamedTuple):
     """Packets of one peer on one interface, with consecutive ports."""
 
     direction: Direction
@@ -299,20 +313,20 @@ class Gate(NamedTuple):
         return f"{self.low}" if self.low == self.high else f"{self.low}{separator}{self.high}"
 
 
-class Place(NamedTuple):
+class BlockingChain(NamedTuple):
     """The base chain in which packets are blocked, with the manager of its rules."""
 
-    keeper: Keeper
+    keeper: Manager
     table: str
     chain: str
     """The base chain; a rule at its head takes precedence."""
 
 
-class Opening(NamedTuple):
+class AcceptRule(NamedTuple):
     """A rule that accepts packets. nft deletes rules by a handle that it assigns itself, so there
     is no `undo` for it; `tag`, the rule's comment, identifies the rule."""
 
-    place: Place
+    place: BlockingChain
     rule: Argv
     """The words of the rule, without its comment if that is `tag`."""
     tag: str
@@ -320,24 +334,28 @@ class Opening(NamedTuple):
     undo: Argv = ()
     done: Argv = ()
     """A command that exits with 0 if the rule exists; empty if the tool has no such command."""
-    lasts: bool = False
+    permanent: bool = False
     """Whether the rule survives a reboot."""
     scope: str = ""
     """firewalld: the zone or policy with the rule, `--zone=public` or `--policy=NAME`."""
 
 
-def obstacles(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[Place, Rule]]:
+def blocking_chains(
+    ruleset: RuleSet, packet: Packet
+) -> Iterator[tuple[BlockingChain, FirewallRule]]:
     """Yields every base chain that blocks the packet, with the blocking rule. Each of these chains needs an
     accepting rule. A packet that can be a reply must also be accepted as a reply."""
-    states = (State.NEW, State.ESTABLISHED) if packet.replies else (packet.state,)
+    states = (
+        (ConnectionState.NEW, ConnectionState.ESTABLISHED) if packet.replies else (packet.state,)
+    )
     for state in states:
-        for stop, verdict in walked(ruleset, packet._replace(state=state)):
+        for stop, verdict in chain_verdicts(ruleset, packet._replace(state=state)):
             if isinstance(verdict, Blocked):
-                manager = keeper(stop.table, verdict.rule)
-                yield Place(manager, stop.table.label, stop.chain.name), verdict.rule
+                manager = manager_of(stop.table, verdict.rule)
+                yield BlockingChain(manager, stop.table.label, stop.chain.name), verdict.rule
 
 
-def gates(packets: Iterable[Packet]) -> tuple[Gate, ...]:
+def group_flows(packets: Iterable[Packet]) -> tuple[PeerFlow, ...]:
     """Returns the packets grouped by peer and interface, with consecutive ports combined."""
     ports: dict[tuple[Direction, str, Literal, str], set[int]] = {}
     for packet in packets:
@@ -346,12 +364,12 @@ def gates(packets: Iterable[Packet]) -> tuple[Gate, ...]:
         ports.setdefault(key, set()).update(range(port_range.low, port_range.high + 1))
     flows = []
     for (direction, protocol, peer, interface), numbers in ports.items():
-        for low, high in _runs(sorted(numbers)):
-            flows.append(Gate(direction, protocol, peer, interface, low, high))
+        for low, high in _consecutive_ranges(sorted(numbers)):
+            flows.append(PeerFlow(direction, protocol, peer, interface, low, high))
     return tuple(flows)
 
 
-def _runs(numbers: list[int]) -> Iterator[tuple[int, int]]:
+def _consecutive_ranges(numbers: list[int]) -> Iterator[tuple[int, int]]:
     """Yields the first and last number of each run of consecutive numbers in a sorted list."""
     start = 0
     for index in range(1, len(numbers) + 1):
@@ -360,28 +378,30 @@ def _runs(numbers: list[int]) -> Iterator[tuple[int, int]]:
             start = index
 
 
-def opening(place: Place, flow: Gate, *, zone: str = "", tag: str = TAG) -> tuple[Opening, ...]:
+def accept_rules(
+    place: BlockingChain, flow: PeerFlow, *, zone: str = "", tag: str = TAG
+) -> tuple[AcceptRule, ...]:
     """Returns the rules that accept the flow's packets at `place`. Returns none if no rule of that tool can
     do it, or if firewalld's zone is unknown.
 
     `zone` is the zone that applies to the packets, for blocking rules that do not tell their zone or
     policy."""
     tool = place.keeper.tool
-    if place.keeper.hopeless:
+    if place.keeper.why_impossible:
         return ()
     if tool == "ufw":
-        return (_ufw(flow, place, tag),)
+        return (_ufw_rule(flow, place, tag),)
     if tool == "firewalld":
         scope = place.keeper.scope or (f"--zone={zone}" if zone else "")
-        return tuple(_opening_firewalld(flow, place, scope, tag)) if scope else ()
+        return tuple(_firewalld_rules(flow, place, scope, tag)) if scope else ()
     if tool == "nft":
-        rule = _nft(flow)
+        rule = _nft_rule_words(flow)
         do = ("nft", "insert", "rule", *place.table.split(" ", 1), place.chain, *rule)
-        return (Opening(place, rule, tag, (*do, "comment", f'"{tag}"')),)
-    return (_iptables(flow, place, tag),) if tool else ()
+        return (AcceptRule(place, rule, tag, (*do, "comment", f'"{tag}"')),)
+    return (_iptables_rule(flow, place, tag),) if tool else ()
 
 
-def _ufw(flow: Gate, place: Place, tag: str) -> Opening:
+def _ufw_rule(flow: PeerFlow, place: BlockingChain, tag: str) -> AcceptRule:
     incoming = flow.direction is Direction.IN
     interface_words = ("on", flow.interface) if flow.interface else ()
     ends = (
@@ -391,10 +411,12 @@ def _ufw(flow: Gate, place: Place, tag: str) -> Opening:
     rule = (*rule, *ends, "port", flow.ports(":"))
     before = ("prepend",) if place.keeper.first else ()
     do = ("ufw", *before, *rule, "comment", tag)
-    return Opening(place, rule, tag, do, ("ufw", "delete", *rule), lasts=True)
+    return AcceptRule(place, rule, tag, do, ("ufw", "delete", *rule), permanent=True)
 
 
-def _opening_firewalld(flow: Gate, place: Place, scope: str, tag: str) -> Iterator[Opening]:
+def _firewalld_rules(
+    flow: PeerFlow, place: BlockingChain, scope: str, tag: str
+) -> Iterator[AcceptRule]:
     """Yields the rich rule for the permanent and for the runtime configuration. Both are set, because a
     reload would drop temporary rules of other services.
 
@@ -414,10 +436,10 @@ def _opening_firewalld(flow: Gate, place: Place, scope: str, tag: str) -> Iterat
         add, remove, query = (
             (*command, f"--{verb}-rich-rule={rule}") for verb in ("add", "remove", "query")
         )
-        yield Opening(place, (rule,), tag, add, remove, query, bool(permanent), scope)
+        yield AcceptRule(place, (rule,), tag, add, remove, query, bool(permanent), scope)
 
 
-def _nft(flow: Gate) -> Argv:
+def _nft_rule_words(flow: PeerFlow) -> Argv:
     incoming = flow.direction is Direction.IN
     words: list[str] = []
     if flow.interface:
@@ -426,7 +448,7 @@ def _nft(flow: Gate) -> Argv:
     return (*words, str(flow.peer), flow.protocol, "dport", flow.ports("-"), "accept")
 
 
-def plain(flow: Gate) -> Argv:
+def iptables_match(flow: PeerFlow) -> Argv:
     """Returns the match for the flow's packets in iptables syntax, in the order in which iptables prints
     it."""
     incoming = flow.direction is Direction.IN
@@ -435,29 +457,29 @@ def plain(flow: Gate) -> Argv:
     return ("-s" if incoming else "-d", str(flow.peer), *interface_words, *port_words)
 
 
-def _iptables(flow: Gate, place: Place, tag: str) -> Opening:
+def _iptables_rule(flow: PeerFlow, place: BlockingChain, tag: str) -> AcceptRule:
     command = (place.keeper.tool, "-w", "-t", place.table.partition(" ")[2])
-    rule = (*plain(flow), "-m", "comment", "--comment", tag, "-j", "ACCEPT")
+    rule = (*iptables_match(flow), "-m", "comment", "--comment", tag, "-j", "ACCEPT")
     do, undo, check = ((*command, verb, place.chain, *rule) for verb in ("-I", "-D", "-C"))
-    return Opening(place, rule, tag, do, undo, check)
+    return AcceptRule(place, rule, tag, do, undo, check)
 
 
 # The files with the firewall rules for the next boot, and how to add rules to them.
 
-_WORDLESS = re.compile(r'"[^"\n]*"|#[^\n]*')
+_STRING_OR_COMMENT = re.compile(r'"[^"\n]*"|#[^\n]*')
 _INCLUDE = re.compile(r'^\s*include\s+"([^"\n]+)"', re.MULTILINE)
 
 
-def includes(text: str) -> list[str]:
+def included_files(text: str) -> list[str]:
     """Returns the files, or file patterns, that an nft rules file includes."""
     return _INCLUDE.findall(text)
 
 
-def makes(text: str, table: str, chain: str) -> bool:
+def creates_chain(text: str, table: str, chain: str) -> bool:
     """Returns whether an nft rules file creates a chain. `table` includes the family, e.g. `inet
     filter`."""
     family, _, name = table.partition(" ")
-    text = _WORDLESS.sub("", text)
+    text = _STRING_OR_COMMENT.sub("", text)
     family_pattern = rf"(?:{family}\s+)?" if family == "ip" else rf"{family}\s+"
     for match in re.finditer(rf"\btable\s+{family_pattern}{re.escape(name)}\s*\{{", text):
         if re.search(rf"\bchain\s+{re.escape(chain)}\s*\{{", _block(text, match.end())):
@@ -479,7 +501,7 @@ def _block(text: str, start: int) -> str:
     return text[start:]
 
 
-def with_nft(text: str, rules: Iterable[Opening]) -> str:
+def add_nft_rules(text: str, rules: Iterable[AcceptRule]) -> str:
     """Appends rules to an nft rules file: each goes to the head of its chain, after all chains are
     created."""
     lines = []
@@ -498,7 +520,7 @@ def with_nft(text: str, rules: Iterable[Opening]) -> str:
     return text + newline + "".join(f"{line}\n" for line in lines) if lines else text
 
 
-def with_iptables(text: str, rules: Iterable[Opening]) -> str:
+def add_iptables_rules(text: str, rules: Iterable[AcceptRule]) -> str:
     """Adds rules to a file for iptables-restore: at the head of their chain, after the table's
     other content."""
     lines = text.split("\n")
@@ -527,18 +549,22 @@ def _quoted(word: str) -> str:
 # ufw treats rules that differ only in action and comment as the same rule (ufw/common.py, `match`).
 # It then does not add the new rule, and deleting the new rule would remove the old one.
 
-FILES = ("/etc/ufw/user.rules", "/etc/ufw/user6.rules")
-_MARK = "### tuple ### "
+UFW_RULE_FILES = ("/etc/ufw/user.rules", "/etc/ufw/user6.rules")
+_UFW_RULE_PREFIX = "### tuple ### "
 
 
-def known(texts: list[str], flow: Gate) -> bool:
+def has_ufw_rule(texts: list[str], flow: PeerFlow) -> bool:
     """Returns whether ufw already has a rule for the flow, whatever its action. `texts` are the contents of
     ufw's rule files."""
-    lines = (line for text in texts for line in text.splitlines() if line.startswith(_MARK))
-    return any(line.removeprefix(_MARK).split()[1:7] == _words(flow) for line in lines)
+    lines = (
+        line for text in texts for line in text.splitlines() if line.startswith(_UFW_RULE_PREFIX)
+    )
+    return any(
+        line.removeprefix(_UFW_RULE_PREFIX).split()[1:7] == _ufw_fields(flow) for line in lines
+    )
 
 
-def _words(flow: Gate) -> list[str]:
+def _ufw_fields(flow: PeerFlow) -> list[str]:
     """Returns the fields by which ufw stores the flow's rule: protocol, destination port and address,
     source port and address, and direction with interface."""
     anywhere = "0.0.0.0/0" if flow.peer.family == 4 else "::/0"

@@ -6,20 +6,27 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from hadoctor.model.firewall.nft_match import NamedSet, Sets, asked, element, family_of, match
+from hadoctor.model.firewall.nft_match import (
+    NamedSet,
+    NamedSets,
+    family_of,
+    parse_element,
+    parse_left_side,
+    parse_match,
+)
 from hadoctor.model.firewall.ruleset import (
     Action,
     Chain,
-    Choice,
-    Doubt,
-    Rule,
+    FirewallRule,
+    RuleCondition,
     RuleSet,
     Table,
-    Test,
+    UncertainCondition,
     Verb,
+    VerdictMap,
 )
 
-_NOT_READ = "the output of nft cannot be read"
+_UNREADABLE = "the output of nft cannot be read"
 PRIORITIES = {
     "raw": -300,
     "mangle": -150,
@@ -38,14 +45,14 @@ def read(text: str) -> RuleSet:
         content = json.loads(text) if text.strip() else {"nftables": []}
     except (ValueError, RecursionError) as error:
         # nft 1.0.6 stops halfway if a table is dormant.
-        return RuleSet(blind=(f"{_NOT_READ}: {error}",))
+        return RuleSet(blind=(f"{_UNREADABLE}: {error}",))
     objects = content.get("nftables") if isinstance(content, dict) else None
     if not isinstance(objects, list):
-        return RuleSet(blind=(f"{_NOT_READ}: there is no list 'nftables' in it",))
-    return _Reader(objects).ruleset()
+        return RuleSet(blind=(f"{_UNREADABLE}: there is no list 'nftables' in it",))
+    return _RuleSetBuilder(objects).ruleset()
 
 
-class _Reader:
+class _RuleSetBuilder:
     """Groups nft's flat list of JSON objects by table and chain, and builds the rule set from them."""
 
     def __init__(self, objects: list[Any]) -> None:
@@ -73,7 +80,7 @@ class _Reader:
             self._chains.setdefault(table, {})[name] = body
         elif kind == "rule":
             self._rules.setdefault((*table, str(body.get("chain"))), []).append(body)
-            self._written.update((*table, name) for name in _written(body.get("expr")))
+            self._written.update((*table, name) for name in _updated_sets(body.get("expr")))
         elif kind in ("set", "map"):
             self._sets.setdefault(table, {})[name] = body
 
@@ -83,26 +90,26 @@ class _Reader:
     def _table(self, key: tuple[str, str], table_body: dict[str, Any]) -> Table:
         family, name = key
         named_sets = {
-            set_name: NamedSet(_elements(body), self._doubt((*key, set_name), body))
+            set_name: NamedSet(_elements(body), self._set_uncertainty((*key, set_name), body))
             for set_name, body in self._sets.get(key, {}).items()
         }
-        sets = Sets(named_sets)
+        sets = NamedSets(named_sets)
         chains = {
             chain: self._chain((*key, chain), body, sets)
             for chain, body in self._chains.get(key, {}).items()
         }
-        return Table(family, name, chains, dormant="dormant" in _words(table_body.get("flags")))
+        return Table(family, name, chains, dormant="dormant" in _strings(table_body.get("flags")))
 
-    def _doubt(self, key: tuple[str, str, str], body: dict[str, Any]) -> str:
+    def _set_uncertainty(self, key: tuple[str, str, str], body: dict[str, Any]) -> str:
         """Returns why the set may have other elements than those listed, or an empty string."""
         if key in self._written:
             return f"rules add elements to the set '{key[2]}'"
-        if "timeout" in body or {"timeout", "dynamic"} & set(_words(body.get("flags"))):
+        if "timeout" in body or {"timeout", "dynamic"} & set(_strings(body.get("flags"))):
             return f"the elements of the set '{key[2]}' change"
         return ""
 
-    def _chain(self, key: tuple[str, str, str], body: dict[str, Any], sets: Sets) -> Chain:
-        rules = tuple(_rule(key, rule_body, sets) for rule_body in self._rules.get(key, ()))
+    def _chain(self, key: tuple[str, str, str], body: dict[str, Any], sets: NamedSets) -> Chain:
+        rules = tuple(_parse_rule(key, rule_body, sets) for rule_body in self._rules.get(key, ()))
         hook, priority = body.get("hook"), body.get("prio")
         if not isinstance(hook, str):
             return Chain(key[2], rules)
@@ -110,16 +117,16 @@ class _Reader:
             priority = PRIORITIES.get(priority, 0)
         policy = Verb.DROP if body.get("policy") == "drop" else Verb.ACCEPT
         number = priority if isinstance(priority, int) else 0
-        devices = tuple(_words(body.get("dev")))
+        devices = tuple(_strings(body.get("dev")))
         return Chain(key[2], rules, hook, number, policy, str(body.get("type")), devices)
 
 
-def _rule(key: tuple[str, str, str], body: dict[str, Any], sets: Sets) -> Rule:
+def _parse_rule(key: tuple[str, str, str], body: dict[str, Any], sets: NamedSets) -> FirewallRule:
     family, table, chain = key
     expressions = body.get("expr")
-    parsed = statements(expressions, sets)
+    parsed = parse_statements(expressions, sets)
     handle, comment = body.get("handle"), body.get("comment")
-    return Rule(
+    return FirewallRule(
         rule_text(expressions, comment),
         parsed.tests,
         parsed.action,
@@ -136,13 +143,13 @@ def _elements(body: dict[str, Any]) -> tuple[Any, ...]:
     return tuple(elements) if isinstance(elements, list) else ()
 
 
-def _words(value: Any) -> list[str]:
+def _strings(value: Any) -> list[str]:
     """Returns the strings in a JSON value that is either a list or a single item."""
     items = value if isinstance(value, list) else [value]
     return [word for word in items if isinstance(word, str)]
 
 
-def _written(expressions: Any) -> Iterator[str]:
+def _updated_sets(expressions: Any) -> Iterator[str]:
     """Yields the names of the sets to which a rule's statements add elements."""
     for statement in expressions if isinstance(expressions, list) else ():
         for kind in ("set", "map"):
@@ -162,7 +169,7 @@ _VERBS = {
     "return": Verb.RETURN,
     "continue": Verb.NEXT,
 }
-_HARMLESS = frozenset(
+_IGNORED_STATEMENTS = frozenset(
     (
         "counter",
         "log",
@@ -177,7 +184,7 @@ _HARMLESS = frozenset(
         "reset",
     )
 )
-_UNKNOWN = {
+_UNCERTAIN_ACTIONS = {
     "queue": "it leaves the decision to a program",
     "tproxy": "it is redirected to a local port",
     "redirect": "its destination is rewritten",
@@ -187,14 +194,14 @@ _UNKNOWN = {
     "fwd": "it is sent out through another interface",
     "synproxy": "a proxy answers it",
 }
-_DOUBTS = {
+_UNCERTAIN_STATEMENTS = {
     "limit": "it limits the packet rate",
     "quota": "it has a quota",
     "ct count": "it limits the number of connections",
     "meter": "it has a limit per address",
 }
 # Writing to these fields does not affect the conditions that hadoctor evaluates: marks are always unknown.
-_KEPT = {
+_HARMLESS_FIELDS = {
     ("meta", "mark"),
     ("meta", "priority"),
     ("meta", "nftrace"),
@@ -211,57 +218,57 @@ _KEPT = {
     ("ip6", "hoplimit"),
     ("ip6", "flowlabel"),
 }
-TARGETS_ON = frozenset(
+NON_TERMINATING_TARGETS = frozenset(
     "AUDIT CHECKSUM CLASSIFY CONNMARK CONNSECMARK DSCP HL HMARK IDLETIMER LED LOG MARK NFLOG RATEEST"
     " SECMARK SET TCPMSS TCPOPTSTRIP TEE TOS TRACE TTL ULOG".split()
 )
 """Targets of iptables after which evaluation continues with the next rule."""
 
 
-class Done(NamedTuple):
+class ParsedStatements(NamedTuple):
     """The conditions and the action of a rule, and whether it disables connection tracking."""
 
-    tests: tuple[Test, ...]
-    action: Action | Choice
+    tests: tuple[RuleCondition, ...]
+    action: Action | VerdictMap
     untrack: bool
 
 
-def statements(expressions: Any, sets: Sets) -> Done:
+def parse_statements(expressions: Any, sets: NamedSets) -> ParsedStatements:
     """Parses the statements of a rule, up to the first one that gives a verdict."""
-    tests: list[Test] = []
+    tests: list[RuleCondition] = []
     untrack = False
     for statement in expressions if isinstance(expressions, list) else ["not a list"]:
         if not isinstance(statement, dict) or len(statement) != 1:
             # For example a chain without a name, for which nft has no JSON and prints text.
-            return Done(
-                tuple(tests), _unknown("hadoctor cannot evaluate a statement in it"), untrack
+            return ParsedStatements(
+                tuple(tests), _unknown_action("hadoctor cannot evaluate a statement in it"), untrack
             )
         ((kind, body),) = statement.items()
         if kind == "match":
-            tests += match(body, sets)
-        elif kind in _DOUBTS:
-            tests.append(Doubt(_DOUBTS[kind]))
+            tests += parse_match(body, sets)
+        elif kind in _UNCERTAIN_STATEMENTS:
+            tests.append(UncertainCondition(_UNCERTAIN_STATEMENTS[kind]))
         elif kind == "notrack":
             untrack = True
         elif kind in ("set", "map"):
-            tests += _update(body)
+            tests += _set_update_conditions(body)
         elif kind == "vmap":
-            preconditions, verdict_map = _choice(body, sets)
-            return Done((*tests, *preconditions), verdict_map, untrack)
+            preconditions, verdict_map = _parse_verdict_map(body, sets)
+            return ParsedStatements((*tests, *preconditions), verdict_map, untrack)
         elif kind == "xt" and not _is_target(body):
-            tests.append(Doubt("it has an iptables match that nft does not show"))
-        elif kind not in _HARMLESS:
-            action = _action(kind, body)
+            tests.append(UncertainCondition("it has an iptables match that nft does not show"))
+        elif kind not in _IGNORED_STATEMENTS:
+            action = _parse_action(kind, body)
             if action.verb is not Verb.NEXT:
-                return Done(tuple(tests), action, untrack)
-    return Done(tuple(tests), NEXT, untrack)
+                return ParsedStatements(tuple(tests), action, untrack)
+    return ParsedStatements(tuple(tests), NEXT, untrack)
 
 
-def _unknown(why: str) -> Action:
+def _unknown_action(why: str) -> Action:
     return Action(Verb.UNKNOWN, why)
 
 
-def _action(kind: str, body: Any) -> Action:
+def _parse_action(kind: str, body: Any) -> Action:
     if kind in _VERBS:
         return Action(_VERBS[kind])
     if kind in ("jump", "goto"):
@@ -270,21 +277,23 @@ def _action(kind: str, body: Any) -> Action:
         return (
             Action(verb, target)
             if isinstance(target, str)
-            else _unknown(f"it has a {kind} without a target")
+            else _unknown_action(f"it has a {kind} without a target")
         )
     if kind == "mangle":
-        return NEXT if _kept(body) else _unknown("the packet is changed")
+        return NEXT if _is_harmless_mangle(body) else _unknown_action("the packet is changed")
     if kind == "xt":
-        known = isinstance(body, dict) and body.get("name") in TARGETS_ON
-        return NEXT if known else _unknown("it has an iptables target that nft does not show")
-    return _unknown(_UNKNOWN.get(kind, f"hadoctor cannot evaluate '{kind}'"))
+        known = isinstance(body, dict) and body.get("name") in NON_TERMINATING_TARGETS
+        return (
+            NEXT if known else _unknown_action("it has an iptables target that nft does not show")
+        )
+    return _unknown_action(_UNCERTAIN_ACTIONS.get(kind, f"hadoctor cannot evaluate '{kind}'"))
 
 
 def _is_target(body: Any) -> bool:
     return not (isinstance(body, dict) and body.get("type") == "match")
 
 
-def _kept(body: Any) -> bool:
+def _is_harmless_mangle(body: Any) -> bool:
     """Returns whether a `mangle` statement only writes to a field that does not affect the evaluation."""
     key = body.get("key") if isinstance(body, dict) else None
     if not isinstance(key, dict) or len(key) != 1:
@@ -293,26 +302,32 @@ def _kept(body: Any) -> bool:
     if not isinstance(inner, dict):
         return False
     if kind == "payload":
-        return (inner.get("protocol"), inner.get("field")) in _KEPT
-    return kind in ("tcp option",) or (kind, inner.get("key")) in _KEPT
+        return (inner.get("protocol"), inner.get("field")) in _HARMLESS_FIELDS
+    return kind in ("tcp option",) or (kind, inner.get("key")) in _HARMLESS_FIELDS
 
 
-def _update(body: Any) -> list[Test]:
+def _set_update_conditions(body: Any) -> list[RuleCondition]:
     """Returns the conditions of a statement that adds an element to a set. If the element has a limit, the
     rest of the rule depends on that limit."""
     inner = body.get("stmt") if isinstance(body, dict) else None
     only_counters = isinstance(inner, list) and all(
         isinstance(statement, dict) and "counter" in statement for statement in inner
     )
-    return [] if inner is None or only_counters else [Doubt(_DOUBTS["meter"])]
+    return (
+        []
+        if inner is None or only_counters
+        else [UncertainCondition(_UNCERTAIN_STATEMENTS["meter"])]
+    )
 
 
-def _choice(body: Any, sets: Sets) -> tuple[tuple[Test, ...], Action | Choice]:
+def _parse_verdict_map(
+    body: Any, sets: NamedSets
+) -> tuple[tuple[RuleCondition, ...], Action | VerdictMap]:
     """Parses a `vmap` statement. Returns its preconditions and the verdict map, or an unknown action if the
     map cannot be evaluated."""
     if not isinstance(body, dict):
-        return (), _unknown("hadoctor cannot evaluate its verdict map")
-    left = asked(body.get("key"))
+        return (), _unknown_action("hadoctor cannot evaluate its verdict map")
+    left = parse_left_side(body.get("key"))
     data = body.get("data")
     items: Any = data.get("set") if isinstance(data, dict) else None
     uncertainty = ""
@@ -320,47 +335,47 @@ def _choice(body: Any, sets: Sets) -> tuple[tuple[Test, ...], Action | Choice]:
         named = sets.get(data[1:])
         items, uncertainty = (named.elements, named.doubt) if named else (None, "")
     if items is None or not isinstance(items, list | tuple):
-        return left.needs, _unknown("hadoctor cannot evaluate its verdict map")
+        return left.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
     if left.why:
-        return left.needs, _unknown(left.why)
+        return left.needs, _unknown_action(left.why)
     family = family_of(left)
     entries = []
     otherwise = None
     for item in items:
-        entry = _entry(item)
+        entry = _parse_map_entry(item)
         if entry is None:
-            return left.needs, _unknown("hadoctor cannot evaluate its verdict map")
+            return left.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
         value, action = entry
         if value == "*":
             otherwise = action
             continue
-        key = element(value, left.fields, family)
+        key = parse_element(value, left.fields, family)
         if key is None:
-            return left.needs, _unknown("hadoctor cannot evaluate its verdict map")
+            return left.needs, _unknown_action("hadoctor cannot evaluate its verdict map")
         entries.append((key, action))
-    return left.needs, Choice(left.fields, tuple(entries), otherwise, uncertainty)
+    return left.needs, VerdictMap(left.fields, tuple(entries), otherwise, uncertainty)
 
 
-def _entry(item: Any) -> tuple[Any, Action] | None:
+def _parse_map_entry(item: Any) -> tuple[Any, Action] | None:
     if not (isinstance(item, list | tuple) and len(item) == 2):
         return None
     value, verdict = item
     if not isinstance(verdict, dict) or len(verdict) != 1:
         return None
     ((kind, body),) = verdict.items()
-    return value, _action(kind, body)
+    return value, _parse_action(kind, body)
 
 
 # Formats a rule from nft's JSON in nft's own syntax, as the JSON does not include the text.
 
-_DEPTH = 12
-_LONGEST = 8
+_MAX_NESTING = 12
+_MAX_SHOWN_ELEMENTS = 8
 """How many elements of a set are shown; some sets contain the addresses of whole countries."""
 
 
 def rule_text(expressions: Any, comment: object = None) -> str:
     parts = (
-        [_statement(expression) for expression in expressions]
+        [_format_statement(expression) for expression in expressions]
         if isinstance(expressions, list)
         else []
     )
@@ -369,15 +384,18 @@ def rule_text(expressions: Any, comment: object = None) -> str:
     return " ".join(part for part in parts if part)
 
 
-def _statement(statement: Any) -> str:
+def _format_statement(statement: Any) -> str:
     if not isinstance(statement, dict) or len(statement) != 1:
         return " ".join(str(statement).split())[:200]
     ((kind, body),) = statement.items()
     if kind == "match" and isinstance(body, dict):
-        return _match(body)
+        return _format_match(body)
     if kind == "vmap" and isinstance(body, dict):
         key, data = body.get("key"), body.get("data")
-        return f"{_value(key)} vmap {_value(_quoted(data) if _is_name(key) else data)}"
+        return (
+            f"{_format_value(key)} vmap"
+            f" {_format_value(_quote_names(data) if _is_interface(key) else data)}"
+        )
     if kind == "counter":
         return "counter"
     if kind == "reject" and isinstance(body, dict):
@@ -393,75 +411,78 @@ def _statement(statement: Any) -> str:
     if kind == "ct count" and isinstance(body, dict):
         return f"ct count {'over ' if body.get('inv') else ''}{body.get('val')}"
     if kind == "mangle" and isinstance(body, dict):
-        return f"{_value(body.get('key'))} set {_value(body.get('value'))}"
+        return f"{_format_value(body.get('key'))} set {_format_value(body.get('value'))}"
     if kind in ("jump", "goto") and isinstance(body, dict):
         return f"{kind} {body.get('target')}"
     if kind in ("set", "map") and isinstance(body, dict):
-        return f"{body.get('op')} {body.get('set')} {{ {_value(body.get('elem'))} }}"
+        return f"{body.get('op')} {body.get('set')} {{ {_format_value(body.get('elem'))} }}"
     if kind == "xt" and isinstance(body, dict):
         return f"xt {body.get('type')} {body.get('name')}"
-    return f"{kind} {_value(body)}" if body is not None else kind
+    return f"{kind} {_format_value(body)}" if body is not None else kind
 
 
-def _match(body: dict[str, Any]) -> str:
+def _format_match(body: dict[str, Any]) -> str:
     op = body.get("op")
     sign = "" if op in ("==", "in", None) else f"{op} "
     left = body.get("left")
-    right = _quoted(body.get("right")) if _is_name(left) else body.get("right")
+    right = _quote_names(body.get("right")) if _is_interface(left) else body.get("right")
     masked = isinstance(left, dict) and "&" in left
     sign = "== " if masked and not sign else sign
     if isinstance(right, list):
-        return f"{_value(left)} {sign}{','.join(_value(item) for item in right)}"
+        return f"{_format_value(left)} {sign}{','.join(_format_value(item) for item in right)}"
     if isinstance(right, bool) and isinstance(left, dict) and ("fib" in left or "rt" in left):
-        return f"{_value(left)} {sign}{'exists' if right else 'missing'}"
-    return f"{_value(left)} {sign}{_value(right)}"
+        return f"{_format_value(left)} {sign}{'exists' if right else 'missing'}"
+    return f"{_format_value(left)} {sign}{_format_value(right)}"
 
 
-def _is_name(left: Any) -> bool:
+def _is_interface(left: Any) -> bool:
     """Returns whether the left side of a match is an interface, whose names nft quotes."""
     meta = left.get("meta") if isinstance(left, dict) else None
     return isinstance(meta, dict) and str(meta.get("key")) in ("iif", "iifname", "oif", "oifname")
 
 
-def _quoted(right: Any) -> Any:
+def _quote_names(right: Any) -> Any:
     if isinstance(right, str):
         return right if right.startswith("@") or right == "*" else f'"{right}"'
     items = right.get("set") if isinstance(right, dict) else None
     if not isinstance(items, list):
         return right
     return {
-        "set": [[_quoted(item[0]), *item[1:]] if _pairs(item) else _quoted(item) for item in items]
+        "set": [
+            [_quote_names(item[0]), *item[1:]] if _is_pair(item) else _quote_names(item)
+            for item in items
+        ]
     }
 
 
-def _pairs(item: Any) -> bool:
+def _is_pair(item: Any) -> bool:
     return isinstance(item, list) and len(item) == 2
 
 
-def _value(value: Any, depth: int = 0) -> str:
-    if depth > _DEPTH:
+def _format_value(value: Any, depth: int = 0) -> str:
+    if depth > _MAX_NESTING:
         return "…"
     if isinstance(value, list):
-        return _several(value, depth)
+        return _format_elements(value, depth)
     if not isinstance(value, dict) or not value:
         return "" if value is None or value == {} else str(value)
     kind, body = next(iter(value.items()))
     if isinstance(body, dict):
-        return _named(kind, body, depth)
+        return _format_object(kind, body, depth)
     if kind == "set" and isinstance(body, list):
-        return f"{{ {_several(body, depth)} }}"
+        return f"{{ {_format_elements(body, depth)} }}"
     if kind == "concat" and isinstance(body, list):
-        return " . ".join(_value(part, depth + 1) for part in body)
+        return " . ".join(_format_value(part, depth + 1) for part in body)
     if kind == "range" and isinstance(body, list):
-        return "-".join(_value(part, depth + 1) for part in body)
+        return "-".join(_format_value(part, depth + 1) for part in body)
     if kind in ("&", "|", "^") and isinstance(body, list):
-        return f" {kind} ".join(_value(part, depth + 1) for part in body)
+        return f" {kind} ".join(_format_value(part, depth + 1) for part in body)
     if kind in ("jump", "goto"):
         return f"{kind} {body}"
-    return kind if body is None else f"{kind} {_value(body, depth + 1)}"
+    return kind if body is None else f"{kind} {_format_value(body, depth + 1)}"
 
 
-def _named(kind: str, body: dict[str, Any], depth: int) -> str:
+def _format_object(kind: str, body: dict[str, Any], depth: int) -> str:
     if kind == "meta":
         key = str(body.get("key"))
         plain = key.startswith(("iif", "oif", "sk"))
@@ -477,22 +498,22 @@ def _named(kind: str, body: dict[str, Any], depth: int) -> str:
         names = flags if isinstance(flags, list) else [flags]
         return f"fib {' . '.join(map(str, names))} {body.get('result')}"
     if kind == "prefix":
-        return f"{_value(body.get('addr'), depth + 1)}/{body.get('len')}"
+        return f"{_format_value(body.get('addr'), depth + 1)}/{body.get('len')}"
     if kind == "elem":
-        return _value(body.get("val"), depth + 1)
+        return _format_value(body.get("val"), depth + 1)
     if kind in ("jump", "goto"):
         return f"{kind} {body.get('target')}"
-    inner = " ".join(f"{key} {_value(value, depth + 1)}" for key, value in body.items())
+    inner = " ".join(f"{key} {_format_value(value, depth + 1)}" for key, value in body.items())
     return f"{kind} {inner}"
 
 
-def _several(items: list[Any], depth: int) -> str:
-    shown = [_pair(item, depth) for item in items[:_LONGEST]]
-    return ", ".join([*shown, "…"] if len(items) > _LONGEST else shown)
+def _format_elements(items: list[Any], depth: int) -> str:
+    shown = [_format_element(item, depth) for item in items[:_MAX_SHOWN_ELEMENTS]]
+    return ", ".join([*shown, "…"] if len(items) > _MAX_SHOWN_ELEMENTS else shown)
 
 
-def _pair(item: Any, depth: int) -> str:
+def _format_element(item: Any, depth: int) -> str:
     """Formats an element of a set, or a `key : value` pair of a map."""
     if isinstance(item, list) and len(item) == 2 and isinstance(item[1], dict):
-        return f"{_value(item[0], depth + 1)} : {_value(item[1], depth + 1)}"
-    return _value(item, depth + 1)
+        return f"{_format_value(item[0], depth + 1)} : {_format_value(item[1], depth + 1)}"
+    return _format_value(item, depth + 1)

@@ -9,29 +9,36 @@ from hadoctor.model.firewall import ruleset
 from hadoctor.model.firewall.ruleset import (
     PROTOCOLS,
     Component,
-    Condition,
-    Doubt,
     Element,
-    Field,
-    Numbers,
-    Pool,
-    Test,
-    pool,
+    FieldCondition,
+    NumberSet,
+    PacketField,
+    RuleCondition,
+    UncertainCondition,
+    ValueSet,
+    value_set,
 )
 
 # Matches and maps in nft's JSON: the right side, sets and operators.
 
 _FAMILIES = {"ipv4": 4, "ipv6": 6, "ip": 4, "ip6": 6, "arp": 0, "vlan": 0, "8021q": 0, "8021ad": 0}
-_ADDRESSES = (Field.SADDR, Field.DADDR)
-_NAMES = (Field.IIF, Field.OIF, Field.CAST, Field.SOURCE_TYPE, Field.DESTINATION_TYPE, Field.STATE)
-_CASTS = {"unicast": "host"}
+_ADDRESS_FIELDS = (PacketField.SADDR, PacketField.DADDR)
+_NAME_FIELDS = (
+    PacketField.IIF,
+    PacketField.OIF,
+    PacketField.CAST,
+    PacketField.SOURCE_TYPE,
+    PacketField.DESTINATION_TYPE,
+    PacketField.STATE,
+)
+_PACKET_TYPE_ALIASES = {"unicast": "host"}
 # ct status and ct state may also be printed as bare numbers; only these words have a known meaning.
-_WORDS = {
-    Field.STATUS: {"dnat", "snat"},
-    Field.WAY: {"original", "reply"},
-    Field.STATE: {"new", "established", "related", "invalid", "untracked"},
+_FIELD_KEYWORDS = {
+    PacketField.STATUS: {"dnat", "snat"},
+    PacketField.CT_DIRECTION: {"original", "reply"},
+    PacketField.STATE: {"new", "established", "related", "invalid", "untracked"},
 }
-_HIGHEST = (1 << 128) - 1
+_MAX_VALUE = (1 << 128) - 1
 
 
 class NamedSet(NamedTuple):
@@ -41,41 +48,43 @@ class NamedSet(NamedTuple):
     doubt: str = ""
 
 
-class Sets:
+class NamedSets:
     """The named sets of a table. Each set is parsed once for each combination of fields and address
     family."""
 
     def __init__(self, sets: Mapping[str, NamedSet]) -> None:
         self._sets = sets
-        self._read: dict[tuple[str, tuple[Field, ...], int], Pool | None] = {}
+        self._read: dict[tuple[str, tuple[PacketField, ...], int], ValueSet | None] = {}
 
     def get(self, name: str) -> NamedSet | None:
         return self._sets.get(name)
 
-    def pool(self, name: str, fields: tuple[Field, ...], family: int) -> Pool | None:
+    def pool(self, name: str, fields: tuple[PacketField, ...], family: int) -> ValueSet | None:
         key = name, fields, family
         if key not in self._read:
             named = self._sets.get(name)
-            self._read[key] = read_pool(named.elements, fields, family) if named else None
+            self._read[key] = parse_elements(named.elements, fields, family) if named else None
         return self._read[key]
 
 
-def family_of(left: Asked) -> int:
+def family_of(left: LeftSide) -> int:
     """Returns the address family, 4 or 6, that the left side of a match requires; 4 if it requires none."""
     for precondition in left.needs:
-        if isinstance(precondition, Condition) and precondition.fields == (Field.FAMILY,):
-            return 4 if precondition.holds({Field.FAMILY: (4, 4)}) else 6
+        if isinstance(precondition, FieldCondition) and precondition.fields == (
+            PacketField.FAMILY,
+        ):
+            return 4 if precondition.holds({PacketField.FAMILY: (4, 4)}) else 6
     return 4
 
 
-def match(statement: Any, sets: Sets) -> list[Test]:
+def parse_match(statement: Any, sets: NamedSets) -> list[RuleCondition]:
     """Returns the conditions for a match statement, `{"op": …, "left": …, "right": …}`."""
     if not isinstance(statement, dict):
-        return [Doubt("hadoctor cannot evaluate the match")]
-    left = asked(statement.get("left"))
+        return [UncertainCondition("hadoctor cannot evaluate the match")]
+    left = parse_left_side(statement.get("left"))
     tests = list(left.needs)
     if left.why:
-        return [*tests, Doubt(left.why)]
+        return [*tests, UncertainCondition(left.why)]
     op, right = statement.get("op", "=="), statement.get("right")
     negated = op in ("!=", "!")
     family = family_of(left)
@@ -83,19 +92,19 @@ def match(statement: Any, sets: Sets) -> list[Test]:
         named = sets.get(right[1:])
         values = sets.pool(right[1:], left.fields, family)
         if named is not None and named.doubt:
-            unsure = negated or any(map(_metered, named.elements))
-            listed = None if values is None or unsure else Condition(left.fields, values)
-            return [*tests, Doubt(named.doubt, listed)]
+            unsure = negated or any(map(_is_metered, named.elements))
+            listed = None if values is None or unsure else FieldCondition(left.fields, values)
+            return [*tests, UncertainCondition(named.doubt, listed)]
     elif op in ("<", ">", "<=", ">="):
-        values = _compared(op, right, left.fields, family)
+        values = _comparison_range(op, right, left.fields, family)
     else:
-        values = _pool(right, op, left.fields, family)
+        values = _parse_right_side(right, op, left.fields, family)
     if values is None or op not in ("==", "in", "!=", "!", "<", ">", "<=", ">="):
-        return [*tests, Doubt("hadoctor cannot evaluate the value")]
-    return [*tests, Condition(left.fields, values, negated)]
+        return [*tests, UncertainCondition("hadoctor cannot evaluate the value")]
+    return [*tests, FieldCondition(left.fields, values, negated)]
 
 
-def _metered(item: Any) -> bool:
+def _is_metered(item: Any) -> bool:
     """Returns whether an element of a set matches only within a limit or quota of its own."""
     inner = item.get("elem") if isinstance(item, dict) else None
     return isinstance(inner, dict) and not inner.keys() <= {
@@ -107,44 +116,48 @@ def _metered(item: Any) -> bool:
     }
 
 
-def _pool(right: Any, op: str, fields: tuple[Field, ...], family: int) -> Pool | None:
+def _parse_right_side(
+    right: Any, op: str, fields: tuple[PacketField, ...], family: int
+) -> ValueSet | None:
     """Returns the values on the right side of a match, or None if they cannot be evaluated."""
     if isinstance(right, dict) and isinstance(right.get("set"), list):
-        return read_pool(right["set"], fields, family)
+        return parse_elements(right["set"], fields, family)
     flags = right.get("|") if isinstance(right, dict) else right
     if isinstance(flags, list):
         # Flags match if any is set. With == exactly these would have to be set.
-        return read_pool(flags, fields, family) if op != "==" else None
-    return read_pool([right], fields, family)
+        return parse_elements(flags, fields, family) if op != "==" else None
+    return parse_elements([right], fields, family)
 
 
-def _compared(op: str, right: Any, fields: tuple[Field, ...], family: int) -> Pool | None:
+def _comparison_range(
+    op: str, right: Any, fields: tuple[PacketField, ...], family: int
+) -> ValueSet | None:
     """Returns the range of values that satisfy a comparison with `<`, `<=`, `>` or `>=`, or None if `right`
     is not numeric."""
-    span = component(right, fields[0], family) if len(fields) == 1 else None
+    span = parse_component(right, fields[0], family) if len(fields) == 1 else None
     if not isinstance(span, tuple):
         return None
     low, high = span
     if op == "<":
-        return pool([((0, low - 1),)] if low > 0 else [])
+        return value_set([((0, low - 1),)] if low > 0 else [])
     if op == "<=":
-        return pool([((0, high),)])
-    return pool([((high + 1 if op == ">" else low, _HIGHEST),)])
+        return value_set([((0, high),)])
+    return value_set([((high + 1 if op == ">" else low, _MAX_VALUE),)])
 
 
-def read_pool(items: Any, fields: tuple[Field, ...], family: int) -> Pool | None:
+def parse_elements(items: Any, fields: tuple[PacketField, ...], family: int) -> ValueSet | None:
     """Parses the elements of a set. Returns None if an element cannot be read, as the set could then
     contain any value."""
     elements: list[Element] = []
     for item in items:
-        parsed = element(item, fields, family)
+        parsed = parse_element(item, fields, family)
         if parsed is None:
             return None
         elements.append(parsed)
-    return pool(elements)
+    return value_set(elements)
 
 
-def element(item: Any, fields: tuple[Field, ...], family: int) -> Element | None:
+def parse_element(item: Any, fields: tuple[PacketField, ...], family: int) -> Element | None:
     """Parses an element of a set into one value per field, or returns None if it cannot be read."""
     if isinstance(item, dict) and isinstance(item.get("elem"), dict):
         item = item["elem"].get("val")
@@ -155,182 +168,194 @@ def element(item: Any, fields: tuple[Field, ...], family: int) -> Element | None
         parts = ["*"] * len(fields)
     if len(parts) != len(fields):
         return None
-    values = [component(part, field, family) for part, field in zip(parts, fields, strict=True)]
+    values = [
+        parse_component(part, field, family) for part, field in zip(parts, fields, strict=True)
+    ]
     known = tuple(value for value in values if value is not None)
     return known if len(known) == len(values) else None
 
 
-def component(item: Any, field: Field, family: int) -> Component | None:
+def parse_component(item: Any, field: PacketField, family: int) -> Component | None:
     """Parses one value in the notation of `field`, or returns None if it cannot be read."""
-    if field is Field.RETURN:
+    if field is PacketField.RETURN:
         return {False: "missing", True: "found"}.get(item) if isinstance(item, bool) else None
-    if field in _WORDS:
-        return item if isinstance(item, str) and item in _WORDS[field] else None
-    if field in _NAMES:
-        return _name(item, field)
+    if field in _FIELD_KEYWORDS:
+        return item if isinstance(item, str) and item in _FIELD_KEYWORDS[field] else None
+    if field in _NAME_FIELDS:
+        return _parse_name(item, field)
     if item == "*":
-        return (0, _HIGHEST)
+        return (0, _MAX_VALUE)
     if isinstance(item, dict):
-        return _span(item, field, family)
-    number = _number(item, field, family)
+        return _parse_range(item, field, family)
+    number = _parse_number(item, field, family)
     return None if number is None else (number, number)
 
 
-def _name(item: Any, field: Field) -> str | None:
+def _parse_name(item: Any, field: PacketField) -> str | None:
     if not isinstance(item, str):
         return None
-    if field is Field.CAST:
-        return _CASTS.get(item, item)
-    if field in (Field.IIF, Field.OIF):
+    if field is PacketField.CAST:
+        return _PACKET_TYPE_ALIASES.get(item, item)
+    if field in (PacketField.IIF, PacketField.OIF):
         # A star that is part of the name is escaped.
         return None if "\\" in item else item
     return item
 
 
-def _span(item: dict[str, Any], field: Field, family: int) -> Component | None:
+def _parse_range(item: dict[str, Any], field: PacketField, family: int) -> Component | None:
     prefix, ends = item.get("prefix"), item.get("range")
-    if isinstance(prefix, dict) and field in _ADDRESSES:
-        return ruleset.network(prefix.get("addr"), prefix.get("len"), family)
+    if isinstance(prefix, dict) and field in _ADDRESS_FIELDS:
+        return ruleset.parse_network(prefix.get("addr"), prefix.get("len"), family)
     if isinstance(ends, list) and len(ends) == 2:
-        low, high = (_number(end, field, family) for end in ends)
+        low, high = (_parse_number(end, field, family) for end in ends)
         if low is not None and high is not None:
             return (low, high)
     return None
 
 
-def _number(item: Any, field: Field, family: int) -> int | None:
-    if field in _ADDRESSES:
-        return ruleset.address(item, family)
-    if field is Field.PROTOCOL:
-        return ruleset.protocol(item)
-    if field is Field.FAMILY:
-        return _FAMILIES.get(item) if isinstance(item, str) else ruleset.number(item)
-    return ruleset.message(item) if field is Field.MESSAGE else ruleset.port(item)
+def _parse_number(item: Any, field: PacketField, family: int) -> int | None:
+    if field in _ADDRESS_FIELDS:
+        return ruleset.parse_address(item, family)
+    if field is PacketField.PROTOCOL:
+        return ruleset.parse_protocol(item)
+    if field is PacketField.FAMILY:
+        return _FAMILIES.get(item) if isinstance(item, str) else ruleset.parse_number(item)
+    return (
+        ruleset.parse_icmpv6_type(item)
+        if field is PacketField.MESSAGE
+        else ruleset.parse_port(item)
+    )
 
 
 # The left side of a match in nft's JSON (libnftables-json(5), 'EXPRESSIONS').
 
 
-class Asked(NamedTuple):
+class LeftSide(NamedTuple):
     """The left side of a match: the packet's fields that it reads, and the preconditions for the
     comparison. For example, `udp dport` requires a udp packet."""
 
-    fields: tuple[Field, ...]
-    needs: tuple[Test, ...] = ()
+    fields: tuple[PacketField, ...]
+    needs: tuple[RuleCondition, ...] = ()
     why: str = ""
     """Why the match cannot be evaluated from the packet's headers; `fields` is then empty."""
 
 
-IP4 = Condition((Field.FAMILY,), Numbers((4,), (4,)))
-IP6 = Condition((Field.FAMILY,), Numbers((6,), (6,)))
-_META = {
-    "nfproto": Field.FAMILY,
-    "protocol": Field.FAMILY,
-    "l4proto": Field.PROTOCOL,
-    "iifname": Field.IIF,
-    "iif": Field.IIF,
-    "oifname": Field.OIF,
-    "oif": Field.OIF,
-    "pkttype": Field.CAST,
+IP4 = FieldCondition((PacketField.FAMILY,), NumberSet((4,), (4,)))
+IP6 = FieldCondition((PacketField.FAMILY,), NumberSet((6,), (6,)))
+_META_FIELDS = {
+    "nfproto": PacketField.FAMILY,
+    "protocol": PacketField.FAMILY,
+    "l4proto": PacketField.PROTOCOL,
+    "iifname": PacketField.IIF,
+    "iif": PacketField.IIF,
+    "oifname": PacketField.OIF,
+    "oif": PacketField.OIF,
+    "pkttype": PacketField.CAST,
 }
-_PAYLOAD = {
-    ("ip", "saddr"): Field.SADDR,
-    ("ip", "daddr"): Field.DADDR,
-    ("ip", "protocol"): Field.PROTOCOL,
-    ("ip", "version"): Field.FAMILY,
-    ("ip6", "saddr"): Field.SADDR,
-    ("ip6", "daddr"): Field.DADDR,
+_PAYLOAD_FIELDS = {
+    ("ip", "saddr"): PacketField.SADDR,
+    ("ip", "daddr"): PacketField.DADDR,
+    ("ip", "protocol"): PacketField.PROTOCOL,
+    ("ip", "version"): PacketField.FAMILY,
+    ("ip6", "saddr"): PacketField.SADDR,
+    ("ip6", "daddr"): PacketField.DADDR,
     # A cluster's packets have no extension headers, so the next header is the protocol.
-    ("ip6", "nexthdr"): Field.PROTOCOL,
-    ("ip6", "version"): Field.FAMILY,
-    ("icmpv6", "type"): Field.MESSAGE,
+    ("ip6", "nexthdr"): PacketField.PROTOCOL,
+    ("ip6", "version"): PacketField.FAMILY,
+    ("icmpv6", "type"): PacketField.MESSAGE,
 }
 
 
-def is_protocol(number: int) -> Condition:
-    return Condition((Field.PROTOCOL,), Numbers((number,), (number,)))
+def protocol_condition(number: int) -> FieldCondition:
+    return FieldCondition((PacketField.PROTOCOL,), NumberSet((number,), (number,)))
 
 
-def asked(left: Any) -> Asked:
+def parse_left_side(left: Any) -> LeftSide:
     """Parses the left side of a match. `left` comes from the input, so it may have any structure."""
     if not isinstance(left, dict) or len(left) != 1:
-        return Asked((), why="hadoctor cannot evaluate the condition")
+        return LeftSide((), why="hadoctor cannot evaluate the condition")
     ((kind, body),) = left.items()
     if kind == "concat" and isinstance(body, list):
-        return _concat(body)
+        return _parse_concat(body)
     if kind == "&" and isinstance(body, list) and body:
         # Single bits of a field. Whether the packet has this field at all is still known.
-        operand = asked(body[0]) if not _bits(body[0]) else Asked(())
-        return Asked((), operand.needs, operand.why or "it checks single bits of a field")
+        operand = parse_left_side(body[0]) if not _is_bitmask(body[0]) else LeftSide(())
+        return LeftSide((), operand.needs, operand.why or "it checks single bits of a field")
     if not isinstance(body, dict):
-        return Asked((), why=f"hadoctor cannot evaluate '{kind}'")
+        return LeftSide((), why=f"hadoctor cannot evaluate '{kind}'")
     if kind == "meta":
-        return _meta(str(body.get("key")))
+        return _parse_meta(str(body.get("key")))
     if kind == "payload":
-        return _payload(str(body.get("protocol")), str(body.get("field")))
+        return _parse_payload(str(body.get("protocol")), str(body.get("field")))
     if kind == "ct":
-        return _ct(str(body.get("key")), body.get("dir"))
+        return _parse_ct(str(body.get("key")), body.get("dir"))
     if kind == "fib":
-        return _fib(str(body.get("result")), body.get("flags"))
+        return _parse_fib(str(body.get("result")), body.get("flags"))
     if kind in ("tcp option", "sctp chunk"):
-        precondition = is_protocol(PROTOCOLS[kind.partition(" ")[0]])
-        return Asked((), (precondition,), f"'{kind}' depends on the packet's content")
-    return Asked((), why=f"hadoctor cannot evaluate '{kind}'")
+        precondition = protocol_condition(PROTOCOLS[kind.partition(" ")[0]])
+        return LeftSide((), (precondition,), f"'{kind}' depends on the packet's content")
+    return LeftSide((), why=f"hadoctor cannot evaluate '{kind}'")
 
 
-def _bits(left: Any) -> bool:
+def _is_bitmask(left: Any) -> bool:
     return isinstance(left, dict) and "&" in left
 
 
-def _concat(parts: list[Any]) -> Asked:
-    fields: list[Field] = []
-    preconditions: list[Test] = []
+def _parse_concat(parts: list[Any]) -> LeftSide:
+    fields: list[PacketField] = []
+    preconditions: list[RuleCondition] = []
     why = ""
     for part in parts:
         nested = isinstance(part, dict) and ("concat" in part or "&" in part)
-        operand = Asked((), why="hadoctor cannot evaluate the condition") if nested else asked(part)
+        operand = (
+            LeftSide((), why="hadoctor cannot evaluate the condition")
+            if nested
+            else parse_left_side(part)
+        )
         fields += operand.fields
         preconditions += operand.needs
         why = why or operand.why
-    return Asked(() if why else tuple(fields), tuple(preconditions), why)
+    return LeftSide(() if why else tuple(fields), tuple(preconditions), why)
 
 
-def _meta(key: str) -> Asked:
-    field = _META.get(key)
-    return Asked((field,)) if field else Asked((), why=f"hadoctor cannot evaluate 'meta {key}'")
+def _parse_meta(key: str) -> LeftSide:
+    field = _META_FIELDS.get(key)
+    return (
+        LeftSide((field,)) if field else LeftSide((), why=f"hadoctor cannot evaluate 'meta {key}'")
+    )
 
 
-def _payload(protocol: str, name: str) -> Asked:
-    preconditions: tuple[Test, ...] = ()
+def _parse_payload(protocol: str, name: str) -> LeftSide:
+    preconditions: tuple[RuleCondition, ...] = ()
     if protocol in ("ip", "ip6"):
         preconditions = (IP4,) if protocol == "ip" else (IP6,)
     elif protocol in PROTOCOLS:
-        preconditions = (is_protocol(PROTOCOLS[protocol]),)
-    field = _PAYLOAD.get((protocol, name))
+        preconditions = (protocol_condition(PROTOCOLS[protocol]),)
+    field = _PAYLOAD_FIELDS.get((protocol, name))
     if field is None and name in ("sport", "dport") and (preconditions or protocol == "th"):
-        field = Field.SPORT if name == "sport" else Field.DPORT
+        field = PacketField.SPORT if name == "sport" else PacketField.DPORT
     if field is None:
-        return Asked((), preconditions, f"hadoctor cannot evaluate '{protocol} {name}'")
-    return Asked((field,), preconditions)
+        return LeftSide((), preconditions, f"hadoctor cannot evaluate '{protocol} {name}'")
+    return LeftSide((field,), preconditions)
 
 
-def _ct(key: str, direction: object) -> Asked:
+def _parse_ct(key: str, direction: object) -> LeftSide:
     if direction is None and key == "state":
-        return Asked((Field.STATE,))
+        return LeftSide((PacketField.STATE,))
     if direction is None and key == "direction":
-        return Asked((Field.WAY,))
+        return LeftSide((PacketField.CT_DIRECTION,))
     if direction is None and key == "status":
-        return Asked((Field.STATUS,))
-    return Asked((), why=f"only the kernel knows 'ct {key}'")
+        return LeftSide((PacketField.STATUS,))
+    return LeftSide((), why=f"only the kernel knows 'ct {key}'")
 
 
-def _fib(result: str, flags: object) -> Asked:
+def _parse_fib(result: str, flags: object) -> LeftSide:
     flag_list = [flags] if isinstance(flags, str) else flags if isinstance(flags, list) else []
     names = {flag for flag in flag_list if isinstance(flag, str)}
     if result == "type" and "daddr" in names:
-        return Asked((Field.DESTINATION_TYPE,))
+        return LeftSide((PacketField.DESTINATION_TYPE,))
     if result == "type" and "saddr" in names:
-        return Asked((Field.SOURCE_TYPE,))
+        return LeftSide((PacketField.SOURCE_TYPE,))
     if result in ("oif", "oifname") and {"saddr", "iif"} <= names:
-        return Asked((Field.RETURN,))
-    return Asked((), why="the routing table is unknown")
+        return LeftSide((PacketField.RETURN,))
+    return LeftSide((), why="the routing table is unknown")

@@ -20,21 +20,21 @@ from hadoctor.model.firewall.evaluate import (
 )
 from hadoctor.model.firewall.packets import (
     ITSELF,
+    ConnectionState,
     Direction,
     Host,
     Packet,
-    State,
     packets,
-    qnetd,
+    qnetd_packets,
     reverse,
 )
-from hadoctor.model.firewall.ruleset import Rule, RuleSet
+from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
 
 
-class Obstacle(NamedTuple):
+class FirewallObstacle(NamedTuple):
     """A rule that blocks, or may block, packets of the cluster to one port in one direction."""
 
-    standing: Standing
+    standing: Passage
     what: str
     """A description of the packets for messages, e.g. `udp/5405 from 10.0.0.2 and 1 more`."""
     place: str
@@ -46,20 +46,20 @@ class Obstacle(NamedTuple):
     service: str = ""
     """The sender's service: pcsd, qnetd, `link 0`."""
     packets: tuple[Packet, ...] = ()
-    rule: Rule | None = None
+    rule: FirewallRule | None = None
 
 
-def obstacles(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[Obstacle]:
+def obstacles(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[FirewallObstacle]:
     """Yields the obstacles for corosync's packets; none if all of them pass."""
-    return met(ruleset, packets(corosync, host))
+    return obstacles_for(ruleset, packets(corosync, host))
 
 
-def met(ruleset: RuleSet, wanted: Iterable[Packet]) -> Iterator[Obstacle]:
+def obstacles_for(ruleset: RuleSet, wanted: Iterable[Packet]) -> Iterator[FirewallObstacle]:
     """Yields the obstacles for the `wanted` packets, one for each rule, port and direction."""
     groups: dict[tuple[object, ...], list[Judgement]] = {}
     for packet in wanted:
         judgement = judge(ruleset, packet)
-        if judgement.standing is not Standing.OPEN:
+        if judgement.standing is not Passage.OPEN:
             rule = judgement.verdict.rule
             key = (
                 judgement.standing,
@@ -69,18 +69,18 @@ def met(ruleset: RuleSet, wanted: Iterable[Packet]) -> Iterator[Obstacle]:
             )
             groups.setdefault(key, []).append(judgement)
     for judgements in groups.values():
-        yield _obstacle(judgements)
+        yield _merge_judgements(judgements)
 
 
-def _obstacle(judgements: list[Judgement]) -> Obstacle:
+def _merge_judgements(judgements: list[Judgement]) -> FirewallObstacle:
     first = judgements[0]
     packets = [judgement.packet for judgement in judgements]
     others = dict.fromkeys(ITSELF if packet.itself else str(packet.other) for packet in packets)
     peers = next(iter(others)) + (f" and {len(others) - 1} more" if len(others) > 1 else "")
     rule = first.verdict.rule
-    return Obstacle(
+    return FirewallObstacle(
         first.standing,
-        f"{first.packet.protocol_and_port} {_way(first.packet)} {peers}",
+        f"{first.packet.protocol_and_port} {_preposition(first.packet)} {peers}",
         rule.place if rule is not None else "",
         rule.text if rule is not None else "",
         first.verdict.why if isinstance(first.verdict, Undecided) else "",
@@ -90,32 +90,32 @@ def _obstacle(judgements: list[Judgement]) -> Obstacle:
     )
 
 
-def _way(packet: Packet) -> str:
+def _preposition(packet: Packet) -> str:
     return "from" if packet.direction is Direction.IN else "to"
 
 
-class Door(NamedTuple):
+class ExposedPort(NamedTuple):
     """A rule that accepts packets to a cluster port from any address. `what` is the protocol and port."""
 
     what: str
-    rule: Rule
+    rule: FirewallRule
 
 
-def doors(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[Door]:
+def exposed_ports(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[ExposedPort]:
     """Yields the rules that name a port of the cluster and accept its packets from anywhere. Policies and
     hosts without rules do not count, as nobody opened them for the cluster."""
     seen: set[tuple[str, int, str]] = set()
-    for packet, allowed in strangers(ruleset, packets(corosync, host)):
+    for packet, allowed in accepted_from_anywhere(ruleset, packets(corosync, host)):
         rule = allowed.rule
         if rule is None or not rule.number or not rule.tests:
             continue
         key = (rule.place, rule.number, packet.protocol_and_port)
-        if key not in seen and str(packet.destination_port) in _numbers(rule.text, packet):
+        if key not in seen and str(packet.destination_port) in _named_ports(rule.text, packet):
             seen.add(key)
-            yield Door(packet.protocol_and_port, rule)
+            yield ExposedPort(packet.protocol_and_port, rule)
 
 
-def _numbers(text: str, packet: Packet) -> set[str]:
+def _named_ports(text: str, packet: Packet) -> set[str]:
     """Returns a set with the packet's destination port if the rule's text names it, otherwise an empty set.
     A rule for all ports has another purpose."""
     wanted = packet.destination_port.low
@@ -132,13 +132,13 @@ def _numbers(text: str, packet: Packet) -> set[str]:
 # while connection tracking knows the connection, which each node opens itself.
 
 
-class Standing(Enum):
+class Passage(Enum):
     """Whether a packet gets through the firewall."""
 
     OPEN = "open"
-    LUCK = "luck"
+    ONLY_AS_REPLY = "luck"
     """The packet may not open a connection, but passes as a reply."""
-    SHUT = "shut"
+    BLOCKED = "shut"
     """The packet is blocked."""
     UNKNOWN = "unknown"
 
@@ -147,7 +147,7 @@ class Judgement(NamedTuple):
     """Whether a packet gets through the firewall, with the verdicts that decide it."""
 
     packet: Packet
-    standing: Standing
+    standing: Passage
     verdict: Verdict
     """The decisive verdict, usually the verdict on the packet as the first of its connection."""
     reply: Verdict | None = None
@@ -156,37 +156,37 @@ class Judgement(NamedTuple):
 
 def judge(ruleset: RuleSet, packet: Packet) -> Judgement:
     """Returns whether the packet gets through, either as the first of a connection or as a reply."""
-    new = verdict(ruleset, packet._replace(state=State.NEW))
+    new = verdict(ruleset, packet._replace(state=ConnectionState.NEW))
     if not packet.replies:
-        return Judgement(packet, _standing(new), new)
+        return Judgement(packet, _passage_of(new), new)
     opposite = reverse(packet)
     is_untracked = untracked(ruleset, opposite)
     if is_untracked:
         # There are no replies to an untracked packet.
-        return Judgement(packet, _standing(new), new)
-    reply = verdict(ruleset, packet._replace(state=State.ESTABLISHED))
+        return Judgement(packet, _passage_of(new), new)
+    reply = verdict(ruleset, packet._replace(state=ConnectionState.ESTABLISHED))
     if not isinstance(reply, Allowed):
         # Both ends send, so sooner or later the packet counts as a reply.
         decided = new if isinstance(reply, Blocked) and isinstance(new, Blocked) else reply
-        return Judgement(packet, _standing(decided), decided, reply)
+        return Judgement(packet, _passage_of(decided), decided, reply)
     if not isinstance(new, Blocked):
-        return Judgement(packet, _standing(new), new, reply)
+        return Judgement(packet, _passage_of(new), new, reply)
     opposite_verdict = verdict(ruleset, opposite)
     if is_untracked is None and not isinstance(opposite_verdict, Blocked):
         opposite_verdict = Undecided(new.rule, "it is uncertain whether the connection is tracked")
     if isinstance(opposite_verdict, Allowed):
-        return Judgement(packet, Standing.LUCK, new, reply)
+        return Judgement(packet, Passage.ONLY_AS_REPLY, new, reply)
     decided = new if isinstance(opposite_verdict, Blocked) else opposite_verdict
-    return Judgement(packet, _standing(decided), decided, reply)
+    return Judgement(packet, _passage_of(decided), decided, reply)
 
 
-def _standing(outcome: Verdict) -> Standing:
+def _passage_of(outcome: Verdict) -> Passage:
     if isinstance(outcome, Allowed):
-        return Standing.OPEN
-    return Standing.SHUT if isinstance(outcome, Blocked) else Standing.UNKNOWN
+        return Passage.OPEN
+    return Passage.BLOCKED if isinstance(outcome, Blocked) else Passage.UNKNOWN
 
 
-STRANGERS = tuple(
+OUTSIDE_ADDRESSES = tuple(
     _address
     for text in ("198.51.100.77", "2001:db8:ffff::77")
     if isinstance(_address := parse(text), Literal)
@@ -195,7 +195,9 @@ STRANGERS = tuple(
 accepts everybody."""
 
 
-def strangers(ruleset: RuleSet, packets: Iterable[Packet]) -> Iterator[tuple[Packet, Allowed]]:
+def accepted_from_anywhere(
+    ruleset: RuleSet, packets: Iterable[Packet]
+) -> Iterator[tuple[Packet, Allowed]]:
     """Yields the packets that would be accepted from anywhere, each with the verdict that accepts it, once
     per port and interface.
 
@@ -205,9 +207,16 @@ def strangers(ruleset: RuleSet, packets: Iterable[Packet]) -> Iterator[tuple[Pac
     for packet in packets:
         if packet.direction is not Direction.IN or packet.itself:
             continue
-        stranger = next(stranger for stranger in STRANGERS if stranger.family == packet.family)
+        stranger = next(
+            stranger for stranger in OUTSIDE_ADDRESSES if stranger.family == packet.family
+        )
         probe = packet._replace(
-            source=stranger, state=State.NEW, returns=True, replies=False, peer="", service=""
+            source=stranger,
+            state=ConnectionState.NEW,
+            returns=True,
+            replies=False,
+            peer="",
+            service="",
         )
         if probe in seen:
             continue
@@ -219,19 +228,23 @@ def strangers(ruleset: RuleSet, packets: Iterable[Packet]) -> Iterator[tuple[Pac
 
 # Packets that pass now but will be blocked after the next reboot.
 
-_RANK = {Standing.OPEN: 0, Standing.LUCK: 1, Standing.SHUT: 2}
+_RESTRICTION_RANK = {Passage.OPEN: 0, Passage.ONLY_AS_REPLY: 1, Passage.BLOCKED: 2}
 
 
-def worse(current: RuleSet, at_boot: RuleSet, corosync: Corosync, host: Host) -> Iterator[Obstacle]:
+def obstacles_after_reboot(
+    current: RuleSet, at_boot: RuleSet, corosync: Corosync, host: Host
+) -> Iterator[FirewallObstacle]:
     """Yields the obstacles for packets that the rules `at_boot` restrict more than the `current` rules.
 
     Only corosync's packets and those to the quorum device are checked. Uncertain cases are left out."""
-    for obstacle in met(at_boot, (*packets(corosync, host), *qnetd(corosync, host))):
-        rank = _RANK.get(obstacle.standing, -1)
+    for obstacle in obstacles_for(
+        at_boot, (*packets(corosync, host), *qnetd_packets(corosync, host))
+    ):
+        rank = _RESTRICTION_RANK.get(obstacle.standing, -1)
         worsened = [
             packet
             for packet in obstacle.packets
-            if 0 <= _RANK.get(judge(current, packet).standing, 9) < rank
+            if 0 <= _RESTRICTION_RANK.get(judge(current, packet).standing, 9) < rank
         ]
         if worsened:
-            yield from met(at_boot, worsened)
+            yield from obstacles_for(at_boot, worsened)

@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.address import Literal
-from hadoctor.model.clusters import BROADCAST, groups
+from hadoctor.model.clusters import BROADCAST, multicast_groups
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Link, Node
+from hadoctor.model.links import Link, NodelistNode
 from hadoctor.model.option import strtol
 
 # A packet, with the properties that firewall rules can check from its headers.
@@ -23,14 +23,14 @@ class Direction(Enum):
     OUT = "out"
 
 
-class State(Enum):
+class ConnectionState(Enum):
     """The packet's state in the node's connection tracking."""
 
     NEW = "new"
     ESTABLISHED = "established"
 
 
-class Cast(Enum):
+class DestinationKind(Enum):
     """The kind of destination."""
 
     UNICAST = "unicast"
@@ -53,7 +53,7 @@ EPHEMERAL = Ports(1024, 65535)
 default); the sender's setting is unknown here."""
 
 
-def port(number: int) -> Ports:
+def single_port(number: int) -> Ports:
     return Ports(number, number)
 
 
@@ -67,8 +67,8 @@ class Packet(NamedTuple):
     destination_port: Ports
     interface: str = ""
     """The incoming or outgoing interface; empty if unknown."""
-    state: State = State.NEW
-    cast: Cast = Cast.UNICAST
+    state: ConnectionState = ConnectionState.NEW
+    cast: DestinationKind = DestinationKind.UNICAST
     returns: bool | None = None
     """For an incoming packet: whether the route back to its sender uses the same interface."""
     replies: bool = False
@@ -101,12 +101,12 @@ class Packet(NamedTuple):
     def __str__(self) -> str:
         where = f" {self.direction.value} on {self.interface}" if self.interface else ""
         return (
-            f"{self.protocol} {_end(self.source, self.source_port)}"
-            f" to {_end(self.destination, self.destination_port)}{where}"
+            f"{self.protocol} {_format_endpoint(self.source, self.source_port)}"
+            f" to {_format_endpoint(self.destination, self.destination_port)}{where}"
         )
 
 
-def _end(address: Literal, ports: Ports) -> str:
+def _format_endpoint(address: Literal, ports: Ports) -> str:
     """Formats an address with its port; an unknown port is left out."""
     if ports.low != ports.high:
         return str(address)
@@ -122,7 +122,7 @@ def reverse(packet: Packet) -> Packet:
         destination=packet.source,
         source_port=packet.destination_port,
         destination_port=packet.source_port,
-        state=State.NEW,
+        state=ConnectionState.NEW,
     )
 
 
@@ -146,7 +146,7 @@ ITSELF = "itself"
 class Host(NamedTuple):
     """What the node knows about itself besides its corosync.conf."""
 
-    node: Node
+    node: NodelistNode
     """The node's entry in the nodelist."""
     interfaces: Mapping[Literal, str] = {}
     """The node's addresses, with their interfaces."""
@@ -156,7 +156,7 @@ class Host(NamedTuple):
     """The outgoing interface for packets to a peer, by local address and peer address."""
 
 
-class End(NamedTuple):
+class PeerConnection(NamedTuple):
     """Both addresses of a link to a peer, and the interface between them."""
 
     own: Literal
@@ -172,47 +172,49 @@ class End(NamedTuple):
 def packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
     """Returns all packets of corosync's links, to and from each peer with a known address."""
     traffic: list[Packet] = []
-    group_addresses = _casts(corosync)
+    group_addresses = _group_addresses(corosync)
     for link in corosync.links:
         if not 0 < link.port <= 65535:
             continue
         service = f"link {link.number}"
-        connections = tuple(ends(link, host))
+        connections = tuple(link_connections(link, host))
         for connection in connections:
-            traffic += _link(corosync, link, connection, service)
+            traffic += _unicast_packets(corosync, link, connection, service)
             group = group_addresses.get(link.number)
             if group and group.family == connection.own.family:
-                traffic += _cast(link, connection, group, service)
+                traffic += _group_packets(link, connection, group, service)
         if connections and corosync.transport != "knet":
             local = connections[0].own
-            traffic += _link(corosync, link, End(local, local, LOOPBACK, True, ITSELF), service)
+            traffic += _unicast_packets(
+                corosync, link, PeerConnection(local, local, LOOPBACK, True, ITSELF), service
+            )
     return tuple(dict.fromkeys(traffic))
 
 
-def ends(link: Link, host: Host) -> Iterator[End]:
+def link_connections(link: Link, host: Host) -> Iterator[PeerConnection]:
     """Yields the link's connection to each peer. Peers with an unknown address (unresolved names) are left
     out."""
     local = [
-        _literal(member.address, host)
+        _resolve(member.address, host)
         for member in link.members
         if member.node.position == host.node.position
     ]
     if not local or local[0] is None:
         return
     for member in link.members:
-        peer = _literal(member.address, host)
+        peer = _resolve(member.address, host)
         if member.node.position == host.node.position or peer is None:
             continue
         if peer.family == local[0].family and peer != local[0]:
-            yield end(host, local[0], peer, member.node.label)
+            yield connection_to(host, local[0], peer, member.node.label)
 
 
-def end(host: Host, local: Literal, peer: Literal, label: str) -> End:
+def connection_to(host: Host, local: Literal, peer: Literal, label: str) -> PeerConnection:
     """Returns the connection from a local address to a peer, with its interface and whether the route to
     the peer uses that interface."""
     interface = host.interfaces.get(local, "")
     route_interface = host.returns.get((local, peer))
-    return End(
+    return PeerConnection(
         local,
         peer,
         interface,
@@ -221,7 +223,7 @@ def end(host: Host, local: Literal, peer: Literal, label: str) -> End:
     )
 
 
-def _literal(host_address: Literal | address.Name | None, host: Host) -> Literal | None:
+def _resolve(host_address: Literal | address.Name | None, host: Host) -> Literal | None:
     return (
         host.names.get(host_address.text)
         if isinstance(host_address, address.Name)
@@ -229,8 +231,8 @@ def _literal(host_address: Literal | address.Name | None, host: Host) -> Literal
     )
 
 
-def pair(
-    connection: End,
+def packet_pair(
+    connection: PeerConnection,
     protocol: str,
     from_port: Ports,
     to_port: Ports,
@@ -266,34 +268,44 @@ def pair(
     )
 
 
-def _link(corosync: Corosync, link: Link, connection: End, service: str) -> Iterator[Packet]:
-    link_port = port(link.port)
+def _unicast_packets(
+    corosync: Corosync, link: Link, connection: PeerConnection, service: str
+) -> Iterator[Packet]:
+    link_port = single_port(link.port)
     if corosync.transport == "knet":
         entry = link.keys.get("knet_transport")
         if entry and entry.text == "sctp":
-            yield from pair(connection, "sctp", EPHEMERAL, link_port, service)
+            yield from packet_pair(connection, "sctp", EPHEMERAL, link_port, service)
         else:
-            yield from pair(connection, "udp", link_port, link_port, service, replies=True)
+            yield from packet_pair(connection, "udp", link_port, link_port, service, replies=True)
     elif corosync.transport == "udpu":
-        yield from pair(connection, "udp", link_port, link_port, f"token of {service}")
-        yield from pair(connection, "udp", EPHEMERAL, link_port, f"messages of {service}")
+        yield from packet_pair(connection, "udp", link_port, link_port, f"token of {service}")
+        yield from packet_pair(connection, "udp", EPHEMERAL, link_port, f"messages of {service}")
     elif link.port > 1:
-        yield from pair(connection, "udp", port(link.port - 1), link_port, f"token of {service}")
+        yield from packet_pair(
+            connection, "udp", single_port(link.port - 1), link_port, f"token of {service}"
+        )
 
 
-def _casts(corosync: Corosync) -> dict[int, Literal]:
+def _group_addresses(corosync: Corosync) -> dict[int, Literal]:
     """Returns the multicast or broadcast address of each link, by link number. Only the udp transport has
     such addresses."""
     if corosync.transport != "udp":
         return {}
-    by_port = {claim.port: claim.what for claim in groups(corosync)}
+    by_port = {claim.port: claim.what for claim in multicast_groups(corosync)}
     return {link.number: by_port[link.port] for link in corosync.links if link.port in by_port}
 
 
-def _cast(link: Link, connection: End, group: Literal, service: str) -> Iterator[Packet]:
-    kind = Cast.BROADCAST if group == BROADCAST else Cast.MULTICAST
-    for packet in pair(
-        connection, "udp", port(link.port - 1), port(link.port), f"messages of {service}"
+def _group_packets(
+    link: Link, connection: PeerConnection, group: Literal, service: str
+) -> Iterator[Packet]:
+    kind = DestinationKind.BROADCAST if group == BROADCAST else DestinationKind.MULTICAST
+    for packet in packet_pair(
+        connection,
+        "udp",
+        single_port(link.port - 1),
+        single_port(link.port),
+        f"messages of {service}",
     ):
         # Sent to the group, the packet is the same for every peer.
         peer = packet.peer if packet.direction is Direction.IN else ""
@@ -307,7 +319,7 @@ def _cast(link: Link, connection: End, group: Literal, service: str) -> Iterator
 # booth 9929, dlm 21064.
 
 
-class Service(NamedTuple):
+class NetworkService(NamedTuple):
     name: str
     protocol: str
     port: int
@@ -319,25 +331,27 @@ class Service(NamedTuple):
     """Whether the service also sends from `port`, so that replies arrive there."""
 
 
-PCSD = Service("pcsd", "tcp", 2224, True, True)
-QNETD = Service("qnetd", "tcp", 5403, False, True)
-REMOTE = Service("pacemaker_remote", "tcp", 3121, False, True)
+PCSD = NetworkService("pcsd", "tcp", 2224, True, True)
+QNETD = NetworkService("qnetd", "tcp", 5403, False, True)
+REMOTE = NetworkService("pacemaker_remote", "tcp", 3121, False, True)
 """pacemaker_remote as seen from a cluster node: the cluster connects to the remote node."""
-REMOTE_NODE = Service("pacemaker_remote", "tcp", 3121, True, False)
+REMOTE_NODE = NetworkService("pacemaker_remote", "tcp", 3121, True, False)
 """pacemaker_remote as seen from the remote node."""
-BOOTH = Service("booth", "udp", 9929, True, True, own_port=True)
-DLM = Service("dlm", "tcp", 21064, True, True)
-DLM_SCTP = Service("dlm", "sctp", 21064, True, True)
+BOOTH = NetworkService("booth", "udp", 9929, True, True, own_port=True)
+DLM = NetworkService("dlm", "tcp", 21064, True, True)
+DLM_SCTP = NetworkService("dlm", "sctp", 21064, True, True)
 """dlm with more than one ring or link."""
 SERVICES = (PCSD, QNETD, REMOTE, REMOTE_NODE, BOOTH, DLM, DLM_SCTP)
 
 
-def service_packets(service: Service, connections: Iterable[End]) -> Iterator[Packet]:
+def service_packets(
+    service: NetworkService, connections: Iterable[PeerConnection]
+) -> Iterator[Packet]:
     """Yields the packets that open a service's connections to these peers."""
-    to_port = port(service.port)
+    to_port = single_port(service.port)
     from_port: Ports = to_port if service.own_port else EPHEMERAL
     for connection in connections:
-        both_directions = pair(
+        both_directions = packet_pair(
             connection, service.protocol, from_port, to_port, service.name, replies=service.own_port
         )
         for packet in both_directions:
@@ -345,28 +359,30 @@ def service_packets(service: Service, connections: Iterable[End]) -> Iterator[Pa
                 yield packet
 
 
-def first_link(corosync: Corosync, host: Host) -> tuple[End, ...]:
+def first_link_connections(corosync: Corosync, host: Host) -> tuple[PeerConnection, ...]:
     """Returns the connection to each peer on the lowest link. Services use these addresses unless names
     resolve differently."""
-    by_peer: dict[str, End] = {}
+    by_peer: dict[str, PeerConnection] = {}
     for link in corosync.links:
-        for connection in ends(link, host):
+        for connection in link_connections(link, host):
             by_peer.setdefault(connection.label, connection)
     return tuple(by_peer.values())
 
 
-def helpers(corosync: Corosync, host: Host, *, pcsd: bool, dlm: bool) -> Iterator[Packet]:
+def other_service_packets(
+    corosync: Corosync, host: Host, *, pcsd: bool, dlm: bool
+) -> Iterator[Packet]:
     """Yields the packets of qnetd, pcsd and dlm. `pcsd` and `dlm` say whether the cluster uses these
     services."""
-    yield from qnetd(corosync, host)
-    peers = first_link(corosync, host)
+    yield from qnetd_packets(corosync, host)
+    peers = first_link_connections(corosync, host)
     if pcsd:
         yield from service_packets(PCSD, peers)
     if dlm:
         yield from service_packets(DLM if len(corosync.links) < 2 else DLM_SCTP, peers)
 
 
-def qnetd(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
+def qnetd_packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
     """Returns the packets that connect to the qnetd server, from the local address that reaches it."""
     name = corosync.text("quorum.device.net.host")
     if corosync.text("quorum.device.model") != "net" or not name:
@@ -376,20 +392,20 @@ def qnetd(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
     if peer is None:
         return ()
     number = strtol(corosync.text("quorum.device.net.port") or "") or QNETD.port
-    local = _own(host, peer)
+    local = _local_address(host, peer)
     if local is None or not 0 < number <= 65535:
         return ()
-    connection = end(host, local, peer, name)
+    connection = connection_to(host, local, peer, name)
     return tuple(service_packets(QNETD._replace(port=number), (connection,)))
 
 
-def _own(host: Host, peer: Literal) -> Literal | None:
+def _local_address(host: Host, peer: Literal) -> Literal | None:
     """Returns the local address with a known route to the peer, or else the first one that may reach it."""
     for local, other in host.returns:
         if other == peer:
             return local
-    return next((local for local in host.interfaces if _likely(local, peer)), None)
+    return next((local for local in host.interfaces if _may_reach(local, peer)), None)
 
 
-def _likely(local: Literal, peer: Literal) -> bool:
+def _may_reach(local: Literal, peer: Literal) -> bool:
     return local.family == peer.family and not local.loopback

@@ -18,7 +18,7 @@ from typing import NamedTuple
 from hadoctor.model.addresses import BITS
 
 
-class Field(Enum):
+class PacketField(Enum):
     """The properties of a packet that a rule can check."""
 
     FAMILY = auto()
@@ -37,7 +37,7 @@ class Field(Enum):
     """The connection tracking state: new, established, related, invalid or untracked."""
     STATUS = auto()
     """dnat or snat: whether an address was rewritten."""
-    WAY = auto()
+    CT_DIRECTION = auto()
     """The direction within a tracked connection: original or reply."""
     CAST = auto()
     """The packet type by its link layer address: host, multicast or broadcast."""
@@ -48,20 +48,20 @@ class Field(Enum):
     """found or missing: whether there is a route back to the sender through the same interface."""
 
 
-Values = Mapping[Field, tuple[int, int] | str | None]
+FieldValues = Mapping[PacketField, tuple[int, int] | str | None]
 """A packet's values for the fields; None if unknown."""
 
 
-class Condition(NamedTuple):
+class FieldCondition(NamedTuple):
     """A condition that holds if the packet's values for `fields` are in `pool`, or not in it if
     `negated`."""
 
-    fields: tuple[Field, ...]
-    pool: Pool
+    fields: tuple[PacketField, ...]
+    pool: ValueSet
     negated: bool = False
 
-    def holds(self, values: Values) -> bool | None:
-        if isinstance(self.pool, Rows):
+    def holds(self, values: FieldValues) -> bool | None:
+        if isinstance(self.pool, TupleSet):
             matches = self.pool.holds([values[field] for field in self.fields])
         elif len(self.fields) == 1:
             matches = self.pool.holds(values[self.fields[0]])
@@ -71,19 +71,19 @@ class Condition(NamedTuple):
         return matches if matches is None or not self.negated else not matches
 
 
-class Doubt(NamedTuple):
+class UncertainCondition(NamedTuple):
     """A condition that only the kernel can evaluate."""
 
     why: str
-    enough: Condition | None = None
+    enough: FieldCondition | None = None
     """A condition that makes the match certain if it holds, e.g. that a changing set contains the address
     at this moment."""
 
-    def holds(self, values: Values) -> bool | None:
+    def holds(self, values: FieldValues) -> bool | None:
         return True if self.enough is not None and self.enough.holds(values) else None
 
 
-Test = Condition | Doubt
+RuleCondition = FieldCondition | UncertainCondition
 
 
 class Verb(Enum):
@@ -107,24 +107,24 @@ class Action(NamedTuple):
     """The chain for JUMP and GOTO; the reason for UNKNOWN."""
 
 
-class Choice(NamedTuple):
+class VerdictMap(NamedTuple):
     """A verdict map: the action depends on the values of these fields."""
 
-    fields: tuple[Field, ...]
+    fields: tuple[PacketField, ...]
     entries: tuple[tuple[Element, Action], ...]
     otherwise: Action | None = None
     doubt: str = ""
     """Why the list of entries is uncertain."""
 
-    def matches(self, element: Element, values: Values) -> bool | None:
-        return inside([values[field] for field in self.fields], element)
+    def matches(self, element: Element, values: FieldValues) -> bool | None:
+        return matches_element([values[field] for field in self.fields], element)
 
 
-class Rule(NamedTuple):
+class FirewallRule(NamedTuple):
     text: str
     """The text as the tool shows it."""
-    tests: tuple[Test, ...]
-    action: Action | Choice
+    tests: tuple[RuleCondition, ...]
+    action: Action | VerdictMap
     table: str = ""
     """The name of the table with its family, e.g. `inet filter`."""
     chain: str = ""
@@ -141,7 +141,7 @@ class Rule(NamedTuple):
 
 class Chain(NamedTuple):
     name: str
-    rules: tuple[Rule, ...] = ()
+    rules: tuple[FirewallRule, ...] = ()
     hook: str = ""
     """ingress, prerouting, input, forward, output, postrouting, egress; empty for chains that are
     only jumped to."""
@@ -180,13 +180,13 @@ class RuleSet(NamedTuple):
         return (*self.blind, *(f"iptables cannot show table {label}" for label in self.unseen))
 
     @property
-    def rules(self) -> tuple[Rule, ...]:
+    def rules(self) -> tuple[FirewallRule, ...]:
         return tuple(
             rule for table in self.tables for chain in table.chains.values() for rule in chain.rules
         )
 
 
-def combined(*parts: RuleSet) -> RuleSet:
+def combine_rulesets(*parts: RuleSet) -> RuleSet:
     """Returns all the rules of a node, merged from the output of several tools.
 
     nft sees the tables of iptables-nft, too, but only iptables-save shows them completely, so its version
@@ -219,7 +219,7 @@ Element = tuple[Component, ...]
 """An element of a set, with one value per field; most sets have one field."""
 
 
-class Numbers(NamedTuple):
+class NumberSet(NamedTuple):
     """A set of numbers, as sorted ranges that neither overlap nor touch."""
 
     lows: Sequence[int]
@@ -237,7 +237,7 @@ class Numbers(NamedTuple):
         return True if self.lows[index] <= low and high <= self.highs[index] else None
 
 
-class Words(NamedTuple):
+class NameSet(NamedTuple):
     """A set of names, given exactly or by a prefix."""
 
     exact: frozenset[str]
@@ -251,7 +251,7 @@ class Words(NamedTuple):
         return value in self.exact or value.startswith(self.prefixes)
 
 
-class Rows(NamedTuple):
+class TupleSet(NamedTuple):
     """A set whose elements have several fields."""
 
     rows: tuple[Element, ...]
@@ -259,32 +259,32 @@ class Rows(NamedTuple):
     def holds(self, values: Sequence[Component | None]) -> bool | None:
         uncertain = False
         for row in self.rows:
-            matches = inside(values, row)
+            matches = matches_element(values, row)
             if matches:
                 return True
             uncertain = uncertain or matches is None
         return None if uncertain else False
 
 
-Pool = Numbers | Words | Rows
+ValueSet = NumberSet | NameSet | TupleSet
 
 
-def pool(elements: Iterable[Element]) -> Pool:
+def value_set(elements: Iterable[Element]) -> ValueSet:
     """Returns the elements as a set in the form that is fastest to search."""
     rows = tuple(elements)
     if any(len(row) != 1 for row in rows):
-        return Rows(rows)
+        return TupleSet(rows)
     spans = [row[0] for row in rows if isinstance(row[0], tuple)]
     if len(spans) == len(rows):
-        return _numbers(spans)
+        return _merge_ranges(spans)
     names = [row[0] for row in rows if isinstance(row[0], str)]
     if len(names) < len(rows):
-        return Rows(rows)
+        return TupleSet(rows)
     prefixes = tuple(name[:-1] for name in names if name.endswith("*"))
-    return Words(frozenset(name for name in names if not name.endswith("*")), prefixes)
+    return NameSet(frozenset(name for name in names if not name.endswith("*")), prefixes)
 
 
-def _numbers(spans: list[Span]) -> Numbers:
+def _merge_ranges(spans: list[Span]) -> NumberSet:
     lows: list[int] = []
     highs: list[int] = []
     for low, high in sorted(spans):
@@ -293,23 +293,23 @@ def _numbers(spans: list[Span]) -> Numbers:
         else:
             lows.append(low)
             highs.append(high)
-    return Numbers(lows, highs)
+    return NumberSet(lows, highs)
 
 
-def inside(values: Sequence[Component | None], row: Element) -> bool | None:
+def matches_element(values: Sequence[Component | None], row: Element) -> bool | None:
     """Returns whether the values match one element."""
     if len(values) != len(row):
         return None
     uncertain = False
     for value, component in zip(values, row, strict=True):
-        matches = _in(value, component)
+        matches = _matches_component(value, component)
         if matches is False:
             return False
         uncertain = uncertain or matches is None
     return None if uncertain else True
 
 
-def _in(value: Component | None, component: Component) -> bool | None:
+def _matches_component(value: Component | None, component: Component) -> bool | None:
     if isinstance(component, tuple):
         if not isinstance(value, tuple):
             return None
@@ -344,9 +344,9 @@ PROTOCOLS = {
     "udplite": 136,
 }
 """The names that nft and iptables use (/etc/protocols); other protocols are numbers here."""
-SERVICES = {"ssh": 22, "domain": 53, "http": 80, "ntp": 123, "https": 443}
+PORT_NAMES = {"ssh": 22, "domain": 53, "http": 80, "ntp": 123, "https": 443}
 """Names of ports; the tools print numbers by default."""
-MESSAGES = {
+ICMPV6_TYPES = {
     "destination-unreachable": 1,
     "packet-too-big": 2,
     "time-exceeded": 3,
@@ -371,27 +371,35 @@ MESSAGES = {
 _NUMBER = re.compile(r"[0-9]{1,10}")
 
 
-def number(text: object) -> int | None:
+def parse_number(text: object) -> int | None:
     """Parses a JSON integer or a string of decimal digits; returns None for anything else."""
     if isinstance(text, int) and not isinstance(text, bool):
         return text
     return int(text) if isinstance(text, str) and _NUMBER.fullmatch(text) else None
 
 
-def protocol(text: object) -> int | None:
-    return PROTOCOLS.get(text) if isinstance(text, str) and text in PROTOCOLS else number(text)
+def parse_protocol(text: object) -> int | None:
+    return (
+        PROTOCOLS.get(text) if isinstance(text, str) and text in PROTOCOLS else parse_number(text)
+    )
 
 
-def message(text: object) -> int | None:
-    return MESSAGES.get(text) if isinstance(text, str) and text in MESSAGES else number(text)
+def parse_icmpv6_type(text: object) -> int | None:
+    return (
+        ICMPV6_TYPES.get(text)
+        if isinstance(text, str) and text in ICMPV6_TYPES
+        else parse_number(text)
+    )
 
 
-def port(text: object) -> int | None:
-    value = SERVICES.get(text) if isinstance(text, str) and text in SERVICES else number(text)
+def parse_port(text: object) -> int | None:
+    value = (
+        PORT_NAMES.get(text) if isinstance(text, str) and text in PORT_NAMES else parse_number(text)
+    )
     return value if value is not None and 0 <= value <= 65535 else None
 
 
-def address(text: object, family: int) -> int | None:
+def parse_address(text: object, family: int) -> int | None:
     """Returns an IP address as a number, or None. Accepts only the notation that the tools print."""
     if not isinstance(text, str):
         return None
@@ -402,29 +410,29 @@ def address(text: object, family: int) -> int | None:
     return int.from_bytes(packed, "big")
 
 
-def network(text: object, length: object, family: int) -> Span | None:
+def parse_network(text: object, length: object, family: int) -> Span | None:
     """Returns the first and last address of a network. `length` is a prefix length or a netmask."""
-    first = address(text, family)
-    host_mask = _hosts(length, family) if isinstance(length, (int, str)) else None
+    first = parse_address(text, family)
+    host_mask = _host_mask(length, family) if isinstance(length, (int, str)) else None
     if first is None or host_mask is None:
         return None
     return first & ~host_mask, first | host_mask
 
 
-def cidr(text: str, family: int) -> Span | None:
+def parse_cidr(text: str, family: int) -> Span | None:
     """Returns the first and last address of a network such as `10.0.0.0/24`, or of a single address."""
     first, _, length = text.partition("/")
-    return network(first, length or BITS[family], family)
+    return parse_network(first, length or BITS[family], family)
 
 
 @lru_cache(typed=True)
-def _hosts(length: int | str, family: int) -> int | None:
+def _host_mask(length: int | str, family: int) -> int | None:
     """Returns the host mask for a prefix length or netmask, or None if that is invalid. The result is
     cached, as a blocklist has many networks with few different lengths."""
-    bits = number(length)
+    bits = parse_number(length)
     if bits is None:
         from netaddr import IPAddress
 
-        mask = IPAddress(str(length)) if address(length, family) is not None else None
+        mask = IPAddress(str(length)) if parse_address(length, family) is not None else None
         bits = mask.netmask_bits() if mask is not None and mask.is_netmask() else -1
     return (1 << (BITS[family] - bits)) - 1 if 0 <= bits <= BITS[family] else None

@@ -11,13 +11,13 @@ from __future__ import annotations
 from hadoctor.model.option import Kind, Option
 
 MANUAL = "corosync.conf(5)"
-COMPRESSION = ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd")
+COMPRESSION_MODELS = ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd")
 
 
-_NO_UDP = "udp is no longer built by default"
+_UDP_NOT_BUILT = "udp is no longer built by default"
 
 
-def _knet(
+def _knet_link_option(
     key: str,
     kind: Kind,
     meaning: str,
@@ -83,7 +83,7 @@ OPTIONS: tuple[Option, ...] = (
         Kind.WORD,
         "library that compresses the traffic; it must be installed",
         default="none",
-        words=("none", *COMPRESSION),
+        words=("none", *COMPRESSION_MODELS),
         since="3.0",
         until="3.1.3",
         transports="knet",
@@ -95,7 +95,7 @@ OPTIONS: tuple[Option, ...] = (
         "totem.knet_compression_model",
         Kind.WORD,
         "library that compresses the traffic; it must be installed; by default nothing is compressed",
-        words=COMPRESSION,
+        words=COMPRESSION_MODELS,
         refused_at="load",
         since="3.1.3",
         transports="knet",
@@ -174,7 +174,7 @@ OPTIONS: tuple[Option, ...] = (
         "address or network of the local interface",
         since="3.1.11",
         transports="udp",
-        dead=_NO_UDP,
+        dead=_UDP_NOT_BUILT,
         source="daemon",
     ),
     Option(
@@ -202,7 +202,7 @@ OPTIONS: tuple[Option, ...] = (
         "multicast address; must still be an address",
         since="3.1.11",
         transports="udp",
-        dead=_NO_UDP,
+        dead=_UDP_NOT_BUILT,
         source="daemon",
     ),
     Option(
@@ -267,34 +267,34 @@ OPTIONS: tuple[Option, ...] = (
         transports="udp",
         source="daemon",
     ),
-    _knet(
+    _knet_link_option(
         "knet_link_priority",
         Kind.U8,
         "rank of the link when link_mode is passive; the highest one that is up is used",
         "1",
     ),
-    _knet(
+    _knet_link_option(
         "knet_ping_interval",
         Kind.U32,
         "time between two pings on the link; set it together with knet_ping_timeout",
         "token / (2 * knet_pong_count)",
         "ms",
     ),
-    _knet(
+    _knet_link_option(
         "knet_ping_timeout",
         Kind.U32,
         "time without an answer after which the link is down",
         "token / knet_pong_count",
         "ms",
     ),
-    _knet(
+    _knet_link_option(
         "knet_ping_precision",
         Kind.U32,
         "how many measurements make up the average latency of the link",
         "2048",
     ),
     # Stored in 32 bits, but libknet uses only 8 of them.
-    _knet(
+    _knet_link_option(
         "knet_pong_count",
         Kind.U32,
         "how many answers in a row bring the link up",

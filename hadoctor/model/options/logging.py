@@ -8,7 +8,7 @@ from __future__ import annotations
 from hadoctor.model.option import Kind, Option
 
 MANUAL = "corosync.conf(5)"
-SWITCH = ("yes", "no", "on", "off")
+BOOLEAN_WORDS = ("yes", "no", "on", "off")
 ON_OFF = ("on", "off")
 # Priorities are case-insensitive, unlike the other values in corosync.conf.
 PRIORITIES = ("emerg", "alert", "crit", "err", "error", "warning", "notice", "info", "debug")
@@ -18,7 +18,7 @@ FACILITIES = (
 )
 
 
-def _word(
+def _keyword_option(
     path: str,
     meaning: str,
     words: tuple[str, ...],
@@ -39,7 +39,7 @@ def _word(
     )
 
 
-def _messages(section: str, top: bool, refused_at: str = "load") -> tuple[Option, ...]:
+def _log_output_options(section: str, top: bool, refused_at: str = "load") -> tuple[Option, ...]:
     """Returns the options that select log messages and their destinations in a section.
 
     `top_level` is true for `logging` itself and false for its subsections. The options of a subsection have
@@ -48,14 +48,16 @@ def _messages(section: str, top: bool, refused_at: str = "load") -> tuple[Option
 
     def word(key: str, meaning: str, words: tuple[str, ...], default: str = "") -> Option:
         source = MANUAL if key not in ("to_file", "syslog_level") else "daemon"
-        return _word(f"{section}.{key}", meaning, words, default, refused_at, source)
+        return _keyword_option(f"{section}.{key}", meaning, words, default, refused_at, source)
 
     return (
-        word("to_stderr", "log to standard error", SWITCH, "yes" if top else ""),
-        word("to_syslog", "log to syslog", SWITCH, "yes" if top else ""),
-        word("to_logfile", "log to the file named by logfile", SWITCH, "no" if top else ""),
+        word("to_stderr", "log to standard error", BOOLEAN_WORDS, "yes" if top else ""),
+        word("to_syslog", "log to syslog", BOOLEAN_WORDS, "yes" if top else ""),
+        word("to_logfile", "log to the file named by logfile", BOOLEAN_WORDS, "no" if top else ""),
         word(
-            "to_file", "obsolete name of to_logfile; without to_logfile nothing is written", SWITCH
+            "to_file",
+            "obsolete name of to_logfile; without to_logfile nothing is written",
+            BOOLEAN_WORDS,
         ),
         Option(
             f"{section}.logfile",
@@ -97,7 +99,7 @@ _TIMESTAMP = Option(
 )
 
 OPTIONS: tuple[Option, ...] = (
-    *_messages("logging", top=True),
+    *_log_output_options("logging", top=True),
     _TIMESTAMP,
     _TIMESTAMP._replace(
         meaning="put the time before every message, by the second or with milliseconds (hires)",
@@ -106,9 +108,13 @@ OPTIONS: tuple[Option, ...] = (
         since="3.0",
         until="",
     ),
-    _word("logging.fileline", "put source file and line before every message", ON_OFF, "off"),
-    _word("logging.function_name", "put the function's name before every message", ON_OFF, "off"),
-    _word(
+    _keyword_option(
+        "logging.fileline", "put source file and line before every message", ON_OFF, "off"
+    ),
+    _keyword_option(
+        "logging.function_name", "put the function's name before every message", ON_OFF, "off"
+    ),
+    _keyword_option(
         "logging.blackbox", "keep the last messages in memory for corosync-blackbox", ON_OFF, "on"
     ),
     Option(
@@ -118,7 +124,7 @@ OPTIONS: tuple[Option, ...] = (
         reloadable=True,
         source=MANUAL,
     ),
-    *_messages("logging.logger_subsys", top=False),
+    *_log_output_options("logging.logger_subsys", top=False),
     # A section for a program other than corosync is only stored, whatever its content.
     Option(
         "logging.logging_daemon.name",
@@ -134,5 +140,5 @@ OPTIONS: tuple[Option, ...] = (
         reloadable=True,
         source="daemon",
     ),
-    *_messages("logging.logging_daemon", top=False, refused_at=""),
+    *_log_output_options("logging.logging_daemon", top=False, refused_at=""),
 )

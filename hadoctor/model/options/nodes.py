@@ -13,7 +13,7 @@ NODELIST_MANUAL = "corosync.conf(5)"
 QUORUM_MANUAL = "votequorum(5)"
 
 
-def _switch(key: str, meaning: str, default: str = "0", reloadable: bool = False) -> Option:
+def _quorum_flag(key: str, meaning: str, default: str = "0", reloadable: bool = False) -> Option:
     """Returns a numeric option of `quorum` for which 0 means off and any other number means on."""
     return Option(
         f"quorum.{key}",
@@ -32,10 +32,12 @@ def _switch(key: str, meaning: str, default: str = "0", reloadable: bool = False
 
 DEVICE_MANUAL = "corosync-qdevice(8)"
 # corosync-qdevice reads these words case-insensitively.
-_ON, _OFF = ("on", "yes", "1"), ("off", "no", "0")
+_ON_WORDS, _OFF_WORDS = ("on", "yes", "1"), ("off", "no", "0")
 
 
-def _time(key: str, meaning: str, default: str, high: int, reloadable: bool = True) -> Option:
+def _device_timer(
+    key: str, meaning: str, default: str, high: int, reloadable: bool = True
+) -> Option:
     """Returns an option of `quorum.device` in milliseconds. corosync stores it as text; only
     corosync-qdevice reads it as a number."""
     return Option(
@@ -145,17 +147,17 @@ OPTIONS: tuple[Option, ...] = (
         reloadable=True,
         source=QUORUM_MANUAL,
     ),
-    _switch(
+    _quorum_flag(
         "two_node",
         "one of two nodes is enough for quorum; enables wait_for_all",
         reloadable=True,
     ),
-    _switch(
+    _quorum_flag(
         "wait_for_all",
         "quorate for the first time only after all nodes have been seen together",
         default="as two_node",
     ),
-    _switch(
+    _quorum_flag(
         "last_man_standing",
         "recalculate votes after node failures, so that few nodes can continue; use with wait_for_all",
     ),
@@ -167,7 +169,7 @@ OPTIONS: tuple[Option, ...] = (
         unit="ms",
         source=QUORUM_MANUAL,
     ),
-    _switch(
+    _quorum_flag(
         "auto_tie_breaker",
         "after an even split, the half with the tie breaker node continues; not with a quorum device",
     ),
@@ -179,11 +181,11 @@ OPTIONS: tuple[Option, ...] = (
         words=("lowest", "highest"),
         source=QUORUM_MANUAL,
     ),
-    _switch(
+    _quorum_flag(
         "allow_downscale",
         "lower the expected votes when a node shuts down cleanly; not supported upstream",
     ),
-    _switch(
+    _quorum_flag(
         "expected_votes_tracking",
         "remember the highest expected votes ever seen across restarts",
     ),
@@ -269,7 +271,7 @@ OPTIONS: tuple[Option, ...] = (
         Kind.WORD,
         "encrypt the connection to the server: when it can, never, or always",
         default="on",
-        words=(*_ON, *_OFF, "required"),
+        words=(*_ON_WORDS, *_OFF_WORDS, "required"),
         source=DEVICE_MANUAL,
     ),
     Option(
@@ -280,7 +282,7 @@ OPTIONS: tuple[Option, ...] = (
         words=("lowest", "highest"),
         source=DEVICE_MANUAL,
     ),
-    _time(
+    _device_timer(
         "net.connect_timeout",
         "how long to wait for a connection to the server",
         "0.8 * quorum.device.timeout",
@@ -301,7 +303,7 @@ OPTIONS: tuple[Option, ...] = (
         Kind.WORD,
         "in a tie, prefer the partition that was quorate before; only for ffsplit",
         default="on",
-        words=(*_ON, *_OFF),
+        words=(*_ON_WORDS, *_OFF_WORDS),
         since="3.0",
         source=DEVICE_MANUAL,
     ),
@@ -310,23 +312,23 @@ OPTIONS: tuple[Option, ...] = (
         Kind.WORD,
         "run the node's own checks: always, only when the membership changes, or never",
         default="off",
-        words=(*_ON, "sync", *_OFF),
+        words=(*_ON_WORDS, "sync", *_OFF_WORDS),
         reloadable=True,
         source=DEVICE_MANUAL,
     ),
-    _time(
+    _device_timer(
         "heuristics.timeout",
         "how long the regular checks may take",
         "quorum.device.timeout / 2",
         120000,
     ),
-    _time(
+    _device_timer(
         "heuristics.sync_timeout",
         "how long the checks may take while the membership changes",
         "quorum.device.sync_timeout / 2",
         120000,
     ),
-    _time(
+    _device_timer(
         "heuristics.interval",
         "time between two regular checks",
         "3 * quorum.device.timeout",

@@ -6,14 +6,16 @@ from __future__ import annotations
 from hadoctor.model.option import Kind, Option
 
 MANUAL = "corosync.conf(5)"
-_IPC = "how programs on the node talk to the daemon; native uses shared memory if possible"
-_CGROUP = "move the daemon to the root control group, where real-time priority is allowed"
+_IPC_MEANING = "how programs on the node talk to the daemon; native uses shared memory if possible"
+_CGROUP_MEANING = "move the daemon to the root control group, where real-time priority is allowed"
 
 
-_NOT_READ = "corosync resets it to 3000 on startup: it reads only a text, but stores a number"
+_POLL_PERIOD_IGNORED = (
+    "corosync resets it to 3000 on startup: it reads only a text, but stores a number"
+)
 
 
-def _recovery(path: str, resource: str) -> Option:
+def _recovery_option(path: str, resource: str) -> Option:
     return Option(
         f"{path}.recovery",
         Kind.WORD,
@@ -24,7 +26,7 @@ def _recovery(path: str, resource: str) -> Option:
     )
 
 
-def _period(path: str, resource: str, default: str, kind: Kind = Kind.U64) -> Option:
+def _poll_period_option(path: str, resource: str, default: str, kind: Kind = Kind.U64) -> Option:
     return Option(
         f"{path}.poll_period",
         kind,
@@ -37,7 +39,7 @@ def _period(path: str, resource: str, default: str, kind: Kind = Kind.U64) -> Op
     )
 
 
-def _maximum(path: str, meaning: str, unit: str = "") -> Option:
+def _maximum_option(path: str, meaning: str, unit: str = "") -> Option:
     return Option(path, Kind.TEXT, meaning, unit=unit, reloadable=True, source="daemon")
 
 
@@ -46,20 +48,24 @@ _PROCESS = "resources.process.NAME"
 # corosync's parser stores the poll period of memory_used as a number in every release, and the other poll
 # periods only since 3.0. The service that monitors load and memory expects text, while the service that
 # monitors processes expects a number.
-_RESOURCES = (
-    _recovery(_LOAD, "the load"),
-    _maximum(f"{_LOAD}.max", "load of the last 15 minutes above which the resource has failed"),
-    _period(_LOAD, "the load", "3000", Kind.TEXT)._replace(until="3.0"),
-    _period(_LOAD, "the load", "3000")._replace(since="3.0", dead=_NOT_READ),
-    _recovery(_MEMORY, "the memory"),
-    _maximum(f"{_MEMORY}.max", "share of memory in use above which the resource has failed", "%"),
-    _period(_MEMORY, "the memory", "3000")._replace(dead=_NOT_READ),
-    _recovery(_PROCESS, "the process"),
-    _period(_PROCESS, "the process", "6000", Kind.TEXT)._replace(
+_RESOURCE_OPTIONS = (
+    _recovery_option(_LOAD, "the load"),
+    _maximum_option(
+        f"{_LOAD}.max", "load of the last 15 minutes above which the resource has failed"
+    ),
+    _poll_period_option(_LOAD, "the load", "3000", Kind.TEXT)._replace(until="3.0"),
+    _poll_period_option(_LOAD, "the load", "3000")._replace(since="3.0", dead=_POLL_PERIOD_IGNORED),
+    _recovery_option(_MEMORY, "the memory"),
+    _maximum_option(
+        f"{_MEMORY}.max", "share of memory in use above which the resource has failed", "%"
+    ),
+    _poll_period_option(_MEMORY, "the memory", "3000")._replace(dead=_POLL_PERIOD_IGNORED),
+    _recovery_option(_PROCESS, "the process"),
+    _poll_period_option(_PROCESS, "the process", "6000", Kind.TEXT)._replace(
         until="3.0",
         dead="corosync resets it to 6000 on startup: it reads only a number, but stores a text",
     ),
-    _period(_PROCESS, "the process", "6000")._replace(since="3.0"),
+    _poll_period_option(_PROCESS, "the process", "6000")._replace(since="3.0"),
     Option(
         f"{_PROCESS}.state",
         Kind.TEXT,
@@ -69,7 +75,7 @@ _RESOURCES = (
 )
 
 
-def _nozzle(key: str, kind: Kind, meaning: str) -> Option:
+def _nozzle_option(key: str, kind: Kind, meaning: str) -> Option:
     return Option(
         f"nozzle.{key}",
         kind,
@@ -83,10 +89,12 @@ def _nozzle(key: str, kind: Kind, meaning: str) -> Option:
 
 # Options of corosync 1 and 2 that later releases accept but ignore.
 
-_NO_RRP = "corosync 3 has no redundant rings; use several knet links"
+_RRP_REMOVED = "corosync 3 has no redundant rings; use several knet links"
 
 
-def _rrp(key: str, meaning: str, default: str, low: int | None = None, unit: str = "") -> Option:
+def _rrp_option(
+    key: str, meaning: str, default: str, low: int | None = None, unit: str = ""
+) -> Option:
     """Returns an option of the redundant ring protocol (RRP) of corosync 2."""
     return Option(
         f"totem.{key}",
@@ -101,29 +109,31 @@ def _rrp(key: str, meaning: str, default: str, low: int | None = None, unit: str
     )
 
 
-_RRP = (
-    _rrp(
+_RRP_OPTIONS = (
+    _rrp_option(
         "rrp_problem_count_timeout",
         "time after which one problem of a ring is forgotten",
         "2000",
         30,
         "ms",
     ),
-    _rrp("rrp_problem_count_threshold", "problems after which a ring is marked faulty", "10", 2),
-    _rrp(
+    _rrp_option(
+        "rrp_problem_count_threshold", "problems after which a ring is marked faulty", "10", 2
+    ),
+    _rrp_option(
         "rrp_problem_count_mcast_threshold",
         "multicast problems after which a passive ring is marked faulty",
         "10 * rrp_problem_count_threshold",
         2,
     ),
-    _rrp(
+    _rrp_option(
         "rrp_token_expired_timeout",
         "time without a token from all rings that counts as a problem",
         "token_retransmit",
         30,
         "ms",
     ),
-    _rrp(
+    _rrp_option(
         "rrp_autorecovery_check_timeout",
         "how often a faulty ring is retried",
         "1000",
@@ -136,7 +146,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "qb.ipc_type",
         Kind.WORD,
-        _IPC,
+        _IPC_MEANING,
         default="native",
         words=("native", "shm", "socket"),
         refused_at="load",
@@ -146,7 +156,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "system.qb_ipc_type",
         Kind.WORD,
-        _IPC,
+        _IPC_MEANING,
         default="native",
         words=("native", "shm", "socket"),
         refused_at="load",
@@ -175,7 +185,7 @@ OPTIONS: tuple[Option, ...] = (
     Option(
         "system.move_to_root_cgroup",
         Kind.WORD,
-        _CGROUP,
+        _CGROUP_MEANING,
         default="yes",
         words=("yes", "no"),
         refused_at="load",
@@ -262,11 +272,13 @@ OPTIONS: tuple[Option, ...] = (
         reloadable=True,
         source="daemon",
     ),
-    *_RESOURCES,
-    _nozzle("name", Kind.TEXT, "name of the virtual network device, at most 15 characters"),
-    _nozzle("ipaddr", Kind.ADDRESS, "network of the device; the node id becomes its last part"),
-    _nozzle("ipprefix", Kind.TEXT, "length of the network prefix: 8 to 30, with IPv6 to 64"),
-    _nozzle("macaddr", Kind.TEXT, "MAC address of the device; the node id becomes its end"),
+    *_RESOURCE_OPTIONS,
+    _nozzle_option("name", Kind.TEXT, "name of the virtual network device, at most 15 characters"),
+    _nozzle_option(
+        "ipaddr", Kind.ADDRESS, "network of the device; the node id becomes its last part"
+    ),
+    _nozzle_option("ipprefix", Kind.TEXT, "length of the network prefix: 8 to 30, with IPv6 to 64"),
+    _nozzle_option("macaddr", Kind.TEXT, "MAC address of the device; the node id becomes its end"),
     Option(
         "totem.rrp_mode",
         Kind.WORD,
@@ -282,10 +294,10 @@ OPTIONS: tuple[Option, ...] = (
         Kind.TEXT,
         "how two rings are used, in corosync 2",
         since="3.0",
-        dead=_NO_RRP,
+        dead=_RRP_REMOVED,
         source="daemon",
     ),
-    *_RRP,
+    *_RRP_OPTIONS,
     # Since 3.0 the RRP options have no effect, but corosync's parser still rejects values that are not
     # numbers. Since 3.1.10 it no longer knows these options.
     *(
@@ -295,10 +307,10 @@ OPTIONS: tuple[Option, ...] = (
             since="3.0",
             until="3.1.10",
             reloadable=False,
-            dead=_NO_RRP,
+            dead=_RRP_REMOVED,
             source="daemon",
         )
-        for option in _RRP
+        for option in _RRP_OPTIONS
     ),
     Option(
         "totem.threads",

@@ -10,7 +10,7 @@ from hadoctor.model.option import Kind, Option
 MANUAL = "corosync.conf(5)"
 
 
-def _time(
+def _timer_option(
     key: str, meaning: str, default: str, low: int | None = 30, since: str = "", until: str = ""
 ) -> Option:
     return Option(
@@ -27,19 +27,21 @@ def _time(
     )
 
 
-def _count(key: str, meaning: str, default: str) -> Option:
+def _counter_option(key: str, meaning: str, default: str) -> Option:
     return Option(
         f"totem.{key}", Kind.U32, meaning, default=default, reloadable=True, source=MANUAL
     )
 
 
-_TOKEN = "time without a token after which a node counts as lost; grows with the number of nodes"
-_HOLD = "how long the token rests on one node while there is nothing to send"
+_TOKEN_MEANING = (
+    "time without a token after which a node counts as lost; grows with the number of nodes"
+)
+_HOLD_MEANING = "how long the token rests on one node while there is nothing to send"
 
 OPTIONS: tuple[Option, ...] = (
-    _time("token", _TOKEN, "1000", until="3.1"),
-    _time("token", _TOKEN, "3000", since="3.1"),
-    _time(
+    _timer_option("token", _TOKEN_MEANING, "1000", until="3.1"),
+    _timer_option("token", _TOKEN_MEANING, "3000", since="3.1"),
+    _timer_option(
         "token_coefficient",
         "what every node beyond the second adds to the token timeout",
         "650",
@@ -57,56 +59,64 @@ OPTIONS: tuple[Option, ...] = (
         reloadable=True,
         source=MANUAL,
     ),
-    _time(
+    _timer_option(
         "token_retransmit",
         "time without a token after which the last one is retransmitted",
         "token / (token_retransmits_before_loss_const + 0.2)",
     ),
-    _count(
+    _counter_option(
         "token_retransmits_before_loss_const",
         "how often the token is retransmitted before the node counts as lost",
         "4",
     ),
-    _time("hold", _HOLD, "0.8 * token_retransmit - 10", until="3.0"),
-    _time("hold", _HOLD, "0.8 * token_retransmit - 10", low=14, since="3.0"),
-    _time("join", "how long to wait for join messages when a membership forms", "50"),
-    _time(
+    _timer_option("hold", _HOLD_MEANING, "0.8 * token_retransmit - 10", until="3.0"),
+    _timer_option("hold", _HOLD_MEANING, "0.8 * token_retransmit - 10", low=14, since="3.0"),
+    _timer_option("join", "how long to wait for join messages when a membership forms", "50"),
+    _timer_option(
         "send_join",
         "maximum random delay before a join message, for clusters of 32 nodes and more",
         "0",
         low=None,
     ),
-    _time(
+    _timer_option(
         "consensus",
         "how long to wait for agreement before a new round of membership; not less than join",
         "1.2 * token",
     ),
-    _time("merge", "how long to wait before looking for a partition when nothing is sent", "200"),
-    _time("downcheck", "how long to wait before checking that a lost interface is back", "1000"),
-    _count(
+    _timer_option(
+        "merge", "how long to wait before looking for a partition when nothing is sent", "200"
+    ),
+    _timer_option(
+        "downcheck", "how long to wait before checking that a lost interface is back", "1000"
+    ),
+    _counter_option(
         "fail_recv_const",
         "token rotations without expected messages after which a new membership forms",
         "2500",
     ),
-    _count(
+    _counter_option(
         "seqno_unchanged_const",
         "token rotations without new messages after which the token is held",
         "30",
     ),
-    _count(
+    _counter_option(
         "heartbeat_failures_allowed",
         "missed heartbeats that are tolerated; 0 turns the heartbeat off",
         "0",
         # Only totemsrp_initialize reads it, although a reload shows the new value.
     )._replace(reloadable=False),
-    _time(
+    _timer_option(
         "max_network_delay",
         "maximum time that a packet takes from node to node, for the heartbeat",
         "50",
     ),
-    _count("window_size", "maximum number of messages sent during one token rotation", "50"),
-    _count("max_messages", "maximum number of messages that one node sends per token", "17"),
-    _count(
+    _counter_option(
+        "window_size", "maximum number of messages sent during one token rotation", "50"
+    ),
+    _counter_option(
+        "max_messages", "maximum number of messages that one node sends per token", "17"
+    ),
+    _counter_option(
         "miss_count_const",
         "how often a message is found missing before it is requested again",
         "5",

@@ -20,7 +20,7 @@ from hadoctor.target import DISTRIBUTIONS
 # From the sources of resource-agents 3.9.1 to 4.18.0 and of Pacemaker 1.1.5 to 3.0.2: all parameters that a
 # release declares, or that the agent reads without declaring them.
 
-_PARAMETERS = """
+_OTHER_RELEASE_PARAMETERS = """
     heartbeat:Filesystem kill_signals ocfs2_cluster ocfs2_configfs signal_delay term_signals
     heartbeat:IPaddr netmask
     heartbeat:IPaddr2 arp_mac check_link_status clusterip_chain clusterip_firewall
@@ -90,23 +90,27 @@ _PARAMETERS = """
 """One line per agent: its provider and type, then its parameters. Lines with a deeper indent continue the
 line above."""
 
-NAMES = frozenset("ganesha-nfs ibmmq mediationzone fence_pcmk fence_vxfence fence_xcat".split())
+OTHER_AGENT_TYPES = frozenset(
+    "ganesha-nfs ibmmq mediationzone fence_pcmk fence_vxfence fence_xcat".split()
+)
 """The types of agents that exist only in other releases and packages."""
 
-_LOOSENED = {("awseip", "allocation_id")}
+_NOT_ALWAYS_REQUIRED = {("awseip", "allocation_id")}
 """Parameters that only some releases require."""
 
 FORMER_NAMES = {("aws-vpc-move-ip", "ip"): "address"}
 """Required parameters that an agent also accepts under an older name."""
 
 
-def takes(agent: Agent, parameter: str) -> bool:
+def accepts_parameter(agent: Agent, parameter: str) -> bool:
     """Returns whether any release of the agent declares or reads this parameter."""
-    return agent.takes(parameter) or parameter in _table().get(agent.original or agent.name, ())
+    return agent.takes(parameter) or parameter in _parameters_by_agent().get(
+        agent.original or agent.name, ()
+    )
 
 
 @lru_cache(maxsize=1000)
-def required(cls: str, provider: str, type: str) -> tuple[str, ...]:
+def required_parameters(cls: str, provider: str, type: str) -> tuple[str, ...]:
     """Returns the parameters that every release of an agent requires."""
     agent = agents.agent(cls, provider, type)
     return (
@@ -117,47 +121,51 @@ def required(cls: str, provider: str, type: str) -> tuple[str, ...]:
             for parameter in agent.parameters.values()
             if parameter.required
             and not parameter.default
-            and (type, parameter.name) not in _LOOSENED
+            and (type, parameter.name) not in _NOT_ALWAYS_REQUIRED
         )
     )
 
 
-def complete(agent: Agent) -> bool:
+def has_complete_history(agent: Agent) -> bool:
     """Returns whether the parameters of all releases of the agent are known."""
     return not agent.original and agent.package.startswith(("resource-agents ", "pacemaker"))
 
 
 @cache
-def _table() -> dict[str, frozenset[str]]:
+def _parameters_by_agent() -> dict[str, frozenset[str]]:
     """Returns the parameters of other releases by the full name of their agent."""
     by_agent: dict[str, frozenset[str]] = {}
-    for row in _PARAMETERS.replace("\n        ", " ").split("\n"):
+    for row in _OTHER_RELEASE_PARAMETERS.replace("\n        ", " ").split("\n"):
         name, *parameters = row.split() or [""]
         by_agent[f"ocf:{name}"] = frozenset(parameters)
     return by_agent
 
 
-def misspelt(cls: str, provider: str, type: str) -> str | None:
+def correct_agent_name(cls: str, provider: str, type: str) -> str | None:
     """Returns the full name of the intended agent if this name is certainly misspelt; otherwise None.
 
     A name that only adds a number or a word to a known name is probably the user's own agent."""
     agent = agents.agent(cls, provider, type)
     if agent is not None:
-        is_typo = agent.presumed and _alike(provider.lower(), agent.original.split(":")[1])
+        is_typo = agent.is_presumed_copy and _is_within_one_typo(
+            provider.lower(), agent.original.split(":")[1]
+        )
         return agent.original if is_typo else None
-    if type in NAMES or (cls == "ocf" and provider not in ("heartbeat", "pacemaker", "suse")):
+    if type in OTHER_AGENT_TYPES or (
+        cls == "ocf" and provider not in ("heartbeat", "pacemaker", "suse")
+    ):
         return None
     if cls == "ocf" and agents.agent("stonith", "", type) is not None:
         return f"stonith:{type}"
     if cls == "stonith" and not type.lower().startswith("fence"):
         return None
-    suggestion = agents.near(cls, provider, type)
+    suggestion = agents.suggest_agent(cls, provider, type)
     if suggestion is None:
         return None
     if (
         cls == "ocf"
         and not suggestion.startswith(f"ocf:{provider}:")
-        and not agents.packaged(*suggestion.split(":"))
+        and not agents.packaged_agent(*suggestion.split(":"))
     ):
         return None  # People install the agents of third parties in any folder.
     known_type = suggestion.rpartition(":")[2]
@@ -170,10 +178,10 @@ def misspelt(cls: str, provider: str, type: str) -> str | None:
         return None
     if len(type) < 5 or (longer != suffix and not suffix.isalpha()):
         return None
-    return suggestion if _alike(type, known_type) else None
+    return suggestion if _is_within_one_typo(type, known_type) else None
 
 
-def _alike(name: str, other: str) -> bool:
+def _is_within_one_typo(name: str, other: str) -> bool:
     """Returns whether two names differ by one typo: one letter added, missing or replaced, or two
     neighbours swapped."""
     from hadoctor.source import suggest
@@ -181,7 +189,7 @@ def _alike(name: str, other: str) -> bool:
     return name == other or suggest(name, [other], distance=1) is not None
 
 
-def near_parameter(agent: Agent, name: str) -> str | None:
+def suggest_parameter(agent: Agent, name: str) -> str | None:
     """Returns the parameter that was probably meant by `name`, which the agent does not have."""
     from hadoctor.source import suggest
 
@@ -191,23 +199,24 @@ def near_parameter(agent: Agent, name: str) -> str | None:
         from hadoctor.model.pacemaker.options import names as options
 
         names = list(options(Place.FENCE))
-    normalized = _plain(name)
-    equivalent = next((known for known in names if _plain(known) == normalized), None)
+    normalized = _normalize_name(name)
+    equivalent = next((known for known in names if _normalize_name(known) == normalized), None)
     distance = 3 if len(name) >= 9 else 2
-    if not complete(agent):
+    if not has_complete_history(agent):
         distance = 2 if len(name) >= 14 and agent.name.startswith("ocf:") else 1
     return equivalent or suggest(name, names, distance=distance)
 
 
-def rewritten(agent: Agent, parameters: Iterable[str]) -> bool:
+def is_modified_copy(agent: Agent, parameters: Iterable[str]) -> bool:
     """Returns whether a presumed copy of an agent is configured with parameters that the original does not
     have. The original's parameters then say nothing about the copy."""
-    return agent.presumed and any(
-        not takes(agent, name) and near_parameter(agent, name) is None for name in parameters
+    return agent.is_presumed_copy and any(
+        not accepts_parameter(agent, name) and suggest_parameter(agent, name) is None
+        for name in parameters
     )
 
 
-def _plain(name: str) -> str:
+def _normalize_name(name: str) -> str:
     return name.lower().replace("-", "").replace("_", "")
 
 
@@ -217,7 +226,7 @@ def _plain(name: str) -> str:
 # change logs of Pacemaker.
 
 
-class Retired(NamedTuple):
+class RetiredAgent(NamedTuple):
     """Why an agent is deprecated or removed, and what replaces it."""
 
     why: str
@@ -231,36 +240,40 @@ class Retired(NamedTuple):
 
 
 _IPADDR2 = "ocf:heartbeat:IPaddr2"
-_EVMS = "EVMS is no longer maintained, and the agent may be removed"
+_EVMS_REASON = "EVMS is no longer maintained, and the agent may be removed"
 
-RETIRED: Mapping[str, Retired] = MappingProxyType(
+RETIRED: Mapping[str, RetiredAgent] = MappingProxyType(
     {
-        "ocf:heartbeat:IPaddr": Retired(
+        "ocf:heartbeat:IPaddr": RetiredAgent(
             "it relies on ifconfig and interface aliases",
             _IPADDR2,
             shared=frozenset({"ip", "nic", "cidr_netmask", "broadcast", "iflabel"}),
         ),
-        "ocf:heartbeat:IPv6addr": Retired("IPaddr2 also supports IPv6", _IPADDR2),
-        "ocf:heartbeat:LVM": Retired(
+        "ocf:heartbeat:IPv6addr": RetiredAgent("IPaddr2 also supports IPv6", _IPADDR2),
+        "ocf:heartbeat:LVM": RetiredAgent(
             "it cannot protect a volume group", "ocf:heartbeat:LVM-activate"
         ),
-        "ocf:heartbeat:Raid1": Retired(
+        "ocf:heartbeat:Raid1": RetiredAgent(
             "it was written for the old raidtools", "ocf:heartbeat:mdraid"
         ),
-        "ocf:heartbeat:clvm": Retired("LVM 2.03 removed clvmd", "ocf:heartbeat:lvmlockd"),
-        "ocf:lvm2:clvmd": Retired("LVM 2.03 removed clvmd", "ocf:heartbeat:lvmlockd", "0"),
-        "ocf:heartbeat:EvmsSCC": Retired(_EVMS),
-        "ocf:heartbeat:Evmsd": Retired(_EVMS),
-        "ocf:heartbeat:LinuxSCSI": Retired(
+        "ocf:heartbeat:clvm": RetiredAgent("LVM 2.03 removed clvmd", "ocf:heartbeat:lvmlockd"),
+        "ocf:lvm2:clvmd": RetiredAgent("LVM 2.03 removed clvmd", "ocf:heartbeat:lvmlockd", "0"),
+        "ocf:heartbeat:EvmsSCC": RetiredAgent(_EVMS_REASON),
+        "ocf:heartbeat:Evmsd": RetiredAgent(_EVMS_REASON),
+        "ocf:heartbeat:LinuxSCSI": RetiredAgent(
             "SCSI reservations replaced it, and the agent may be removed"
         ),
-        "ocf:heartbeat:pingd": Retired("it is deprecated and may be removed", "ocf:pacemaker:ping"),
-        "ocf:pacemaker:pingd": Retired(
+        "ocf:heartbeat:pingd": RetiredAgent(
+            "it is deprecated and may be removed", "ocf:pacemaker:ping"
+        ),
+        "ocf:pacemaker:pingd": RetiredAgent(
             "Pacemaker no longer includes it", "ocf:pacemaker:ping", "0"
         ),
-        "ocf:heartbeat:drbd": Retired("it supported only DRBD 0.7 and 8.0", "ocf:linbit:drbd", "0"),
-        "ocf:pacemaker:o2cb": Retired("Pacemaker 3.0 removed it", "", "3.0"),
-        "ocf:heartbeat:rkt": Retired("rkt is no longer maintained", "ocf:heartbeat:podman"),
+        "ocf:heartbeat:drbd": RetiredAgent(
+            "it supported only DRBD 0.7 and 8.0", "ocf:linbit:drbd", "0"
+        ),
+        "ocf:pacemaker:o2cb": RetiredAgent("Pacemaker 3.0 removed it", "", "3.0"),
+        "ocf:heartbeat:rkt": RetiredAgent("rkt is no longer maintained", "ocf:heartbeat:podman"),
     }
 )
 
@@ -268,7 +281,7 @@ RETIRED: Mapping[str, Retired] = MappingProxyType(
 # Features that releases of distributions have dropped. The comment above a row names its source.
 
 
-class Dropped(NamedTuple):
+class DroppedFeatures(NamedTuple):
     """The agents, resource classes and file systems that a release of a distribution no longer has.
 
     Each table maps a name to its replacement, which may be empty."""
@@ -282,23 +295,23 @@ class Dropped(NamedTuple):
     unlisted: str = ""
     """The kind of agents for which there is no complete list, if any."""
 
-    def instead_of(self, agent: str) -> str | None:
+    def replacement_for(self, agent: str) -> str | None:
         """Returns the replacement of a dropped agent, which may be empty; None if the agent is not known to
         be dropped."""
         folder, slash, _ = agent.partition("/")
         return self.agents.get(agent, self.agents.get(folder + slash))
 
 
-def _all(prefix: str, names: str) -> dict[str, str]:
+def _without_replacement(prefix: str, names: str) -> dict[str, str]:
     return {prefix + name: "" for name in names.split()}
 
 
-_ANY = "resource and fence agents"
+_ALL_AGENT_KINDS = "resource and fence agents"
 _DROPPED = {
     # crmsh 5.1: migration.py and migration-unsupported-resource-agents.txt
-    "sles16": Dropped(
+    "sles16": DroppedFeatures(
         agents={
-            **_all(
+            **_without_replacement(
                 "ocf:heartbeat:",
                 """AoEtarget AudibleAlarm EvmsSCC Evmsd ICP IPaddr IPv6addr LinuxSCSI ManageRAID
                 ManageVE Pure-FTPd ServeRAID SphinxSearchDaemon SysInfo VIPArip WinPopup Xen
@@ -308,7 +321,7 @@ _DROPPED = {
                 pingd pound proftpd rkt rsyslog scsi2reservation smb-share sybaseASE syslog-ng
                 varnish vdo-vol vmware vsftpd zabbixserver""",
             ),
-            **_all(
+            **_without_replacement(
                 "stonith:fence_",
                 "amt compute docker evacuate ldom legacy openstack powerman rhevm xenapi zvm",
             ),
@@ -326,36 +339,36 @@ _DROPPED = {
         },
     ),
     # fence-agents.spec of OpenELA: el9 has every agent of el8.
-    "rhel9": Dropped(unlisted="resource agents"),
+    "rhel9": DroppedFeatures(unlisted="resource agents"),
     # "Considerations in adopting RHEL 10": the Resilient Storage Add-On is removed.
-    "rhel10": Dropped(
+    "rhel10": DroppedFeatures(
         agents={"ocf:pacemaker:controld": "", "ocf:heartbeat:lvmlockd": ""},
         file_systems={"gfs2": ""},
-        unlisted=_ANY,
+        unlisted=_ALL_AGENT_KINDS,
     ),
     # The files in the packages resource-agents, pacemaker-resource-agents, cluster-glue and
     # fence-agents*, compared with the release before.
-    "debian12": Dropped(_all("ocf:pacemaker:", "SystemHealth pingd")),
-    "debian13": Dropped(
-        _all("ocf:pacemaker:", "o2cb"),
+    "debian12": DroppedFeatures(_without_replacement("ocf:pacemaker:", "SystemHealth pingd")),
+    "debian13": DroppedFeatures(
+        _without_replacement("ocf:pacemaker:", "o2cb"),
         doubts={
             "stonith:fence_zvmip": "it needs the package fence-agents-zvm, which fence-agents does"
             " not install"
         },
     ),
-    "ubuntu24.04": Dropped(unlisted=_ANY),
-    "ubuntu26.04": Dropped(unlisted=_ANY),
+    "ubuntu24.04": DroppedFeatures(unlisted=_ALL_AGENT_KINDS),
+    "ubuntu26.04": DroppedFeatures(unlisted=_ALL_AGENT_KINDS),
 }
 _BASED_ON = {"pve8": "debian12", "pve9": "debian13"}
 
 
-def dropped(name: str) -> Dropped:
+def dropped_features(name: str) -> DroppedFeatures:
     """Returns what the distribution release `name` has dropped. This includes what earlier releases
     dropped, as an upgrade may skip a release."""
     if not name:
-        return Dropped()
-    latest = _DROPPED.get(_BASED_ON.get(name, name), Dropped())
-    earlier = dropped(DISTRIBUTIONS[name].follows)
+        return DroppedFeatures()
+    latest = _DROPPED.get(_BASED_ON.get(name, name), DroppedFeatures())
+    earlier = dropped_features(DISTRIBUTIONS[name].follows)
     return latest._replace(
         agents={**earlier.agents, **latest.agents},
         classes={**earlier.classes, **latest.classes},

@@ -14,19 +14,19 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 
-ADDRESSES = frozenset({"IPaddr", "IPaddr2", "IPv6addr"})
+ADDRESS_AGENTS = frozenset({"IPaddr", "IPaddr2", "IPv6addr"})
 """Agents of ocf:heartbeat that manage an IP address."""
-DATA = frozenset(
+DATA_AGENTS = frozenset(
     "Filesystem LVM LVM-activate ZFS mdraid Raid1 drbd pgsql pgsqlms mysql mariadb galera oracle db2"
     " SAPHana SAPHanaController SAPDatabase SAPInstance sybaseASE redis exportfs iSCSILogicalUnit"
     " VirtualDomain Xen lxc slapd".split()
 )
 """Agents whose resource loses data if it runs on two nodes at once."""
-GUESTS = frozenset({"VirtualDomain", "Xen", "lxc", "docker", "podman"})
+GUEST_AGENTS = frozenset({"VirtualDomain", "Xen", "lxc", "docker", "podman"})
 """Agents that run a virtual machine or a container."""
 
 
-def known(resource: Resource) -> Agent | None:
+def agent_metadata(resource: Resource) -> Agent | None:
     """Returns the meta-data of the resource's agent; None if the agent is unknown."""
     return resource.facts
 
@@ -38,22 +38,22 @@ def is_agent(resource: Resource, *names: str) -> bool:
 
 def is_address(resource: Resource) -> bool:
     agent = resource.agent
-    return agent is not None and agent.type in ADDRESSES and ":heartbeat:" in agent.original
+    return agent is not None and agent.type in ADDRESS_AGENTS and ":heartbeat:" in agent.original
 
 
 def has_data(resource: Resource) -> bool:
-    return resource.agent is not None and resource.agent.type in DATA
+    return resource.agent is not None and resource.agent.type in DATA_AGENTS
 
 
-def parameters(resources: Iterable[Resource]) -> Iterator[tuple[Resource, Setting]]:
+def configured_parameters(resources: Iterable[Resource]) -> Iterator[tuple[Resource, Setting]]:
     """Yields all configured parameters, each with the first resource that has it. The parameters of a
     template are yielded only once."""
-    yield from _once(
+    yield from _unique_parameters(
         (resource, setting) for resource in resources for setting in resource.own_params.all
     )
 
 
-def _once(
+def _unique_parameters(
     parameters: Iterable[tuple[Resource, Setting]],
 ) -> Iterator[tuple[Resource, Setting]]:
     seen: set[int] = set()
@@ -63,18 +63,18 @@ def _once(
             yield resource, setting
 
 
-def plain(setting: Setting | None) -> str:
+def setting_text(setting: Setting | None) -> str:
     """Returns the value of a setting; empty if it is not set."""
     return (setting.value if setting is not None else None) or ""
 
 
-def passive(resource: Resource) -> bool:
+def is_passive(resource: Resource) -> bool:
     """Returns whether the cluster intentionally does not run the resource: it is disabled, unmanaged or in
     maintenance."""
     return resource.passive
 
 
-def dangling(resource: Resource) -> bool:
+def has_dangling_reference(resource: Resource) -> bool:
     """Returns whether the resource refers to a template or a set of parameters that does not exist."""
     sets = list(resource.element.all("instance_attributes"))
     if resource.template is not None:
@@ -86,22 +86,24 @@ def dangling(resource: Resource) -> bool:
 
 # The SAP HANA databases of a configuration.
 
-DATABASES = ("ocf:suse:SAPHana", "ocf:suse:SAPHanaController")
+HANA_AGENTS = ("ocf:suse:SAPHana", "ocf:suse:SAPHanaController")
 
 
-def databases(pacemaker: Pacemaker) -> dict[str, Resource]:
+def hana_databases(pacemaker: Pacemaker) -> dict[str, Resource]:
     """Returns the HANA databases that have a valid SID, by that SID in upper case."""
-    resources = (service for service in pacemaker.services if is_agent(service, *DATABASES))
-    by_sid = {plain(resource.param("SID")).upper(): resource for resource in resources}
+    resources = (service for service in pacemaker.services if is_agent(service, *HANA_AGENTS))
+    by_sid = {setting_text(resource.param("SID")).upper(): resource for resource in resources}
     return {
         sid: resource for sid, resource in by_sid.items() if re.fullmatch(r"[A-Z][A-Z0-9]{2}", sid)
     }
 
 
-def sites(pacemaker: Pacemaker, sid: str) -> list[str]:
+def hana_sites(pacemaker: Pacemaker, sid: str) -> list[str]:
     """Returns the names of the replication sites, which SAPHanaTopology stores in node attributes once it
     has run."""
-    names = {plain(node.attributes.get(f"hana_{sid.lower()}_site")) for node in pacemaker.nodes}
+    names = {
+        setting_text(node.attributes.get(f"hana_{sid.lower()}_site")) for node in pacemaker.nodes
+    }
     return sorted(name for name in names if re.fullmatch(r"[\w.-]{1,64}", name))
 
 
@@ -109,12 +111,12 @@ def sites(pacemaker: Pacemaker, sid: str) -> list[str]:
 #
 # From the agent and its findif.sh of resource-agents 4.12.
 
-_MASK = re.compile(r"[0-9]{1,3}", re.ASCII)
-DOTTED = re.compile(r"(?:[0-9]{1,3}\.){3}[0-9]{1,3}", re.ASCII)
+_PREFIX_LENGTH = re.compile(r"[0-9]{1,3}", re.ASCII)
+DOTTED_MASK = re.compile(r"(?:[0-9]{1,3}\.){3}[0-9]{1,3}", re.ASCII)
 """A mask such as 255.255.255.0."""
 
 
-class Address:
+class FloatingAddress:
     """A resource of the agent IPaddr2 and its parameters."""
 
     def __init__(self, resource: Resource) -> None:
@@ -148,7 +150,7 @@ class Address:
 
     @property
     def text(self) -> str:
-        return plain(self.ip)
+        return setting_text(self.ip)
 
     @cached_property
     def literal(self) -> Literal | None:
@@ -159,35 +161,35 @@ class Address:
     @cached_property
     def length(self) -> int | None:
         """Returns the prefix length; None if it is missing or invalid."""
-        text = plain(self.mask)
-        if DOTTED.fullmatch(text):
-            return dotted(text)
-        return int(text) if _MASK.fullmatch(text) else None
+        text = setting_text(self.mask)
+        if DOTTED_MASK.fullmatch(text):
+            return dotted_mask_length(text)
+        return int(text) if _PREFIX_LENGTH.fullmatch(text) else None
 
     @property
-    def lvs(self) -> bool:
+    def is_lvs_real_server(self) -> bool:
         """Returns whether this is the address of a real server behind an LVS director. Several nodes have
         such an address at once."""
-        support = plain(self.resource.param("lvs_support"))
-        return values.boolean(support) is True or plain(self.nic).startswith("lo")
+        support = setting_text(self.resource.param("lvs_support"))
+        return values.boolean(support) is True or setting_text(self.nic).startswith("lo")
 
 
-def addresses(pacemaker: Pacemaker) -> tuple[Address, ...]:
+def floating_addresses(pacemaker: Pacemaker) -> tuple[FloatingAddress, ...]:
     """Returns the floating IP addresses of a configuration, except those whose parameters depend on
     rules."""
-    return pacemaker.once(_addresses)
+    return pacemaker.once(_find_floating_addresses)
 
 
-def _addresses(pacemaker: Pacemaker) -> tuple[Address, ...]:
+def _find_floating_addresses(pacemaker: Pacemaker) -> tuple[FloatingAddress, ...]:
     candidates = (
-        Address(service)
+        FloatingAddress(service)
         for service in pacemaker.services
         if is_agent(service, "ocf:heartbeat:IPaddr2")
     )
     return tuple(address for address in candidates if not address.depends)
 
 
-def dotted(text: str) -> int | None:
+def dotted_mask_length(text: str) -> int | None:
     """Returns the prefix length of a mask such as 255.255.255.0; None if the mask is invalid."""
     parts = [int(part) for part in text.split(".")]
     if max(parts) > 255:

@@ -18,20 +18,26 @@ from typing import Literal, NamedTuple
 from hadoctor.source import suggest
 from hadoctor.util.package_data import list_folder, read_text
 
-MADE_FROM = (
+SOURCE_PACKAGES = (
     "resource-agents 1:4.12.0-2, pacemaker 2.1.5-1+deb12u1, fence-agents 4.12.1-1 and others"
     " of Debian 12"
 )
 """The packages that the data come from. `Agent.package` names the package of a single agent."""
 
-_FOLDER = os.path.join(os.path.dirname(__file__), "metadata")
-_WORD = re.compile(r"[\w.+@/-]+")
-_USUAL = ("resource-agents", "pacemaker-resource-agents", "pacemaker")
+_METADATA_FOLDER = os.path.join(os.path.dirname(__file__), "metadata")
+_AGENT_TYPE = re.compile(r"[\w.+@/-]+")
+_STANDARD_PACKAGES = ("resource-agents", "pacemaker-resource-agents", "pacemaker")
 """The packages whose OCF agents every cluster node has."""
 _UPSTREAM = "upstream"
-_SAP = ("SAPHana", "SAPHanaController", "SAPHanaFilesystem", "SAPHanaTopology", "SAPStartSrv")
+_SAP_AGENTS = (
+    "SAPHana",
+    "SAPHanaController",
+    "SAPHanaFilesystem",
+    "SAPHanaTopology",
+    "SAPStartSrv",
+)
 ALIASES: Mapping[str, str] = {
-    **{f"ocf:heartbeat:{type}": f"ocf:suse:{type}" for type in _SAP},
+    **{f"ocf:heartbeat:{type}": f"ocf:suse:{type}" for type in _SAP_AGENTS},
     "ocf:suse:aws-vpc-move-ip": "ocf:heartbeat:aws-vpc-move-ip",
     "ocf:suse:aws-vpc-route53": "ocf:heartbeat:aws-vpc-route53",
 }
@@ -62,7 +68,7 @@ class Parameter(NamedTuple):
     `SOURCE_PACKAGES`."""
 
 
-class Action(NamedTuple):
+class AgentAction(NamedTuple):
     """An action of the agent, with the recommended times as text: `20s`, `20`."""
 
     name: str
@@ -84,7 +90,7 @@ class Agent(NamedTuple):
     package: str
     """The package that the data are from, with its version."""
     parameters: Mapping[str, Parameter]
-    actions: tuple[Action, ...]
+    actions: tuple[AgentAction, ...]
     source: str = ""
     """The repository, revision and file that the data were read from; empty for the agents of
     `SOURCE_PACKAGES`."""
@@ -92,7 +98,7 @@ class Agent(NamedTuple):
     """For a copy under another provider: the agent that the data are from."""
 
     @property
-    def presumed(self) -> bool:
+    def is_presumed_copy(self) -> bool:
         """Returns whether the agent is assumed to be a copy only because of its name. Such a copy may have
         been changed in any way."""
         return bool(self.original) and self.name not in ALIASES
@@ -100,7 +106,7 @@ class Agent(NamedTuple):
     @property
     def label(self) -> str:
         """Returns the name for messages."""
-        return f"{self.name} (checked as {self.original})" if self.presumed else self.name
+        return f"{self.name} (checked as {self.original})" if self.is_presumed_copy else self.name
 
     @property
     def type(self) -> str:
@@ -131,9 +137,9 @@ class Agent(NamedTuple):
         option = self.parameters.get(parameter.replace("-", "_"))
         if option and not option.deprecated and "shell_timeout" in self.parameters:
             return True
-        return parameter in _of_the_fencer()
+        return parameter in _fencer_parameters()
 
-    def advice(self, action: str, role: str = "") -> Action | None:
+    def advice(self, action: str, role: str = "") -> AgentAction | None:
         """Returns the first action with this name, and with `role` if that is given. It holds the
         recommended times."""
         for candidate in self.actions:
@@ -149,20 +155,21 @@ def ocf_providers(type: str) -> tuple[str, ...]:
     Case is ignored, as in `crm_resource --list-ocf-alternatives`, which crmsh uses. Only the agents of
     resource-agents and of Pacemaker itself count, because other installed agents differ between nodes. If
     crmsh does not find an agent, it assumes heartbeat."""
-    if not _WORD.fullmatch(type):
+    if not _AGENT_TYPE.fullmatch(type):
         return ()
     return tuple(
         provider
         for provider in ("heartbeat", "pacemaker")
         if any(
-            f"\nagent\t{type}\t{package}\n".lower() in _lower_table(provider) for package in _USUAL
+            f"\nagent\t{type}\t{package}\n".lower() in _lowercase_table(provider)
+            for package in _STANDARD_PACKAGES
         )
     )
 
 
 @cache
-def _lower_table(provider: str) -> str:
-    return _table("ocf", provider).lower()
+def _lowercase_table(provider: str) -> str:
+    return _read_table("ocf", provider).lower()
 
 
 @cache
@@ -174,7 +181,7 @@ def agent(cls: str, provider: str, type: str) -> Agent | None:
     versions = releases(cls, provider, type)
     if not versions:
         return None
-    return reduce(_merge, versions)
+    return reduce(_merge_releases, versions)
 
 
 @cache
@@ -182,7 +189,7 @@ def releases(cls: str, provider: str, type: str) -> tuple[Agent, ...]:
     """Returns the meta-data of each known release of an agent, with the release of `SOURCE_PACKAGES` first.
 
     A copy under another provider gets the releases of its original."""
-    if not _WORD.fullmatch(type):
+    if not _AGENT_TYPE.fullmatch(type):
         return ()
     entries = tuple(_entries(cls, provider, type))
     if entries or cls != "ocf" or not re.fullmatch(r"[\w.-]+", provider):
@@ -197,14 +204,14 @@ def releases(cls: str, provider: str, type: str) -> tuple[Agent, ...]:
     )
 
 
-def packaged(cls: str, provider: str, type: str) -> Agent | None:
+def packaged_agent(cls: str, provider: str, type: str) -> Agent | None:
     """Returns the meta-data of an agent only if it is in `SOURCE_PACKAGES`. Tests compare those agents with
     the real crm shell."""
     metadata = agent(cls, provider, type)
     return None if metadata is None or metadata.source or metadata.original else metadata
 
 
-def _merge(first: Agent, other: Agent) -> Agent:
+def _merge_releases(first: Agent, other: Agent) -> Agent:
     """Returns the meta-data of `first`, with the parameters and actions that only `other` has. A parameter
     stays required only if `first` requires it and `other` does not make it optional."""
     parameters = dict(first.parameters)
@@ -217,28 +224,30 @@ def _merge(first: Agent, other: Agent) -> Agent:
 
 def _entries(cls: str, provider: str, type: str) -> Iterator[Agent]:
     """Yields the meta-data of an agent from each table entry with its type."""
-    for table in (_table(cls, provider), _table(cls, provider, _UPSTREAM)):
+    for table in (_read_table(cls, provider), _read_table(cls, provider, _UPSTREAM)):
         start = -1
         while (start := table.find(f"\nagent\t{type}\t", start + 1)) >= 0:
-            yield _entry(cls, provider, table, start)
+            yield _parse_entry(cls, provider, table, start)
 
 
-def _entry(cls: str, provider: str, table: str, start: int) -> Agent:
+def _parse_entry(cls: str, provider: str, table: str, start: int) -> Agent:
     """Parses the `agent` row that follows the newline at `start`, and the rows of its parameters and
     actions."""
     end = min(at for at in (table.find("\nagent\t", start + 1), len(table)) if at > 0)
     head, *rows = table[start + 1 : end].splitlines()
     _, type, package, *source = head.split("\t")
     origin = re.search(rf"^from\t({re.escape(package)} .*)", table, re.M)
-    parameters = [_parameter(row.split("\t")) for row in rows if row.startswith("parameter\t")]
-    actions = [_action(row.split("\t")) for row in rows if row.startswith("action\t")]
+    parameters = [
+        _parse_parameter(row.split("\t")) for row in rows if row.startswith("parameter\t")
+    ]
+    actions = [_parse_action(row.split("\t")) for row in rows if row.startswith("action\t")]
     if cls == "stonith":
         # Pacemaker makes the same changes to the meta-data of a fence agent before it shows them.
         parameters = [
             parameter._replace(required=parameter.required and parameter.name != "action")
             for parameter in parameters
         ]
-        actions += [Action("stop", "20s"), Action("start", "20s")]
+        actions += [AgentAction("stop", "20s"), AgentAction("start", "20s")]
     return Agent(
         ":".join(part for part in (cls, provider, type) if part),
         origin[1] if origin else package,
@@ -250,19 +259,19 @@ def _entry(cls: str, provider: str, table: str, start: int) -> Agent:
 
 def names() -> Iterator[str]:
     """Returns the full names of all known agents, e.g. ocf:heartbeat:IPaddr2 and stonith:fence_ipmilan."""
-    return iter(dict.fromkeys((*_names(""), *_names(_UPSTREAM), *ALIASES)))
+    return iter(dict.fromkeys((*_names_in_folder(""), *_names_in_folder(_UPSTREAM), *ALIASES)))
 
 
-def _names(folder: str) -> Iterator[str]:
-    files = list_folder(os.path.join(_FOLDER, folder))
+def _names_in_folder(folder: str) -> Iterator[str]:
+    files = list_folder(os.path.join(_METADATA_FOLDER, folder))
     for stem in (name.removesuffix(".tsv") for name in files if name.endswith(".tsv")):
         cls, _, provider = stem.partition("-")
         prefix = f"{cls}:{provider}:" if provider else f"{cls}:"
-        for name in re.findall(r"(?m)^agent\t([^\t\n]+)", _table(cls, provider, folder)):
+        for name in re.findall(r"(?m)^agent\t([^\t\n]+)", _read_table(cls, provider, folder)):
             yield prefix + name
 
 
-def near(cls: str, provider: str, type: str) -> str | None:
+def suggest_agent(cls: str, provider: str, type: str) -> str | None:
     """Returns the full name of the known agent that was probably meant, despite wrong case, a wrong
     provider or a typo."""
     known = [name for name in names() if name.startswith(f"{cls}:")]
@@ -279,7 +288,7 @@ def near(cls: str, provider: str, type: str) -> str | None:
 
 
 @cache
-def _of_the_fencer() -> frozenset[str]:
+def _fencer_parameters() -> frozenset[str]:
     """Returns the names of the parameters that the fencer itself reads from every fence device."""
     from hadoctor.model.pacemaker.option import Place
     from hadoctor.model.pacemaker.options import names
@@ -288,26 +297,26 @@ def _of_the_fencer() -> frozenset[str]:
 
 
 @cache
-def _table(cls: str, provider: str, folder: str = "") -> str:
+def _read_table(cls: str, provider: str, folder: str = "") -> str:
     """Reads the tab-separated table of a class and provider from `metadata/`; empty if there is none."""
     stem = f"{cls}-{provider}" if provider else cls
     if not re.fullmatch(r"[a-z0-9-]+", stem):
         return ""
     try:
-        return read_text(os.path.join(_FOLDER, folder, f"{stem}.tsv"))
+        return read_text(os.path.join(_METADATA_FOLDER, folder, f"{stem}.tsv"))
     except OSError:
         return ""
 
 
-def _parameter(row: list[str]) -> Parameter:
+def _parse_parameter(row: list[str]) -> Parameter:
     _, name, kind, flags, default, words, obsoletes, group, since = row + [""] * (9 - len(row))
     return Parameter(
         name,
         kind,
         required="required" in flags.split(),
         unique="unique" in flags.split(),
-        default=_plain(default[1:]) if default else None,
-        words=tuple(map(_plain, words.split("|"))) if words else (),
+        default=_unescape(default[1:]) if default else None,
+        words=tuple(map(_unescape, words.split("|"))) if words else (),
         deprecated="deprecated" in flags.split(),
         obsoletes=obsoletes,
         reloadable="reloadable" in flags.split(),
@@ -316,14 +325,14 @@ def _parameter(row: list[str]) -> Parameter:
     )
 
 
-def _action(row: list[str]) -> Action:
+def _parse_action(row: list[str]) -> AgentAction:
     _, name, timeout, interval, role, depth, delay, flags = row + [""] * (8 - len(row))
-    return Action(
+    return AgentAction(
         name, timeout, interval, role, depth, delay, "automatic" in flags, "on_target" in flags
     )
 
 
-def _plain(text: str) -> str:
+def _unescape(text: str) -> str:
     """Returns a value of a table with its escaped tabs, newlines and backslashes restored."""
     escapes = {"t": "\t", "n": "\n", "\\": "\\"}
     return re.sub(r"\\([tn\\])", lambda match: escapes[match[1]], text) if "\\" in text else text
@@ -333,7 +342,7 @@ def _plain(text: str) -> str:
 # guides.
 
 
-class Need(NamedTuple):
+class CloneRequirement(NamedTuple):
     """A meta attribute that the agent's clone must have, with the allowed values. Otherwise the agent
     refuses to run."""
 
@@ -348,7 +357,7 @@ class Traits(NamedTuple):
 
     runs_as: Literal["", "clone", "promotable clone"] = ""
     """The kind of clone that the agent must be in; empty if it also works on its own."""
-    needs: tuple[Need, ...] = ()
+    needs: tuple[CloneRequirement, ...] = ()
     monitor: Literal["needed", "optional", "forbidden"] = "needed"
     failure_timeout: int | None = None
     """The shortest failure-timeout in the vendor's guides, in milliseconds."""
@@ -363,9 +372,12 @@ class Traits(NamedTuple):
     `{name}` is the value of a parameter, `{id}` the id of the resource."""
 
 
-_NOTIFY = Need("notify", ("true",))
-_ONE_PER_NODE = (Need("clone-node-max", ("1",)), Need("promoted-node-max", ("1",)))
-_ONE_PROMOTED = Need("promoted-max", ("1",))
+_NOTIFY = CloneRequirement("notify", ("true",))
+_ONE_PER_NODE = (
+    CloneRequirement("clone-node-max", ("1",)),
+    CloneRequirement("promoted-node-max", ("1",)),
+)
+_ONE_PROMOTED = CloneRequirement("promoted-max", ("1",))
 
 _WITH_MANY_ATTRIBUTES = """
     heartbeat:SysInfo heartbeat:azure-events heartbeat:db2 heartbeat:galera heartbeat:lxd-info
@@ -374,7 +386,7 @@ _WITH_MANY_ATTRIBUTES = """
     linbit:drbd-attr pacemaker:SysInfo seapath:ntpstatus seapath:ptpstatus
 """.split()
 
-_ORDINARY = Traits()
+_DEFAULT_TRAITS = Traits()
 TRAITS: Mapping[str, Traits] = {
     **{f"ocf:{name}": Traits(sets=("*",)) for name in _WITH_MANY_ATTRIBUTES},
     **{
@@ -397,7 +409,7 @@ TRAITS: Mapping[str, Traits] = {
         (
             _NOTIFY._replace(waived_by="ignore_missing_notifications"),
             *_ONE_PER_NODE,
-            Need("promoted-max", ("1", "2", "0")),
+            CloneRequirement("promoted-max", ("1", "2", "0")),
         ),
     ),
     "ocf:mssql:ag": Traits(
@@ -410,7 +422,7 @@ TRAITS: Mapping[str, Traits] = {
     "ocf:rabbitmq:rabbitmq-server-ha": Traits("promotable clone", sets=("rabbit-*",)),
     "ocf:suse:SAPHana": Traits(
         "promotable clone",
-        (Need("clone-max", ("2",)), *_ONE_PER_NODE, _ONE_PROMOTED),
+        (CloneRequirement("clone-max", ("2",)), *_ONE_PER_NODE, _ONE_PROMOTED),
         timeouts=(("stop", 600_000), ("promote", 900_000)),
         unordered=True,
     ),
@@ -428,4 +440,4 @@ TRAITS: Mapping[str, Traits] = {
 
 def traits(name: str) -> Traits:
     """Returns the traits of the agent with this full name. For a copy, pass the name of the original."""
-    return TRAITS.get(name, _ORDINARY)
+    return TRAITS.get(name, _DEFAULT_TRAITS)

@@ -5,12 +5,16 @@ from __future__ import annotations
 
 import re
 
-from hadoctor.model.cib.load import NAMES, first_with_features, first_with_schema
+from hadoctor.model.cib.load import (
+    SCHEMA_NAMES,
+    first_release_with_feature_set,
+    first_release_with_schema,
+)
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.syntax.element import Element
 from hadoctor.target import (
-    CRMSHS,
-    PACEMAKERS,
+    CRMSH_TARGETS,
+    PACEMAKER_TARGETS,
     Release,
     Target,
     Targets,
@@ -24,7 +28,7 @@ from hadoctor.target import (
 _DC_VERSION = rb"""(?m)^(?:[^#\n]*[ \t])?dc-version=["']?([0-9.]+)"""
 
 
-def for_crm(data: bytes, targets: Targets) -> Targets:
+def targets_for_crm(data: bytes, targets: Targets) -> Targets:
     """Returns `targets` with the release that dc-version names in crm text, unless the user chose a
     release.
 
@@ -36,11 +40,13 @@ def for_crm(data: bytes, targets: Targets) -> Targets:
     pacemaker, crmsh = nearest("pacemaker", written_by, "cib"), targets.crmsh
     if pacemaker.since("3.0") and crmsh.assumed and crmsh.before("5"):
         # Distributions ship Pacemaker 3 with crmsh 5.
-        crmsh = CRMSHS["5"]._replace(origin="default")
+        crmsh = CRMSH_TARGETS["5"]._replace(origin="default")
     return targets._replace(pacemaker=pacemaker, crmsh=crmsh)
 
 
-def for_cib(cib: Element | None, configuration: Element | None, targets: Targets) -> Targets:
+def targets_for_cib(
+    cib: Element | None, configuration: Element | None, targets: Targets
+) -> Targets:
     """Returns `targets` with the release that wrote a CIB, unless the user chose a release.
 
     The release comes from dc-version, or else from the feature set or the schema."""
@@ -48,16 +54,18 @@ def for_cib(cib: Element | None, configuration: Element | None, targets: Targets
         return targets
     written_by = _dc_version(configuration)
     if not written_by and cib is not None:
-        written_by = first_with_features(leading_release(cib.get("crm_feature_set") or ""))
+        written_by = first_release_with_feature_set(
+            leading_release(cib.get("crm_feature_set") or "")
+        )
         schema = cib.get("validate-with") or ""
         # A CIB keeps its schema through upgrades, so the schema only rules out older releases.
-        if schema in NAMES and first_with_schema(schema) > (
+        if schema in SCHEMA_NAMES and first_release_with_schema(schema) > (
             written_by or targets.pacemaker.release
         ):
-            written_by = first_with_schema(schema)
+            written_by = first_release_with_schema(schema)
     if not supported("pacemaker", written_by):
         return targets
-    series = PACEMAKERS.get(dotted(written_by))
+    series = PACEMAKER_TARGETS.get(dotted(written_by))
     target = series._replace(origin="cib") if series else nearest("pacemaker", written_by, "cib")
     return targets._replace(pacemaker=target)
 
@@ -70,7 +78,7 @@ def _dc_version(configuration: Element | None) -> Release:
     return ()
 
 
-def own_release(pacemaker: Pacemaker) -> Release | None:
+def dc_release(pacemaker: Pacemaker) -> Release | None:
     """Returns the release that the cluster stored in the property dc-version; None if it is not set.
 
     The value begins with the numbers, as in `2.1.5+20221208.a3f44794f` and `1.1.18-2b07d5c5a9`."""
@@ -78,12 +86,12 @@ def own_release(pacemaker: Pacemaker) -> Release | None:
     return leading_release((setting and setting.value) or "") or None
 
 
-def judged(pacemaker: Pacemaker) -> Target:
+def effective_target(pacemaker: Pacemaker) -> Target:
     """Returns the release to check the configuration against.
 
     A target stands for a whole series, e.g. 2.1 for 2.1.5. If a later release of that series wrote the
     configuration, and the user did not choose an exact release, the later release applies."""
-    target, written_by = pacemaker.target, own_release(pacemaker)
+    target, written_by = pacemaker.target, dc_release(pacemaker)
     if (
         written_by
         and not target.pinned
@@ -94,7 +102,7 @@ def judged(pacemaker: Pacemaker) -> Target:
     return target
 
 
-def from_before(pacemaker: Pacemaker, version: str) -> bool:
+def is_written_before(pacemaker: Pacemaker, version: str) -> bool:
     """Returns whether the configuration was certainly written by a release before `version`."""
-    written_by = own_release(pacemaker)
+    written_by = dc_release(pacemaker)
     return written_by is not None and written_by < release(version)

@@ -14,7 +14,7 @@ from hadoctor.syntax.element import Element
 INFINITY = values.INFINITY
 
 
-class Member(NamedTuple):
+class ConstraintMember(NamedTuple):
     """A resource, tag or template in a constraint, with its role or action."""
 
     name: str
@@ -45,12 +45,12 @@ class ResourceSet(NamedTuple):
     def sequential(self) -> bool:
         return values.boolean(self.element.get("sequential") or "true") is not False
 
-    def members(self, attribute: str) -> Iterator[Member]:
+    def members(self, attribute: str) -> Iterator[ConstraintMember]:
         """Yields the members of the set. `attribute` is `role` or `action`, depending on the kind of
         constraint."""
         role = self.element.get(attribute)
         for reference in self.element.all("resource_ref"):
-            yield Member(reference.id, reference, "id", self, role, attribute)
+            yield ConstraintMember(reference.id, reference, "id", self, role, attribute)
 
 
 class Constraint:
@@ -79,17 +79,17 @@ class Constraint:
     def id_at(self) -> Span:
         return self.element.place("id")
 
-    def members(self) -> Iterator[Member]:
+    def members(self) -> Iterator[ConstraintMember]:
         """Yields all members in the order of the text."""
         raise NotImplementedError
 
-    def _one(self, name: str, role: str) -> Member | None:
+    def _one(self, name: str, role: str) -> ConstraintMember | None:
         """Returns the member that the attribute `name` names, with the role in the attribute `role`; None
         if `name` is not set."""
         resource_id = self.element.get(name)
         if resource_id is None:
             return None
-        return Member(resource_id, self.element, name, None, self.element.get(role), role)
+        return ConstraintMember(resource_id, self.element, name, None, self.element.get(role), role)
 
     @property
     def score_text(self) -> str | None:
@@ -105,7 +105,7 @@ class Constraint:
 class Location(Constraint):
     """The nodes on which a resource prefers to run, must run or must not run."""
 
-    def members(self) -> Iterator[Member]:
+    def members(self) -> Iterator[ConstraintMember]:
         member = self._one("rsc", "role")
         if member is not None:
             yield member
@@ -139,7 +139,7 @@ class Colocation(Constraint):
     """`rsc` depends on `with-rsc`. In a set, each member depends on the one before it. Of two sets, the
     earlier one depends on the later one (see `crm configure help colocation`)."""
 
-    def members(self) -> Iterator[Member]:
+    def members(self) -> Iterator[ConstraintMember]:
         if self.dependent is not None:
             yield self.dependent
         if self.primary is not None:
@@ -148,16 +148,16 @@ class Colocation(Constraint):
             yield from resource_set.members("role")
 
     @cached_property
-    def dependent(self) -> Member | None:
+    def dependent(self) -> ConstraintMember | None:
         """Returns the dependent resource; None if the constraint uses sets."""
         return self._one("rsc", "rsc-role")
 
     @cached_property
-    def primary(self) -> Member | None:
+    def primary(self) -> ConstraintMember | None:
         """Returns the resource that the dependent resource follows; None if the constraint uses sets."""
         return self._one("with-rsc", "with-rsc-role")
 
-    def pairs(self) -> Iterator[tuple[Member, Member]]:
+    def pairs(self) -> Iterator[tuple[ConstraintMember, ConstraintMember]]:
         """Yields each dependency as a pair of the dependent member and its primary."""
         if self.dependent is not None and self.primary is not None:
             yield self.dependent, self.primary
@@ -166,13 +166,13 @@ class Colocation(Constraint):
                 members = list(resource_set.members("role"))
                 yield from ((dependent, primary) for primary, dependent in pairwise(members))
         for earlier, later in pairwise(self.sets):
-            yield from _between(earlier, later, "role", earlier_end=0, later_end=-1)
+            yield from _pairs_between_sets(earlier, later, "role", earlier_end=0, later_end=-1)
 
 
 class Order(Constraint):
     """`first` starts (or completes its action) before `then`."""
 
-    def members(self) -> Iterator[Member]:
+    def members(self) -> Iterator[ConstraintMember]:
         if self.first is not None:
             yield self.first
         if self.then is not None:
@@ -181,11 +181,11 @@ class Order(Constraint):
             yield from resource_set.members("action")
 
     @cached_property
-    def first(self) -> Member | None:
+    def first(self) -> ConstraintMember | None:
         return self._one("first", "first-action")
 
     @cached_property
-    def then(self) -> Member | None:
+    def then(self) -> ConstraintMember | None:
         return self._one("then", "then-action")
 
     @property
@@ -204,7 +204,7 @@ class Order(Constraint):
             return self.mode != "Serialize"
         return values.boolean(text) is not False
 
-    def pairs(self) -> Iterator[tuple[Member, Member]]:
+    def pairs(self) -> Iterator[tuple[ConstraintMember, ConstraintMember]]:
         """Yields each pair of a member that acts first and a member that waits for it."""
         if self.first is not None and self.then is not None:
             yield self.first, self.then
@@ -213,13 +213,13 @@ class Order(Constraint):
                 members = list(resource_set.members("action"))
                 yield from pairwise(members)
         for earlier, later in pairwise(self.sets):
-            yield from _between(earlier, later, "action", earlier_end=-1, later_end=0)
+            yield from _pairs_between_sets(earlier, later, "action", earlier_end=-1, later_end=0)
 
 
 class Ticket(Constraint):
     """Resources that need a ticket of a multi-site cluster."""
 
-    def members(self) -> Iterator[Member]:
+    def members(self) -> Iterator[ConstraintMember]:
         member = self._one("rsc", "rsc-role")
         if member is not None:
             yield member
@@ -231,9 +231,9 @@ class Ticket(Constraint):
         return self.element.get("ticket") or ""
 
 
-def _between(
+def _pairs_between_sets(
     earlier: ResourceSet, later: ResourceSet, attribute: str, *, earlier_end: int, later_end: int
-) -> Iterator[tuple[Member, Member]]:
+) -> Iterator[tuple[ConstraintMember, ConstraintMember]]:
     """Returns the pairs of members between two neighbouring sets.
 
     A sequential set takes part only with the member at the index `earlier_end` or `later_end`. Any other
@@ -247,7 +247,7 @@ def _between(
     return ((left, right) for left in earlier_members for right in later_members)
 
 
-MAKE: dict[str, type[Constraint]] = {
+CONSTRAINT_CLASSES: dict[str, type[Constraint]] = {
     "rsc_location": Location,
     "rsc_colocation": Colocation,
     "rsc_order": Order,

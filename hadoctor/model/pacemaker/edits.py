@@ -13,14 +13,14 @@ from typing import NamedTuple
 
 from hadoctor.finding import Applicability, Edit, Fix, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.settings import Operation, Setting
-from hadoctor.model.pacemaker.timing import Allowed
+from hadoctor.model.pacemaker.settings import ConfiguredOperation, Setting
+from hadoctor.model.pacemaker.timing import ActionTimeout
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 
-_EDITS_PLAIN = re.compile(r"[\w.:/@%+,;#-]+", re.ASCII)
-_CONTINUED = re.compile(r"[ \t]*\\\r?\n")
-_LAST = re.compile(r"[ \t]*(?:\r?\n|\Z)")
+_PLAIN_VALUE = re.compile(r"[\w.:/@%+,;#-]+", re.ASCII)
+_LINE_CONTINUATION = re.compile(r"[ \t]*\\\r?\n")
+_LINE_END = re.compile(r"[ \t]*(?:\r?\n|\Z)")
 _BLANKS = re.compile(r"[ \t]*")
 
 
@@ -44,8 +44,8 @@ def set_value(element: Element, attribute: str, text: str) -> Edit | None:
     if value is None or not value.written:
         return None
     span = Span(element.source, value.start, value.end)
-    escaped = _written(element, text)
-    if _EDITS_PLAIN.fullmatch(text):
+    escaped = _escape(element, text)
+    if _PLAIN_VALUE.fullmatch(text):
         return Edit(span, escaped)
     if is_xml(element):
         return Edit(span, escaped) if is_xml_file(element.source) else None
@@ -57,7 +57,7 @@ def set_value(element: Element, attribute: str, text: str) -> Edit | None:
 
 def rename(setting: Setting, name: str) -> Edit | None:
     """Renames a pair. In XML its id stays the same."""
-    return None if twice(setting) else set_value(setting.pair, "name", name)
+    return None if is_repeated_name(setting) else set_value(setting.pair, "name", name)
 
 
 def rename_attribute(element: Element, old: str, new: str) -> Edit | None:
@@ -65,7 +65,7 @@ def rename_attribute(element: Element, old: str, new: str) -> Edit | None:
     value = element.attributes.get(old)
     if value is None or value.name_start < 0 or new in element.attributes:
         return None
-    span = Span(element.source, value.name_start, value.name_start + len(_bytes(old)))
+    span = Span(element.source, value.name_start, value.name_start + len(_as_byte_text(old)))
     return Edit(span, new) if span.text == old else None
 
 
@@ -74,7 +74,7 @@ def remove_pair(setting: Setting) -> Edit | None:
     pair, nvset = setting.pair, setting.set
     if is_xml(pair):
         return remove(pair) if is_xml_file(pair.source) else None
-    if twice(setting):
+    if is_repeated_name(setting):
         return None
     if nvset.end <= nvset.start:
         # Several pcs commands can fill one set, and each of them must keep an argument.
@@ -87,7 +87,7 @@ def remove_pair(setting: Setting) -> Edit | None:
     return remove(nvset) if _is_statement(nvset) else remove_part(nvset)
 
 
-def twice(setting: Setting) -> bool:
+def is_repeated_name(setting: Setting) -> bool:
     """Returns whether crm text has the name twice in one set. The shell then stores the first name with the
     last value."""
     value, pair = setting.pair.attributes.get("value"), setting.pair
@@ -101,7 +101,7 @@ def remove(element: Element) -> Edit | None:
         return None
     text = element.source.text
     line_start = text.rfind("\n", 0, element.start) + 1
-    line_end = _LAST.match(text, element.end)
+    line_end = _LINE_END.match(text, element.end)
     if line_end is not None and not text[line_start : element.start].strip(" \t"):
         return Edit(Span(element.source, line_start, line_end.end()), "")
     if is_xml(element):
@@ -116,13 +116,13 @@ def remove_part(element: Element) -> Edit | None:
     source, text = element.source, element.source.text
     line_start = text.rfind("\n", 0, element.start) + 1
     starts_line = not text[line_start : element.start].strip(" \t")
-    continued = _CONTINUED.match(text, element.end)
+    continued = _LINE_CONTINUATION.match(text, element.end)
     if continued and starts_line:
         return Edit(Span(source, line_start, continued.end()), "")
-    gap_start = _separator(text, element.start)
+    gap_start = _whitespace_start(text, element.start)
     if gap_start == element.start:
         return None
-    start = gap_start if _LAST.match(text, element.end) else element.start
+    start = gap_start if _LINE_END.match(text, element.end) else element.start
     if start == element.start:
         blanks = _BLANKS.match(text, element.end)
         if (
@@ -138,7 +138,7 @@ def remove_part(element: Element) -> Edit | None:
 def add_pair(nvset: Element, name: str, value: str) -> Edit | None:
     """Adds a pair at the end of a set that already has pairs, in the same notation."""
     pairs = list(nvset.all("nvpair"))
-    if not pairs or not _EDITS_PLAIN.fullmatch(value):
+    if not pairs or not _PLAIN_VALUE.fullmatch(value):
         return None
     last = pairs[-1]
     if last.end <= last.start:
@@ -151,8 +151,8 @@ def add_pair(nvset: Element, name: str, value: str) -> Edit | None:
         indent = text[line_start : last.start]
         separator = "\n" + indent if not indent.strip() and line_start else ""
         xml = f'{separator}<nvpair id="{nvset.id}-{name}" name="{name}" value="{value}"/>'
-        return Edit(Span(source, last.end, last.end), _bytes(xml))
-    separator = text[_separator(text, last.start) : last.start]
+        return Edit(Span(source, last.end, last.end), _as_byte_text(xml))
+    separator = text[_whitespace_start(text, last.start) : last.start]
     separator = separator if "\n" in separator else " "
     return Edit(Span(source, last.end, last.end), f"{separator}{name}={value}")
 
@@ -160,7 +160,7 @@ def add_pair(nvset: Element, name: str, value: str) -> Edit | None:
 def add_attribute(element: Element, name: str, value: str) -> Edit | None:
     """Adds an attribute to an element, e.g. `timeout=20s` to an operation."""
     if (
-        not _EDITS_PLAIN.fullmatch(value)
+        not _PLAIN_VALUE.fullmatch(value)
         or element.end <= element.start
         or name in element.attributes
     ):
@@ -180,7 +180,7 @@ def add_attribute(element: Element, name: str, value: str) -> Edit | None:
     return None if tag is None else Edit(Span(source, tag.end(), tag.end()), f' {name}="{value}"')
 
 
-def _separator(text: str, at: int) -> int:
+def _whitespace_start(text: str, at: int) -> int:
     """Returns the position where the white space and line continuations before the word at `at` begin."""
     while at > 0:
         if text[at - 1] in " \t":
@@ -213,16 +213,16 @@ def is_xml_file(source: Source) -> bool:
     return source.data[:200].lstrip(b"\xef\xbb\xbf \t\r\n").startswith(b"<")
 
 
-def _written(element: Element, text: str) -> str:
+def _escape(element: Element, text: str) -> str:
     """Returns `text` as it must be written in the element's source: escaped for XML, one character per
     byte."""
     if is_xml(element):
         for char, entity in (("&", "&amp;"), ("<", "&lt;"), ('"', "&quot;"), ("'", "&apos;")):
             text = text.replace(char, entity)
-    return _bytes(text)
+    return _as_byte_text(text)
 
 
-def _bytes(text: str) -> str:
+def _as_byte_text(text: str) -> str:
     """Returns the text with one character per UTF-8 byte, as edits need it."""
     return text.encode("utf-8").decode("latin-1")
 
@@ -242,12 +242,12 @@ def remove_attribute(element: Element, name: str) -> Edit | None:
 
 # Edits that add something new to a Pacemaker configuration.
 
-_ADDITIONS_PLAIN = re.compile(r"[\w.:/@%+-]+", re.ASCII)
-_SETS = {"rsc_defaults": "rsc-options", "op_defaults": "op-options"}
+_PLAIN_NEW_VALUE = re.compile(r"[\w.:/@%+-]+", re.ASCII)
+_DEFAULTS_SET_IDS = {"rsc_defaults": "rsc-options", "op_defaults": "op-options"}
 """The ids that crmsh and pcs give to the sets of defaults."""
 
 
-class New(NamedTuple):
+class NewOperation(NamedTuple):
     """An operation to add."""
 
     name: str
@@ -255,7 +255,7 @@ class New(NamedTuple):
     timeout: str
 
 
-def add_operations(resource: Element, *operations: New) -> Edit | None:
+def add_operations(resource: Element, *operations: NewOperation) -> Edit | None:
     """Adds operations to a primitive, directly after its existing operations, because they must stay
     together."""
     blocks = list(resource.all("operations"))
@@ -263,7 +263,7 @@ def add_operations(resource: Element, *operations: New) -> Edit | None:
     if (
         len(blocks) > 1
         or (blocks and not ops)
-        or not all(_ADDITIONS_PLAIN.fullmatch("".join(operation)) for operation in operations)
+        or not all(_PLAIN_NEW_VALUE.fullmatch("".join(operation)) for operation in operations)
     ):
         return None
     source, last = resource.source, ops[-1] if ops else resource
@@ -276,17 +276,17 @@ def add_operations(resource: Element, *operations: New) -> Edit | None:
     if last.end <= last.start:
         return None
     if is_xml(resource):
-        if not is_xml_file(resource.source) or not _ADDITIONS_PLAIN.fullmatch(resource.id):
+        if not is_xml_file(resource.source) or not _PLAIN_NEW_VALUE.fullmatch(resource.id):
             return None
-        separator = _indent(ops[-1]) if ops else ""
-        text = "".join(separator + _op(resource, operation) for operation in operations)
+        separator = _newline_and_indent(ops[-1]) if ops else ""
+        text = "".join(separator + _operation_xml(resource, operation) for operation in operations)
         if not ops:
             # Two fixes at once would each add an <operations>, so only the fix for a monitor adds one.
             block = f"<operations>{text}</operations>"
-            return _inside(resource, block) if operations[0].name == "monitor" else None
+            return _append_child(resource, block) if operations[0].name == "monitor" else None
     else:
         text = "".join(
-            f" op {operation.name} interval={operation.interval}" + _timeout(operation, "")
+            f" op {operation.name} interval={operation.interval}" + _format_timeout(operation, "")
             for operation in operations
         )
         if source.text[last.end - 1 : last.end] in ("\\", "\n"):
@@ -295,12 +295,12 @@ def add_operations(resource: Element, *operations: New) -> Edit | None:
     return Edit(Span(source, at, at), text)
 
 
-def _op(resource: Element, operation: New) -> str:
+def _operation_xml(resource: Element, operation: NewOperation) -> str:
     head = f'<op id="{resource.id}-{operation.name}-{operation.interval}" name="{operation.name}"'
-    return head + f' interval="{operation.interval}"' + _timeout(operation, '"') + "/>"
+    return head + f' interval="{operation.interval}"' + _format_timeout(operation, '"') + "/>"
 
 
-def _timeout(operation: New, quote: str) -> str:
+def _format_timeout(operation: NewOperation, quote: str) -> str:
     return f" timeout={quote}{operation.timeout}{quote}" if operation.timeout else ""
 
 
@@ -312,17 +312,17 @@ def add_default(pacemaker: Pacemaker, section: str, name: str, value: str) -> Ed
             if nvset.first("rule") is None and nvset.get("id-ref") is None:
                 return add_pair(nvset, name, value)
     source = pacemaker.source
-    if not _ADDITIONS_PLAIN.fullmatch(value):
+    if not _PLAIN_NEW_VALUE.fullmatch(value):
         return None
     if pacemaker.notation != "crm":
-        id_ = _SETS[section]
+        id_ = _DEFAULTS_SET_IDS[section]
         if pacemaker.find(id_) is not None or any(
             True for _ in pacemaker.configuration.all(section)
         ):
             return None
         pair = f'<nvpair id="{id_}-{name}" name="{name}" value="{value}"/>'
         text = f'<{section}><meta_attributes id="{id_}">{pair}</meta_attributes></{section}>'
-        return _inside(pacemaker.configuration, text)
+        return _append_child(pacemaker.configuration, text)
     end = len(source.data)
     stripped = source.text.rstrip("\r\n \t")
     if stripped.endswith("\\"):
@@ -331,19 +331,19 @@ def add_default(pacemaker: Pacemaker, section: str, name: str, value: str) -> Ed
     return Edit(Span(source, end, end), f"{separator}{section} {name}={value}\n")
 
 
-def _inside(element: Element, text: str) -> Edit | None:
+def _append_child(element: Element, text: str) -> Edit | None:
     """Adds `text` as the last child of an XML element."""
     closing = f"</{element.tag}>"
     at = element.end - len(closing)
     if element.source.span(at, element.end).text != closing:
         return None
     last = element.children[-1] if element.children else None
-    separator = "" if last is None else _indent(last)
+    separator = "" if last is None else _newline_and_indent(last)
     at = at if last is None or not separator else last.end
     return Edit(Span(element.source, at, at), separator + text)
 
 
-def _indent(element: Element) -> str:
+def _newline_and_indent(element: Element) -> str:
     """Returns a newline and the indentation of the element; empty if the element does not begin its
     line."""
     data = element.source.data
@@ -352,26 +352,26 @@ def _indent(element: Element) -> str:
     return "\n" + prefix if line_start and not prefix.strip() else ""
 
 
-def give_timeouts(changes: Iterable[tuple[Allowed, str]]) -> list[Edit | None]:
+def set_timeouts(changes: Iterable[tuple[ActionTimeout, str]]) -> list[Edit | None]:
     """Sets each action's timeout to the text that is paired with it.
 
     The timeout is set on the operation itself, because a value in op_defaults would affect all
     resources."""
     edits: list[Edit | None] = []
-    missing: dict[str, list[tuple[Allowed, str]]] = {}
+    missing: dict[str, list[tuple[ActionTimeout, str]]] = {}
     for current, timeout in changes:
         if current.operation is None:
             missing.setdefault(current.resource.id, []).append((current, timeout))
         else:
-            edits.append(_give(current.operation, timeout))
+            edits.append(_set_timeout(current.operation, timeout))
     for pairs in missing.values():
         resource = pairs[0][0].resource
-        operations = (New(current.action, "0", timeout) for current, timeout in pairs)
+        operations = (NewOperation(current.action, "0", timeout) for current, timeout in pairs)
         edits.append(None if resource.template else add_operations(resource.element, *operations))
     return edits
 
 
-def _give(operation: Operation, timeout: str) -> Edit | None:
+def _set_timeout(operation: ConfiguredOperation, timeout: str) -> Edit | None:
     """Sets the timeout of an operation; None if one of its meta attributes sets the timeout."""
     if operation.element.get("timeout") is not None:
         return set_value(operation.element, "timeout", timeout)

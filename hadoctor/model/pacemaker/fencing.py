@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import known, plain
+from hadoctor.model.pacemaker.agent_info import agent_metadata, setting_text
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import banned_from, bans
@@ -22,16 +22,16 @@ from hadoctor.target import Target
 #
 # From daemons/fenced/fenced_commands.c and lib/fencing/st_actions.c of Pacemaker 2.1.5 and 3.0.2.
 
-SBD = ("external/sbd", "fence_sbd")
+SBD_AGENTS = ("external/sbd", "fence_sbd")
 """Agents that fence with messages on a shared disk."""
-RESERVATION = ("fence_scsi", "fence_mpath")
+RESERVATION_AGENTS = ("fence_scsi", "fence_mpath")
 """Agents that revoke a node's access to its disks: of two simultaneous attempts one succeeds."""
-KDUMP = "fence_kdump"
+KDUMP_AGENT = "fence_kdump"
 """This agent only checks whether the node is writing a crash dump."""
-WATCHDOG = "fence_watchdog"
-DELAYS = ("pcmk_delay_max", "pcmk_delay_base", "delay")
+WATCHDOG_AGENT = "fence_watchdog"
+DELAY_PARAMETERS = ("pcmk_delay_max", "pcmk_delay_base", "delay")
 """The parameters that delay fencing. The fencer reads the first two, and the agent reads `delay`."""
-BOARDS = re.compile(
+BOARD_AGENTS = re.compile(
     r"fence_(?:ipmilan(?:plus)?|idrac|drac5?|ilo[2-5]?(?:_ssh)?|ilo_mp|imm|redfish|rsa|rsb|amt|amt_ws|alom)"
 )
 """Agents for the management board of a single machine. They fence that machine, whichever node is
@@ -56,7 +56,7 @@ class FenceDevice:
 
     @property
     def is_sbd(self) -> bool:
-        return self.type in SBD
+        return self.type in SBD_AGENTS
 
     @property
     def is_board(self) -> bool:
@@ -64,7 +64,7 @@ class FenceDevice:
         has_port = any(
             self.param(name) is not None for name in ("port_as_ip", "module_name", "plug", "port")
         )
-        return BOARDS.fullmatch(self.type) is not None and not has_port
+        return BOARD_AGENTS.fullmatch(self.type) is not None and not has_port
 
     def param(self, name: str) -> Setting | None:
         """Returns a parameter; None if it is not set or depends on a rule."""
@@ -80,11 +80,11 @@ class FenceDevice:
 
     @cached_property
     def map(self) -> HostMap:
-        return host_map(self.text("pcmk_host_map") or "")
+        return parse_host_map(self.text("pcmk_host_map") or "")
 
     @cached_property
     def list(self) -> tuple[str, ...]:
-        return host_list(self.text("pcmk_host_list") or "")
+        return parse_host_list(self.text("pcmk_host_list") or "")
 
     @property
     def check(self) -> str | None:
@@ -101,7 +101,7 @@ class FenceDevice:
             return configured.lower()
         if self.param("pcmk_host_list") is not None or self.param("pcmk_host_map") is not None:
             return "static-list"
-        agent = known(self.resource)
+        agent = agent_metadata(self.resource)
         if agent is None:
             return None
         actions = {action.name for action in agent.actions}
@@ -120,21 +120,25 @@ class FenceDevice:
     @property
     def delay(self) -> Setting | None:
         """Returns the first parameter that sets a delay above 0 before the device fences."""
-        for name in DELAYS:
+        for name in DELAY_PARAMETERS:
             setting = self.resource.param(name)
-            if setting is not None and self._waits(name, setting.value or ""):
+            if setting is not None and self._is_nonzero_delay(name, setting.value or ""):
                 return setting
         return None
 
     @property
     def may_delay(self) -> bool:
         """Returns whether the device has a delay, or a rule may set one."""
-        return self.delay is not None or any(map(self.depends, DELAYS))
+        return self.delay is not None or any(map(self.depends, DELAY_PARAMETERS))
 
-    def _waits(self, name: str, text: str) -> bool:
+    def _is_nonzero_delay(self, name: str, text: str) -> bool:
         if name == "delay":
             return (values.integer(text, self.target) or 0) > 0
-        times = [text] if name == "pcmk_delay_max" else [time for _, time in delays(text).times]
+        times = (
+            [text]
+            if name == "pcmk_delay_max"
+            else [time for _, time in parse_delay_base(text).times]
+        )
         return any((values.interval(time, self.target) or 0) >= 1000 for time in times)
 
     @property
@@ -151,7 +155,7 @@ def fence_devices(pacemaker: Pacemaker) -> tuple[FenceDevice, ...]:
     devices = (
         FenceDevice(fence_device, pacemaker.target) for fence_device in pacemaker.fence_devices
     )
-    return tuple(device for device in devices if device.type != WATCHDOG)
+    return tuple(device for device in devices if device.type != WATCHDOG_AGENT)
 
 
 class DeviceTimeout(NamedTuple):
@@ -167,13 +171,13 @@ class DeviceTimeout(NamedTuple):
 
 def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeout:
     """Returns the device's timeout for the configured fencing action, or else the cluster's."""
-    off = plain(pacemaker.property("fencing-action")) in ("off", "poweroff")
+    off = setting_text(pacemaker.property("fencing-action")) in ("off", "poweroff")
     name = "pcmk_off_timeout" if off else "pcmk_reboot_timeout"
     if device.depends(name):
         return DeviceTimeout(name, None, None, own=True)
     if (parameter := device.param(name)) is not None:
-        text = plain(parameter)
-        if device.target.before(values.STRICT_TIMES):
+        text = setting_text(parameter)
+        if device.target.before(values.SIGNED_TIMES_SINCE):
             # These fencers ignore the unit: 2m means 2 seconds.
             text = re.split(r"(?<=\d)\D", text)[0]
         return DeviceTimeout(
@@ -184,19 +188,19 @@ def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeou
     return DeviceTimeout(name, milliseconds, setting, own=False)
 
 
-def two_nodes(pacemaker: Pacemaker, corosync: Corosync | None) -> bool:
+def has_two_nodes(pacemaker: Pacemaker, corosync: Corosync | None) -> bool:
     """Returns whether two nodes run corosync, according to corosync.conf or otherwise the CIB."""
-    if corosync is not None and corosync.nodelist_read:
+    if corosync is not None and corosync.reads_nodelist:
         return len(corosync.nodes) == 2
     return len(pacemaker.members) == 2
 
 
-def racing(pacemaker: Pacemaker) -> list[FenceDevice]:
+def racing_devices(pacemaker: Pacemaker) -> list[FenceDevice]:
     """Returns the devices with which two nodes can fence each other at the same time."""
     return [
         device
         for device in fence_devices(pacemaker)
-        if device.type not in (*RESERVATION, KDUMP) and not device.disabled
+        if device.type not in (*RESERVATION_AGENTS, KDUMP_AGENT) and not device.disabled
     ]
 
 
@@ -215,13 +219,13 @@ def priority_delay(pacemaker: Pacemaker) -> Setting | None:
 # pair, **but not a comma**, which belongs to the port. From daemons/fenced/fenced_commands.c and
 # lib/fencing/st_client.c of Pacemaker 2.1.5 and 3.0.2.
 
-_PART = re.compile(r"\\.|[^\\]", re.DOTALL)
-_NAME = re.compile(r"[a-zA-Z0-9_.-]+")
+_CHAR_OR_ESCAPE = re.compile(r"\\.|[^\\]", re.DOTALL)
+_NODE_NAME = re.compile(r"[a-zA-Z0-9_.-]+")
 LINE_BREAK = re.compile(r"[\r\n]+|(?<!\\)(?:\\[rn]){1,9}(?=$|[;\s]|[^;\s:=]{1,255}[:=])")
 """A line break in a map. Before 2.1.8, Pacemaker stores it as a backslash and a letter."""
 
 
-class Entry(NamedTuple):
+class HostMapEntry(NamedTuple):
     """A pair of node and port, as the fencer reads it."""
 
     node: str
@@ -231,7 +235,7 @@ class Entry(NamedTuple):
 class HostMap(NamedTuple):
     """A parsed pcmk_host_map."""
 
-    entries: tuple[Entry, ...]
+    entries: tuple[HostMapEntry, ...]
     """The pairs in the order of the text. If a node has several, the last one applies."""
     lost: tuple[str, ...]
     """Words that the fencer ignores, as they are not pairs."""
@@ -242,19 +246,19 @@ class HostMap(NamedTuple):
         return {entry.node.lower(): entry.port for entry in self.entries}
 
 
-def host_map(text: str) -> HostMap:
-    entries: list[Entry] = []
+def parse_host_map(text: str) -> HostMap:
+    entries: list[HostMapEntry] = []
     ignored: list[str] = []
     name: str | None = None
     word = ""
-    for char in (*_PART.findall(text), ""):
+    for char in (*_CHAR_OR_ESCAPE.findall(text), ""):
         if char in (":", "="):
             if word:
                 name = word
             word = ""
         elif char in ("", ";", " ", "\t"):
             if name is not None:
-                entries.append(Entry(name, word.replace("\\", "")))
+                entries.append(HostMapEntry(name, word.replace("\\", "")))
             elif word:
                 ignored.append(word)
             name, word = None, ""
@@ -263,7 +267,7 @@ def host_map(text: str) -> HostMap:
     return HostMap(tuple(entries), tuple(ignored))
 
 
-def host_list(text: str) -> tuple[str, ...]:
+def parse_host_list(text: str) -> tuple[str, ...]:
     """Returns the nodes of a pcmk_host_list, which commas, semicolons or spaces separate.
 
     As in the fencer, `on` and `off` are not names, and a name ends at the first invalid character."""
@@ -272,13 +276,13 @@ def host_list(text: str) -> tuple[str, ...]:
         if "invalid" in line or "variable" in line:
             continue
         for entry in re.split(r"[\s,;]+", line):
-            match = _NAME.match(entry)
+            match = _NODE_NAME.match(entry)
             if match and match[0].lower() not in ("on", "off"):
                 names.append(match[0])
     return tuple(names)
 
 
-class Delays(NamedTuple):
+class DelayBase(NamedTuple):
     """A pcmk_delay_base: one time for all nodes, or one per node."""
 
     times: tuple[tuple[str, str], ...]
@@ -287,7 +291,7 @@ class Delays(NamedTuple):
     """The words from which the fencer cannot read a delay, such as pairs in the notation of a host map."""
 
 
-def delays(text: str) -> Delays:
+def parse_delay_base(text: str) -> DelayBase:
     times: list[tuple[str, str]] = []
     broken: list[str] = []
     words = re.split(r"[; \t]+", text.strip("; \t"))
@@ -299,10 +303,10 @@ def delays(text: str) -> Delays:
             times.append(("", word))
         else:
             broken.append(word)
-    return Delays(tuple(times), tuple(broken))
+    return DelayBase(tuple(times), tuple(broken))
 
 
-def misjoined(text: str) -> Iterator[tuple[int, int]]:
+def commas_between_pairs(text: str) -> Iterator[tuple[int, int]]:
     """Yields the start and end of each comma between two pairs of a host map, including the spaces around
     it. Such a comma should be a semicolon."""
     comma = re.compile(r"(?<=[^,;\s:=\\])\s*,\s*(?=[^,;:=\s]+[:=][^,;:=\s])")
@@ -342,12 +346,12 @@ def fencing_timeout(pacemaker: Pacemaker) -> tuple[int, Setting | None] | None:
     return (milliseconds, setting) if milliseconds else (60_000, setting)
 
 
-def self_fencing(pacemaker: Pacemaker) -> bool:
+def uses_watchdog_fencing(pacemaker: Pacemaker) -> bool:
     """Returns whether the cluster may rely on the watchdog of a lost node instead of a fence device."""
-    return watchdog_timeout(pacemaker) is not None and runs(pacemaker) is not False
+    return watchdog_timeout(pacemaker) is not None and is_sbd_running(pacemaker) is not False
 
 
-def runs(pacemaker: Pacemaker) -> bool | None:
+def is_sbd_running(pacemaker: Pacemaker) -> bool | None:
     """Returns whether Pacemaker found SBD running, according to have-watchdog; None if that is not set."""
     setting = pacemaker.property("have-watchdog")
     return None if setting is None else values.boolean(setting.value or "")
@@ -356,7 +360,7 @@ def runs(pacemaker: Pacemaker) -> bool | None:
 # Fence devices that the fencer cannot use, although a node depends on them.
 
 
-class Unusable(NamedTuple):
+class UnusableDevice(NamedTuple):
     """A device that is disabled, or that the location constraints in `bans` keep from being used."""
 
     device: FenceDevice
@@ -365,7 +369,7 @@ class Unusable(NamedTuple):
     """The node that the device fences, if the device is banned from all other nodes."""
 
 
-def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[Unusable]:
+def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[UnusableDevice]:
     """Yields the disabled or banned devices, except those whose nodes another device can fence."""
     devices = fence_devices(pacemaker)
     if not devices or pacemaker.fencing is not True:
@@ -373,18 +377,20 @@ def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterato
     nodes = NodeNames(pacemaker, corosync)
     all_bans = bans(pacemaker, nodes.members) if nodes.complete else {}
     members = set(nodes.members) if nodes.complete else set()
-    candidates: list[Unusable] = []
+    candidates: list[UnusableDevice] = []
     covered: set[str] = set()
     for device in devices:
         banned = banned_from(device.resource, all_bans)
         allowed_nodes = frozenset(members - banned.keys())
         spans = tuple(dict.fromkeys(location.span for location in banned.values()))
         if device.disabled:
-            candidates.append(Unusable(device))
+            candidates.append(UnusableDevice(device))
         elif members and not allowed_nodes:
-            candidates.append(Unusable(device, spans))
+            candidates.append(UnusableDevice(device, spans))
         elif len(members) > 1 and len(allowed_nodes) == 1 and allowed_nodes == device.targets:
-            candidates.append(Unusable(device, spans, nodes.members[next(iter(allowed_nodes))]))
+            candidates.append(
+                UnusableDevice(device, spans, nodes.members[next(iter(allowed_nodes))])
+            )
         else:
             covered |= members if device.targets is None else device.targets
     for candidate in candidates:
@@ -401,18 +407,18 @@ def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterato
 # systemd reads the file as the environment of sbd and of Pacemaker: lines NAME=value, with or without
 # quotes, of which the last one applies. Defaults are those of sbd(8).
 
-WATCHDOG_TIMEOUT = 5_000
+DEFAULT_WATCHDOG_TIMEOUT = 5_000
 """The default of SBD_WATCHDOG_TIMEOUT in milliseconds."""
 # Every check of a corosync.conf loads this module, so patterns and imports wait until they are needed.
-_LINE = rb"(?m)^[ \t]*(SBD_[A-Z_]+)[ \t]*=([^\r\n]*)"
+_SBD_ASSIGNMENT = rb"(?m)^[ \t]*(SBD_[A-Z_]+)[ \t]*=([^\r\n]*)"
 _QUOTED = r"""(?s)(["'])(.*)\1"""
-_OPTIONS = "czC:DPRTWZhvw:d:n:p:1:2:3:4:5:t:I:F:S:s:r:"
+_SBD_GETOPT = "czC:DPRTWZhvw:d:n:p:1:2:3:4:5:t:I:F:S:s:r:"
 """The options of sbd 1.5.2, for getopt(3)."""
 NO_WATCHDOG = "/dev/null"
 """The value of SBD_WATCHDOG_DEV that disables the watchdog."""
 
 
-class Variable(NamedTuple):
+class SbdVariable(NamedTuple):
     """An assignment in the configuration file of SBD."""
 
     name: str
@@ -425,9 +431,9 @@ class Sbd(NamedTuple):
     """The configuration file of SBD, with its variables by name."""
 
     source: Source
-    variables: dict[str, Variable]
+    variables: dict[str, SbdVariable]
 
-    def get(self, name: str) -> Variable | None:
+    def get(self, name: str) -> SbdVariable | None:
         """Returns a variable; None if it is not set or empty."""
         variable = self.variables.get(name)
         return variable if variable is not None and variable.value else None
@@ -448,7 +454,7 @@ class Sbd(NamedTuple):
 
         variable = self.get("SBD_OPTS")
         try:
-            return getopt(variable.value.split() if variable is not None else [], _OPTIONS)[0]
+            return getopt(variable.value.split() if variable is not None else [], _SBD_GETOPT)[0]
         except GetoptError:
             return []
 
@@ -486,12 +492,12 @@ class Sbd(NamedTuple):
 
         variable = self.get("SBD_WATCHDOG_TIMEOUT")
         milliseconds = values.milliseconds(variable.value) if variable is not None else None
-        return milliseconds or WATCHDOG_TIMEOUT
+        return milliseconds or DEFAULT_WATCHDOG_TIMEOUT
 
 
-def read(source: Source) -> Sbd:
-    variables: dict[str, Variable] = {}
-    for match in re.finditer(_LINE, source.data):
+def read_sbd_config(source: Source) -> Sbd:
+    variables: dict[str, SbdVariable] = {}
+    for match in re.finditer(_SBD_ASSIGNMENT, source.data):
         name, text = match[1].decode(), match[2].decode("latin-1")
         start = match.end(2) - len(text.lstrip(" \t"))
         text = text.strip(" \t")
@@ -500,7 +506,7 @@ def read(source: Source) -> Sbd:
         if quoted:
             start, end, text = start + 1, end - 1, quoted[2]
         at = source.span(start, end) if text else source.span(match.start(1), match.end(2))
-        variables[name] = Variable(name, text, at)
+        variables[name] = SbdVariable(name, text, at)
     return Sbd(source, variables)
 
 
@@ -511,14 +517,14 @@ def read(source: Source) -> Sbd:
 # on one of the remaining nodes. A topology level works if all its devices do.
 
 
-class Fencing:
+class FencingPredictor:
     """Predicts from the configuration whether a lost node can be fenced."""
 
     def __init__(self, pacemaker: Pacemaker, nodes: Iterable[str]) -> None:
         """Collects the devices and their bans. `nodes` are the nodes that run corosync."""
         self.on = pacemaker.fencing is not False
         """Whether fencing is enabled, or may be."""
-        self.watchdog = self_fencing(pacemaker)
+        self.watchdog = uses_watchdog_fencing(pacemaker)
         """Whether a lost node fences itself with its watchdog."""
         self._pacemaker = pacemaker
         self._nodes = {name.lower() for name in nodes}
@@ -557,7 +563,7 @@ class Fencing:
 
     def _fault(self, device: FenceDevice, lost: str) -> str:
         """Returns why a device cannot fence a node; empty if it can."""
-        if device.type == KDUMP:
+        if device.type == KDUMP_AGENT:
             return f"'{device.id}' only waits for a crash dump"
         if device.disabled:
             return f"'{device.id}' is stopped"
@@ -576,7 +582,7 @@ class Fencing:
             target, pattern = level.get("target"), level.get("target-pattern")
             if level.get("target-attribute") is not None:
                 return None
-            if pattern is not None and not _plain(pattern):
+            if pattern is not None and not _is_simple_pattern(pattern):
                 return None
             matches = target is not None and target.lower() == lost
             matches |= (
@@ -588,6 +594,6 @@ class Fencing:
         return levels
 
 
-def _plain(pattern: str) -> bool:
+def _is_simple_pattern(pattern: str) -> bool:
     """Returns whether a pattern is simple enough to evaluate."""
     return len(pattern) < 100 and re.fullmatch(r"[\w-]*(?:\.\*)?[\w-]*", pattern) is not None

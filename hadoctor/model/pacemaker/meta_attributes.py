@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from hadoctor.finding import Fix
 from hadoctor.model.pacemaker import options, values
-from hadoctor.model.pacemaker.agent_info import plain
-from hadoctor.model.pacemaker.agents import Need
+from hadoctor.model.pacemaker.agent_info import setting_text
+from hadoctor.model.pacemaker.agents import CloneRequirement
 from hadoctor.model.pacemaker.edits import add_pair, fix, set_value
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -18,7 +18,7 @@ from hadoctor.model.pacemaker.settings import Setting
 
 # Names of meta attributes, and of parameters that are probably meant as meta attributes.
 
-PLACES = {
+PLACE_BY_KIND = {
     "primitive": Place.RESOURCE,
     "group": Place.GROUP,
     "clone": Place.CLONE,
@@ -26,23 +26,23 @@ PLACES = {
     "bundle": Place.BUNDLE,
 }
 """Where Pacemaker reads the meta attributes of a resource, by the kind of the resource."""
-DEFAULTS = (Place.RESOURCE, Place.GROUP, Place.CLONE)
+RSC_DEFAULTS_PLACES = (Place.RESOURCE, Place.GROUP, Place.CLONE)
 """The places whose options may be in rsc_defaults. Each resource uses the defaults that apply to its
 kind."""
 
 
-def meta_name(name: str, *, certain: bool = False) -> str | None:
+def as_meta_attribute(name: str, *, certain: bool = False) -> str | None:
     """Returns the meta attribute that has the name of a parameter, even if that is written with `_`.
 
     A name of one word may be a real parameter. It counts only if it is `certain` that the agent does not
     have it."""
     dashed = name.replace("_", "-")
-    return dashed if dashed in _names() and ("-" in dashed or certain) else None
+    return dashed if dashed in _meta_attribute_names() and ("-" in dashed or certain) else None
 
 
 @cache
-def _names() -> frozenset[str]:
-    rows = (option for option in options.OPTIONS if option.place in DEFAULTS)
+def _meta_attribute_names() -> frozenset[str]:
+    rows = (option for option in options.OPTIONS if option.place in RSC_DEFAULTS_PLACES)
     return frozenset(name for row in rows for name in (row.name, *row.legacy))
 
 
@@ -53,23 +53,23 @@ def belongs_to_operations(name: str) -> bool:
 # The meta attributes that an agent requires of its clone, compared with those that the clone has.
 
 
-class Unmet(NamedTuple):
+class UnmetRequirement(NamedTuple):
     """A meta attribute of a clone whose value the agent does not accept."""
 
-    need: Need
+    need: CloneRequirement
     setting: Setting | None
     value: str
     """The effective value: the value of the setting, or the default."""
 
 
-def unmet(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unmet]:
+def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[UnmetRequirement]:
     """Yields the requirements of the resource's agent that its clone does not meet."""
     clone = resource.clone
     if clone is None or clone.kind == "bundle":
         return
     for requirement in resource.traits.needs:
         names = (requirement.name, requirement.name.replace("promoted", "master"))
-        waived = values.boolean(plain(resource.param(requirement.waived_by)))
+        waived = values.boolean(setting_text(resource.param(requirement.waived_by)))
         if (
             waived
             or resource.own_params.depends(requirement.waived_by)
@@ -77,18 +77,18 @@ def unmet(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unmet]:
         ):
             continue
         setting = clone.meta(names[0]) or clone.meta(names[1])
-        value = _effective(pacemaker, requirement.name, setting)
+        value = _effective_value(pacemaker, requirement.name, setting)
         if value is not None and value not in requirement.values:
-            yield Unmet(requirement, setting, value)
+            yield UnmetRequirement(requirement, setting, value)
 
 
-def _effective(pacemaker: Pacemaker, name: str, setting: Setting | None) -> str | None:
+def _effective_value(pacemaker: Pacemaker, name: str, setting: Setting | None) -> str | None:
     """Returns the value of a clone's meta attribute in normal form, or its default; None if that is
     unknown."""
     if name == "notify":
-        return "true" if values.boolean(plain(setting)) else "false"
+        return "true" if values.boolean(setting_text(setting)) else "false"
     if setting is not None:
-        number = values.integer(plain(setting))
+        number = values.integer(setting_text(setting))
         return None if number is None else str(number)
     if name == "clone-max":
         # A list of fewer than two nodes is probably incomplete.

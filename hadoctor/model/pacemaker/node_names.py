@@ -9,12 +9,12 @@ from typing import NamedTuple
 
 from hadoctor.model import address, links
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import Node as CibNode
+from hadoctor.model.pacemaker.settings import CibNode
 
-REMOTE = "ocf:pacemaker:remote"
+REMOTE_AGENT = "ocf:pacemaker:remote"
 _WORD = re.compile(r"[^\W\d_]+")
 _DIGITS = re.compile(r"\d+")
 
@@ -30,10 +30,10 @@ class NodeNames:
         written."""
         self.complete = pacemaker.whole and bool(self.members)
         """Whether `members` certainly holds all nodes that run corosync."""
-        if corosync is not None and corosync.nodelist_read:
+        if corosync is not None and corosync.reads_nodelist:
             named, unnamed = corosync_names(corosync)
-            for key, node in named.items():
-                self.members.setdefault(key, node.label)
+            for key, listed in named.items():
+                self.members.setdefault(key, listed.label)
             self.complete = self.complete or (pacemaker.whole and not unnamed)
         self.remote: dict[str, str] = {}
         """Remote nodes and guests."""
@@ -46,7 +46,7 @@ class NodeNames:
         self.connected: dict[str, str] = {}
         """The remote nodes that have a connection resource, as opposed to guests. They are fenced like
         members."""
-        for name, connected in pacemaker.once(_remotes):
+        for name, connected in pacemaker.once(_remote_nodes):
             self.remote[name.lower()] = name
             if connected:
                 self.connected[name.lower()] = name
@@ -75,10 +75,10 @@ class NodeNames:
         if len(matches) == 1:
             return matches[0]
         suggestion = suggest(name, list(names.values()), 2)
-        return suggestion if suggestion is not None and _typo(name, suggestion) else None
+        return suggestion if suggestion is not None and _is_typo(name, suggestion) else None
 
 
-def _typo(name: str, other: str) -> bool:
+def _is_typo(name: str, other: str) -> bool:
     """Returns whether two names differ by a typo, and not only in their number or letter: node-a and
     node-b, or db1 and db2, are two nodes."""
     words, others = _WORD.findall(name.lower()), _WORD.findall(other.lower())
@@ -93,7 +93,7 @@ def _typo(name: str, other: str) -> bool:
     return all(min(len(word), len(other_word)) >= 4 for word, other_word in different)
 
 
-def _remotes(pacemaker: Pacemaker) -> tuple[tuple[str, bool], ...]:
+def _remote_nodes(pacemaker: Pacemaker) -> tuple[tuple[str, bool], ...]:
     """Returns the nodes that resources define, each with whether it is a remote node and not a guest."""
     named = (
         (remote_name(primitive), is_connection(primitive)) for primitive in pacemaker.primitives
@@ -102,7 +102,7 @@ def _remotes(pacemaker: Pacemaker) -> tuple[tuple[str, bool], ...]:
 
 
 def is_connection(resource: Resource) -> bool:
-    return resource.agent is not None and resource.agent.name == REMOTE
+    return resource.agent is not None and resource.agent.name == REMOTE_AGENT
 
 
 def remote_name(resource: Resource) -> str | None:
@@ -120,11 +120,11 @@ def remote_name(resource: Resource) -> str | None:
 # node's own host name (lib/cluster/corosync.c of 2.1.5 and 3.0.2). It ignores case.
 
 
-def corosync_names(corosync: Corosync) -> tuple[dict[str, Node], list[Node]]:
+def corosync_names(corosync: Corosync) -> tuple[dict[str, NodelistNode], list[NodelistNode]]:
     """Returns the nodes by their name in lower case, and a list of the nodes whose name only they
     themselves know."""
-    named: dict[str, Node] = {}
-    unnamed: list[Node] = []
+    named: dict[str, NodelistNode] = {}
+    unnamed: list[NodelistNode] = []
     for node in corosync.nodes:
         entry = node.name
         if entry is None or not entry.text:
@@ -139,18 +139,18 @@ def corosync_names(corosync: Corosync) -> tuple[dict[str, Node], list[Node]]:
 # The nodes of the CIB compared with those of corosync.conf.
 
 
-class Lists(NamedTuple):
+class NodeLists(NamedTuple):
     """The nodes of the CIB and of corosync.conf, each by their name in lower case."""
 
     cib: dict[str, CibNode]
-    corosync: dict[str, links.Node]
-    nameless: list[links.Node]
+    corosync: dict[str, links.NodelistNode]
+    nameless: list[links.NodelistNode]
     """Nodes in corosync.conf whose name only the node itself knows, and whose ID is not in the CIB."""
 
-    def renamed(self, name: str) -> links.Node | None:
+    def renamed(self, name: str) -> links.NodelistNode | None:
         """Returns the node in corosync.conf that has the same ID as the CIB's node `name`, but another
         name."""
-        cib_id = nodeid(self.cib[name])
+        cib_id = cib_nodeid(self.cib[name])
         if name in self.corosync or cib_id is None:
             return None
         for other_name, node in self.corosync.items():
@@ -159,7 +159,7 @@ class Lists(NamedTuple):
         return None
 
     @property
-    def forgotten(self) -> list[CibNode]:
+    def only_in_cib(self) -> list[CibNode]:
         """Returns the nodes of the CIB that are certainly not in corosync.conf."""
         return [
             node
@@ -168,27 +168,27 @@ class Lists(NamedTuple):
         ]
 
 
-def lists(corosync: Corosync, pacemaker: Pacemaker) -> Lists | None:
+def node_lists(corosync: Corosync, pacemaker: Pacemaker) -> NodeLists | None:
     """Returns the nodes of both configurations; None if one of them has no list of nodes."""
     cib: dict[str, CibNode] = {}
     for node in pacemaker.members:
         if node.name:
             cib.setdefault(node.name.lower(), node)
-    if not cib or not corosync.nodelist_read:
+    if not cib or not corosync.reads_nodelist:
         return None
     named, unnamed = corosync_names(corosync)
     # For a node without a name in corosync.conf, the CIB has the name that the node announced.
-    by_id = {nodeid(node): name for name, node in cib.items() if name not in named}
+    by_id = {cib_nodeid(node): name for name, node in cib.items() if name not in named}
     nameless = []
     for member in unnamed:
         if member.nodeid is not None and member.nodeid in by_id:
             named[by_id[member.nodeid]] = member
         else:
             nameless.append(member)
-    return Lists(cib, named, nameless)
+    return NodeLists(cib, named, nameless)
 
 
-def nodeid(node: CibNode) -> int | None:
+def cib_nodeid(node: CibNode) -> int | None:
     """Returns the node's ID in the CIB if it is a number. Older clusters have UUIDs."""
     value = node.element.attributes.get("id")
     text = value.text if value is not None and value.written else ""

@@ -38,7 +38,7 @@ class Place(Enum):
     """A node attribute that has a meaning for the cluster itself."""
 
 
-class Type(Enum):
+class OptionType(Enum):
     """How Pacemaker parses the value. The parsers are in `values.py`."""
 
     BOOLEAN = "yes or no"
@@ -56,14 +56,14 @@ class Type(Enum):
     TEXT = "text"
 
 
-class Option(NamedTuple):
+class PacemakerOption(NamedTuple):
     """An option as the releases from `since` up to, but not including, `until` know it.
 
     This is one row of the tables. An option that changed between releases has several rows."""
 
     place: Place
     name: str
-    type: Type
+    type: OptionType
     meaning: str
     """What the option does, in one line that begins in lower case."""
     default: str = ""
@@ -97,9 +97,9 @@ class Option(NamedTuple):
     @property
     def expected(self) -> str:
         """Returns a description of the valid values, for a message."""
-        if self.type is Type.WORD:
+        if self.type is OptionType.WORD:
             return either(self.words)
-        return "true or false" if self.type is Type.BOOLEAN else self.type.value
+        return "true or false" if self.type is OptionType.BOOLEAN else self.type.value
 
     def known_to(self, pacemaker: Target) -> bool:
         return (not self.since or pacemaker.since(self.since)) and (
@@ -111,24 +111,24 @@ class Option(NamedTuple):
 
     def reads(self, text: str, pacemaker: Target) -> bool:
         """Returns whether this release of Pacemaker can parse `text` as a value of the option."""
-        if self.type is Type.BOOLEAN:
+        if self.type is OptionType.BOOLEAN:
             return values.boolean(text) is not None
-        if self.type is Type.INTEGER and text not in ("INFINITY", "+INFINITY", "-INFINITY"):
+        if self.type is OptionType.INTEGER and text not in ("INFINITY", "+INFINITY", "-INFINITY"):
             return values.integer(text, pacemaker) is not None
-        if self.type is Type.POSITIVE and text not in ("INFINITY", "+INFINITY"):
+        if self.type is OptionType.POSITIVE and text not in ("INFINITY", "+INFINITY"):
             return (values.integer(text, pacemaker) or 0) > 0
-        if self.type is Type.SCORE:
+        if self.type is OptionType.SCORE:
             return values.score(text, pacemaker) is not None
-        if self.type is Type.INTERVAL:
+        if self.type is OptionType.INTERVAL:
             return values.interval(text, pacemaker) is not None
-        if self.type is Type.TIMEOUT:
+        if self.type is OptionType.TIMEOUT:
             return values.milliseconds(text, pacemaker) is not None
-        if self.type is Type.SIGNED_TIMEOUT:
+        if self.type is OptionType.SIGNED_TIMEOUT:
             return values.milliseconds(text.removeprefix("-"), pacemaker) is not None
-        if self.type is Type.PERCENTAGE:
+        if self.type is OptionType.PERCENTAGE:
             return values.percentage(text, pacemaker) is not None
-        if self.type is Type.PORT:
+        if self.type is OptionType.PORT:
             return 0 <= (values.integer(text, pacemaker) or 0) <= 65535
-        if self.type is Type.WORD:
+        if self.type is OptionType.WORD:
             return text.lower() in {word.lower() for word in self.words}
         return True

@@ -14,15 +14,15 @@ from typing import Annotated, Any, TypeVar
 
 from hadoctor import thing
 from hadoctor.model.pacemaker.constraints import (
-    MAKE,
+    CONSTRAINT_CLASSES,
     Colocation,
     Constraint,
     Location,
     Order,
     Ticket,
 )
-from hadoctor.model.pacemaker.resources import KINDS, Resource
-from hadoctor.model.pacemaker.settings import Node, Setting, Settings
+from hadoctor.model.pacemaker.resources import RESOURCE_KINDS, Resource
+from hadoctor.model.pacemaker.settings import AttributeSets, CibNode, Setting
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
@@ -30,7 +30,7 @@ from hadoctor.target import Target
 T = TypeVar("T")
 
 
-class Hidden(Flag):
+class HiddenParts(Flag):
     """The parts that a cluster may have although the output of pcs does not show them."""
 
     NOTHING = 0
@@ -56,7 +56,7 @@ class Pacemaker:
         partial: bool = False,
         sure: bool = True,
         translated: bool = False,
-        hidden: Hidden = Hidden.NOTHING,
+        hidden: HiddenParts = HiddenParts.NOTHING,
     ) -> None:
         self.configuration = configuration
         self.target = target
@@ -101,7 +101,7 @@ class Pacemaker:
         """Returns the elements by their id. If an id is used twice, the first element has it."""
         elements: dict[str, Element] = {}
         for element in self.elements:
-            if element.tag not in _REFERENCES:
+            if element.tag not in _REFERENCE_TAGS:
                 value = element.attributes.get("id")
                 if value is not None:
                     elements.setdefault(value.text, element)
@@ -115,8 +115,8 @@ class Pacemaker:
         return thing.resources(*self._places.at(span)) if span.source is self.source else ()
 
     @cached_property
-    def _places(self) -> Places:
-        return Places(
+    def _places(self) -> ResourcesByPosition:
+        return ResourcesByPosition(
             (
                 *((resource.element, (resource.id,)) for resource in self.resources.values()),
                 *(
@@ -129,7 +129,7 @@ class Pacemaker:
             )
         )
 
-    def _section(self, name: str) -> Iterator[Element]:
+    def _section_children(self, name: str) -> Iterator[Element]:
         """Yields the children of the section `name`."""
         for section in self.configuration.all(name):
             yield from section.children
@@ -137,11 +137,13 @@ class Pacemaker:
     # Options
 
     @cached_property
-    def properties(self) -> Settings:
+    def properties(self) -> AttributeSets:
         sets = (
-            child for child in self._section("crm_config") if child.tag == "cluster_property_set"
+            child
+            for child in self._section_children("crm_config")
+            if child.tag == "cluster_property_set"
         )
-        return Settings(sets, self.find)
+        return AttributeSets(sets, self.find)
 
     def spellings(self, name: str) -> tuple[str, ...]:
         """Returns the names under which the release reads a cluster property, in order of precedence."""
@@ -160,17 +162,25 @@ class Pacemaker:
         return next((setting for setting in self.properties.all if setting.name in names), None)
 
     @cached_property
-    def rsc_defaults(self) -> Settings:
-        sets = (child for child in self._section("rsc_defaults") if child.tag == "meta_attributes")
-        return Settings(sets, self.find)
+    def rsc_defaults(self) -> AttributeSets:
+        sets = (
+            child
+            for child in self._section_children("rsc_defaults")
+            if child.tag == "meta_attributes"
+        )
+        return AttributeSets(sets, self.find)
 
     @cached_property
-    def op_defaults(self) -> Settings:
-        sets = (child for child in self._section("op_defaults") if child.tag == "meta_attributes")
-        return Settings(sets, self.find)
+    def op_defaults(self) -> AttributeSets:
+        sets = (
+            child
+            for child in self._section_children("op_defaults")
+            if child.tag == "meta_attributes"
+        )
+        return AttributeSets(sets, self.find)
 
     @builtins.property
-    def fencing_switch(self) -> Setting | None:
+    def fencing_enabled_setting(self) -> Setting | None:
         return self.property("fencing-enabled")
 
     @builtins.property
@@ -181,7 +191,7 @@ class Pacemaker:
 
         if self.depends("fencing-enabled") is not None:
             return None
-        setting = self.fencing_switch
+        setting = self.fencing_enabled_setting
         if setting is None:
             return True if self.whole else None
         # An invalid value counts as the default, which is true.
@@ -190,13 +200,15 @@ class Pacemaker:
     # Nodes
 
     @cached_property
-    def nodes(self) -> tuple[Node, ...]:
+    def nodes(self) -> tuple[CibNode, ...]:
         return tuple(
-            Node(child, self.find) for child in self._section("nodes") if child.tag == "node"
+            CibNode(child, self.find)
+            for child in self._section_children("nodes")
+            if child.tag == "node"
         )
 
     @cached_property
-    def members(self) -> tuple[Node, ...]:
+    def members(self) -> tuple[CibNode, ...]:
         """Returns the nodes that run corosync."""
         return tuple(node for node in self.nodes if node.is_member)
 
@@ -207,8 +219,8 @@ class Pacemaker:
         """Returns the top-level resources in the order of the CIB."""
         return tuple(
             Resource(child, None, self.find, self.rsc_defaults)
-            for child in self._section("resources")
-            if child.tag in KINDS
+            for child in self._section_children("resources")
+            if child.tag in RESOURCE_KINDS
         )
 
     @cached_property
@@ -237,13 +249,17 @@ class Pacemaker:
 
     @cached_property
     def templates(self) -> dict[str, Element]:
-        return {child.id: child for child in self._section("resources") if child.tag == "template"}
+        return {
+            child.id: child
+            for child in self._section_children("resources")
+            if child.tag == "template"
+        }
 
     @cached_property
     def tags(self) -> dict[str, tuple[str, ...]]:
         """Returns the ids of the members of each tag."""
         members: dict[str, tuple[str, ...]] = {}
-        for tag in self._section("tags"):
+        for tag in self._section_children("tags"):
             if tag.tag == "tag":
                 members.setdefault(tag.id, tuple(reference.id for reference in tag.all("obj_ref")))
         return members
@@ -268,7 +284,9 @@ class Pacemaker:
     @cached_property
     def constraints(self) -> tuple[Constraint, ...]:
         return tuple(
-            MAKE[child.tag](child) for child in self._section("constraints") if child.tag in MAKE
+            CONSTRAINT_CLASSES[child.tag](child)
+            for child in self._section_children("constraints")
+            if child.tag in CONSTRAINT_CLASSES
         )
 
     @cached_property
@@ -296,15 +314,17 @@ class Pacemaker:
     @cached_property
     def fencing_levels(self) -> tuple[Element, ...]:
         return tuple(
-            child for child in self._section("fencing-topology") if child.tag == "fencing-level"
+            child
+            for child in self._section_children("fencing-topology")
+            if child.tag == "fencing-level"
         )
 
 
-_REFERENCES = ("resource_ref", "obj_ref", "crmsh-ref", "role")
+_REFERENCE_TAGS = ("resource_ref", "obj_ref", "crmsh-ref", "role")
 """The tags of the elements whose `id` refers to another element."""
 
 
-class Places:
+class ResourcesByPosition:
     """Finds the resources that belong to a position in the text. It is built from elements, which may be
     nested, each with the resources that it defines or names."""
 
@@ -360,7 +380,7 @@ class Sample(Pacemaker):
 
 def sample(pacemaker: Pacemaker) -> Pacemaker:
     """Returns the sample of a configuration; the configuration itself if it has no similar resources."""
-    return pacemaker.once(_first_of_alike)
+    return pacemaker.once(_build_sample)
 
 
 EachResource = Annotated[Pacemaker, sample]
@@ -369,38 +389,38 @@ its meta attributes and its operations, regardless of other resources and constr
 the sample first. If it finds nothing there, it is not run on the full configuration."""
 
 
-def _first_of_alike(pacemaker: Pacemaker) -> Pacemaker:
-    configuration = _without_children(pacemaker.configuration)
+def _build_sample(pacemaker: Pacemaker) -> Pacemaker:
+    configuration = _copy_without_children(pacemaker.configuration)
     left_out = False
     for section in pacemaker.configuration.children:
         if section.tag == "resources":
             representatives: dict[object, Element] = {}
             for resource in section.children:
-                representatives.setdefault(_likeness(resource), resource)
+                representatives.setdefault(_similarity_key(resource), resource)
             left_out = left_out or len(representatives) < len(section.children)
-            section = _without_children(section)
+            section = _copy_without_children(section)
             section.children = list(representatives.values())
         configuration.children.append(section)
     return Sample(pacemaker, configuration) if left_out else pacemaker
 
 
-def _without_children(element: Element) -> Element:
+def _copy_without_children(element: Element) -> Element:
     copy = Element(element.tag, element.source, element.start, element.end, element.head_end)
     copy.attributes = element.attributes
     return copy
 
 
-def _likeness(resource: Element) -> object:
+def _similarity_key(resource: Element) -> object:
     """Returns a key that is equal for similar resources. Groups, clones, bundles, and resources with rules
     or references get a unique key."""
     if resource.tag != "primitive":
         return id(resource)
-    key = _without_id(resource)
+    key = _attributes_except_id(resource)
     for part in resource.children:
         if "id-ref" in part.attributes:
             return id(resource)
         key.append(part.tag)
-        key += _without_id(part)
+        key += _attributes_except_id(part)
         for child in part.children:
             attributes = child.attributes
             if child.children or "id-ref" in attributes:
@@ -408,9 +428,9 @@ def _likeness(resource: Element) -> object:
             if part.tag == "instance_attributes" and "name" in attributes:
                 key.append((attributes["name"].text, "value" in attributes))
             else:
-                key += _without_id(child)
+                key += _attributes_except_id(child)
     return tuple(key)
 
 
-def _without_id(element: Element) -> list[object]:
+def _attributes_except_id(element: Element) -> list[object]:
     return [(name, value.text) for name, value in element.attributes.items() if name != "id"]

@@ -6,10 +6,16 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import is_agent, plain
-from hadoctor.model.pacemaker.constraints import Colocation, Constraint, Location, Member, Order
-from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
-from hadoctor.model.pacemaker.relations import Graphs, pairs
+from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
+from hadoctor.model.pacemaker.constraints import (
+    Colocation,
+    Constraint,
+    ConstraintMember,
+    Location,
+    Order,
+)
+from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
+from hadoctor.model.pacemaker.relations import ConstraintGraphs, constraint_pairs
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.syntax.element import Element
 
@@ -67,10 +73,10 @@ def banned_nodes(location: Location, nodes: Iterable[str]) -> Iterator[str]:
         if rule.get("role") is not None and (rule.get("role") or "").lower() != "started":
             continue
         if values.score(rule.get("score") or "0") == -values.INFINITY:
-            yield from (node for node in nodes if holds(rule, node) is True)
+            yield from (node for node in nodes if evaluate_rule(rule, node) is True)
 
 
-def holds(rule: Element, node: str) -> bool | None:
+def evaluate_rule(rule: Element, node: str) -> bool | None:
     """Returns whether a rule is true on a node; None if it tests more than the node's name."""
     results: list[bool] = []
     for child in rule.children:
@@ -87,7 +93,7 @@ def holds(rule: Element, node: str) -> bool | None:
     return any(results) if (rule.get("boolean-op") or "and").lower() == "or" else all(results)
 
 
-def only_node(location: Constraint) -> tuple[str, int] | None:
+def single_node_and_score(location: Constraint) -> tuple[str, int] | None:
     """Returns the node and the score of a location constraint for a single node; otherwise None.
 
     The constraint names the node either in its attribute `node` or in a rule with `#uname eq`."""
@@ -114,7 +120,7 @@ def only_node(location: Constraint) -> tuple[str, int] | None:
     return name_tests[0].get("value") or "", score
 
 
-def _reserved_for_others(pacemaker: Pacemaker, node_names: Collection[str]) -> set[str]:
+def _exclusive_to_other_nodes(pacemaker: Pacemaker, node_names: Collection[str]) -> set[str]:
     """Returns the resources that cannot run on a node because of resource-discovery=exclusive, which limits
     a resource to the nodes of such constraints."""
     allowed: set[str] = set()
@@ -132,12 +138,14 @@ def _reserved_for_others(pacemaker: Pacemaker, node_names: Collection[str]) -> s
     return limited - allowed
 
 
-MOST_BANNED = 200
+MAX_BANNED_RESOURCES = 200
 """If more resources are banned from a node, finding the resources that are colocated with them takes too
 long."""
 
 
-def kept_from(pacemaker: Pacemaker, node_names: Collection[str]) -> Callable[[Resource], bool]:
+def make_exclusion_test(
+    pacemaker: Pacemaker, node_names: Collection[str]
+) -> Callable[[Resource], bool]:
     """Returns a function that tells whether a resource may be unable to run on a node.
 
     That is the case if the resource is banned, is colocated with a banned resource or is in a bundle, or if
@@ -147,12 +155,12 @@ def kept_from(pacemaker: Pacemaker, node_names: Collection[str]) -> Callable[[Re
         return lambda _: True
     all_bans = bans(pacemaker, node_names)
     excluded = [id_ for id_, nodes in all_bans.items() if any(name in nodes for name in node_names)]
-    reserved = _reserved_for_others(pacemaker, node_names)
+    reserved = _exclusive_to_other_nodes(pacemaker, node_names)
     excluded += sorted(reserved)
-    graph, ends = pacemaker.once(Graphs).together, [(id_, "stay>") for id_ in excluded]
+    graph, ends = pacemaker.once(ConstraintGraphs).together, [(id_, "stay>") for id_ in excluded]
 
     def is_excluded(resource: Resource) -> bool:
-        if resource.top.kind == "bundle" or len(excluded) > MOST_BANNED:
+        if resource.top.kind == "bundle" or len(excluded) > MAX_BANNED_RESOURCES:
             return True
         if any(owner.id in reserved for owner in resource.lineage):
             return True
@@ -166,7 +174,7 @@ def kept_from(pacemaker: Pacemaker, node_names: Collection[str]) -> Callable[[Re
 # Resources that groups or constraints tie to each other.
 
 
-def named(pacemaker: Pacemaker, *kinds: type[Colocation] | type[Order]) -> set[str]:
+def constrained_resources(pacemaker: Pacemaker, *kinds: type[Colocation] | type[Order]) -> set[str]:
     """Returns the ids of the top-level resources in these kinds of constraints, even if a constraint names
     only a member, tag or template."""
     ids: set[str] = set()
@@ -177,7 +185,7 @@ def named(pacemaker: Pacemaker, *kinds: type[Colocation] | type[Order]) -> set[s
     return ids
 
 
-class Tie(NamedTuple):
+class ConstraintPair(NamedTuple):
     """Two resources that a constraint links: `follower` is placed with `leader`, or acts after it.
 
     `as_follower` and `as_leader` are their entries in the constraint, with the role or action."""
@@ -185,8 +193,8 @@ class Tie(NamedTuple):
     constraint: Colocation | Order
     follower: Resource
     leader: Resource
-    as_follower: Member
-    as_leader: Member
+    as_follower: ConstraintMember
+    as_leader: ConstraintMember
 
     @property
     def score(self) -> int:
@@ -200,7 +208,7 @@ class Tie(NamedTuple):
         return leader_action, (self.as_follower.role or default).lower()
 
 
-def colocated(pacemaker: Pacemaker) -> tuple[Tie, ...]:
+def colocation_pairs(pacemaker: Pacemaker) -> tuple[ConstraintPair, ...]:
     """Returns the resource pairs of all colocations without `node-attribute`, except for tags and
     templates. Call it through `pacemaker.once`."""
     by_node = (
@@ -208,42 +216,46 @@ def colocated(pacemaker: Pacemaker) -> tuple[Tie, ...]:
         for colocation in pacemaker.colocations
         if not colocation.element.get("node-attribute")
     )
-    return tuple(_ties(pacemaker, by_node))
+    return tuple(_resolve_pairs(pacemaker, by_node))
 
 
-def ordered(pacemaker: Pacemaker) -> tuple[Tie, ...]:
+def order_pairs(pacemaker: Pacemaker) -> tuple[ConstraintPair, ...]:
     """Returns the resource pairs of all order constraints, except for tags and templates. Call it through
     `pacemaker.once`."""
-    return tuple(_ties(pacemaker, pacemaker.orders))
+    return tuple(_resolve_pairs(pacemaker, pacemaker.orders))
 
 
-def _ties(pacemaker: Pacemaker, constraints: Iterable[Colocation | Order]) -> Iterator[Tie]:
+def _resolve_pairs(
+    pacemaker: Pacemaker, constraints: Iterable[Colocation | Order]
+) -> Iterator[ConstraintPair]:
     find = pacemaker.resources.get
     for constraint in constraints:
-        for pair in pairs(constraint):
+        for pair in constraint_pairs(constraint):
             as_follower, as_leader = pair[::-1] if isinstance(constraint, Order) else pair
             follower, leader = find(as_follower.name), find(as_leader.name)
             if follower is not None and leader is not None and follower.top is not leader.top:
-                yield Tie(constraint, follower, leader, as_follower, as_leader)
+                yield ConstraintPair(constraint, follower, leader, as_follower, as_leader)
 
 
 def stickiness(resource: Resource) -> list[int]:
     """Returns the stickiness of each primitive in a resource; 0 where a rule decides."""
     name = "resource-stickiness"
     return [
-        0 if primitive.meta_depends(name) else values.score(plain(primitive.meta(name)) or "0") or 0
+        0
+        if primitive.meta_depends(name)
+        else values.score(setting_text(primitive.meta(name)) or "0") or 0
         for primitive in resource.primitives()
     ]
 
 
-def placed_by_rule(pacemaker: Pacemaker) -> set[str]:
+def placed_by_service_state(pacemaker: Pacemaker) -> set[str]:
     """Returns the ids of the top-level resources whose location depends on a node attribute in which a
     service may publish its state.
 
     Permanent attributes and attributes about the network do not count."""
 
     ignored = {name for node in pacemaker.nodes for name in node.attributes.names()}
-    ignored.update(writers(pacemaker))
+    ignored.update(ping_resources(pacemaker))
     ids: set[str] = set()
     for location in pacemaker.locations:
         parts = (part for rule in location.rules for part in rule.walk())
@@ -257,12 +269,12 @@ def placed_by_rule(pacemaker: Pacemaker) -> set[str]:
     return ids
 
 
-def companions(resource: Resource) -> list[Resource]:
+def sibling_primitives(resource: Resource) -> list[Resource]:
     """Returns the other primitives in the same top-level resource."""
     return [primitive for primitive in resource.top.primitives() if primitive.id != resource.id]
 
 
-def complete(pacemaker: Pacemaker) -> bool:
+def is_complete_configuration(pacemaker: Pacemaker) -> bool:
     """Returns whether a constraint or property that the text lacks is also missing from the cluster.
 
     That is true for a whole configuration, and for the commands that create a new cluster with properties
@@ -270,7 +282,7 @@ def complete(pacemaker: Pacemaker) -> bool:
     if pacemaker.whole:
         return True
     # For pcs commands, the reader has already decided whether they are complete.
-    if Hidden.STATEMENTS in pacemaker.hidden or pacemaker.notation == "pcs":
+    if HiddenParts.STATEMENTS in pacemaker.hidden or pacemaker.notation == "pcs":
         return False
     nonempty = {part.tag for part in pacemaker.configuration.children if part.children}
     return pacemaker.sure and "resources" in nonempty and has_properties(pacemaker.configuration)
@@ -289,21 +301,23 @@ def has_properties(configuration: Element) -> bool:
 #
 # `ocf:pacemaker:ping` (and the older pingd) set the attribute in `name`, which defaults to `pingd`.
 
-PINGS = ("ocf:pacemaker:ping", "ocf:pacemaker:pingd", "ocf:heartbeat:pingd")
-DEFAULT = "pingd"
+PING_AGENTS = ("ocf:pacemaker:ping", "ocf:pacemaker:pingd", "ocf:heartbeat:pingd")
+DEFAULT_PING_ATTRIBUTE = "pingd"
 
 
-def writers(pacemaker: Pacemaker) -> dict[str, Resource]:
+def ping_resources(pacemaker: Pacemaker) -> dict[str, Resource]:
     """Returns the ping resources by the node attribute that they set."""
     by_attribute: dict[str, Resource] = {}
     for resource in pacemaker.primitives:
-        if is_agent(resource, *PINGS):
+        if is_agent(resource, *PING_AGENTS):
             setting = resource.param("name")
-            by_attribute.setdefault((setting.value if setting else None) or DEFAULT, resource)
+            by_attribute.setdefault(
+                (setting.value if setting else None) or DEFAULT_PING_ATTRIBUTE, resource
+            )
     return by_attribute
 
 
-def readers(pacemaker: Pacemaker) -> dict[str, list[Element]]:
+def attribute_readers(pacemaker: Pacemaker) -> dict[str, list[Element]]:
     """Returns the rules and expressions by the node attribute that they read, except for permanent
     attributes."""
     permanent = {name for node in pacemaker.nodes for name in node.attributes.names()}
@@ -320,7 +334,9 @@ def readers(pacemaker: Pacemaker) -> dict[str, list[Element]]:
     return by_attribute
 
 
-def placed_by(pacemaker: Pacemaker, expressions: list[Element]) -> Iterator[Member]:
+def members_placed_by(
+    pacemaker: Pacemaker, expressions: list[Element]
+) -> Iterator[ConstraintMember]:
     """Yields the members of the location constraints whose rules contain one of these expressions."""
     for location in pacemaker.constraints:
         if isinstance(location, Location):

@@ -15,22 +15,22 @@ from hadoctor.model.pacemaker.constraints import (
     INFINITY,
     Colocation,
     Constraint,
-    Member,
+    ConstraintMember,
     Order,
     ResourceSet,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
 
-Named = Callable[[str], tuple[Resource, ...]]
+NameResolver = Callable[[str], tuple[Resource, ...]]
 
 
-def orders(pacemaker: Pacemaker, modes: tuple[str, ...]) -> Graph:
+def order_graph(pacemaker: Pacemaker, modes: tuple[str, ...]) -> Graph:
     """Returns a graph of the order in which resources start or are promoted. `modes` are the kinds of order
     constraints to include, in lower case."""
-    graph, resolve = Graph(), few(pacemaker)
+    graph, resolve = Graph(), make_name_resolver(pacemaker)
     chosen = [order for order in pacemaker.orders if order.mode.lower() in modes]
-    for outermost in _touched(chosen, resolve):
+    for outermost in _top_level_resources(chosen, resolve):
         graph.resource(outermost, "start", backwards=False)
         if outermost.kind not in ("primitive", "group"):
             for resource in outermost.walk():
@@ -40,13 +40,15 @@ def orders(pacemaker: Pacemaker, modes: tuple[str, ...]) -> Graph:
         if order.sets:
             actions = {resource_set.element.get("action") or "start" for resource_set in order.sets}
             if actions <= {"start", "promote"}:
-                _chain(graph, order, "action", resolve)
+                _add_set_order(graph, order, "action", resolve)
         elif order.first is not None and order.then is not None:
-            _one_order(graph, order, order.first, order.then, resolve)
+            _add_simple_order(graph, order, order.first, order.then, resolve)
     return graph
 
 
-def _touched(constraints: Iterable[Constraint], resolve: Named) -> Iterable[Resource]:
+def _top_level_resources(
+    constraints: Iterable[Constraint], resolve: NameResolver
+) -> Iterable[Resource]:
     """Returns the top-level resources that the constraints refer to."""
     by_id: dict[str, Resource] = {}
     for constraint in constraints:
@@ -56,34 +58,34 @@ def _touched(constraints: Iterable[Constraint], resolve: Named) -> Iterable[Reso
     return by_id.values()
 
 
-class Graphs:
+class ConstraintGraphs:
     """The graphs of a configuration, each calculated when first used."""
 
     def __init__(self, pacemaker: Pacemaker) -> None:
         self._pacemaker = pacemaker
 
     @cached_property
-    def in_time(self) -> Graph:
+    def all_orders(self) -> Graph:
         """Returns the graph of all order constraints."""
-        return orders(self._pacemaker, ("mandatory", "optional", "serialize"))
+        return order_graph(self._pacemaker, ("mandatory", "optional", "serialize"))
 
     @cached_property
     def mandatory(self) -> Graph:
         """Returns the graph of the mandatory order constraints."""
-        return orders(self._pacemaker, ("mandatory",))
+        return order_graph(self._pacemaker, ("mandatory",))
 
     @cached_property
     def together(self) -> Graph:
         """Returns the graph of the colocations with a score of INFINITY."""
-        return dependencies(self._pacemaker)
+        return colocation_graph(self._pacemaker)
 
     @cached_property
     def near(self) -> Graph:
         """Returns the graph of the colocations with any score above 0."""
-        return dependencies(self._pacemaker, 1)
+        return colocation_graph(self._pacemaker, 1)
 
 
-def before(graph: Graph, first: Resource, second: Resource) -> bool | None:
+def starts_before(graph: Graph, first: Resource, second: Resource) -> bool | None:
     """Returns whether `first` starts or is promoted before `second`; None if the search takes too long."""
     return graph.reaches(
         ((first.id, "start."), (first.id, "promote.")),
@@ -93,20 +95,20 @@ def before(graph: Graph, first: Resource, second: Resource) -> bool | None:
     )
 
 
-def dependencies(pacemaker: Pacemaker, min_score: int = values.INFINITY) -> Graph:
+def colocation_graph(pacemaker: Pacemaker, min_score: int = values.INFINITY) -> Graph:
     """Returns a graph of the colocations with at least `min_score`. Its edges lead from a dependent
     resource to its primary."""
-    graph, resolve = Graph(), few(pacemaker)
+    graph, resolve = Graph(), make_name_resolver(pacemaker)
     chosen = [
         colocation
         for colocation in pacemaker.colocations
         if (colocation.score or -1) >= min_score and not colocation.element.get("node-attribute")
     ]
-    for outermost in _touched(chosen, resolve):
+    for outermost in _top_level_resources(chosen, resolve):
         graph.resource(outermost, "stay", backwards=True)
     for colocation in chosen:
-        for dependent, primary in pairs(colocation):
-            if _apart(dependent.role) or _apart(primary.role):
+        for dependent, primary in constraint_pairs(colocation):
+            if _is_unpromoted_or_stopped(dependent.role) or _is_unpromoted_or_stopped(primary.role):
                 continue
             graph.between(
                 ((resource.id, "stay.") for resource in resolve(dependent.name)),
@@ -116,39 +118,47 @@ def dependencies(pacemaker: Pacemaker, min_score: int = values.INFINITY) -> Grap
     return graph
 
 
-def depends(graph: Graph, dependent: Resource, primary: Resource) -> bool | None:
+def is_colocated_with(graph: Graph, dependent: Resource, primary: Resource) -> bool | None:
     """Returns whether `dependent` is colocated with `primary`, directly or not; None if the search takes
     too long."""
     return graph.reaches(((dependent.id, "stay."),), ((primary.id, "stay>"),))
 
 
-MOST_MEMBERS = 200
+MAX_TAG_MEMBERS = 200
 """Tags and templates with more resources than this are left out of the graphs."""
-MOST_PAIRS = 2000
+MAX_SET_PAIRS = 2000
 """The sets of a constraint are not expanded to pairs if that would give more pairs than this."""
 
 
-def pairs(constraint: Colocation | Order) -> Iterator[tuple[Member, Member]]:
+def constraint_pairs(
+    constraint: Colocation | Order,
+) -> Iterator[tuple[ConstraintMember, ConstraintMember]]:
     """Yields the pairs of members of a constraint; nothing if its sets are too large."""
     sizes = [
         sum(1 for _ in resource_set.element.all("resource_ref")) for resource_set in constraint.sets
     ]
-    if sum(size * next_size for size, next_size in pairwise(sizes)) <= MOST_PAIRS:
+    if sum(size * next_size for size, next_size in pairwise(sizes)) <= MAX_SET_PAIRS:
         yield from constraint.pairs()
 
 
-def few(pacemaker: Pacemaker) -> Named:
+def make_name_resolver(pacemaker: Pacemaker) -> NameResolver:
     """Returns a function that resolves a name in a constraint to resources. A tag or template with too many
     resources resolves to none."""
 
     def resolve(name: str) -> tuple[Resource, ...]:
         resources = pacemaker.named(name)
-        return resources if len(resources) <= MOST_MEMBERS else ()
+        return resources if len(resources) <= MAX_TAG_MEMBERS else ()
 
     return resolve
 
 
-def _one_order(graph: Graph, order: Order, first: Member, second: Member, resolve: Named) -> None:
+def _add_simple_order(
+    graph: Graph,
+    order: Order,
+    first: ConstraintMember,
+    second: ConstraintMember,
+    resolve: NameResolver,
+) -> None:
     """Adds the edges of an order constraint without sets. A symmetrical order of two stops counts as the
     reverse order of starts."""
     first_action = (first.role or "start").lower()
@@ -158,10 +168,10 @@ def _one_order(graph: Graph, order: Order, first: Member, second: Member, resolv
         earlier, later, first_action, then_action = later, earlier, "start", "start"
     if first_action not in ("start", "promote") or then_action not in ("start", "promote"):
         return
-    _after(graph, order, (earlier, first_action), (later, then_action))
+    _add_order_edges(graph, order, (earlier, first_action), (later, then_action))
 
 
-def _chain(graph: Graph, order: Order, attribute: str, resolve: Named) -> None:
+def _add_set_order(graph: Graph, order: Order, attribute: str, resolve: NameResolver) -> None:
     """Adds the sets of an order, one after the other."""
     previous: tuple[Iterable[Resource], str] | None = None
     for resource_set in order.sets:
@@ -172,14 +182,14 @@ def _chain(graph: Graph, order: Order, attribute: str, resolve: Named) -> None:
             continue
         if resource_set.sequential:
             for earlier, later in pairwise(members):
-                _after(graph, order, (earlier, phase), (later, phase))
-        heads, tails = _edges(resource_set, members)
+                _add_order_edges(graph, order, (earlier, phase), (later, phase))
+        heads, tails = _set_ends(resource_set, members)
         if previous is not None:
-            _after(graph, order, previous, (heads, phase))
+            _add_order_edges(graph, order, previous, (heads, phase))
         previous = (tails, phase)
 
 
-def _after(
+def _add_order_edges(
     graph: Graph,
     order: Order,
     first: tuple[Iterable[Resource], str],
@@ -199,7 +209,7 @@ def _after(
     )
 
 
-def _edges(
+def _set_ends(
     resource_set: ResourceSet, members: list[tuple[Resource, ...]]
 ) -> tuple[Iterable[Resource], Iterable[Resource]]:
     """Returns the first and the last resources of a set. If the set is not sequential, both are all its
@@ -210,12 +220,12 @@ def _edges(
     return resources, resources
 
 
-def _apart(role: str | None) -> bool:
-    return (role or "").lower() in (*UNPROMOTED, "stopped")
+def _is_unpromoted_or_stopped(role: str | None) -> bool:
+    return (role or "").lower() in (*UNPROMOTED_ROLES, "stopped")
 
 
 def is_promoted(role: str | None) -> bool:
-    return (role or "").lower() in PROMOTED
+    return (role or "").lower() in PROMOTED_ROLES
 
 
 # A directed graph of resources, and the cycles in it. Each resource has two vertices per phase: its
@@ -279,7 +289,7 @@ class Graph:
 
     def cycles(self) -> Iterator[Cycle]:
         """Yields one short cycle of each strongly connected component."""
-        for component in _components(self.edges):
+        for component in _cyclic_components(self.edges):
             members = set(component)
             constraint_edges = (
                 (start, edge)
@@ -289,9 +299,9 @@ class Graph:
             )
             start, edge = next(constraint_edges, (None, None))
             if start is not None and edge is not None:
-                yield self._cycle(start, edge, members)
+                yield self._shortest_cycle(start, edge, members)
 
-    def _cycle(self, start: Vertex, first_edge: Edge, component: set[Vertex]) -> Cycle:
+    def _shortest_cycle(self, start: Vertex, first_edge: Edge, component: set[Vertex]) -> Cycle:
         """Returns the shortest cycle that begins with `first_edge` and stays in `component`."""
         came_from: dict[Vertex, tuple[Vertex, Constraint | None]] = {
             first_edge.to: (start, first_edge.constraint)
@@ -331,7 +341,7 @@ class Graph:
                 continue
             todo += resource.children
             children = resource.children[::-1] if backwards else resource.children
-            if resource.kind == "group" and _in_turn(
+            if resource.kind == "group" and _is_group_option_on(
                 resource, "ordered" if not backwards else "collocated"
             ):
                 for child, following in pairwise(children):
@@ -362,13 +372,13 @@ class Graph:
             self.add(middle, end, constraint)
 
 
-def _in_turn(group: Resource, name: str) -> bool:
+def _is_group_option_on(group: Resource, name: str) -> bool:
     """Returns whether the group's meta attribute `ordered` or `collocated` is true, as it is by default."""
     setting = group.own_meta.get(name)
     return setting is None or values.boolean(setting.value or "") is not False
 
 
-def _components(edges: dict[Vertex, list[Edge]]) -> Iterator[list[Vertex]]:
+def _cyclic_components(edges: dict[Vertex, list[Edge]]) -> Iterator[list[Vertex]]:
     """Yields the strongly connected components that contain a cycle (Tarjan's algorithm, without
     recursion)."""
     index: dict[Vertex, int] = {}
@@ -417,7 +427,7 @@ Relation = Literal["group", "after", "with", "apart", "near"]
 `apart` from it, or runs `near` it, on a node with the same value of an attribute."""
 
 
-class Need(NamedTuple):
+class MandatoryDependency(NamedTuple):
     """A mandatory dependency of a resource on `other`, or on its promoted instance if `other_promoted` is
     true."""
 
@@ -433,29 +443,33 @@ class Need(NamedTuple):
     """The members of a set with `require-all=false`, of which one is enough."""
 
 
-def needs(pacemaker: Pacemaker) -> dict[str, list[Need]]:
+def mandatory_dependencies(pacemaker: Pacemaker) -> dict[str, list[MandatoryDependency]]:
     """Returns the mandatory dependencies by resource id. The dependencies of a group, clone or bundle also
     apply to the resources in it."""
-    by_resource: dict[str, list[Need]] = {}
-    for name, dependency in (*_groups(pacemaker), *_orders(pacemaker), *_colocations(pacemaker)):
+    by_resource: dict[str, list[MandatoryDependency]] = {}
+    for name, dependency in (
+        *_group_dependencies(pacemaker),
+        *_order_dependencies(pacemaker),
+        *_colocation_dependencies(pacemaker),
+    ):
         for resource in pacemaker.named(name):
             by_resource.setdefault(resource.id, []).append(dependency)
     return by_resource
 
 
-def _groups(pacemaker: Pacemaker) -> Iterator[tuple[str, Need]]:
+def _group_dependencies(pacemaker: Pacemaker) -> Iterator[tuple[str, MandatoryDependency]]:
     for group in pacemaker.resources.values():
         for earlier, later in pairwise(group.children) if group.kind == "group" else ():
-            yield later.id, Need("group", group.id, earlier.id)
+            yield later.id, MandatoryDependency("group", group.id, earlier.id)
 
 
-def _orders(pacemaker: Pacemaker) -> Iterator[tuple[str, Need]]:
+def _order_dependencies(pacemaker: Pacemaker) -> Iterator[tuple[str, MandatoryDependency]]:
     for order in pacemaker.orders:
         for first, second in order.pairs() if order.mode == "Mandatory" else ():
             awaited = first.role or "start"
             action = second.role or ("start" if second.set else awaited)
             if {awaited, action} <= {"start", "promote"}:
-                dependency = Need(
+                dependency = MandatoryDependency(
                     "after", order.id, first.name, awaited == "promote", action == "promote"
                 )
                 if first.set and first.set.element.get("require-all") == "false":
@@ -465,7 +479,7 @@ def _orders(pacemaker: Pacemaker) -> Iterator[tuple[str, Need]]:
                 yield second.name, dependency
 
 
-def _colocations(pacemaker: Pacemaker) -> Iterator[tuple[str, Need]]:
+def _colocation_dependencies(pacemaker: Pacemaker) -> Iterator[tuple[str, MandatoryDependency]]:
     for colocation in pacemaker.colocations:
         by_node = (colocation.element.get("node-attribute") or "#uname") == "#uname"
         for dependent, primary in colocation.pairs():
@@ -481,11 +495,16 @@ def _colocations(pacemaker: Pacemaker) -> Iterator[tuple[str, Need]]:
                 is_promoted(primary.role),
                 is_promoted(dependent.role),
             )
-            if score == INFINITY and _usual(dependent):
-                yield dependent.name, Need("with" if by_node else "near", *fields)
-            elif score == -INFINITY and by_node and _usual(dependent) and _usual(primary):
-                yield dependent.name, Need("apart", *fields)
+            if score == INFINITY and _is_started_or_promoted(dependent):
+                yield dependent.name, MandatoryDependency("with" if by_node else "near", *fields)
+            elif (
+                score == -INFINITY
+                and by_node
+                and _is_started_or_promoted(dependent)
+                and _is_started_or_promoted(primary)
+            ):
+                yield dependent.name, MandatoryDependency("apart", *fields)
 
 
-def _usual(member: Member) -> bool:
+def _is_started_or_promoted(member: ConstraintMember) -> bool:
     return member.role in (None, "Started") or is_promoted(member.role)

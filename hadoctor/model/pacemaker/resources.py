@@ -12,16 +12,22 @@ from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents, values
 from hadoctor.model.pacemaker.agents import Traits, traits
-from hadoctor.model.pacemaker.settings import NONE, Find, Operation, Setting, Settings
+from hadoctor.model.pacemaker.settings import (
+    NO_SETTINGS,
+    AttributeSets,
+    ConfiguredOperation,
+    FindById,
+    Setting,
+)
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 
-PROMOTED = ("promoted", "master")
-UNPROMOTED = ("unpromoted", "slave")
-KINDS = frozenset(("primitive", "group", "clone", "master", "bundle"))
+PROMOTED_ROLES = ("promoted", "master")
+UNPROMOTED_ROLES = ("unpromoted", "slave")
+RESOURCE_KINDS = frozenset(("primitive", "group", "clone", "master", "bundle"))
 
 
-class Agent(NamedTuple):
+class AgentSpec(NamedTuple):
     """The agent of a primitive: `ocf:heartbeat:IPaddr2`, `systemd:nginx`, `stonith:fence_ipmilan`."""
 
     class_: str
@@ -34,17 +40,17 @@ class Agent(NamedTuple):
 
 
 @lru_cache(maxsize=1000)
-def _agent(class_: str, provider: str | None, type: str) -> Agent:
+def _agent_spec(class_: str, provider: str | None, type: str) -> AgentSpec:
     name = ":".join(part for part in (class_, provider, type) if part)
     metadata = agents.agent(class_, provider or "", type)
-    return Agent(class_, provider, type, name, (metadata.original if metadata else "") or name)
+    return AgentSpec(class_, provider, type, name, (metadata.original if metadata else "") or name)
 
 
 class Resource:
     """A primitive, group, clone or bundle. `parent` is the group, clone or bundle that contains it."""
 
     def __init__(
-        self, element: Element, parent: Resource | None, find: Find, defaults: Settings
+        self, element: Element, parent: Resource | None, find: FindById, defaults: AttributeSets
     ) -> None:
         self.element = element
         self.id = element.id
@@ -65,7 +71,7 @@ class Resource:
             [
                 Resource(child, self, find, defaults)
                 for child in element.children
-                if child.tag in KINDS
+                if child.tag in RESOURCE_KINDS
             ]
         )
 
@@ -87,12 +93,12 @@ class Resource:
         return element if element is not None and element.tag == "template" else None
 
     @cached_property
-    def agent(self) -> Agent | None:
+    def agent(self) -> AgentSpec | None:
         """Returns the agent; None if the resource is not a primitive, or if its template is unknown."""
         element = self.template if self.element.get("template") else self.element
         if self.kind != "primitive" or element is None or element.get("type") is None:
             return None
-        return _agent(
+        return _agent_spec(
             element.get("class") or "", element.get("provider"), element.get("type") or ""
         )
 
@@ -118,31 +124,31 @@ class Resource:
         agent = self.agent
         return agent is not None and agent.class_ == "stonith"
 
-    def _sets(self, tag: str) -> Settings:
+    def _sets(self, tag: str) -> AttributeSets:
         sets = [child for child in self.element.children if child.tag == tag]
         if self.template is not None:
             sets[:0] = self.template.all(tag)
-        return Settings(sets, self._find) if sets else NONE
+        return AttributeSets(sets, self._find) if sets else NO_SETTINGS
 
     @cached_property
-    def own_params(self) -> Settings:
+    def own_params(self) -> AttributeSets:
         """Returns the instance attributes of the resource and its template, without those of its
         parents."""
         return self._sets("instance_attributes")
 
     @cached_property
-    def own_meta(self) -> Settings:
+    def own_meta(self) -> AttributeSets:
         return self._sets("meta_attributes")
 
     @cached_property
-    def utilization(self) -> Settings:
+    def utilization(self) -> AttributeSets:
         return self._sets("utilization")
 
     def param(self, name: str) -> Setting | None:
         """Returns the effective parameter: the resource's own, or else the nearest one that it inherits."""
         for resource in self.lineage:
             settings = resource.own_params
-            if settings is not NONE and (setting := settings.get(name)) is not None:
+            if settings is not NO_SETTINGS and (setting := settings.get(name)) is not None:
                 return setting
         return None
 
@@ -151,7 +157,7 @@ class Resource:
         rsc_defaults."""
         for resource in self.lineage:
             settings = resource.own_meta
-            if settings is not NONE and (setting := settings.get(name)) is not None:
+            if settings is not NO_SETTINGS and (setting := settings.get(name)) is not None:
                 return setting
         return self._defaults.get(name)
 
@@ -166,29 +172,29 @@ class Resource:
         )
 
     @cached_property
-    def operations(self) -> tuple[Operation, ...]:
+    def operations(self) -> tuple[ConfiguredOperation, ...]:
         """Returns the operations of the resource, and those of its template that it does not replace."""
-        operations = list(self._ops(self.element))
+        operations = list(self._read_operations(self.element))
         if self.template is not None:
             replaced = {(op.name, op.interval) for op in operations}
-            inherited = self._ops(self.template)
+            inherited = self._read_operations(self.template)
             operations = [
                 op for op in inherited if (op.name, op.interval) not in replaced
             ] + operations
         return tuple(operations)
 
-    def _ops(self, owner: Element) -> Iterator[Operation]:
+    def _read_operations(self, owner: Element) -> Iterator[ConfiguredOperation]:
         for block in owner.all("operations"):
             reference = block.get("id-ref")
             resolved = block if reference is None else self._find(reference)
             for op in resolved.all("op") if resolved is not None else ():
                 if not op.children:
-                    yield Operation(op, NONE, NONE)
+                    yield ConfiguredOperation(op, NO_SETTINGS, NO_SETTINGS)
                     continue
-                yield Operation(
+                yield ConfiguredOperation(
                     op,
-                    Settings(op.all("meta_attributes"), self._find),
-                    Settings(op.all("instance_attributes"), self._find),
+                    AttributeSets(op.all("meta_attributes"), self._find),
+                    AttributeSets(op.all("instance_attributes"), self._find),
                 )
 
     @cached_property
@@ -201,7 +207,7 @@ class Resource:
         if clone.kind == "master":
             return True
         if clone.kind == "bundle" and any(
-            _positive(container.get("promoted-max") or container.get("masters"))
+            _is_positive(container.get("promoted-max") or container.get("masters"))
             for container in clone.element.all("docker", "podman", "rkt")
         ):
             return True
@@ -237,5 +243,5 @@ class Resource:
             yield from child.walk()
 
 
-def _positive(text: str | None) -> bool:
+def _is_positive(text: str | None) -> bool:
     return text is not None and text.isdecimal() and int(text) > 0

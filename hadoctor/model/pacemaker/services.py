@@ -7,17 +7,17 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from hadoctor.model.host_files import BootMount, same_device, same_directory
-from hadoctor.model.pacemaker.agent_info import is_agent, passive, plain
-from hadoctor.model.pacemaker.constraints import Member
+from hadoctor.model.host_files import BootMount, is_same_device, is_same_directory
+from hadoctor.model.pacemaker.agent_info import is_agent, is_passive, setting_text
+from hadoctor.model.pacemaker.constraints import ConstraintMember
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import few
-from hadoctor.model.pacemaker.resources import Agent, Resource
+from hadoctor.model.pacemaker.relations import make_name_resolver
+from hadoctor.model.pacemaker.resources import AgentSpec, Resource
 
 # The systemd units that run the same service as a resource. If both start, the service runs twice, because
 # OCF agents start the program themselves. The units have the names that the distributions use.
 
-SERVICES = {
+UNITS_BY_AGENT = {
     "apache": "apache2 httpd",
     "asterisk": "asterisk",
     "dhcpd": "isc-dhcp-server dhcpd",
@@ -44,12 +44,12 @@ SERVICES = {
     "vsftpd": "vsftpd",
 }
 """The space-separated unit names by the type of an agent of the providers in `SERVICE_PROVIDERS`."""
-CLASSES = ("systemd", "service", "lsb")
+UNIT_CLASSES = ("systemd", "service", "lsb")
 """The classes of resources that are units themselves."""
-PROVIDERS = ("heartbeat", "percona")
+SERVICE_PROVIDERS = ("heartbeat", "percona")
 
 
-def beside(resources: Iterable[Resource]) -> Iterator[tuple[Resource, str]]:
+def competing_units(resources: Iterable[Resource]) -> Iterator[tuple[Resource, str]]:
     """Yields each active resource that Pacemaker starts without systemd, with each unit that runs the same
     service."""
     for resource in resources:
@@ -58,26 +58,26 @@ def beside(resources: Iterable[Resource]) -> Iterator[tuple[Resource, str]]:
             and resource.agent is not None
             and resource.agent.class_ in ("ocf", "lsb")
         ):
-            yield from ((resource, unit) for unit in units(resource))
+            yield from ((resource, unit) for unit in service_units(resource))
 
 
-def units(resource: Resource) -> tuple[str, ...]:
+def service_units(resource: Resource) -> tuple[str, ...]:
     """Returns the names of the units for a resource's service, with a suffix such as `.service`; empty if
     they are unknown."""
     agent = resource.agent
     if agent is None:
         return ()
-    if agent.class_ in CLASSES:
+    if agent.class_ in UNIT_CLASSES:
         suffixes = (".service", ".socket", ".timer", ".path", ".mount", ".target")
         return (agent.type if agent.type.endswith(suffixes) else f"{agent.type}.service",)
-    if agent.class_ == "ocf" and agent.provider in PROVIDERS:
-        return tuple(f"{name}.service" for name in SERVICES.get(agent.type, "").split())
+    if agent.class_ == "ocf" and agent.provider in SERVICE_PROVIDERS:
+        return tuple(f"{name}.service" for name in UNITS_BY_AGENT.get(agent.type, "").split())
     return ()
 
 
 # The configuration files of a service on the nodes. They must be equal on all nodes that can run it.
 
-FILES = {
+CONFIG_FILES = {
     "apache": "/etc/apache2/apache2.conf /etc/apache2/ports.conf /etc/httpd/conf/httpd.conf",
     "booth-site": "/etc/booth/",
     "controld": "/etc/dlm/dlm.conf",
@@ -93,7 +93,7 @@ FILES = {
 }
 """The files by the type of the agent or the name of the unit. A folder ends with a slash. Files that
 differ on purpose are not included: the server-id of a database, the system_id of LVM."""
-ALIASES = {
+SERVICE_ALIASES = {
     "apache2": "apache",
     "booth": "booth-site",
     "drbd-promote": "drbd",
@@ -109,29 +109,31 @@ def service_files(resource: Resource) -> Iterator[str]:
     if agent is None:
         return
     names = [agent.type] if agent.class_ == "ocf" else []
-    names += [unit.rpartition(".")[0].partition("@")[0] for unit in units(resource)]
-    for name in dict.fromkeys(ALIASES.get(name, name) for name in names):
-        yield from FILES.get(name, "").split()
+    names += [unit.rpartition(".")[0].partition("@")[0] for unit in service_units(resource)]
+    for name in dict.fromkeys(SERVICE_ALIASES.get(name, name) for name in names):
+        yield from CONFIG_FILES.get(name, "").split()
 
 
 # The paths that a resource needs on the node where it runs.
 
-PATH = re.compile(r"(?<![\w:/.])(?:/[\w.@+-]+){2,12}|^/[\w.@+-]+(?=/?$)")
+ABSOLUTE_PATH = re.compile(r"(?<![\w:/.])(?:/[\w.@+-]+){2,12}|^/[\w.@+-]+(?=/?$)")
 """Matches an absolute path in a value or a command line."""
-_WRITTEN = re.compile(
+_OUTPUT_PARAMETER = re.compile(
     r"pid|log(?!in)|state|status|sock|(?<!b)lock|te?mp(?!l)|(?<!r)out|err(?!i)|link", re.I
 )
 """Matches the names of parameters for files that a service writes itself."""
-_CONFIGURATION = re.compile(r"(?!.*pass).*(?:conf|cfg|script|bin)")
+_CONFIG_PARAMETER = re.compile(r"(?!.*pass).*(?:conf|cfg|script|bin)")
 """Matches the names of parameters for configuration files and programs, but not `passwd_script`, which
 prints a secret."""
 
 
-def read_paths(resource: Resource) -> list[str]:
+def input_paths(resource: Resource) -> list[str]:
     """Returns the path of the resource's agent, and the paths in its parameters that the service does not
     write itself."""
-    paths = (path for name, path in _named(resource) if not _WRITTEN.search(name))
-    return [*_program(resource.agent), *paths]
+    paths = (
+        path for name, path in _parameter_paths(resource) if not _OUTPUT_PARAMETER.search(name)
+    )
+    return [*_agent_path(resource.agent), *paths]
 
 
 def used_paths(resource: Resource) -> dict[str, bool]:
@@ -139,32 +141,34 @@ def used_paths(resource: Resource) -> dict[str, bool]:
     nodes.
 
     They are the files of its agent or unit, the paths in its parameters, and their parent folders."""
-    must_match = dict.fromkeys((*_program(resource.agent), *_of_service(resource.agent)), True)
-    for name, path in _named(resource):
-        if not _WRITTEN.search(name):
-            must_match[path] = bool(_CONFIGURATION.match(name))
+    must_match = dict.fromkeys(
+        (*_agent_path(resource.agent), *_system_service_paths(resource.agent)), True
+    )
+    for name, path in _parameter_paths(resource):
+        if not _OUTPUT_PARAMETER.search(name):
+            must_match[path] = bool(_CONFIG_PARAMETER.match(name))
         folder = path
         while (folder := posixpath.dirname(folder)) != "/":
             must_match.setdefault(folder, False)
     return must_match
 
 
-def _named(resource: Resource) -> Iterator[tuple[str, str]]:
+def _parameter_paths(resource: Resource) -> Iterator[tuple[str, str]]:
     """Yields each path in the resource's parameters, after the name of the parameter. Secrets are
     skipped."""
     for setting in resource.own_params.all:
-        paths = () if setting.secret else PATH.findall(setting.value or "")
+        paths = () if setting.secret else ABSOLUTE_PATH.findall(setting.value or "")
         yield from ((setting.name, posixpath.normpath(path)) for path in paths)
 
 
-def _program(agent: Agent | None) -> Iterator[str]:
+def _agent_path(agent: AgentSpec | None) -> Iterator[str]:
     if agent and "/" not in agent.name:
         ocf = f"/usr/lib/ocf/resource.d/{agent.provider}"
         folder = {"ocf": ocf, "stonith": "/usr/sbin", "lsb": "/etc/init.d"}.get(agent.class_)
         yield from [f"{folder}/{agent.type}"] if folder else []
 
 
-def _of_service(agent: Agent | None) -> Iterator[str]:
+def _system_service_paths(agent: AgentSpec | None) -> Iterator[str]:
     """Yields the paths at which the init script, the defaults and the unit files of a system service can
     be."""
     if agent and "/" not in agent.name and agent.class_ not in ("ocf", "stonith"):
@@ -174,7 +178,7 @@ def _of_service(agent: Agent | None) -> Iterator[str]:
             yield from (unit, f"{unit}.d/override.conf")
 
 
-def values_of(pacemaker: Pacemaker, *names: str) -> set[str]:
+def parameter_values(pacemaker: Pacemaker, *names: str) -> set[str]:
     """Returns the values that these parameters have in any primitive."""
     settings = (primitive.param(name) for primitive in pacemaker.primitives for name in names)
     return {setting.value for setting in settings if setting and setting.value}
@@ -194,11 +198,13 @@ def mount_points(pacemaker: Pacemaker) -> set[str]:
 
 # File systems that both the cluster and the host mount.
 
-LOCAL = frozenset("ext2 ext3 ext4 ext4dev xfs jfs reiserfs reiser4 btrfs vfat f2fs zfs".split())
+LOCAL_FILE_SYSTEMS = frozenset(
+    "ext2 ext3 ext4 ext4dev xfs jfs reiserfs reiser4 btrfs vfat f2fs zfs".split()
+)
 """The file systems that only one node may mount at a time."""
 
 
-class Twice(NamedTuple):
+class DoubleMount(NamedTuple):
     """A file system of the cluster that the host also mounts at boot."""
 
     resource: Resource
@@ -206,47 +212,62 @@ class Twice(NamedTuple):
     message: str
 
 
-def twice(pacemaker: Pacemaker, mounts: Iterable[BootMount]) -> Iterator[Twice]:
+def double_mounts(pacemaker: Pacemaker, mounts: Iterable[BootMount]) -> Iterator[DoubleMount]:
     """Yields the resources of ocf:heartbeat:Filesystem whose directory or device the host mounts at boot.
 
     The agent treats anything that is mounted at its directory as its own file system. If the device is
     mounted elsewhere, the agent mounts it a second time."""
     mounts = tuple(mounts)
     for service in pacemaker.services:
-        if not is_agent(service, "ocf:heartbeat:Filesystem") or passive(service):
+        if not is_agent(service, "ocf:heartbeat:Filesystem") or is_passive(service):
             continue
-        device, directory = plain(service.param("device")), plain(service.param("directory"))
-        fstype = plain(service.param("fstype"))
+        device, directory = (
+            setting_text(service.param("device")),
+            setting_text(service.param("directory")),
+        )
+        fstype = setting_text(service.param("fstype"))
         for mount in mounts:
-            if same_directory(directory, mount.directory):
+            if is_same_directory(directory, mount.directory):
                 message = (
                     f"'{directory}' is mounted at boot, although the cluster"
                     f" manages it as '{service.id}'"
                 )
-                yield Twice(service, mount, message)
-            elif same_device(device, mount.device) and LOCAL & {mount.kind, fstype}:
+                yield DoubleMount(service, mount, message)
+            elif is_same_device(device, mount.device) and LOCAL_FILE_SYSTEMS & {mount.kind, fstype}:
                 message = (
                     f"'{device}' is mounted at boot at '{mount.directory}', although the cluster"
                 )
-                yield Twice(service, mount, f"{message} manages it as '{service.id}'")
+                yield DoubleMount(service, mount, f"{message} manages it as '{service.id}'")
 
 
 # Resources that build on each other: disks, volumes, file systems, and services with data on them.
 #
 # Determined by their agents, according to the descriptions in resource-agents 4.12 and drbd-utils.
 
-VOLUMES = tuple(
+VOLUME_AGENTS = tuple(
     f"ocf:heartbeat:{name}" for name in ("LVM", "LVM-activate", "mdraid", "Raid1", "iscsi")
 )
 """Agents that provide block devices on a node."""
-DRBD = "ocf:linbit:drbd"
+DRBD_AGENT = "ocf:linbit:drbd"
 """This agent provides a device that is writable only where it is promoted."""
-_USERS = tuple(f"ocf:heartbeat:{name}" for name in ("LVM", "LVM-activate", "VirtualDomain", "Xen"))
-_FOREIGN = ("nfs", "nfs4", "cifs", "smbfs", "glusterfs", "ceph", "tmpfs", "none", "lustre")
+_DISK_USER_AGENTS = tuple(
+    f"ocf:heartbeat:{name}" for name in ("LVM", "LVM-activate", "VirtualDomain", "Xen")
+)
+_DISKLESS_FILE_SYSTEMS = (
+    "nfs",
+    "nfs4",
+    "cifs",
+    "smbfs",
+    "glusterfs",
+    "ceph",
+    "tmpfs",
+    "none",
+    "lustre",
+)
 """File systems that are not on a disk of the node."""
 
 
-class Stack:
+class StorageStack:
     """Knows which resources provide a disk and which need one."""
 
     def __init__(self, pacemaker: Pacemaker) -> None:
@@ -254,14 +275,14 @@ class Stack:
         self._mirrors: dict[str, Resource] = {}
         self._users: dict[str, Resource] = {}
         for primitive in pacemaker.services:
-            if is_agent(primitive, *VOLUMES):
-                _note(self._volumes, primitive)
-            if is_agent(primitive, DRBD):
-                _note(self._mirrors, primitive)
-            if is_agent(primitive, *_USERS) or _local_filesystem(primitive):
-                _note(self._users, primitive)
+            if is_agent(primitive, *VOLUME_AGENTS):
+                _record_primitive(self._volumes, primitive)
+            if is_agent(primitive, DRBD_AGENT):
+                _record_primitive(self._mirrors, primitive)
+            if is_agent(primitive, *_DISK_USER_AGENTS) or _is_local_filesystem(primitive):
+                _record_primitive(self._users, primitive)
 
-    def stands_on(
+    def disk_dependency(
         self, upper: Resource, lower: Resource, *, promoted: bool
     ) -> tuple[Resource, Resource] | None:
         """Returns the primitive in `upper` that needs a disk and the primitive in `lower` that provides
@@ -276,22 +297,22 @@ class Stack:
         return (user, disk) if user is not None and disk is not None else None
 
 
-def _note(by_id: dict[str, Resource], primitive: Resource) -> None:
+def _record_primitive(by_id: dict[str, Resource], primitive: Resource) -> None:
     """Records a primitive under its own id and the ids of the resources that contain it."""
     for resource in primitive.lineage:
         by_id.setdefault(resource.id, primitive)
 
 
-def resources(pacemaker: Pacemaker, member: Member) -> tuple[Resource, ...]:
+def member_resources(pacemaker: Pacemaker, member: ConstraintMember) -> tuple[Resource, ...]:
     """Returns the resources that a member of a constraint refers to. A resource in a clone stands for the
     clone."""
-    resolved = few(pacemaker)(member.name)
+    resolved = make_name_resolver(pacemaker)(member.name)
     return tuple(
         resource.clone if resource.clone is not None else resource for resource in resolved
     )
 
 
-def _local_filesystem(filesystem: Resource) -> bool:
+def _is_local_filesystem(filesystem: Resource) -> bool:
     """Returns whether the file system is certainly on a disk of the node."""
     if not is_agent(filesystem, "ocf:heartbeat:Filesystem"):
         return False
@@ -303,4 +324,7 @@ def _local_filesystem(filesystem: Resource) -> bool:
     ):
         return False
     path = (device.value if device is not None else None) or ""
-    return path.startswith("/dev/") and ((fstype.value if fstype else "") or "") not in _FOREIGN
+    return (
+        path.startswith("/dev/")
+        and ((fstype.value if fstype else "") or "") not in _DISKLESS_FILE_SYSTEMS
+    )

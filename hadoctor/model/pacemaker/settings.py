@@ -16,8 +16,8 @@ from hadoctor.syntax.element import Element
 # `cib-bootstrap-options` has priority over all others. A set with a rule applies only while the rule is
 # true.
 
-BOOTSTRAP = "cib-bootstrap-options"
-Find = Callable[[str], Element | None]
+BOOTSTRAP_SET_ID = "cib-bootstrap-options"
+FindById = Callable[[str], Element | None]
 
 
 class Setting(NamedTuple):
@@ -54,16 +54,16 @@ class Setting(NamedTuple):
         return is_secret(self.name, self.value or "")
 
 
-class Settings:
+class AttributeSets:
     """The sets of one kind that belong to one resource, node, operation or section, merged by priority."""
 
     __slots__ = ("_first", "_maybe", "all", "sets")
 
-    def __init__(self, sets: Iterable[Element], find: Find) -> None:
-        self.sets = tuple(_resolved(sets, find))
+    def __init__(self, sets: Iterable[Element], find: FindById) -> None:
+        self.sets = tuple(_resolve_references(sets, find))
         """The sets, with references replaced by their targets."""
         self.all: tuple[Setting, ...] = tuple(
-            [setting for nvset in self.sets for setting in _pairs(nvset, find)]
+            [setting for nvset in self.sets for setting in _read_pairs(nvset, find)]
         )
         """All pairs in the order of the text."""
         self._first: dict[str, Setting] = {}
@@ -72,7 +72,9 @@ class Settings:
         by_priority: Iterable[Setting] = self.all
         if len(self.sets) > 1:
             by_priority = (
-                setting for nvset in _in_order(self.sets) for setting in _pairs(nvset, find)
+                setting
+                for nvset in _sort_by_priority(self.sets)
+                for setting in _read_pairs(nvset, find)
             )
         for setting in by_priority:
             if setting.conditional:
@@ -106,7 +108,7 @@ class Settings:
         return iter({setting.name: None for setting in self.all})
 
 
-def _resolved(sets: Iterable[Element], find: Find) -> Iterator[Element]:
+def _resolve_references(sets: Iterable[Element], find: FindById) -> Iterator[Element]:
     for nvset in sets:
         reference = nvset.get("id-ref")
         if reference is None:
@@ -117,7 +119,7 @@ def _resolved(sets: Iterable[Element], find: Find) -> Iterator[Element]:
                 yield target
 
 
-def _pairs(nvset: Element, find: Find) -> list[Setting]:
+def _read_pairs(nvset: Element, find: FindById) -> list[Setting]:
     conditional = nvset.first("rule") is not None
     settings = []
     for pair in nvset.children:
@@ -135,10 +137,10 @@ def _pairs(nvset: Element, find: Find) -> list[Setting]:
     return settings
 
 
-def _in_order(sets: tuple[Element, ...]) -> list[Element]:
+def _sort_by_priority(sets: tuple[Element, ...]) -> list[Element]:
     def rank(nvset: Element) -> tuple[bool, int]:
         score = values.score(nvset.get("score") or "0") or 0
-        bootstrap = nvset.tag == "cluster_property_set" and nvset.id == BOOTSTRAP
+        bootstrap = nvset.tag == "cluster_property_set" and nvset.id == BOOTSTRAP_SET_ID
         return bootstrap, score
 
     # The sort is stable, and of sets with equal scores the last one has priority.
@@ -146,20 +148,20 @@ def _in_order(sets: tuple[Element, ...]) -> list[Element]:
     return sorted(last_first, key=rank, reverse=True)
 
 
-NONE = Settings((), lambda _: None)
+NO_SETTINGS = AttributeSets((), lambda _: None)
 """The settings of an owner without any set."""
 
 
 # Nodes of the cluster in the CIB.
 
 
-class Node:
+class CibNode:
     """A `<node>` of the CIB, with its permanent attributes and its capacities."""
 
-    def __init__(self, element: Element, find: Find) -> None:
+    def __init__(self, element: Element, find: FindById) -> None:
         self.element = element
-        self.attributes = Settings(element.all("instance_attributes"), find)
-        self.utilization = Settings(element.all("utilization"), find)
+        self.attributes = AttributeSets(element.all("instance_attributes"), find)
+        self.utilization = AttributeSets(element.all("utilization"), find)
 
     def __repr__(self) -> str:
         return f"Node({self.name})"
@@ -194,12 +196,12 @@ class Node:
 # Operations of a primitive, with their intervals and timeouts.
 
 
-class Operation:
+class ConfiguredOperation:
     """An `op` element. Its attributes have priority over meta attributes of the same name."""
 
     __slots__ = ("element", "enabled", "interval", "meta", "name", "params", "role")
 
-    def __init__(self, element: Element, meta: Settings, params: Settings) -> None:
+    def __init__(self, element: Element, meta: AttributeSets, params: AttributeSets) -> None:
         self.element = element
         self.meta = meta
         self.params = params
@@ -226,7 +228,7 @@ class Operation:
         attribute = self.element.attributes.get(name)
         if attribute is not None:
             return attribute.text
-        if self.meta is NONE:
+        if self.meta is NO_SETTINGS:
             return None
         setting = self.meta.get(name)
         return None if setting is None else setting.value

@@ -8,24 +8,24 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents, values
-from hadoctor.model.pacemaker.agent_info import known
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import complete
-from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
-from hadoctor.model.pacemaker.settings import Operation, Setting
+from hadoctor.model.pacemaker.placement import is_complete_configuration
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.settings import ConfiguredOperation, Setting
 from hadoctor.phrase import quoted
 from hadoctor.source import Span
 from hadoctor.target import Target
 
-STANDARD = 20_000
+DEFAULT_OP_TIMEOUT = 20_000
 """The default timeout in milliseconds."""
-SYSTEMD = 90_000
+SYSTEMD_TIMEOUT = 90_000
 """The default time in milliseconds that systemd allows for starting or stopping a unit
 (DefaultTimeoutStopSec)."""
-_ONCE = ("start", "stop", "promote", "demote")
+_NON_RECURRING_ACTIONS = ("start", "stop", "promote", "demote")
 
 
-class Allowed(NamedTuple):
+class ActionTimeout(NamedTuple):
     """The effective timeout of one action of a resource."""
 
     resource: Resource
@@ -35,7 +35,7 @@ class Allowed(NamedTuple):
     """The timeout as written; None if the default of 20s applies."""
     source: str
     """Where the timeout comes from: `op`, `op_defaults` or `default`."""
-    operation: Operation | None
+    operation: ConfiguredOperation | None
     advised: int | None
     """The milliseconds that the agent recommends; None if unknown. If the vendor's guide recommends less
     and the timeout meets that, the guide's value."""
@@ -52,41 +52,43 @@ class Allowed(NamedTuple):
         return self.operation.place("timeout") if self.source == "op" else self.operation.span
 
 
-class Times:
+class TimeoutCache:
     """The timeouts of all actions, calculated once per resource."""
 
     def __init__(self, pacemaker: Pacemaker) -> None:
         self._pacemaker = pacemaker
-        self._known: dict[Resource, tuple[Allowed, ...]] = {}
+        self._known: dict[Resource, tuple[ActionTimeout, ...]] = {}
 
-    def of(self, resource: Resource) -> tuple[Allowed, ...]:
+    def of(self, resource: Resource) -> tuple[ActionTimeout, ...]:
         """Returns the timeouts of the actions of one resource."""
         timeouts = self._known.get(resource)
         if timeouts is None:
-            timeouts = self._known[resource] = tuple(_times(self._pacemaker, resource))
+            timeouts = self._known[resource] = tuple(_compute_timeouts(self._pacemaker, resource))
         return timeouts
 
     @cached_property
-    def of_services(self) -> tuple[Allowed, ...]:
+    def of_services(self) -> tuple[ActionTimeout, ...]:
         """Returns the timeouts of all resources except fence devices."""
         return tuple(
             [timeout for service in self._pacemaker.services for timeout in self.of(service)]
         )
 
 
-def allowed(pacemaker: Pacemaker, resource: Resource) -> tuple[Allowed, ...]:
+def action_timeouts(pacemaker: Pacemaker, resource: Resource) -> tuple[ActionTimeout, ...]:
     """Returns the timeout of each action that is configured or that the cluster always runs. Timeouts that
     depend on a rule are left out."""
-    return pacemaker.once(Times).of(resource)
+    return pacemaker.once(TimeoutCache).of(resource)
 
 
 def _has_unknown_operations(pacemaker: Pacemaker, resource: Resource) -> bool:
     """Returns whether pcs adds operations that are unknown here: it adds those that the agent recommends,
     but hadoctor lacks the agent's meta-data."""
-    return pacemaker.notation == "pcs" and resource.facts is None and not _is_service(resource)
+    return (
+        pacemaker.notation == "pcs" and resource.facts is None and not _is_system_service(resource)
+    )
 
 
-def _certain(pacemaker: Pacemaker, resource: Resource) -> Iterable[Operation]:
+def _known_operations(pacemaker: Pacemaker, resource: Resource) -> Iterable[ConfiguredOperation]:
     """Returns the operations of a resource, except the placeholder for the monitor that pcs adds for an
     unknown agent."""
     if _has_unknown_operations(pacemaker, resource):
@@ -94,39 +96,39 @@ def _certain(pacemaker: Pacemaker, resource: Resource) -> Iterable[Operation]:
     return resource.operations
 
 
-def _is_service(resource: Resource) -> bool:
+def _is_system_service(resource: Resource) -> bool:
     return resource.agent is not None and resource.agent.class_ in ("systemd", "service", "lsb")
 
 
-def _times(pacemaker: Pacemaker, resource: Resource) -> Iterator[Allowed]:
+def _compute_timeouts(pacemaker: Pacemaker, resource: Resource) -> Iterator[ActionTimeout]:
     seen = set()
     unknown = _has_unknown_operations(pacemaker, resource)
-    for operation in _certain(pacemaker, resource):
+    for operation in _known_operations(pacemaker, resource):
         if operation.enabled and not operation.meta.depends("timeout"):
-            if operation.name in _ONCE and (
-                operation.name in seen or interval(operation.interval, pacemaker.target)
+            if operation.name in _NON_RECURRING_ACTIONS and (
+                operation.name in seen or cached_interval(operation.interval, pacemaker.target)
             ):
                 continue  # Pacemaker uses the first such operation that does not recur.
             seen.add(operation.name)
-            timeout = _allowed(pacemaker, resource, operation.name, operation)
+            timeout = _action_timeout(pacemaker, resource, operation.name, operation)
             if timeout is not None:
                 yield timeout
-    promotable = resource.promotable is True and _is_promotable(resource)
-    for name in _ONCE if promotable else _ONCE[:2]:
+    promotable = resource.promotable is True and _agent_can_promote(resource)
+    for name in _NON_RECURRING_ACTIONS if promotable else _NON_RECURRING_ACTIONS[:2]:
         if name not in seen and not unknown:
-            timeout = _allowed(pacemaker, resource, name, None)
+            timeout = _action_timeout(pacemaker, resource, name, None)
             if timeout is not None:
                 yield timeout
 
 
-def _is_promotable(resource: Resource) -> bool:
-    agent = known(resource)
+def _agent_can_promote(resource: Resource) -> bool:
+    agent = agent_metadata(resource)
     return agent is not None and agent.promotable
 
 
-def _allowed(
-    pacemaker: Pacemaker, resource: Resource, name: str, operation: Operation | None
-) -> Allowed | None:
+def _action_timeout(
+    pacemaker: Pacemaker, resource: Resource, name: str, operation: ConfiguredOperation | None
+) -> ActionTimeout | None:
     text = None if operation is None else operation.get("timeout")
     source, default = "op", None
     if text is None:
@@ -135,56 +137,65 @@ def _allowed(
         setting = pacemaker.op_defaults.get("timeout")
         text = None if setting is None else setting.value
         source, default = ("default", None) if text is None else ("op_defaults", setting)
-    milliseconds = STANDARD if text is None else _timeout(text, pacemaker.target)
-    recommended = advice(resource, name, operation)
+    milliseconds = DEFAULT_OP_TIMEOUT if text is None else _cached_timeout(text, pacemaker.target)
+    recommended = recommended_timeout(resource, name, operation)
     for action, vendor_timeout in resource.traits.timeouts:
         if action == name and milliseconds >= vendor_timeout:
             recommended = min(recommended or vendor_timeout, vendor_timeout)
-    return Allowed(resource, name, milliseconds, text, source, operation, recommended, default)
+    return ActionTimeout(
+        resource, name, milliseconds, text, source, operation, recommended, default
+    )
 
 
-def advice(resource: Resource, name: str, operation: Operation | None = None) -> int | None:
+def recommended_timeout(
+    resource: Resource, name: str, operation: ConfiguredOperation | None = None
+) -> int | None:
     """Returns the milliseconds that the agent recommends for the action `name`, in the role of `operation`.
 
     Returns None for a monitor with a depth other than 0."""
     agent = resource.agent
-    if agent is None or (operation is not None and _depth(operation) not in ("", "0")):
+    if agent is None or (operation is not None and _check_level(operation) not in ("", "0")):
         return None
     role = "" if operation is None else (operation.role or "").lower()
-    return advised(agent.class_, agent.provider or "", agent.type, name, role)
+    return agent_recommendation(agent.class_, agent.provider or "", agent.type, name, role)
 
 
 @lru_cache(maxsize=1000)
-def advised(cls: str, provider: str, type: str, name: str, role: str = "") -> int | None:
+def agent_recommendation(
+    cls: str, provider: str, type: str, name: str, role: str = ""
+) -> int | None:
     """Returns the milliseconds that an agent recommends for an action; the lowest value if its releases
     differ."""
-    timeouts = (_advised(release, name, role) for release in agents.releases(cls, provider, type))
+    timeouts = (
+        _release_recommendation(release, name, role)
+        for release in agents.releases(cls, provider, type)
+    )
     return min((timeout for timeout in timeouts if timeout is not None), default=None)
 
 
-def _advised(agent: agents.Agent, name: str, role: str) -> int | None:
+def _release_recommendation(agent: agents.Agent, name: str, role: str) -> int | None:
     actions = [
         action
         for action in agent.actions
         if action.name == name and action.depth in ("", "0") and action.timeout
     ]
-    for_role = [action for action in actions if _same(action.role.lower(), role)] or actions
+    for_role = [action for action in actions if _is_same_role(action.role.lower(), role)] or actions
     return values.milliseconds(for_role[0].timeout) if for_role else None
 
 
 @lru_cache(maxsize=1000)
-def interval(text: str, pacemaker: Target) -> int | None:
+def cached_interval(text: str, pacemaker: Target) -> int | None:
     """Returns `values.interval` from a cache. A configuration has few different intervals, and rules read
     them often."""
     return values.interval(text, pacemaker)
 
 
 @lru_cache(maxsize=1000)
-def _timeout(text: str, pacemaker: Target) -> int:
+def _cached_timeout(text: str, pacemaker: Target) -> int:
     return values.timeout(text, pacemaker)
 
 
-def _depth(operation: Operation) -> str:
+def _check_level(operation: ConfiguredOperation) -> str:
     if not operation.params.sets:
         return ""
     for name in ("OCF_CHECK_LEVEL", "depth"):
@@ -194,24 +205,27 @@ def _depth(operation: Operation) -> str:
     return ""
 
 
-def _same(role: str, other: str) -> bool:
+def _is_same_role(role: str, other: str) -> bool:
     return any(
-        role in roles and other in roles for roles in (PROMOTED, UNPROMOTED, ("", "started"))
+        role in roles and other in roles
+        for roles in (PROMOTED_ROLES, UNPROMOTED_ROLES, ("", "started"))
     )
 
 
-def recurring(pacemaker: Pacemaker, resource: Resource) -> list[tuple[Operation, int]]:
+def recurring_monitors(
+    pacemaker: Pacemaker, resource: Resource
+) -> list[tuple[ConfiguredOperation, int]]:
     """Returns the recurring monitors of a resource, with their intervals in milliseconds."""
     monitors = []
-    for operation in _certain(pacemaker, resource):
+    for operation in _known_operations(pacemaker, resource):
         if operation.name == "monitor" and operation.enabled:
-            milliseconds = interval(operation.interval, pacemaker.target)
+            milliseconds = cached_interval(operation.interval, pacemaker.target)
             if milliseconds:
                 monitors.append((operation, milliseconds))
     return monitors
 
 
-def seconds(milliseconds: int) -> str:
+def format_milliseconds(milliseconds: int) -> str:
     """Returns a time in the usual notation: 20s, 1500ms, 2h."""
     if milliseconds % 1000:
         return f"{milliseconds}ms"
@@ -224,42 +238,47 @@ def seconds(milliseconds: int) -> str:
 # Timeouts below the time that an agent needs, grouped by where they are set.
 
 
-class Short(NamedTuple):
+class ShortTimeout(NamedTuple):
     """A timeout that is too short. `allowed` is the timeout, and `need` the milliseconds that the action
     needs."""
 
-    allowed: Allowed
+    allowed: ActionTimeout
     need: int
     unit: bool = False
     """Whether `need` is the time that systemd allows, instead of the agent's recommendation."""
 
 
-def too_short(group: Sequence[Short], worst: Short, pacemaker: Pacemaker) -> str:
+def describe_short_timeouts(
+    group: Sequence[ShortTimeout], worst: ShortTimeout, pacemaker: Pacemaker
+) -> str:
     """Returns the message for a group of short timeouts, e.g. `'db' and 'fs': stop timeout is '10s', the
     agent recommends 120s`."""
     timeout = worst.allowed
     ids = [*dict.fromkeys(short.allowed.resource.id for short in (worst, *group))]
     authority = "systemd allows" if worst.unit else "the agent recommends"
-    recommendation = f"{authority} {seconds(worst.need)}"
+    recommendation = f"{authority} {format_milliseconds(worst.need)}"
     if timeout.written is None:
-        return f"{without(ids, timeout.action, pacemaker)}, {recommendation}"
+        return f"{describe_missing_timeout(ids, timeout.action, pacemaker)}, {recommendation}"
     where = " (op_defaults)" if timeout.source == "op_defaults" else ""
     return (
         f"{quoted(ids)}: {timeout.action} timeout is '{timeout.written}'{where}, {recommendation}"
     )
 
 
-def without(ids: Sequence[str], action: str, pacemaker: Pacemaker) -> str:
+def describe_missing_timeout(ids: Sequence[str], action: str, pacemaker: Pacemaker) -> str:
     """Returns the message for resources without a timeout, e.g. `'db' has no stop timeout: the default is
     20s`."""
     have = "have" if len(ids) > 1 else "has"
-    unless = "" if complete(pacemaker) else " unless the cluster has op_defaults"
-    return f"{quoted(ids)} {have} no {action} timeout: the default is {seconds(STANDARD)}{unless}"
+    unless = "" if is_complete_configuration(pacemaker) else " unless the cluster has op_defaults"
+    return (
+        f"{quoted(ids)} {have} no {action} timeout: the default is"
+        f" {format_milliseconds(DEFAULT_OP_TIMEOUT)}{unless}"
+    )
 
 
-def by_place(timeouts: Iterable[Short]) -> list[list[Short]]:
+def group_by_origin(timeouts: Iterable[ShortTimeout]) -> list[list[ShortTimeout]]:
     """Returns the timeouts grouped by where they are set: on one resource, in op_defaults, or nowhere."""
-    groups: dict[object, list[Short]] = {}
+    groups: dict[object, list[ShortTimeout]] = {}
     for short in timeouts:
         timeout = short.allowed
         key = (
@@ -275,10 +294,10 @@ def by_place(timeouts: Iterable[Short]) -> list[list[Short]]:
 
 # The number of failures after which a resource leaves its node, and the time after which failures expire.
 
-LEAST = 120_000
+MIN_FAILURE_TIMEOUT = 120_000
 """The shortest sensible failure-timeout in milliseconds. After a shorter time, the cluster may not have
 recovered the resource yet."""
-FEW = 100
+INEFFECTIVE_THRESHOLD = 100
 """A migration-threshold of this size or more has no practical effect. Guides for SAP set 5000."""
 
 
@@ -303,24 +322,26 @@ def failure_timeout(pacemaker: Pacemaker, resource: Resource) -> int | None:
     if resource.meta_depends("failure-timeout"):
         return None
     setting = resource.meta("failure-timeout")
-    return (interval((setting.value if setting else "") or "0", pacemaker.target)) or 0
+    return (cached_interval((setting.value if setting else "") or "0", pacemaker.target)) or 0
 
 
 def expiries(pacemaker: Pacemaker) -> Iterator[Expiry]:
-    for setting, resources in _settings(pacemaker, "failure-timeout"):
-        milliseconds = interval(setting.value or "", pacemaker.target)
+    for setting, resources in _meta_settings(pacemaker, "failure-timeout"):
+        milliseconds = cached_interval(setting.value or "", pacemaker.target)
         if milliseconds:
             yield Expiry(setting, milliseconds, resources)
 
 
 def thresholds(pacemaker: Pacemaker) -> Iterator[Threshold]:
-    for setting, resources in _settings(pacemaker, "migration-threshold"):
+    for setting, resources in _meta_settings(pacemaker, "migration-threshold"):
         failures = values.score(setting.value or "", pacemaker.target)
-        if failures is not None and 0 < failures < FEW:
+        if failures is not None and 0 < failures < INEFFECTIVE_THRESHOLD:
             yield Threshold(setting, failures, resources)
 
 
-def _settings(pacemaker: Pacemaker, name: str) -> Iterator[tuple[Setting, tuple[Resource, ...]]]:
+def _meta_settings(
+    pacemaker: Pacemaker, name: str
+) -> Iterator[tuple[Setting, tuple[Resource, ...]]]:
     """Yields each setting of a meta attribute, with the services that it applies to. The setting in
     rsc_defaults is also yielded if there are no services at all."""
     by_pair: dict[int, tuple[Setting, list[Resource]]] = {}
@@ -336,12 +357,12 @@ def _settings(pacemaker: Pacemaker, name: str) -> Iterator[tuple[Setting, tuple[
             yield setting, tuple(resources)
 
 
-def longest(pacemaker: Pacemaker) -> Allowed | None:
+def longest_timeout(pacemaker: Pacemaker) -> ActionTimeout | None:
     """Returns the longest timeout of any action of any service."""
     timeouts = (
         timeout
         for service in pacemaker.services
-        for timeout in allowed(pacemaker, service)
+        for timeout in action_timeouts(pacemaker, service)
         if timeout.action != "meta-data"
     )
     return max(timeouts, key=lambda timeout: timeout.milliseconds, default=None)

@@ -16,14 +16,14 @@ from hadoctor.target import DEFAULTS, Target
 
 INFINITY = 1_000_000
 """The highest score; Pacemaker reduces higher ones to it."""
-STRICT_TIMES = "2.1.8"
+SIGNED_TIMES_SINCE = "2.1.8"
 """Since this release a time can have a sign, and an operation with timeout 0 gets the default."""
 DEFAULT_TIMEOUT = 20_000
 """The timeout in milliseconds of an operation without a readable one."""
-LONGEST_INTERVAL = 0xFFFF_FFFF
+MAX_INTERVAL = 0xFFFF_FFFF
 """The longest interval in milliseconds; longer ones are reduced to it."""
 
-_LONG_LONG = 2**63 - 1
+_INT64_MAX = 2**63 - 1
 _TRUE = {"true", "on", "yes", "y", "1"}
 _FALSE = {"false", "off", "no", "n", "0"}
 _INTEGER = re.compile(r"[ \t\n\v\f\r]*([+-]?)([0-9]+)")
@@ -36,7 +36,7 @@ _UNITS = (("ms", 1, 1), ("us", 1, 1000), ("s", 1000, 1), ("m", 60_000, 1), ("h",
 
 @lru_cache(maxsize=1000)
 def boolean(text: str) -> bool | None:
-    word = text.translate(_LOWER)
+    word = text.translate(_ASCII_LOWERCASE)
     return True if word in _TRUE else False if word in _FALSE else None
 
 
@@ -50,8 +50,8 @@ def integer(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
         return None
     sign, digits = match.groups()
     digits = digits.lstrip("0") or "0"
-    magnitude = int(digits) if len(digits) <= 19 else _LONG_LONG + 2
-    limit = _LONG_LONG + (sign == "-")
+    magnitude = int(digits) if len(digits) <= 19 else _INT64_MAX + 2
+    limit = _INT64_MAX + (sign == "-")
     if magnitude > limit:
         if pacemaker.before("2.1.9"):
             return None
@@ -67,7 +67,7 @@ def score(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
         return INFINITY
     if text == "-INFINITY":
         return -INFINITY
-    if text.translate(_LOWER) in ("red", "yellow", "green"):
+    if text.translate(_ASCII_LOWERCASE) in ("red", "yellow", "green"):
         return 0
     number = integer(text, pacemaker)
     return None if number is None else max(-INFINITY, min(INFINITY, number))
@@ -80,19 +80,19 @@ def milliseconds(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | Non
 
     Pacemaker reads the timeouts of operations and fence devices, start-delay and stonith-watchdog-timeout
     this way. ISO 8601 is not accepted."""
-    pattern = _TIME if pacemaker.before(STRICT_TIMES) else _SIGNED_TIME
+    pattern = _TIME if pacemaker.before(SIGNED_TIMES_SINCE) else _SIGNED_TIME
     match = pattern.match(text)
     if not match or not match[1]:
         return None
-    unit = text[match.end() : match.end() + 2].translate(_LOWER)
+    unit = text[match.end() : match.end() + 2].translate(_ASCII_LOWERCASE)
     for prefix, multiplier, divisor in (*_UNITS, ("", 1000, 1)):
         if unit.startswith(prefix) and (prefix or not unit):
             number = integer(match[1])  # All releases clip a number beyond 64 bits here.
-            amount = _LONG_LONG if number is None else number
+            amount = _INT64_MAX if number is None else number
             if amount < 0 or match[1].startswith("-"):
                 return None
             return (
-                _LONG_LONG if amount > _LONG_LONG // multiplier else amount * multiplier // divisor
+                _INT64_MAX if amount > _INT64_MAX // multiplier else amount * multiplier // divisor
             )
     return None
 
@@ -107,7 +107,7 @@ def interval(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
         millis = None if seconds is None or seconds < 0 else seconds * 1000
     else:
         millis = milliseconds(text, pacemaker)
-    return None if millis is None else min(millis, LONGEST_INTERVAL)
+    return None if millis is None else min(millis, MAX_INTERVAL)
 
 
 def timeout(text: str | None, pacemaker: Target = DEFAULTS.pacemaker) -> int:
@@ -118,7 +118,7 @@ def timeout(text: str | None, pacemaker: Target = DEFAULTS.pacemaker) -> int:
     millis = None if text is None else milliseconds(text, pacemaker)
     if millis is None:
         return DEFAULT_TIMEOUT
-    if pacemaker.before(STRICT_TIMES):
+    if pacemaker.before(SIGNED_TIMES_SINCE):
         millis &= 0xFFFF_FFFF
         return DEFAULT_TIMEOUT if millis >= 2**31 else millis
     return min(millis, 2**31 - 1) or DEFAULT_TIMEOUT
@@ -127,12 +127,12 @@ def timeout(text: str | None, pacemaker: Target = DEFAULTS.pacemaker) -> int:
 def percentage(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> float | None:
     """Returns the number of a percentage, which must be directly followed by `%` and not be negative. 2.1.5
     does not accept a fraction."""
-    fraction = "" if pacemaker.before(STRICT_TIMES) else r"(?:\.[0-9]*)?"
+    fraction = "" if pacemaker.before(SIGNED_TIMES_SINCE) else r"(?:\.[0-9]*)?"
     match = re.match(rf"\s*\+?([0-9]+{fraction})%", text, re.ASCII)
     return float(match[1]) if match and len(match[1]) <= 30 else None
 
 
-_LOWER = {ord(letter): letter.lower() for letter in "ABCDEFGHIJKLMNOPQRSTUVWXYZ"}
+_ASCII_LOWERCASE = {ord(letter): letter.lower() for letter in "ABCDEFGHIJKLMNOPQRSTUVWXYZ"}
 
 
 # ISO 8601 durations as Pacemaker reads them: `PT10S`, `P1DT2H`. They differ slightly from the standard.
@@ -140,40 +140,40 @@ _LOWER = {ord(letter): letter.lower() for letter in "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 # From lib/common/iso8601.c of 2.1.5 and 3.0.2. The order of units does not matter; `T` only turns an `M`
 # after it into minutes. Both releases calculate one day too few, as the days of a date begin with 1.
 
-DAY = 86400
-_BLANK = " \t\n\v\f\r"
-_TIMES = {"H": 3600, "S": 1}
-_DAYS = {"D": 1, "W": 7}
-_LIMIT = 2**31 - 1
+SECONDS_PER_DAY = 86400
+_WHITESPACE = " \t\n\v\f\r"
+_SECONDS_PER_UNIT = {"H": 3600, "S": 1}
+_DAYS_PER_UNIT = {"D": 1, "W": 7}
+_INT32_MAX = 2**31 - 1
 
 
 def duration_seconds(text: str, pacemaker: Target) -> int | None:
     """Returns the seconds of a duration, which can be negative; None if it is unreadable."""
-    amounts = _amounts(text, strict=not pacemaker.before("2.1.8"))
+    amounts = _parse_duration(text, strict=not pacemaker.before("2.1.8"))
     if amounts is None:
         return None
     years, months, days, seconds = amounts
-    total = sum(DAY * _year_days(year) for year in range(1, min(years, 10_000)))
-    total += DAY * 30 * max(months, 0)
-    return total + DAY * max(days - 1, 0) + seconds
+    total = sum(SECONDS_PER_DAY * _days_in_year(year) for year in range(1, min(years, 10_000)))
+    total += SECONDS_PER_DAY * 30 * max(months, 0)
+    return total + SECONDS_PER_DAY * max(days - 1, 0) + seconds
 
 
-def _amounts(text: str, *, strict: bool) -> tuple[int, int, int, int] | None:
+def _parse_duration(text: str, *, strict: bool) -> tuple[int, int, int, int] | None:
     """Returns the years, months, days and seconds of a duration.
 
     `strict` rejects numbers beyond 32 bits, fractions and an empty duration; 2.1.5 accepts them, with
     overflows."""
     years = months = days = seconds = 0
     in_time = False
-    if text[:1] != "P" or text[1:2] in ("", *_BLANK):
+    if text[:1] != "P" or text[1:2] in ("", *_WHITESPACE):
         return None
     at = 1
-    while at < len(text) and text[at] not in "/" + _BLANK:
+    while at < len(text) and text[at] not in "/" + _WHITESPACE:
         if text[at] == "T":
             in_time = True
             at += 1
             continue
-        number, at = _number(text, at, strict=strict)
+        number, at = _parse_number(text, at, strict=strict)
         unit = text[at : at + 1]
         at += 1
         if number is None:
@@ -182,48 +182,50 @@ def _amounts(text: str, *, strict: bool) -> tuple[int, int, int, int] | None:
             years = number
         elif unit == "M" and not in_time:
             months = number
-        elif unit in _DAYS:
-            days += number * _DAYS[unit]
-        elif unit == "M" or unit in _TIMES:
-            seconds += number * _TIMES.get(unit, 60)
+        elif unit in _DAYS_PER_UNIT:
+            days += number * _DAYS_PER_UNIT[unit]
+        elif unit == "M" or unit in _SECONDS_PER_UNIT:
+            seconds += number * _SECONDS_PER_UNIT.get(unit, 60)
         else:
             return None
-        if strict and not (-_LIMIT <= days <= _LIMIT and -_LIMIT <= seconds <= _LIMIT):
+        if strict and not (
+            -_INT32_MAX <= days <= _INT32_MAX and -_INT32_MAX <= seconds <= _INT32_MAX
+        ):
             return None
-        days, seconds = _wrapped(days), _wrapped(seconds)
+        days, seconds = _wrap_int32(days), _wrap_int32(seconds)
     if strict and not (years or months or days or seconds):
         return None
     return years, months, days, seconds
 
 
-def _number(text: str, at: int, *, strict: bool) -> tuple[int | None, int]:
+def _parse_number(text: str, at: int, *, strict: bool) -> tuple[int | None, int]:
     """Returns the signed number of at most ten digits at `at` (None if there is none), and the position
     after it."""
     first_char = text[at]
     if first_char in ".,":
-        end = _digits(text, at + 1, len(text))
+        end = _skip_digits(text, at + 1, len(text))
         return (None if strict or end == at + 1 else 0), end
     start = at + (first_char in "+-:")
-    end = _digits(text, start, start + 10)
+    end = _skip_digits(text, start, start + 10)
     if end == start:
         return None, at
     magnitude = int(text[start:end])
-    if strict and magnitude > _LIMIT:
+    if strict and magnitude > _INT32_MAX:
         return None, end
-    return _wrapped(-magnitude if first_char == "-" else magnitude), end
+    return _wrap_int32(-magnitude if first_char == "-" else magnitude), end
 
 
-def _digits(text: str, at: int, limit: int) -> int:
+def _skip_digits(text: str, at: int, limit: int) -> int:
     """Returns the position after the digits that begin at `at`, but at most `limit`."""
     while at < min(limit, len(text)) and text[at] in "0123456789":
         at += 1
     return at
 
 
-def _wrapped(number: int) -> int:
+def _wrap_int32(number: int) -> int:
     """Returns the number as a signed 32-bit integer holds it after an overflow."""
     return (number + 2**31) % 2**32 - 2**31
 
 
-def _year_days(year: int) -> int:
+def _days_in_year(year: int) -> int:
     return 366 if year % 4 == 0 and (year % 100 != 0 or year % 400 == 0) else 365

@@ -9,13 +9,13 @@ from hadoctor.finding import Unchecked
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Span
 from hadoctor.syntax import tree
-from hadoctor.syntax.derived import Derived, Piece
-from hadoctor.syntax.pcs import Invocation, Pair, Word, unquoted
+from hadoctor.syntax.derived import DerivedSource, Piece
+from hadoctor.syntax.pcs import Invocation, PcsPair, Word, unquote_word
 
 # The arguments of a command.
 
 _WORD = re.compile(r"[^\s\\]+")
-MADE_UP = -2
+IMPLIED = -2
 """The `name_start` of a word that pcs implies and that is not in the text."""
 
 
@@ -29,7 +29,7 @@ class NotUnderstoodError(Exception):
         self.at = at
 
 
-def needed(command: Invocation, index: int, what: str) -> Word:
+def require_argument(command: Invocation, index: int, what: str) -> Word:
     """Returns the argument with this index. Raises NotUnderstoodError if it is missing; `what` describes it
     in the message."""
     if index >= len(command.words):
@@ -37,7 +37,7 @@ def needed(command: Invocation, index: int, what: str) -> Word:
     return command.words[index]
 
 
-def pairs(words: Iterable[Word]) -> list[Pair]:
+def parse_pairs(words: Iterable[Word]) -> list[PcsPair]:
     """Returns the words as `NAME=VALUE` pairs. Raises NotUnderstoodError for any other word."""
     parsed = []
     for word in words:
@@ -48,7 +48,9 @@ def pairs(words: Iterable[Word]) -> list[Pair]:
     return parsed
 
 
-def sections(words: Sequence[Word], *keywords: str) -> list[tuple[Word | None, list[Word]]]:
+def split_at_keywords(
+    words: Sequence[Word], *keywords: str
+) -> list[tuple[Word | None, list[Word]]]:
     """Splits the words at the keywords. Returns each keyword with the words after it, starting with None
     and the words before the first keyword."""
     parts: list[tuple[Word | None, list[Word]]] = [(None, [])]
@@ -60,19 +62,19 @@ def sections(words: Sequence[Word], *keywords: str) -> list[tuple[Word | None, l
     return parts
 
 
-def in_order(settings: Iterable[Pair]) -> list[Pair]:
+def sorted_by_name(settings: Iterable[PcsPair]) -> list[PcsPair]:
     """Returns the pairs sorted by name, as most commands store them. If a name is repeated, the last pair
     wins."""
     by_name = {pair.name.text: pair for pair in settings}
     return [by_name[name] for name in sorted(by_name)]
 
 
-def implied(name: str, value: str, at: Span) -> Pair:
+def implied_setting(name: str, value: str, at: Span) -> PcsPair:
     """Returns the setting that a keyword or option implies, such as `target-role` for `--disabled`."""
-    return Pair(Word(name, at, MADE_UP), Word(value, at, MADE_UP), at)
+    return PcsPair(Word(name, at, IMPLIED), Word(value, at, IMPLIED), at)
 
 
-def option(command: Invocation, name: str) -> Word | None:
+def option_value(command: Invocation, name: str) -> Word | None:
     """Returns the value of an option, or None if the command does not have the option."""
     flag = command.options.get(name)
     if flag is not None and flag.value is None:
@@ -80,18 +82,18 @@ def option(command: Invocation, name: str) -> Word | None:
     return None if flag is None else flag.value
 
 
-def spanning(first: Word, following: Sequence[Word | Pair]) -> Span:
+def span_of_words(first: Word, following: Sequence[Word | PcsPair]) -> Span:
     """Returns the span from `first` to the last of the `following` words."""
     return Span(first.at.source, first.at.start, (following[-1] if following else first).at.end)
 
 
-def name_of(command: Invocation) -> list[Word]:
+def command_name(command: Invocation) -> list[Word]:
     """Returns the words before the first argument, such as `resource op add`."""
     source, option_spans = command.at.source, [flag.at for flag in command.options.values()]
     end = command.words[0].at.start if command.words else command.at.end
     matches = _WORD.finditer(source.text, command.program.at.end, end)
     return [
-        Word(unquoted(match[0]), Span(source, *match.span()))
+        Word(unquote_word(match[0]), Span(source, *match.span()))
         for match in matches
         if not any(at.start <= match.start() < at.end for at in option_spans)
     ]
@@ -99,12 +101,12 @@ def name_of(command: Invocation) -> list[Word]:
 
 # The corosync.conf that pcs writes, while commands change it.
 
-LINKS = range(8)
-MOST_NODES = 400
+LINK_NUMBERS = range(8)
+MAX_NODES = 400
 """The maximum number of nodes that are read. Corosync itself allows 384."""
 UNKNOWN = "unknown"
 """A placeholder for a value that the cluster must already have, in a partial corosync.conf."""
-_INSIDE = {
+_SUBSECTIONS = {
     "totem": ("interface",),
     "interface": ("member",),
     "nodelist": ("node",),
@@ -113,7 +115,7 @@ _INSIDE = {
 }
 
 
-def head(invocation: Invocation) -> Span:
+def command_name_span(invocation: Invocation) -> Span:
     """Returns the span of a command's name. Settings that pcs adds by itself are located there."""
     source, start, end = invocation.at
     arguments = (
@@ -124,40 +126,40 @@ def head(invocation: Invocation) -> Span:
     return Span(source, start, start + len(source.data[start:end].rstrip(b" \t\r\n\\")))
 
 
-def by_keyword(words: Sequence[Word], *keywords: str) -> dict[str, list[Word]]:
+def words_by_keyword(words: Sequence[Word], *keywords: str) -> dict[str, list[Word]]:
     """Returns the words after each keyword. The words before the first keyword have the empty string as
     their key."""
     parts: dict[str, list[Word]] = {name: [] for name in ("", *keywords)}
-    for keyword, after in sections(words, *keywords):
+    for keyword, after in split_at_keywords(words, *keywords):
         parts[keyword.text if keyword else ""] += after
     return parts
 
 
-def made(name: str, value: str, at: Span) -> Pair:
+def generated_setting(name: str, value: str, at: Span) -> PcsPair:
     """Returns a setting that pcs adds by itself because of the words at `at`."""
-    return Pair(Word(name, at), Word(value, at), at)
+    return PcsPair(Word(name, at), Word(value, at), at)
 
 
-def named(name: str, value: Word) -> Pair:
+def setting_from_word(name: str, value: Word) -> PcsPair:
     """Returns a setting whose value is a word of the command."""
-    return Pair(Word(name, value.at), value, value.at)
+    return PcsPair(Word(name, value.at), value, value.at)
 
 
-class Section:
+class ConfSection:
     """A section of corosync.conf. `at` is the part of a command that the section comes from."""
 
-    def __init__(self, name: str, at: Span, settings: Iterable[Pair] = ()) -> None:
+    def __init__(self, name: str, at: Span, settings: Iterable[PcsPair] = ()) -> None:
         self.name = name
         self.at = at
-        self.settings: dict[str, Pair] = {}
-        self.sections: list[Section] = []
+        self.settings: dict[str, PcsPair] = {}
+        self.sections: list[ConfSection] = []
         for setting in settings:
             self.set(setting)
 
     def get(self, name: str) -> str:
         return self.settings[name].value.text if name in self.settings else ""
 
-    def set(self, pair: Pair) -> None:
+    def set(self, pair: PcsPair) -> None:
         """Stores a setting, or removes it if its value is empty."""
         name, value = pair.name.text, pair.value.text
         if not re.fullmatch(r"[\w/-]+", name, re.ASCII) or re.search(r"[{}\r\n]", value):
@@ -167,7 +169,7 @@ class Section:
         else:
             self.remove(name)
 
-    def update(self, settings: Iterable[Pair], prefix: str = "") -> None:
+    def update(self, settings: Iterable[PcsPair], prefix: str = "") -> None:
         """Stores the settings in the order of their names, with `prefix` before each name."""
         for pair in sorted(settings, key=lambda setting: setting.name.text):
             self.set(pair._replace(name=pair.name.with_text(prefix + pair.name.text)))
@@ -176,10 +178,10 @@ class Section:
         for name in names:
             self.settings.pop(name, None)
 
-    def section(self, name: str, at: Span) -> Section:
+    def section(self, name: str, at: Span) -> ConfSection:
         """Returns the subsection with this name, and adds it if there is none."""
         if not any(section.name == name for section in self.sections):
-            self.sections.append(Section(name, at))
+            self.sections.append(ConfSection(name, at))
         return next(section for section in self.sections if section.name == name)
 
     def pieces(self, indent: str = "") -> Iterator[Piece]:
@@ -201,35 +203,43 @@ class Section:
         yield Piece(f"{indent}}}\n", self.at.start, self.at.end)
 
 
-class Conf:
+class CorosyncConf:
     """The corosync.conf that one `pcs cluster setup` creates. `at` is the span of that command's name."""
 
     def __init__(self, at: Span, name: Word, *, corosync_2: bool) -> None:
         self.at = at
         self.corosync_2 = corosync_2
         self.diskless_sbd = False
-        self.totem = Section("totem", at, (made("version", "2", at), named("cluster_name", name)))
-        self.nodelist = Section("nodelist", at)
-        self.quorum = Section("quorum", at, (made("provider", "corosync_votequorum", at),))
+        self.totem = ConfSection(
+            "totem",
+            at,
+            (generated_setting("version", "2", at), setting_from_word("cluster_name", name)),
+        )
+        self.nodelist = ConfSection("nodelist", at)
+        self.quorum = ConfSection(
+            "quorum", at, (generated_setting("provider", "corosync_votequorum", at),)
+        )
 
     @staticmethod
-    def of(file: Corosync, at: Span) -> Conf:
+    def of(file: Corosync, at: Span) -> CorosyncConf:
         """Converts an existing corosync.conf so that commands can change it. All its settings get the
         position `at`."""
 
-        def fill(section: Section, written: tree.Section) -> None:
+        def fill(section: ConfSection, written: tree.Section) -> None:
             for child in written.children:
                 if isinstance(child, tree.Pair):
-                    section.settings[child.key] = made(child.key, child.value_span.text, at)
-                elif isinstance(child, tree.Section) and child.name in _INSIDE.get(
+                    section.settings[child.key] = generated_setting(
+                        child.key, child.value_span.text, at
+                    )
+                elif isinstance(child, tree.Section) and child.name in _SUBSECTIONS.get(
                     section.name, ()
                 ):
-                    section.sections.append(Section(child.name, at))
+                    section.sections.append(ConfSection(child.name, at))
                     if child.name == "interface" and not conf.corosync_2:
-                        section.sections[-1].set(made("linknumber", "0", at))
+                        section.sections[-1].set(generated_setting("linknumber", "0", at))
                     fill(section.sections[-1], child)
 
-        conf = Conf(at, Word(UNKNOWN, at), corosync_2=file.target.before("3.0"))
+        conf = CorosyncConf(at, Word(UNKNOWN, at), corosync_2=file.target.before("3.0"))
         for top in (conf.totem, conf.nodelist, conf.quorum):
             top.settings.clear()
             for written in file.sections(top.name):
@@ -244,24 +254,28 @@ class Conf:
     def links(self) -> list[int]:
         """Returns the numbers of the links on which the first node has an address."""
         first = self.nodelist.sections[:1]
-        return [number for number in LINKS for node in first if node.get(f"ring{number}_addr")]
+        return [
+            number for number in LINK_NUMBERS for node in first if node.get(f"ring{number}_addr")
+        ]
 
     def add_node(self, name: Word, addresses: Iterable[Word]) -> None:
-        if len(self.nodelist.sections) >= MOST_NODES:
-            raise NotUnderstoodError(f"it has more than {MOST_NODES} nodes", name.at)
-        links = zip(self.links or LINKS, addresses, strict=False)
-        node = Section("node", name.at, (named(f"ring{n}_addr", word) for n, word in links))
+        if len(self.nodelist.sections) >= MAX_NODES:
+            raise NotUnderstoodError(f"it has more than {MAX_NODES} nodes", name.at)
+        links = zip(self.links or LINK_NUMBERS, addresses, strict=False)
+        node = ConfSection(
+            "node", name.at, (setting_from_word(f"ring{n}_addr", word) for n, word in links)
+        )
         if not self.corosync_2:
-            node.set(named("name", name))
+            node.set(setting_from_word("name", name))
         # pcs 0.9 continues after the highest id; later releases fill gaps.
         used = {section.get("nodeid") for section in self.nodelist.sections}
         number = 1 + max(map(int, filter(str.isdecimal, used)), default=0) if self.corosync_2 else 1
         while str(number) in used:
             number += 1
-        node.set(made("nodeid", str(number), name.at))
+        node.set(generated_setting("nodeid", str(number), name.at))
         self.nodelist.sections.append(node)
 
-    def node(self, name: str) -> Section | None:
+    def node(self, name: str) -> ConfSection | None:
         key = "ring0_addr" if self.corosync_2 else "name"
         return next(
             (section for section in self.nodelist.sections if section.get(key) == name), None
@@ -271,38 +285,38 @@ class Conf:
         """Sets or removes `two_node`, as pcs does."""
         tie_breaker = self.quorum.get("auto_tie_breaker") == "1"
         wanted = len(self.nodelist.sections) == 2 and not tie_breaker and not self.has_device
-        self.quorum.set(made("two_node", "1" if wanted else "", self.at))
+        self.quorum.set(generated_setting("two_node", "1" if wanted else "", self.at))
 
     def update_votes(self, at: Span) -> None:
         """Updates the quorum options after the number of votes has changed. Diskless SBD needs
         `auto_tie_breaker` if that number is even."""
         even = len(self.nodelist.sections) % 2 == 0 and not self.has_device
         if self.diskless_sbd and even and self.quorum.get("auto_tie_breaker") != "1":
-            self.quorum.set(made("auto_tie_breaker", "1", at))
+            self.quorum.set(generated_setting("auto_tie_breaker", "1", at))
         self.update_two_node()
 
-    def text(self) -> Derived:
+    def text(self) -> DerivedSource:
         """Returns the text of the file without the logging section, which no command can change."""
         top_sections = self.totem, self.nodelist, self.quorum
-        return Derived(
+        return DerivedSource(
             self.at.source, (piece for section in top_sections for piece in section.pieces())
         )
 
 
-class Confs:
+class CorosyncConfs:
     """The corosync.conf files that the commands of a text have created.
 
     A guide may show several ways to set up a cluster. Later commands change the last of these files."""
 
     def __init__(self, unchecked: list[Unchecked]) -> None:
         self._unchecked = unchecked
-        self.written: list[Conf] = []
-        self.excerpt: Conf | None = None
+        self.written: list[CorosyncConf] = []
+        self.excerpt: CorosyncConf | None = None
         """A partial file with the options that are set before any `cluster setup`."""
         self.addresses: dict[str, Word] = {}
         """The default address of each node, from `pcs host auth`."""
 
-    def last(self, invocation: Invocation) -> list[Conf]:
+    def last(self, invocation: Invocation) -> list[CorosyncConf]:
         """Returns a list with the most recent file. If the text has not set up a cluster, the list is empty
         and the command is recorded as not checked."""
         if not self.written:
@@ -310,11 +324,11 @@ class Confs:
             self._unchecked.append(Unchecked(why, invocation.at))
         return self.written[-1:]
 
-    def for_options(self, invocation: Invocation) -> Conf:
+    def last_or_excerpt(self, invocation: Invocation) -> CorosyncConf:
         """Returns the most recent file, or else the partial one. This suits commands whose names and values
         can be checked without the rest of the file."""
         for conf in self.last(invocation):
             return conf
-        at = head(invocation)
-        self.excerpt = self.excerpt or Conf(at, Word(UNKNOWN, at), corosync_2=False)
+        at = command_name_span(invocation)
+        self.excerpt = self.excerpt or CorosyncConf(at, Word(UNKNOWN, at), corosync_2=False)
         return self.excerpt

@@ -14,9 +14,9 @@ from hadoctor.model.pcs.arguments import NotUnderstoodError
 from hadoctor.source import suggest
 from hadoctor.syntax.pcs import Invocation, Word
 
-Name = tuple[str, ...]
-_LONGEST_NAME = 5
-_SKIPPED = {
+CommandName = tuple[str, ...]
+_MAX_NAME_WORDS = 5
+_IGNORED_COMMANDS = {
     "": "client pcsd status",
     "acl": "config show",
     "alert": "config get_all_alerts show",
@@ -58,7 +58,7 @@ _SKIPPED = {
 }
 """The commands that only show something or operate the cluster, so they need no handler. Each key is the
 start of a command, and its value lists the words that can follow."""
-_INSTEAD_OF_RUNNING = ("--help", "-h", "--fullhelp", "--version")
+_HELP_OPTIONS = ("--help", "-h", "--fullhelp", "--version")
 
 
 class MisspeltError(NotUnderstoodError):
@@ -69,7 +69,7 @@ class MisspeltError(NotUnderstoodError):
         self.near = near
 
 
-def unexpected(word: Word, known: Sequence[str], why: str) -> NotUnderstoodError:
+def unexpected_word(word: Word, known: Sequence[str], why: str) -> NotUnderstoodError:
     """Returns the error for an unexpected word: a MisspeltError if it resembles a known word, otherwise an
     error with the reason `why`."""
     near = suggest(word.text, tuple(known))
@@ -78,12 +78,12 @@ def unexpected(word: Word, known: Sequence[str], why: str) -> NotUnderstoodError
     return MisspeltError(f"unknown word '{word.text}' in a pcs command", word, near)
 
 
-def handler(command: Invocation) -> tuple[topics.Handler, Invocation] | None:
+def find_handler(command: Invocation) -> tuple[topics.Handler, Invocation] | None:
     """Returns the handler of a command and the command without its name, or None if the command does not
     change the configuration."""
-    if any(name in command.options for name in _INSTEAD_OF_RUNNING):
+    if any(name in command.options for name in _HELP_OPTIONS):
         return None
-    name = _name(command)
+    name = _longest_known_name(command)
     arguments = command.words[len(name) :]
     if function := topics.HANDLERS.get(name):
         return (
@@ -91,26 +91,28 @@ def handler(command: Invocation) -> tuple[topics.Handler, Invocation] | None:
             if arguments and arguments[0].text == "help"
             else (function, command._replace(words=arguments))
         )
-    if arguments and arguments[0].text != "help" and (known := _followers()[name]):
-        raise unexpected(arguments[0], sorted(known), "unknown command")
+    if arguments and arguments[0].text != "help" and (known := _command_tree()[name]):
+        raise unexpected_word(arguments[0], sorted(known), "unknown command")
     return None
 
 
-def _name(command: Invocation) -> Name:
+def _longest_known_name(command: Invocation) -> CommandName:
     """Returns the longest prefix of the words that names a command or a group of commands."""
-    name = tuple(word.text for word in command.words[:_LONGEST_NAME])
-    while name not in _followers():
+    name = tuple(word.text for word in command.words[:_MAX_NAME_WORDS])
+    while name not in _command_tree():
         name = name[:-1]
     return name
 
 
 @cache
-def _followers() -> dict[Name, set[str]]:
+def _command_tree() -> dict[CommandName, set[str]]:
     """Returns, for each prefix of a command name, the words that can come next."""
     for module in iter_modules(topics.__path__):
         import_module(f"{topics.__name__}.{module.name}")
-    skipped = ((*head.split(), last) for head, words in _SKIPPED.items() for last in words.split())
-    next_words: dict[Name, set[str]] = {}
+    skipped = (
+        (*head.split(), last) for head, words in _IGNORED_COMMANDS.items() for last in words.split()
+    )
+    next_words: dict[CommandName, set[str]] = {}
     for name in (*topics.HANDLERS, *skipped):
         next_words.setdefault(name, set())
         for length, word in enumerate(name):

@@ -11,29 +11,29 @@ from posixpath import basename
 from typing import NamedTuple
 
 from hadoctor.finding import Unchecked
-from hadoctor.model.cib.load import newest, number_of
+from hadoctor.model.cib.load import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import validate
-from hadoctor.model.pcs.arguments import Conf, NotUnderstoodError
-from hadoctor.model.pcs.catalogue import MisspeltError, handler
+from hadoctor.model.pcs.arguments import CorosyncConf, NotUnderstoodError
+from hadoctor.model.pcs.catalogue import MisspeltError, find_handler
 from hadoctor.model.pcs.cib import (
     Cib,
     OldForm,
-    as_written,
-    paired,
-    rejected,
-    with_later_definitions,
+    explain_later_definitions,
+    match_releases,
+    rejected_forms,
+    targets_accepting,
 )
-from hadoctor.model.pcs.commands.cluster import node
-from hadoctor.model.refusal import MOST_REFUSALS, Refusal, Stage
+from hadoctor.model.pcs.commands.cluster import ensure_node
+from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, Stage
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.pcs import Invocation, commands
+from hadoctor.syntax.pcs import Invocation, parse_commands
 from hadoctor.target import DEFAULTS, Targets
 
 _NODE_ATTRIBUTE = re.compile(r"#(?:uname|id|kind|is_dc|site-name|cluster-name|health[\w-]*)(?!\S)")
 
 
-class Loaded(NamedTuple):
+class LoadedPcs(NamedTuple):
     """The result of running the pcs commands of a text.
 
     `old_forms`, `elsewhere` and `unchecked` are described in `Notices`. `confs` holds the corosync.conf of
@@ -42,62 +42,69 @@ class Loaded(NamedTuple):
 
     commands: tuple[Invocation, ...]
     configuration: Element
-    refusals: tuple[Refusal, ...]
+    refusals: tuple[ConfigRefusal, ...]
     old_forms: tuple[OldForm, ...]
     elsewhere: tuple[Span, ...]
     not_understood: tuple[Unchecked, ...]
     unchecked: tuple[Unchecked, ...]
-    confs: tuple[Conf, ...]
-    excerpt: Conf | None
+    confs: tuple[CorosyncConf, ...]
+    excerpt: CorosyncConf | None
     targets: Targets
-    undone: tuple[Undone, ...]
+    undone: tuple[UndoneCommand, ...]
     understood: bool
     """Whether all commands that change the configuration were run."""
 
 
-def load(source: Source, targets: Targets = DEFAULTS, conf: Conf | None = None) -> Loaded:
+def load(
+    source: Source, targets: Targets = DEFAULTS, conf: CorosyncConf | None = None
+) -> LoadedPcs:
     """Runs the pcs commands in `source`. `conf` is an existing corosync.conf for them to change.
 
     The result's `old_forms` holds the forms that the target release rejects. If there are any and the user
     has not chosen a release, the text is read again for the release that it was written for."""
-    invocations = tuple(command for command in commands(source) if command.program.text == "pcs")
-    loaded = _load(source, invocations, paired(targets), conf)
-    old_forms = rejected(loaded.old_forms, loaded.targets.pcs)
-    if conf is None and (older := as_written(old_forms, targets)):
-        loaded = _load(source, invocations, older, None)
+    invocations = tuple(
+        command for command in parse_commands(source) if command.program.text == "pcs"
+    )
+    loaded = _run_commands(source, invocations, match_releases(targets), conf)
+    old_forms = rejected_forms(loaded.old_forms, loaded.targets.pcs)
+    if conf is None and (older := targets_accepting(old_forms, targets)):
+        loaded = _run_commands(source, invocations, older, None)
     return loaded._replace(old_forms=old_forms)
 
 
-def _load(
-    source: Source, invocations: tuple[Invocation, ...], targets: Targets, conf: Conf | None
-) -> Loaded:
+def _run_commands(
+    source: Source, invocations: tuple[Invocation, ...], targets: Targets, conf: CorosyncConf | None
+) -> LoadedPcs:
     cib = Cib(source, targets)
     cib.confs.written += [conf] if conf else []
-    overwritten = undone(invocations)
+    overwritten = find_undone(invocations)
     left_out = {change.at for change in overwritten}
     skipped, unreadable = [], []
     for command in invocations:
         try:
-            if refusal := _cut_off(command):
+            if refusal := _check_cut_off_rule(command):
                 unreadable.append(refusal)
-            elif command.at not in left_out and (handled := handler(command)):
+            elif command.at not in left_out and (handled := find_handler(command)):
                 handled[0](cib, handled[1])
         except MisspeltError as error:
-            unreadable.append(Refusal(Stage.SYNTAX, error.why, error.at, near=error.near))
+            unreadable.append(ConfigRefusal(Stage.SYNTAX, error.why, error.at, near=error.near))
         except NotUnderstoodError as error:
             skipped.append(Unchecked(f"a command was not understood: {error.why}", error.at))
     _add_nodes(cib)
     # The handlers have already reported unknown names, with messages of their own.
-    schema = number_of(newest(targets.pacemaker))
+    schema = schema_version_text(newest_schema(targets.pacemaker))
     invalid = (error for error in validate(cib.configuration, schema) if not error.missing)
     refusals = [
         *unreadable,
-        *with_later_definitions(cib, cib.notices.refusals),
-        *islice(invalid, MOST_REFUSALS),
+        *explain_later_definitions(cib, cib.notices.refusals),
+        *islice(invalid, MAX_REFUSALS),
     ]
     refusals.sort(key=lambda error: (error.at.start, error.at.end))
-    pushes = (Unchecked("the content of the pushed file", at) for at in foreign_pushes(invocations))
-    return Loaded(
+    pushes = (
+        Unchecked("the content of the pushed file", at)
+        for at in pushes_of_unknown_files(invocations)
+    )
+    return LoadedPcs(
         invocations,
         cib.configuration,
         tuple(refusals),
@@ -113,7 +120,7 @@ def _load(
     )
 
 
-def _cut_off(command: Invocation) -> Refusal | None:
+def _check_cut_off_rule(command: Invocation) -> ConfigRefusal | None:
     """Returns an error if the shell cuts off a rule because it reads an attribute such as `#uname` as a
     comment."""
     comment = command.last_comment
@@ -122,7 +129,7 @@ def _cut_off(command: Invocation) -> Refusal | None:
         return None
     at = comment._replace(end=comment.start + match.end())
     message = f"the shell takes '{match[0]}' for the start of a comment"
-    return Refusal(Stage.SYNTAX, message, at, f"\\{match[0]}")
+    return ConfigRefusal(Stage.SYNTAX, message, at, f"\\{match[0]}")
 
 
 def _add_nodes(cib: Cib) -> None:
@@ -131,7 +138,7 @@ def _add_nodes(cib: Cib) -> None:
     if len(cib.confs.written) == 1:
         for section in cib.confs.written[0].nodelist.sections:
             if name := section.settings.get("name") or section.settings.get("ring0_addr"):
-                node(cib, name.value)
+                ensure_node(cib, name.value)
 
 
 # Copies of the CIB in files: `cluster cib FILE`, `-f FILE` and `cluster cib-push FILE`. Each CIB is
@@ -139,10 +146,10 @@ def _add_nodes(cib: Cib) -> None:
 # after the file was copied. All other commands apply in the order of the text, even if their file is never
 # pushed, because another script may push it.
 
-_IN_CIB = ("acl", "alert", "constraint", "node", "property", "resource", "stonith", "tag")
+_CIB_COMMANDS = ("acl", "alert", "constraint", "node", "property", "resource", "stonith", "tag")
 
 
-class Undone(NamedTuple):
+class UndoneCommand(NamedTuple):
     """A command whose change is lost, and the `cib-push` that overwrites the change."""
 
     at: Span
@@ -150,28 +157,28 @@ class Undone(NamedTuple):
 
 
 @dataclass(eq=False, repr=False)
-class _History:
+class _CibHistory:
     """The commands that changed a CIB, as a linked list with the latest first. Copies of a CIB share their
     earlier commands."""
 
     last: Span
-    before: _History | None
+    before: _CibHistory | None
 
 
 @dataclass
-class _File:
+class _CibFile:
     """A copy of the CIB in a file."""
 
     copied: bool = False
     """Whether the text shows where all of its content comes from."""
-    history: _History | None = None
+    history: _CibHistory | None = None
     unpushed: list[Span] = field(default_factory=list)
 
 
-def undone(commands: Sequence[Invocation]) -> list[Undone]:
+def find_undone(commands: Sequence[Invocation]) -> list[UndoneCommand]:
     """Returns the commands whose changes a later `cib-push` overwrites."""
-    cluster: _History | None = None
-    files: dict[str, _File] = {}
+    cluster: _CibHistory | None = None
+    files: dict[str, _CibFile] = {}
     # For each command, the offset in the text at which its change reached the cluster.
     arrived: dict[Span, int] = {}
     pushes: list[Span] = []
@@ -179,38 +186,40 @@ def undone(commands: Sequence[Invocation]) -> list[Undone]:
         words = [word.text for word in command.words]
         # Scripts change directories, so only the base name of a file is compared.
         file_name = next((basename(word) for word in words[2:] if "=" not in word), "")
-        target_file = file_of(command)
+        target_file = cib_file_name(command)
         applied: list[Span] = []
         if words[:2] == ["cluster", "cib"] and file_name:
-            files[file_name] = _File(target_file is None and _is_whole(words), cluster)
+            files[file_name] = _CibFile(target_file is None and _covers_whole_cib(words), cluster)
         elif words[:2] == ["cluster", "cib"]:
             files.clear()  # The output may be redirected to any of them.
         elif words[:2] == ["cluster", "cib-push"] and (file := files.get(file_name)):
             applied, file.unpushed = file.unpushed, []
             # Guides push an unchanged copy to show a rollback, so the steps before it are still checked.
-            if applied and file.copied and _is_whole(words):
+            if applied and file.copied and _covers_whole_cib(words):
                 arrived.update(dict.fromkeys(applied, command.at.end))
                 cluster, applied = file.history, []
                 pushes.append(command.at)
         elif target_file is not None and _changes_cib(command):
-            file = files.setdefault(target_file, _File())
-            file.history = _History(command.at, file.history)
+            file = files.setdefault(target_file, _CibFile())
+            file.history = _CibHistory(command.at, file.history)
             file.unpushed.append(command.at)
         elif _changes_cib(command):
             applied = [command.at]
         for at in applied:
-            cluster = _History(at, cluster)
+            cluster = _CibHistory(at, cluster)
             arrived[at] = command.at.end
-    kept = set(_commands(cluster))
+    kept = set(_walk_history(cluster))
     ends = [push.end for push in pushes]
     return [
-        Undone(at, pushes[bisect(ends, offset)]) for at, offset in arrived.items() if at not in kept
+        UndoneCommand(at, pushes[bisect(ends, offset)])
+        for at, offset in arrived.items()
+        if at not in kept
     ]
 
 
-def foreign_pushes(commands: Sequence[Invocation]) -> list[Span]:
+def pushes_of_unknown_files(commands: Sequence[Invocation]) -> list[Span]:
     """Returns the `cib-push` commands for files that no command in the text has changed."""
-    changed = set(map(file_of, commands))
+    changed = set(map(cib_file_name, commands))
     return [
         command.at
         for command in commands
@@ -219,13 +228,13 @@ def foreign_pushes(commands: Sequence[Invocation]) -> list[Span]:
     ]
 
 
-def _is_whole(words: Sequence[str]) -> bool:
+def _covers_whole_cib(words: Sequence[str]) -> bool:
     """Returns whether a `cib` or `cib-push` command covers the whole configuration. A single section or a
     diff is merged with the rest instead of replacing it."""
     return all(word == "scope=configuration" for word in words if "=" in word)
 
 
-def file_of(command: Invocation) -> str | None:
+def cib_file_name(command: Invocation) -> str | None:
     """Returns the base name of the file in a command's `-f` option, or None."""
     for name, option in command.options.items():
         if name.startswith("-f"):
@@ -235,16 +244,21 @@ def file_of(command: Invocation) -> str | None:
 
 def _changes_cib(command: Invocation) -> bool:
     try:
-        handled = handler(command)
+        handled = find_handler(command)
     except NotUnderstoodError:
         return False
     words = [word.text for word in command.words]
-    if handled is None or not handled[1].words or words[0] not in _IN_CIB or words[1] == "sbd":
+    if (
+        handled is None
+        or not handled[1].words
+        or words[0] not in _CIB_COMMANDS
+        or words[1] == "sbd"
+    ):
         return False
     return words[1] not in ("attribute", "utilization") or "=" in words[-1]
 
 
-def _commands(history: _History | None) -> Iterator[Span]:
+def _walk_history(history: _CibHistory | None) -> Iterator[Span]:
     while history is not None:
         yield history.last
         history = history.before

@@ -10,53 +10,53 @@ from typing import NamedTuple
 from hadoctor.finding import Unchecked
 from hadoctor.model.pacemaker import agents
 from hadoctor.model.pcs.arguments import (
-    MADE_UP,
+    IMPLIED,
     NotUnderstoodError,
-    implied,
-    in_order,
-    name_of,
-    pairs,
-    sections,
-    spanning,
+    command_name,
+    implied_setting,
+    parse_pairs,
+    sorted_by_name,
+    span_of_words,
+    split_at_keywords,
 )
 from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib, OldForm, stored_role
 from hadoctor.model.refusal import Topic
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.pcs import Invocation, Pair, Word
+from hadoctor.syntax.pcs import Invocation, PcsPair, Word
 
 CLONES = ("clone", "master")
 META = "meta_attributes"
 PARAMETERS = "instance_attributes"
 REMOTE_AGENT = {"class": "ocf", "provider": "pacemaker", "type": "remote"}
 _AGENT = re.compile(r"(systemd|service)():([^:@]+@.*)|([^:]+)(?::([^:]+))?:([^:]+)", re.S)
-_IN_BOTH_TOPICS = (
+_SHARED_SUBCOMMANDS = (
     *("update", "meta", "enable", "disable", "delete", "remove"),
     *("op add", "op delete", "op remove"),
 )
-_LOWER_CASE = ("on-fail", "record-pending", "enabled")
+_LOWER_CASE_ATTRIBUTES = ("on-fail", "record-pending", "enabled")
 
 
-class Settings(NamedTuple):
+class ResourceSettings(NamedTuple):
     """The parameters, meta attributes and operations that a command gives for a resource."""
 
-    parameters: list[Pair]
-    meta: list[Pair]
-    operations: list[Operation]
+    parameters: list[PcsPair]
+    meta: list[PcsPair]
+    operations: list[OperationSpec]
 
 
-def settings(words: Sequence[Word]) -> Settings:
+def parse_settings(words: Sequence[Word]) -> ResourceSettings:
     """Parses `[NAME=VALUE]... [op ACTION NAME=VALUE...]... [meta NAME=VALUE...]...`."""
-    parsed = Settings([], [], [])
-    for keyword, arguments in sections(words, "op", "meta"):
+    parsed = ResourceSettings([], [], [])
+    for keyword, arguments in split_at_keywords(words, "op", "meta"):
         if keyword is not None and keyword.text == "op":
-            parsed.operations.extend(written(keyword, arguments))
+            parsed.operations.extend(parse_operations(keyword, arguments))
         else:
-            (parsed.parameters if keyword is None else parsed.meta).extend(pairs(arguments))
+            (parsed.parameters if keyword is None else parsed.meta).extend(parse_pairs(arguments))
     return parsed
 
 
-def agent_named(word: Word) -> Attributes:
+def parse_agent(word: Word) -> Attributes:
     """Returns the class, provider and type of an agent. If only the type is given, pcs searches the
     installed agents for it."""
     if ":" not in word.text:
@@ -95,7 +95,7 @@ def new_primitive(
     invocation: Invocation,
     name: Word,
     agent: Attributes,
-    requested: Settings,
+    requested: ResourceSettings,
     head: Span,
     parent: Element | None = None,
 ) -> Element:
@@ -113,23 +113,25 @@ def new_primitive(
             index = parent.children.index(old)
             cib.remove(old)
         else:
-            cib.remove(outermost(cib, old))
+            cib.remove(outermost_wrapper(cib, old))
     attributes = {"id": name, **agent}
     primitive = cib.add(
         parent, "primitive", invocation.at, attributes, head_end=head.end, index=index
     )
     for tag, values in ((PARAMETERS, requested.parameters), (META, requested.meta)):
         _refuse_contradictions(cib, values)
-        cib.set_list(primitive, tag, in_order(values), empty=True)
+        cib.set_list(primitive, tag, sorted_by_name(values), empty=True)
     names = {operation.name.text for operation in requested.operations}
-    added = from_agent(cib, primitive, head, only_monitor="--no-default-ops" in invocation.options)
+    added = default_operations(
+        cib, primitive, head, only_monitor="--no-default-ops" in invocation.options
+    )
     operations = [
         *requested.operations,
         *(default for default in added if default.name.text not in names),
     ]
     for operation in sorted(operations, key=lambda operation: operation.name.text):
-        op = add(cib, primitive, operation)
-        for key in operation.settings.keys() & _LOWER_CASE:
+        op = add_op_element(cib, primitive, operation)
+        for key in operation.settings.keys() & _LOWER_CASE_ATTRIBUTES:
             value = operation.settings[key].value
             cib.update(op, {key: value.with_text(value.text.lower()) if value.text else None})
         if CHECK_LEVEL in operation.settings:
@@ -137,7 +139,7 @@ def new_primitive(
     return primitive
 
 
-def _refuse_contradictions(cib: Cib, values: Iterable[Pair]) -> None:
+def _refuse_contradictions(cib: Cib, values: Iterable[PcsPair]) -> None:
     seen: dict[str, str] = {}
     for name, value, at in values:
         if seen.setdefault(name.text, value.text) != value.text:
@@ -145,23 +147,23 @@ def _refuse_contradictions(cib: Cib, values: Iterable[Pair]) -> None:
             cib.refuse(message, at, Topic.SYNTAX)
 
 
-def is_device(resource: Element) -> bool:
+def is_fence_device(resource: Element) -> bool:
     return resource.get("class") == "stonith"
 
 
-def note_topic(cib: Cib, invocation: Invocation, resource: Element, at: Span) -> None:
+def check_command_fits(cib: Cib, invocation: Invocation, resource: Element, at: Span) -> None:
     """Records an old form if a `resource` command is used for a fence device, or a `stonith` command for
     another resource. pcs 0.12 rejects both."""
-    topic, *verb = (word.text for word in name_of(invocation))
-    if is_device(resource) == (topic == "stonith"):
+    topic, *verb = (word.text for word in command_name(invocation))
+    if is_fence_device(resource) == (topic == "stonith"):
         return
     kind, other_topic = (
         ("fence device", "stonith") if topic == "resource" else ("service", "resource")
     )
     what = f"'pcs {topic} {' '.join(verb)}' for a {kind}"
-    if " ".join(verb) in _IN_BOTH_TOPICS:
+    if " ".join(verb) in _SHARED_SUBCOMMANDS:
         old = OldForm(
-            name_of(invocation)[0].at,
+            command_name(invocation)[0].at,
             what,
             "0.12",
             f"pcs {other_topic} {' '.join(verb)}",
@@ -172,12 +174,12 @@ def note_topic(cib: Cib, invocation: Invocation, resource: Element, at: Span) ->
     cib.notices.old_forms.append(old)
 
 
-def target(cib: Cib, invocation: Invocation, name: Word, *tags: str) -> Element | None:
+def require_resource(cib: Cib, invocation: Invocation, name: Word, *tags: str) -> Element | None:
     """Returns the resource that a `resource` or `stonith` command changes. Records an error and returns
     None if the text does not define it, or if it has none of the given `tags`."""
     resource = cib.named(name, *tags)
     if resource is not None:
-        note_topic(cib, invocation, resource, name.at)
+        check_command_fits(cib, invocation, resource, name.at)
     elif not cib.find(name.text, *RESOURCES) and any(word.pair() for word in invocation.words):
         why = "the values for a resource that this file does not create"
         cib.notices.unchecked.append(Unchecked(why, invocation.at))
@@ -186,25 +188,28 @@ def target(cib: Cib, invocation: Invocation, name: Word, *tags: str) -> Element 
 
 def set_meta(cib: Cib, resource: Element, name: str, value: str, at: Span) -> None:
     """Sets the meta attribute that a command such as `disable` implies."""
-    cib.set_list(resource, META, [implied(name, value, at)], first=True)
+    cib.set_list(resource, META, [implied_setting(name, value, at)], first=True)
 
 
 def members(resource: Element) -> list[Element]:
     return list(resource.all(*RESOURCES))
 
 
-def inside(resource: Element) -> list[Element]:
+def with_descendants(resource: Element) -> list[Element]:
     """Returns the resource and all resources nested in it."""
-    return [resource, *(nested for member in members(resource) for nested in inside(member))]
+    return [
+        resource,
+        *(nested for member in members(resource) for nested in with_descendants(member)),
+    ]
 
 
-def around(cib: Cib, resource: Element) -> list[Element]:
+def enclosing_resources(cib: Cib, resource: Element) -> list[Element]:
     """Returns the resources that contain this resource, innermost first."""
     parent = cib.parent(resource)
-    return [parent, *around(cib, parent)] if parent.tag in RESOURCES else []
+    return [parent, *enclosing_resources(cib, parent)] if parent.tag in RESOURCES else []
 
 
-def outermost(cib: Cib, resource: Element) -> Element:
+def outermost_wrapper(cib: Cib, resource: Element) -> Element:
     """Returns the outermost group or clone that would be empty without this resource, or else the resource
     itself."""
     while (parent := cib.parent(resource)).tag in ("group", *CLONES):
@@ -216,20 +221,20 @@ def outermost(cib: Cib, resource: Element) -> Element:
 
 def move(cib: Cib, resource: Element, parent: Element, index: int | None = None) -> None:
     """Moves a resource into `parent`, and removes the group or clone that this leaves empty."""
-    emptied = resource if cib.parent(resource) is parent else outermost(cib, resource)
+    emptied = resource if cib.parent(resource) is parent else outermost_wrapper(cib, resource)
     cib.move(resource, parent, index)
     if emptied is not resource:
         cib.remove(emptied)
 
 
-def group_named(cib: Cib, name: Word, at: Span) -> Element:
+def ensure_group(cib: Cib, name: Word, at: Span) -> Element:
     """Returns the group with this name, and creates it if necessary."""
     return cib.find(name.text, "group") or cib.add(
         cib.section("resources"), "group", at, {"id": name}
     )
 
 
-def arrange(
+def place_in_group(
     cib: Cib, group: Element, primitives: Iterable[Element], before: Word | None, after: Word | None
 ) -> None:
     """Puts primitives into a group: next to one of its members, or at the end."""
@@ -250,14 +255,14 @@ def arrange(
 
 
 def new_clone(
-    cib: Cib, resource: Element, keyword: Word, name: Word | None, meta: list[Pair], at: Span
+    cib: Cib, resource: Element, keyword: Word, name: Word | None, meta: list[PcsPair], at: Span
 ) -> Element:
     """Wraps a resource in a new clone and returns the clone. `keyword` is clone, promotable or master. An
     existing clone of the resource is replaced."""
     kind = keyword.text.lstrip("-")
     tag = "master" if kind == "master" and cib.targets.pcs.before("0.10") else "clone"
     if kind != "clone" and tag == "clone":
-        meta = [*meta, implied("promotable", "true", keyword.at)]
+        meta = [*meta, implied_setting("promotable", "true", keyword.at)]
     if cib.parent(resource).tag in CLONES:
         move(cib, resource, cib.section("resources"))
     if name and (old := cib.find(name.text, *CLONES)):
@@ -265,22 +270,22 @@ def new_clone(
     id_ = name or cib.new_id(f"{resource.id}-{'master' if kind == 'master' else 'clone'}")
     clone = cib.add(cib.section("resources"), tag, at, {"id": id_})
     move(cib, resource, clone)
-    cib.set_list(clone, META, in_order(meta))
+    cib.set_list(clone, META, sorted_by_name(meta))
     return clone
 
 
-def id_and_settings(words: Sequence[Word]) -> tuple[Word | None, Settings]:
+def parse_id_and_settings(words: Sequence[Word]) -> tuple[Word | None, ResourceSettings]:
     """Parses an optional leading word, such as the id of a clone, and the settings after it."""
     if words and "=" not in words[0].text and words[0].text not in ("op", "meta"):
-        return words[0], settings(words[1:])
-    return None, settings(words)
+        return words[0], parse_settings(words[1:])
+    return None, parse_settings(words)
 
 
 def is_remote_node(resource: Element) -> bool:
     return all(resource.get(name) == value for name, value in REMOTE_AGENT.items())
 
 
-def setting(resource: Element, tag: str, name: str) -> str | None:
+def setting_value(resource: Element, tag: str, name: str) -> str | None:
     """Returns the value of the pair `name` in the resource's lists with this tag, or None."""
     nvpairs = (pair for nvset in resource.all(tag) for pair in nvset.children)
     return next((pair.get("value") for pair in nvpairs if pair.get("name") == name), None)
@@ -290,15 +295,15 @@ def setting(resource: Element, tag: str, name: str) -> str | None:
 
 CHECK_LEVEL = "OCF_CHECK_LEVEL"
 _NEVER_ADDED = ("meta-data", "status", "validate-all")
-_UNITS = {"": 1, "s": 1, "sec": 1, "m": 60, "min": 60, "h": 3600, "hr": 3600}
-_SERVICES = ("systemd", "service", "lsb")
+_SECONDS_PER_UNIT = {"": 1, "s": 1, "sec": 1, "m": 60, "min": 60, "h": 3600, "hr": 3600}
+_SERVICE_CLASSES = ("systemd", "service", "lsb")
 
 
-class Operation(NamedTuple):
+class OperationSpec(NamedTuple):
     """An operation as a command or an agent's metadata gives it."""
 
     name: Word
-    settings: dict[str, Pair]
+    settings: dict[str, PcsPair]
     at: Span
 
     def get(self, name: str) -> str:
@@ -309,7 +314,7 @@ class Operation(NamedTuple):
         return self.get("interval") or ("60s" if self.name.text == "monitor" else "0s")
 
 
-def written(keyword: Word | None, words: Sequence[Word]) -> list[Operation]:
+def parse_operations(keyword: Word | None, words: Sequence[Word]) -> list[OperationSpec]:
     """Parses the operations after one `op` keyword. Each word without `=` starts another operation."""
     parts: list[tuple[Word, list[Word]]] = []
     for word in words:
@@ -320,38 +325,42 @@ def written(keyword: Word | None, words: Sequence[Word]) -> list[Operation]:
         else:
             parts[-1][1].append(word)
     return [
-        Operation(
+        OperationSpec(
             name,
-            {pair.name.text: pair for pair in pairs(arguments)},
-            spanning(keyword if keyword and name is words[0] else name, arguments or [name]),
+            {pair.name.text: pair for pair in parse_pairs(arguments)},
+            span_of_words(keyword if keyword and name is words[0] else name, arguments or [name]),
         )
         for name, arguments in parts
     ]
 
 
-def seconds(interval: str) -> int | None:
+def interval_seconds(interval: str) -> int | None:
     match = re.fullmatch(r"([0-9]{1,12})([a-z]*)", interval)
-    return int(match[1]) * _UNITS[match[2]] if match and match[2] in _UNITS else None
+    return (
+        int(match[1]) * _SECONDS_PER_UNIT[match[2]]
+        if match and match[2] in _SECONDS_PER_UNIT
+        else None
+    )
 
 
-def from_agent(
+def default_operations(
     cib: Cib, primitive: Element, at: Span, *, only_monitor: bool
-) -> Iterator[Operation]:
+) -> Iterator[OperationSpec]:
     """Yields the default operations that pcs takes from the agent. There is always a monitor, but for an
     unknown agent its real interval and timeout are unknown."""
     cls, provider, type_ = (primitive.get(name) or "" for name in ("class", "provider", "type"))
     only_monitor = only_monitor or cls == "stonith"
     actions = [
         action
-        for action in _actions(cib, cls, provider, type_)
+        for action in _agent_actions(cib, cls, provider, type_)
         if (action.name == "monitor" if only_monitor else action.name not in _NEVER_ADDED)
     ]
     if not any(action.name == "monitor" for action in actions):
-        actions.append(agents.Action("monitor"))
+        actions.append(agents.AgentAction("monitor"))
     used: set[tuple[str, int | None]] = set()
     for action in actions:
         interval = action.interval or ("60s" if action.name == "monitor" else "0s")
-        period = seconds(interval)
+        period = interval_seconds(interval)
         while period is not None and (action.name, period) in used:
             period += 1
             interval = str(period)
@@ -363,25 +372,29 @@ def from_agent(
             "start-delay": action.start_delay,
             CHECK_LEVEL: "" if action.depth == "0" else action.depth,
         }
-        op_settings = {name: implied(name, value, at) for name, value in values.items() if value}
-        yield Operation(implied("name", action.name, at).value, op_settings, at)
+        op_settings = {
+            name: implied_setting(name, value, at) for name, value in values.items() if value
+        }
+        yield OperationSpec(implied_setting("name", action.name, at).value, op_settings, at)
 
 
-def _actions(cib: Cib, cls: str, provider: str, type_: str) -> Sequence[agents.Action]:
-    if cls in _SERVICES:
+def _agent_actions(cib: Cib, cls: str, provider: str, type_: str) -> Sequence[agents.AgentAction]:
+    if cls in _SERVICE_CLASSES:
         # Pacemaker generates the metadata of a system service.
         unit = "s" if cib.targets.pacemaker.since("2.1.6") else ""
         timeout, interval = (
             f"{number}{unit}" for number in ((15, 15) if cls == "lsb" else (100, 60))
         )
         names = ("start", "stop", *(("restart", "force-reload") if cls == "lsb" else ()))
-        one_off = (agents.Action(name, timeout) for name in names)
-        return [*one_off, agents.Action("monitor", timeout, interval)]
+        one_off = (agents.AgentAction(name, timeout) for name in names)
+        return [*one_off, agents.AgentAction("monitor", timeout, interval)]
     releases = agents.releases(cls, provider, type_)
     return releases[0].actions if releases else ()
 
 
-def add(cib: Cib, primitive: Element, operation: Operation, index: int | None = None) -> Element:
+def add_op_element(
+    cib: Cib, primitive: Element, operation: OperationSpec, index: int | None = None
+) -> Element:
     """Adds an operation to a primitive and returns its element. The caller adds OCF_CHECK_LEVEL, because
     the ids for that depend on the command."""
     name, settings, at = operation
@@ -395,46 +408,46 @@ def add(cib: Cib, primitive: Element, operation: Operation, index: int | None = 
             attributes[key] = stored_role(cib, value)
         elif value.text and key != CHECK_LEVEL:
             attributes[key] = value
-    span = at._replace(end=at.start) if name.name_start == MADE_UP else at
+    span = at._replace(end=at.start) if name.name_start == IMPLIED else at
     parent = primitive.first("operations") or cib.add(primitive, "operations", span)
     return cib.add(parent, "op", span, attributes, head_end=at.end, index=index)
 
 
-def of(primitive: Element, name: str) -> list[Element]:
+def operations_named(primitive: Element, name: str) -> list[Element]:
     operations = (op for parent in primitive.all("operations") for op in parent.children)
     return [op for op in operations if op.get("name") == name]
 
 
 # What pcs removes along with a resource.
 
-_MEMBERS = ("obj_ref", "resource_ref")
+_MEMBER_TAGS = ("obj_ref", "resource_ref")
 
 
 def delete(cib: Cib, resource: Element) -> None:
     """Deletes a resource, the group or clone that it leaves empty, and all references to them."""
-    removed = outermost(cib, resource)
-    for nested in inside(removed):
+    removed = outermost_wrapper(cib, resource)
+    for nested in with_descendants(removed):
         remove_references(cib, nested.id)
-        if cib.targets.pcs.before("0.12") and (node := _remote_node(nested)):
+        if cib.targets.pcs.before("0.12") and (node := _remote_node_name(nested)):
             remove_locations(cib, node)
     cib.remove(removed)
 
 
-def _remote_node(resource: Element) -> str | None:
+def _remote_node_name(resource: Element) -> str | None:
     if is_remote_node(resource):
         return resource.id
-    return setting(resource, META, "remote-node")
+    return setting_value(resource, META, "remote-node")
 
 
 def remove_locations(cib: Cib, node: str) -> None:
-    for referrer in cib.mentions(node):
+    for referrer in cib.references_to(node):
         if referrer.tag == "rsc_location" and referrer.get("node") == node:
             cib.remove(referrer)
 
 
 def remove_references(cib: Cib, id_: str) -> None:
     """Removes the references to an id from constraints, tags, fencing levels and permissions."""
-    for referrer in cib.mentions(id_):
+    for referrer in cib.references_to(id_):
         if referrer.tag == "fencing-level":
             remaining = [name for name in (referrer.get("devices") or "").split(",") if name != id_]
             if remaining:
@@ -443,7 +456,7 @@ def remove_references(cib: Cib, id_: str) -> None:
                 )
             else:
                 cib.remove(referrer)
-        elif referrer.tag in _MEMBERS:
+        elif referrer.tag in _MEMBER_TAGS:
             _remove_from_list(cib, referrer)
         elif id_ in map(referrer.get, ("rsc", "with-rsc", "first", "then", "reference")):
             cib.remove(referrer)

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterable, Iterator
 
-from hadoctor.collect.probe.clock import NTP, UNITS
+from hadoctor.collect.probe.clock import NTP_FILES, UNITS
 from hadoctor.collect.probe.systemd import UNIT_FOLDERS
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
@@ -15,12 +15,12 @@ from hadoctor.finding import Reported
 from hadoctor.model.distributions import CHRONY_FILES, EDITOR
 from hadoctor.phrase import IF_WANTED, INTENTIONAL, is_masked
 from hadoctor.repair.planners.script import on_each, remote, while_stopped
-from hadoctor.repair.planners.site import Site, for_host
+from hadoctor.repair.planners.site import ClusterContext, distribution_lines
 from hadoctor.repair.planners.systemd import (
     UnitState,
     disable,
     enable,
-    forget_failure,
+    reset_failed,
     start,
     states,
     stop,
@@ -28,21 +28,21 @@ from hadoctor.repair.planners.systemd import (
 from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
 from hadoctor.repair.step import Disruption, Run, Step, WriteFile
 
-_BEST = ("chrony", "ntp", "openntpd", "timesyncd")
-_ASKED = {"chronyc": "chrony", "ntpq": "ntp", "timedatectl": "timesyncd"}
-_STEPS = "if the clock is wrong, it may jump when the service starts"
-_SLOWLY = "if the clock is wrong, it is corrected slowly because the cluster is running"
+_PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")
+_KIND_BY_TOOL = {"chronyc": "chrony", "ntpq": "ntp", "timedatectl": "timesyncd"}
+_JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
+_SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
 _NO_STEP = Run(("chronyc", "makestep", "1", "0"), ("chronyc", "--version"), harmless=True)
 """Forbids clock steps until chronyd restarts. It runs before the sources have answered."""
 _MAKESTEP = re.compile(r"^(\s*makestep\s+(\S+)\s+)-\d+", re.I)
 
 
 def _rank(daemon: TimeDaemon) -> int:
-    return _BEST.index(daemon.kind) if daemon.kind in _BEST else len(_BEST)
+    return _PREFERENCE.index(daemon.kind) if daemon.kind in _PREFERENCE else len(_PREFERENCE)
 
 
 @repairs("TIM001")
-def one_time_service(
+def start_time_service(
     context: Context, clock: Clock, identity: Identity | Unknown, stack: Stack | Unknown
 ) -> Repairs:
     """Starts a time service. The clock must not jump in a running cluster; only chronyd can ensure that."""
@@ -54,14 +54,14 @@ def one_time_service(
     if clock.running:
         first = clock.running[0]
         if first.unit and first.enabled is False:
-            unit = _own_name(first, states(context.world, first.unit))
+            unit = _real_unit_name(first, states(context.world, first.unit))
             yield context.repair(f"start {unit} at boot", enable(unit))
     elif usable and usable[0].refuses:
         unit = usable[0].unit
         yield context.procedure(
             f"start {unit} to synchronize the clock",
             f"it rejects its configuration: {usable[0].refuses}",
-            sh("$ {} -- {}", EDITOR, _conf(context.world, usable[0].kind)),
+            sh("$ {} -- {}", EDITOR, _config(context.world, usable[0].kind)),
             "$ chronyd -p    # must show no error",
             sh("$ systemctl reset-failed -- {}", unit),
             sh("$ systemctl enable --now -- {}", unit),
@@ -69,9 +69,9 @@ def one_time_service(
     elif usable:
         first = usable[0]
         known = states(context.world, first.unit)
-        unit = _own_name(first, known)
+        unit = _real_unit_name(first, known)
         steps: list[Step] = [enable(unit)] if first.enabled is False else []
-        steps += forget_failure(unit, known.get(first.unit, UnitState()))
+        steps += reset_failed(unit, known.get(first.unit, UnitState()))
         steps.append(start(unit))
         slowly = cluster_runs and first.kind == "chrony"
         yield context.repair(
@@ -79,10 +79,10 @@ def one_time_service(
             *steps,
             *([_NO_STEP] if slowly else []),
             disruption=Disruption.RESTART if cluster_runs and not slowly else Disruption.NONE,
-            risk=_SLOWLY if slowly else _STEPS,
+            risk=_SLEW_RISK if slowly else _JUMP_RISK,
             settle=15.0,
         )
-    elif masked := _masked(context.world):
+    elif masked := _masked_unit(context.world):
         yield context.procedure(
             "start a time service",
             is_masked(masked),
@@ -94,7 +94,7 @@ def one_time_service(
         yield context.procedure(
             "install a time service on every node",
             "hadoctor does not install packages",
-            *for_host(
+            *distribution_lines(
                 identity,
                 lambda row: sh(
                     "{} chrony && systemctl enable --now -- {}", row.install, row.chrony.unit
@@ -104,7 +104,7 @@ def one_time_service(
         )
 
 
-def _masked(world: World) -> str:
+def _masked_unit(world: World) -> str:
     """Returns a masked time service that is installed; unmasking any other would not help."""
     unit_states = states(world, *(unit for units in UNITS.values() for unit in units))
     for unit, state in unit_states.items():
@@ -117,21 +117,21 @@ def _masked(world: World) -> str:
 
 
 @repairs("TIM002")
-def only_one_time_service(context: Context, clock: Clock) -> Repairs:
-    several = clock.running if len(clock.running) > 1 else _enabled(clock)
+def disable_other_time_services(context: Context, clock: Clock) -> Repairs:
+    several = clock.running if len(clock.running) > 1 else _enabled_daemons(clock)
     synced = ""
     if clock.state is not None and clock.state.synchronized:
-        synced = _ASKED.get(clock.state.command.split()[0], "")
+        synced = _KIND_BY_TOOL.get(clock.state.command.split()[0], "")
     keep, *others = sorted(
         several, key=lambda daemon: (daemon.kind != synced, not daemon.running, _rank(daemon))
     )
     known = states(context.world, *(daemon.unit for daemon in others if daemon.unit))
     foreign = [daemon for daemon in others if daemon.running and not _is_active(daemon, known)]
     if foreign:
-        yield _end_by_hand(context, keep, foreign)
+        yield _manual_stop(context, keep, foreign)
         return
-    others = [other._replace(unit=_own_name(other, known)) for other in others]
-    steps = list(_ended(others))
+    others = [other._replace(unit=_real_unit_name(other, known)) for other in others]
+    steps = list(_stop_steps(others))
     if steps:
         names = ", ".join(daemon.unit for daemon in others)
         yield context.repair(
@@ -139,7 +139,7 @@ def only_one_time_service(context: Context, clock: Clock) -> Repairs:
         )
 
 
-def _own_name(daemon: TimeDaemon, known: dict[str, UnitState]) -> str:
+def _real_unit_name(daemon: TimeDaemon, known: dict[str, UnitState]) -> str:
     return known.get(daemon.unit, UnitState()).name or daemon.unit
 
 
@@ -147,7 +147,7 @@ def _is_active(daemon: TimeDaemon, known: dict[str, UnitState]) -> bool:
     return daemon.unit in known and known[daemon.unit].active == "active"
 
 
-def _end_by_hand(context: Context, keep: TimeDaemon, foreign: Iterable[TimeDaemon]) -> Procedure:
+def _manual_stop(context: Context, keep: TimeDaemon, foreign: Iterable[TimeDaemon]) -> Procedure:
     processes = {"chrony": "chronyd", "ntp": "ntpd", "timesyncd": "systemd-timesyncd"}
     names = [processes.get(daemon.kind, daemon.kind) for daemon in foreign]
     patterns = [sh("-e {}", name) for name in names]
@@ -160,11 +160,11 @@ def _end_by_hand(context: Context, keep: TimeDaemon, foreign: Iterable[TimeDaemo
     )
 
 
-def _enabled(clock: Clock) -> tuple[TimeDaemon, ...]:
+def _enabled_daemons(clock: Clock) -> tuple[TimeDaemon, ...]:
     return tuple(daemon for daemon in clock.daemons if daemon.enabled)
 
 
-def _ended(daemons: Iterable[TimeDaemon]) -> Iterator[Run]:
+def _stop_steps(daemons: Iterable[TimeDaemon]) -> Iterator[Run]:
     for daemon in daemons:
         if daemon.enabled:
             yield disable(daemon.unit)
@@ -173,19 +173,21 @@ def _ended(daemons: Iterable[TimeDaemon]) -> Iterator[Run]:
 
 
 @repairs("TIM003")
-def right_time(context: Context, clock: Clock, stack: Stack | Unknown, cluster: Site) -> Repairs:
+def correct_clock(
+    context: Context, clock: Clock, stack: Stack | Unknown, cluster: ClusterContext
+) -> Repairs:
     """Plans to correct the clock. It may be stepped only while the cluster is stopped on the node."""
     if not clock.running:
         return
     kind = clock.running[0].kind
     unit = clock.running[0].unit or kind
-    lines = [f"Set time sources that this node can reach in {_conf(context.world, kind)}. Then:"]
+    lines = [f"Set time sources that this node can reach in {_config(context.world, kind)}. Then:"]
     lines += [sh("$ systemctl restart -- {}", unit)]
     if kind == "chrony":
         lines = ["See which of its sources answer (UDP port 123):"]
         lines += ["$ chronyc -n sources -v", "If none does, add another one, now and permanently:"]
         lines += ["  chronyc add server ADDRESS iburst"]
-        lines += [sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, _conf(context.world, kind))]
+        lines += [sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, _config(context.world, kind))]
         lines += ["$ chronyc -n waitsync 60 0.5    # corrects the clock slowly"]
     if all(isinstance(reported.finding.data, Synchronization) for reported in context.findings):
         # The source answers, but the clock differs from it.
@@ -195,7 +197,7 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, cluster: 
         others = sh("; {}", on_each(cluster.peers, remote(sh("date -u")))) if cluster.peers else []
         lines += [sh("$ date -u{}", others)]
         lines += ["$ chronyc -n waitsync 60 0.5"] if kind == "chrony" else []
-        lines += _stepped(kind, unit, stack, cluster)
+        lines += _step(kind, unit, stack, cluster)
     yield context.procedure(
         "correct the clock",
         "hadoctor cannot know which time source is right, and a clock that jumps disturbs a running"
@@ -204,7 +206,7 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, cluster: 
     )
 
 
-def _stepped(kind: str, unit: str, stack: Stack | Unknown, cluster: Site) -> Iterator[str]:
+def _step(kind: str, unit: str, stack: Stack | Unknown, cluster: ClusterContext) -> Iterator[str]:
     step = ("chronyc", "makestep") if kind == "chrony" else ("systemctl", "restart", unit)
     if isinstance(stack, Unknown) or stack.corosync is not None:
         yield "If that takes too long, set the clock while the cluster is stopped on this node:"
@@ -213,15 +215,19 @@ def _stepped(kind: str, unit: str, stack: Stack | Unknown, cluster: Site) -> Ite
         yield sh("$ {}", step)
 
 
-def _conf(world: World, kind: str) -> str:
-    paths = {"chrony": CHRONY_FILES, "ntp": NTP, "timesyncd": ("/etc/systemd/timesyncd.conf",)}
+def _config(world: World, kind: str) -> str:
+    paths = {
+        "chrony": CHRONY_FILES,
+        "ntp": NTP_FILES,
+        "timesyncd": ("/etc/systemd/timesyncd.conf",),
+    }
     known = paths.get(kind, ())
     existing = [path for path in known if not isinstance(world.stat(path), Unknown)]
     return next(iter((*existing, *known)), "its configuration")
 
 
 @repairs("TIM004")
-def no_jumps(context: Context, clock: Clock) -> Repairs:
+def prevent_jumps(context: Context, clock: Clock) -> Repairs:
     """Limits `makestep` in the file and in the running daemon, without a restart. On a virtual machine,
     which may have been suspended, steps can be necessary: there a human must decide."""
     for path in dict.fromkeys(step.path for step in clock.steps):
@@ -230,7 +236,7 @@ def no_jumps(context: Context, clock: Clock) -> Repairs:
         if not cures:
             continue
         if all(step.kind == "makestep" for step in steps) and not clock.virtual:
-            yield from _makestep(context, path, steps, cures, clock)
+            yield from _fix_makestep(context, path, steps, cures, clock)
         else:
             yield context.procedure(
                 "prevent clock jumps while the cluster runs",
@@ -243,7 +249,7 @@ def no_jumps(context: Context, clock: Clock) -> Repairs:
             )
 
 
-def _makestep(
+def _fix_makestep(
     context: Context, path: str, steps: list[ClockStep], cures: tuple[Reported, ...], clock: Clock
 ) -> Repairs:
     data = context.world.read(path)

@@ -8,52 +8,52 @@ from functools import partial
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.corosync import subject as conf_subject
-from hadoctor.collect.probe.world import Ran, World
+from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.command import Command, sh
 from hadoctor.defect import Drift
 from hadoctor.edit import apply, set_value
 from hadoctor.engine import Report
-from hadoctor.engine.fix import checker, new_errors, usable
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.fix import fixable_findings, make_checker, new_errors
+from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.files import CONF as SHARED
+from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.running import RunningMap, differences
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Needs
 from hadoctor.repair.planners.script import (
-    THE_FILE,
-    Writer,
-    all_or_nothing,
-    in_effect,
+    SET_PATH,
+    ShellWriter,
+    activate,
+    diff_lines,
+    fail_fast,
     on_all,
     on_each,
     scp_host,
     script,
     sed,
-    shown,
 )
-from hadoctor.repair.planners.site import Site
+from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.procedure import Context, Part, Script
 from hadoctor.repair.rollout.actions import (
     CONF,
     Action,
-    Copied,
-    Edited,
     Install,
     Need,
+    PeerCopy,
     Require,
     Start,
+    TextEdit,
 )
-from hadoctor.repair.step import FILE, Argv, for_file
+from hadoctor.repair.step import FILE_ARG, Argv, check_command
 from hadoctor.source import Source, Span
 from hadoctor.target import Target, Targets
 
-NEW = f"{CONF}.new"
+NEW_CONF = f"{CONF}.new"
 
 
-class Change(NamedTuple):
+class ConfChange(NamedTuple):
     """A change of corosync.conf on this node. If both texts are equal, the file is already changed."""
 
     before: bytes
@@ -63,91 +63,91 @@ class Change(NamedTuple):
     first: tuple[Action, ...] = ()
     """The actions that the nodes need before they can use the new file."""
 
-    def on(self, cluster: Site) -> Install:
-        content = Edited(self.before, self.after)
-        return Install(cluster.nodes, CONF, content, tested(FILE, self.corosync))
+    def on(self, cluster: ClusterContext) -> Install:
+        content = TextEdit(self.before, self.after)
+        return Install(cluster.nodes, CONF, content, conf_test(FILE_ARG, self.corosync))
 
 
-def accepted(path: str, corosync: Target) -> Command:
-    return for_file(tested(FILE, corosync), path)
+def conf_test_line(path: str, corosync: Target) -> Command:
+    return check_command(conf_test(FILE_ARG, corosync), path)
 
 
-def tested(path: str, corosync: Target) -> Argv:
+def conf_test(path: str, corosync: Target) -> Argv:
     """Returns the command that tests a corosync.conf. Corosync 2 has no option for the path."""
     if corosync.since("3.0"):
         return "corosync", "-t", "-c", path
     return "env", f"COROSYNC_MAIN_CONFIG_FILE={path}", "corosync", "-t"
 
 
-def changed(cluster: Site, change: Change) -> Iterator[Part]:
+def change_online(cluster: ClusterContext, change: ConfChange) -> Iterator[Part]:
     """Yields the parts of a procedure that changes the file while all nodes are members."""
     if cluster.proxmox:
         yield from script(cluster, *change.first).lines if change.first else ()
-        yield from shown(SHARED, Edited(change.before, change.after))
-        yield from _on_proxmox(cluster, change) if change.before != change.after else ()
+        yield from diff_lines(PROXMOX_CONF, TextEdit(change.before, change.after))
+        yield from _proxmox_lines(cluster, change) if change.before != change.after else ()
         if change.needs >= Needs.ROLLING_RESTART:
             yield "For the change to take effect, restart corosync on all nodes."
         return
-    applied = in_effect(cluster, change.needs, change.on(cluster))
+    applied = activate(cluster, change.needs, change.on(cluster))
     yield script(cluster, Require(Need.MEMBERS, cluster.nodes), *change.first, *applied)
 
 
-def everywhere(cluster: Site, change: Change) -> Script:
+def change_offline(cluster: ClusterContext, change: ConfChange) -> Script:
     """Returns the script that changes the file and starts the cluster, if corosync runs on no node."""
     down, start = Require(Need.DOWN, cluster.nodes), Start(cluster.nodes, cluster.units)
     return script(cluster, down, *change.first, change.on(cluster), start)
 
 
-def copied(cluster: Site, corosync: Target) -> Install:
-    return Install((cluster.local,), CONF, Copied(cluster.peers), tested(FILE, corosync))
+def peer_copy(cluster: ClusterContext, corosync: Target) -> Install:
+    return Install((cluster.local,), CONF, PeerCopy(cluster.peers), conf_test(FILE_ARG, corosync))
 
 
-def spread(cluster: Site, corosync: Target) -> str:
+def copy_to_all(cluster: ClusterContext, corosync: Target) -> str:
     """Returns a conditional line (no `$`) that copies this file to all stopped nodes and starts them."""
     copy = (
         [on_each(cluster.peers, sh("scp $f {}:$f", scp_host(cluster.peers)))]
         if cluster.peers
         else []
     )
-    return "  " + all_or_nothing(
-        THE_FILE,
-        Writer(cluster).required(Require(Need.DOWN, cluster.nodes)),
-        accepted(sh("$f"), corosync),
+    return "  " + fail_fast(
+        SET_PATH,
+        ShellWriter(cluster).required(Require(Need.DOWN, cluster.nodes)),
+        conf_test_line(sh("$f"), corosync),
         *copy,
         on_all(cluster.local, cluster.all_nodes, cluster.start),
     )
 
 
-def _on_proxmox(cluster: Site, change: Change) -> Iterator[str]:
-    new, writer = f"{SHARED}.new", Writer(cluster)
+def _proxmox_lines(cluster: ClusterContext, change: ConfChange) -> Iterator[str]:
+    new, writer = f"{PROXMOX_CONF}.new", ShellWriter(cluster)
     members = writer.required(Require(Need.MEMBERS, cluster.nodes))
     if cluster.quorum and not cluster.quorum.quorate:
         yield "Without quorum, /etc/pve is read-only. Expect only the votes that all nodes have:"
         yield sh("$ {} && corosync-quorumtool -e {} && sleep 2", members, cluster.quorum.total)
-    yield f"Edit {SHARED}. Proxmox VE copies it to all nodes:"
-    yield "$ " + all_or_nothing(
-        THE_FILE,
+    yield f"Edit {PROXMOX_CONF}. Proxmox VE copies it to all nodes:"
+    yield "$ " + fail_fast(
+        SET_PATH,
         members,
         *writer.unchanged(change.on(cluster)),
-        sh("cmp {} $f", SHARED),
-        sh("{} > {}", sed(change.before, change.after, SHARED), new),
-        accepted(new, change.corosync),
-        sh("mv {} {}", new, SHARED),
+        sh("cmp {} $f", PROXMOX_CONF),
+        sh("{} > {}", sed(change.before, change.after, PROXMOX_CONF), new),
+        conf_test_line(new, change.corosync),
+        sh("mv {} {}", new, PROXMOX_CONF),
     )
 
 
 # If all nodes are members, they run with one configuration. A file that differs by mistake is corrected.
 
-FAMILIES = ("COR", "TOT", "NET", "QUO", "SEC")
+CONF_CODES = ("COR", "TOT", "NET", "QUO", "SEC")
 DRIFT = "RUN003"
-TRIED = frozenset(Applicability)
+ALL_FIXES = frozenset(Applicability)
 """Any fix may be tried: the running configuration shows whether it is right."""
-_PLAIN = re.compile(r"[\w.:/-]+", re.ASCII)
-Different = Callable[[bytes], frozenset[str] | None]
+_PLAIN_VALUE = re.compile(r"[\w.:/-]+", re.ASCII)
+DriftCheck = Callable[[bytes], frozenset[str] | None]
 """Returns the differences between a text and the running configuration; None if they are unknown."""
 
 
-class Corrected(NamedTuple):
+class ConfFix(NamedTuple):
     """The old and the new text of corosync.conf, with the report on each."""
 
     old: bytes
@@ -164,25 +164,25 @@ class Corrected(NamedTuple):
         return tuple(hit for hit in items if hit.identity in gone or (self.runs and is_drift(hit)))
 
 
-def as_it_runs(context: Context, data: bytes, running: RunningMap) -> Corrected | None:
+def match_running(context: Context, data: bytes, running: RunningMap) -> ConfFix | None:
     """Returns the text corrected to match the running configuration, if it differs by mistake."""
-    compare = _different(context.targets, running)
+    compare = _make_comparer(context.targets, running)
     if compare(data) == frozenset() and not any(item.finding.blocks for item in context.related):
         return None
-    check = checker(CONF, chosen((), ()), context.targets)
+    check = make_checker(CONF, select_rules((), ()), context.targets)
     before = check(data)
     wrong = frozenset(
-        _line(item.finding.at) for item in context.related if item.severity is Severity.ERROR
+        _line_text(item.finding.at) for item in context.related if item.severity is Severity.ERROR
     )
-    strategies = (partial(_running_values, wrong, context.targets, running), lambda _: iter(()))
+    strategies = (partial(_running_variants, wrong, context.targets, running), lambda _: iter(()))
     for strategy in strategies:
-        closest = _nearer(data, before, check, compare, strategy)
+        closest = _reduce_differences(data, before, check, compare, strategy)
         if closest != data and compare(closest) == frozenset():
-            return Corrected(data, closest, before, check(closest), runs=True)
+            return ConfFix(data, closest, before, check(closest), runs=True)
     return None
 
 
-def reads_it(stack: Stack | Unknown) -> bool:
+def reads_conf(stack: Stack | Unknown) -> bool:
     """Returns whether the running corosync uses the default file, as far as is known."""
     process = None if isinstance(stack, Unknown) else stack.corosync
     return process is None or process.configuration in ("", CONF)
@@ -192,42 +192,42 @@ def is_drift(reported: Reported) -> bool:
     return isinstance(reported.finding.data, Drift)
 
 
-def model_of(text: bytes, targets: Targets) -> Corosync | None:
+def parse_conf(text: bytes, targets: Targets) -> Corosync | None:
     model = conf_subject(Source(CONF, text), targets.corosync).facts.get(Corosync)
     return model if isinstance(model, Corosync) else None
 
 
-def _different(targets: Targets, running: RunningMap) -> Different:
+def _make_comparer(targets: Targets, running: RunningMap) -> DriftCheck:
     def different(text: bytes) -> frozenset[str] | None:
-        model = model_of(text, targets) if running.keys else None
+        model = parse_conf(text, targets) if running.keys else None
         return None if model is None else frozenset(map(str, differences(model, running)))
 
     return different
 
 
-def _line(at: Span) -> bytes:
+def _line_text(at: Span) -> bytes:
     """Returns the text of the line: unlike its number, it survives changes in other lines."""
     return at.source.line_bytes(at.line).strip()
 
 
-def _running_values(
+def _running_variants(
     wrong: frozenset[bytes], targets: Targets, running: RunningMap, data: bytes
 ) -> Iterator[bytes]:
     """Yields the file with the running value of a key, for each differing key on a `wrong` line."""
-    model = model_of(data, targets)
+    model = parse_conf(data, targets)
     for change in differences(model, running) if model else ():
         pair = change.entry.pair if change.entry else None
-        if pair is None or not change.running or not _PLAIN.fullmatch(change.running):
+        if pair is None or not change.running or not _PLAIN_VALUE.fullmatch(change.running):
             continue
-        if _line(pair.span) in wrong:
+        if _line_text(pair.span) in wrong:
             yield apply(data, [set_value(pair, change.running)])
 
 
-def _nearer(
+def _reduce_differences(
     data: bytes,
     report: Report,
     check: Callable[[bytes], Report],
-    compare: Different,
+    compare: DriftCheck,
     candidates: Callable[[bytes], Iterator[bytes]],
 ) -> bytes:
     """Applies fixes that only reduce the differences from the running configuration, the best one
@@ -235,12 +235,12 @@ def _nearer(
     while True:
         old = compare(data)
         steps = []
-        for cure in usable(report, TRIED):
+        for cure in fixable_findings(report, ALL_FIXES):
             if cure.severity < Severity.WARNING:
                 continue  # this may be intentional
             after = apply(data, list(cure.finding.fix.edits if cure.finding.fix else ()))
             new = compare(after)
-            if new is not None and _better(old, new, cure) and after != data:
+            if new is not None and _improves(old, new, cure) and after != data:
                 steps.append((len(new), after))
         for after in candidates(data) if old else ():
             new = compare(after)
@@ -255,7 +255,7 @@ def _nearer(
             return data
 
 
-def _better(old: frozenset[str] | None, new: frozenset[str], cure: Reported) -> bool:
+def _improves(old: frozenset[str] | None, new: frozenset[str], cure: Reported) -> bool:
     guided = cure.finding.fix is not None and cure.finding.fix.applicability is Applicability.GUIDED
     if old is not None and new < old and not guided:
         return True
@@ -264,20 +264,20 @@ def _better(old: frozenset[str] | None, new: frozenset[str], cure: Reported) -> 
 
 
 _OFF = "to_logfile: no\nto_syslog: no\n"
-QUIET = f"\nlogging {{\n{_OFF}logger_subsys {{\nsubsys: MAIN\n{_OFF}}}\n}}\n"
+NO_LOGGING = f"\nlogging {{\n{_OFF}logger_subsys {{\nsubsys: MAIN\n{_OFF}}}\n}}\n"
 """`corosync -t` logs "exiting normally", which reads like a stop of the daemon. Of two values for
 a key, the later one counts."""
 _APPEND = 'text=$1; shift; { cat "$0"; printf %s "$text"; } | "$@"'
-_NOT_STARTED = (126, 127)
+_SHELL_EXEC_ERRORS = (126, 127)
 
 
 def quiet_check_command(corosync: Target, path: str = CONF) -> tuple[str, ...]:
-    return "sh", "-c", _APPEND, path, QUIET, *tested("/dev/stdin", corosync)
+    return "sh", "-c", _APPEND, path, NO_LOGGING, *conf_test("/dev/stdin", corosync)
 
 
-def check_conf_quietly(world: World, corosync: Target) -> Ran | Unknown:
+def check_conf_quietly(world: World, corosync: Target) -> CommandResult | Unknown:
     result = world.run(*quiet_check_command(corosync), limit=15.0)
-    if isinstance(result, Ran) and result.code in _NOT_STARTED:
+    if isinstance(result, CommandResult) and result.code in _SHELL_EXEC_ERRORS:
         why = world.run("corosync", "-v")
         return why if isinstance(why, Unknown) else result
     return result

@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from hadoctor.command import Command, sh
 from hadoctor.defect import RefusedReload
 from hadoctor.edit import apply, set_value
-from hadoctor.engine.fix import apart, checker, fix, new_errors
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.fix import fix, make_checker, new_errors, non_overlapping
+from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.files import CONF as SHARED
+from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.network import Names, Sockets
 from hadoctor.facts.node.running import Difference, QuorumState, RunningMap, differences
@@ -26,69 +26,62 @@ from hadoctor.model.reload import Needs
 from hadoctor.phrase import SAME_FILE
 from hadoctor.repair.disk import digest
 from hadoctor.repair.planners.conf_change import (
+    ALL_FIXES,
+    CONF_CODES,
     DRIFT,
-    FAMILIES,
-    NEW,
-    TRIED,
-    Change,
-    Corrected,
-    accepted,
-    as_it_runs,
-    changed,
+    NEW_CONF,
+    ConfChange,
+    ConfFix,
+    change_offline,
+    change_online,
     check_conf_quietly,
-    copied,
-    everywhere,
+    conf_test_line,
+    copy_to_all,
     is_drift,
-    model_of,
-    reads_it,
-    spread,
+    match_running,
+    parse_conf,
+    peer_copy,
+    reads_conf,
 )
-from hadoctor.repair.planners.quorum import certified
-from hadoctor.repair.planners.script import (
-    fetch,
-    in_effect,
-    on_each,
-    scp_host,
-    script,
-    started_with,
-)
-from hadoctor.repair.planners.site import Site, own_name
+from hadoctor.repair.planners.quorum import certificate_lines
+from hadoctor.repair.planners.script import activate, fetch, on_each, scp_host, script, start_with
+from hadoctor.repair.planners.site import ClusterContext, local_name
 from hadoctor.repair.procedure import Context, Part, Procedure, Repairs, Script, repairs
-from hadoctor.repair.rollout.actions import CONF, Copied, Install, Need, NewKey, Require, Start
+from hadoctor.repair.rollout.actions import CONF, Install, Need, NewKey, PeerCopy, Require, Start
 from hadoctor.repair.step import Access, Disruption, Run
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Section
 
-HARMLESS = frozenset(option.path for option in (*timers.OPTIONS, *logging.OPTIONS))
+HARMLESS_OPTIONS = frozenset(option.path for option in (*timers.OPTIONS, *logging.OPTIONS))
 """Options that may differ between the nodes for a while. With different keys, nodes, links or
 votes, a reload can split the cluster."""
 
 
-@repairs(*FAMILIES, DRIFT)
-def reload(
+@repairs(*CONF_CODES, DRIFT)
+def reload_conf(
     context: Context,
     corosync: Corosync,
     running: RunningMap,
     quorum: QuorumState,
     stack: Stack | Unknown,
-    cluster: Site,
+    cluster: ClusterContext,
     sockets: Sockets | Unknown,
 ) -> Repairs:
     """Reloads corosync.conf if that is harmless even when only this node has the new file."""
     drift = differences(corosync, running, sockets)
     refused = [item for item in context.findings if isinstance(item.finding.data, RefusedReload)]
     cures = (*filter(is_drift, context.findings), *refused)
-    if not cures or corosync.source.name != CONF or not reads_it(stack) or not cluster.complete:
+    if not cures or corosync.source.name != CONF or not reads_conf(stack) or not cluster.complete:
         return
     text = corosync.source.data
-    if context.world.read(CONF) != text or _wrong(context, corosync):
+    if context.world.read(CONF) != text or _has_errors(context, corosync):
         return
-    if as_it_runs(context, text, running):
+    if match_running(context, text, running):
         return  # The difference is a mistake in the file, which `correct_errors` fixes.
     needs = needs_of(drift)
-    warning = _doubt(context, corosync, drift)
-    shared = [change for change in drift if not _harmless(change.option)]
-    if needs is Needs.RELOAD and not warning and not shared and _accepted(context, quorum):
+    warning = _warning(context, corosync, drift)
+    shared = [change for change in drift if not _is_harmless(change.option)]
+    if needs is Needs.RELOAD and not warning and not shared and _can_reload(context, quorum):
         yield context.repair(
             "reload corosync.conf on all nodes at once",
             Run(("corosync-cfgtool", "-R"), limit=20.0),
@@ -104,26 +97,28 @@ def reload(
             "hadoctor cannot know whether this change is wanted",
             *(f"  {change}" for change in drift[:5]),
             *([f"First see {warning.code}."] if warning else []),
-            *_either(
-                cluster, Change(text, text, needs, context.targets.corosync), doubted=bool(warning)
+            *_choice_parts(
+                cluster,
+                ConfChange(text, text, needs, context.targets.corosync),
+                doubted=bool(warning),
             ),
             cures=cures,
-        )._replace(deed=f"make {CONF} and the running configuration agree")
+        )._replace(job_title=f"make {CONF} and the running configuration agree")
 
 
-def _harmless(option: Option | None) -> bool:
+def _is_harmless(option: Option | None) -> bool:
     # An unknown key has no effect.
-    return option is None or option.path in HARMLESS
+    return option is None or option.path in HARMLESS_OPTIONS
 
 
-def _wrong(context: Context, corosync: Corosync) -> bool:
+def _has_errors(context: Context, corosync: Corosync) -> bool:
     return any(
         reported.severity is Severity.ERROR and reported.finding.at.source is corosync.source
         for reported in context.related
     )
 
 
-def _doubt(context: Context, corosync: Corosync, diff: tuple[Difference, ...]) -> Reported | None:
+def _warning(context: Context, corosync: Corosync, diff: tuple[Difference, ...]) -> Reported | None:
     """Returns a warning about a section that the reload would change."""
     sections = {change.key.partition(".")[0] for change in diff}
     for item in context.related:
@@ -141,170 +136,170 @@ def _section(corosync: Corosync, at: Span) -> Iterator[str]:
             yield node.name
 
 
-def _either(cluster: Site, change: Change, *, doubted: bool) -> Iterator[Part]:
+def _choice_parts(cluster: ClusterContext, change: ConfChange, *, doubted: bool) -> Iterator[Part]:
     """Yields the steps for both cases: the file is wrong, or right. A file with a warning (`doubted`)
     counts as wrong. Any other is right if all nodes have it, which the rollout requires."""
     if cluster.proxmox:
         yield sh("If it differs from {0}, only run: cp {0} {1}", cluster.conf, CONF)
         yield "If they are the same, reload it: corosync-cfgtool -R"
     elif cluster.peers:
-        restore = script(cluster, copied(cluster, change.corosync))
+        restore = script(cluster, peer_copy(cluster, change.corosync))
         yield "If the file is wrong, only copy it from another node."
-        yield restore.after_a_check() if doubted else restore.after_a_decision()
+        yield restore.if_checked() if doubted else restore.if_decided()
         yield "If the file is right, copy it to all nodes and continue below:"
         yield "  " + on_each(cluster.peers, sh("scp {0} {1}:{0}", CONF, scp_host(cluster.peers)))
-    for part in changed(cluster, change):
+    for part in change_online(cluster, change):
         yield part._replace(rollout=None) if doubted and isinstance(part, Script) else part
 
 
-def _accepted(context: Context, quorum: QuorumState) -> bool:
+def _can_reload(context: Context, quorum: QuorumState) -> bool:
     result = check_conf_quietly(context.world, context.targets.corosync)
     return quorum.quorate and not isinstance(result, Unknown) and result.ok
 
 
-_FROM_NODE = fetch((), CONF, NEW, "NODE")
-_POSSIBLE = frozenset({Applicability.SAFE, Applicability.UNSAFE})
+_FETCH_CONF = fetch((), CONF, NEW_CONF, "NODE")
+_AUTOMATIC = frozenset({Applicability.SAFE, Applicability.UNSAFE})
 
 
-@repairs(*FAMILIES, DRIFT)
-def errors(
+@repairs(*CONF_CODES, DRIFT)
+def correct_errors(
     context: Context,
     conf: CorosyncFile,
     running: RunningMap | Unknown,
     stack: Stack,
-    cluster: Site,
+    cluster: ClusterContext,
     interfaces: Interfaces | Unknown,
     identity: Identity | Unknown,
     names: Names | Unknown,
 ) -> Repairs:
     data = conf.source.data
-    if conf.source.name != CONF or context.world.read(CONF) != data or not reads_it(stack):
+    if conf.source.name != CONF or context.world.read(CONF) != data or not reads_conf(stack):
         return
     if stack.corosync is None:
         fatal = tuple(
-            error for error in of_file(context, conf, Severity.ERROR) if error.finding.blocks
+            error for error in file_findings(context, conf, Severity.ERROR) if error.finding.blocks
         )
         if fatal:
-            after = _proposed(context, data, fatal, cluster)
-            model = model_of(after.data, context.targets)
+            after = _best_fix(context, data, fatal, cluster)
+            model = parse_conf(after.data, context.targets)
             if model and not cluster.peers:
                 # The nodes can only be read from the corrected file.
-                local = own_name(model, interfaces, identity, names)
+                local = local_name(model, interfaces, identity, names)
                 others = tuple(node.label for node in model.nodes if node.label != local)
                 cluster = cluster._replace(local=local, peers=others if local else ())
             yield context.procedure(
                 f"restore a valid {CONF}",
                 SAME_FILE,
-                *_to_start(context, after, fatal, cluster),
+                *_start_parts(context, after, fatal, cluster),
                 cures=fatal,
             )
     elif isinstance(running, RunningMap) and cluster.complete:
-        yield from _while_it_runs(context, conf, running, stack, cluster)
+        yield from _fix_online(context, conf, running, stack, cluster)
 
 
-def _while_it_runs(
-    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: Site
+def _fix_online(
+    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: ClusterContext
 ) -> Repairs:
     data = conf.source.data
-    findings = of_file(context, conf, Severity.ERROR)
-    after = as_it_runs(context, data, running) or (
-        fixed(context, data, findings, cluster) if findings else None
+    findings = file_findings(context, conf, Severity.ERROR)
+    after = match_running(context, data, running) or (
+        apply_fixes(context, data, findings, cluster) if findings else None
     )
     cures = after.cures(context.findings) if after else ()
     if after and cures:
         # If corosync runs with other values, the other nodes may have the right file.
-        other = _from_another(context, cluster) if after.runs else ()
-        yield on_all_nodes(context, after, cures, running, stack, cluster, *other)
+        other = _copy_parts(context, cluster) if after.runs else ()
+        yield change_procedure(context, after, cures, running, stack, cluster, *other)
     elif findings:
         yield context.procedure(
             f"correct {CONF}",
             "hadoctor cannot know the right values",
-            *_from_another(context, cluster),
+            *_copy_parts(context, cluster),
             f"If all nodes have this error, correct {cluster.conf_hint} by hand.",
             cures=findings,
         )
 
 
-def _from_another(context: Context, cluster: Site) -> Iterator[Part]:
+def _copy_parts(context: Context, cluster: ClusterContext) -> Iterator[Part]:
     if cluster.proxmox:
-        yield f"If {SHARED} does not have this error, only run:"
-        yield f"  cp {SHARED} {CONF}"
+        yield f"If {PROXMOX_CONF} does not have this error, only run:"
+        yield f"  cp {PROXMOX_CONF} {CONF}"
     elif cluster.peers:
         yield f"If another node has a {CONF} without this error, copy it from there:"
-        yield script(cluster, copied(cluster, context.targets.corosync))
+        yield script(cluster, peer_copy(cluster, context.targets.corosync))
     else:
         yield "If this node belongs to a larger cluster, copy the file of another node and restart:"
         yield sh(
             "  {} && {} && systemctl stop corosync && {}",
-            _FROM_NODE,
-            _taken(context),
+            _FETCH_CONF,
+            _install(context),
             cluster.start,
         )
 
 
-def of_file(context: Context, conf: CorosyncFile, least: Severity) -> tuple[Reported, ...]:
+def file_findings(context: Context, conf: CorosyncFile, least: Severity) -> tuple[Reported, ...]:
     """Returns the findings that depend only on the text. A new file may not fix the others."""
     source = conf.source
     in_file = [item for item in context.findings if item.finding.at.source.name == source.name]
     in_file = [item for item in in_file if item.severity >= least]
-    check = checker(CONF, chosen((), ()), context.targets)
+    check = make_checker(CONF, select_rules((), ()), context.targets)
     codes = {reported.code for reported in check(source.data).findings} if in_file else set()
     return tuple(item for item in in_file if item.code in codes)
 
 
-def _proposed(
-    context: Context, data: bytes, cures: tuple[Reported, ...], cluster: Site
-) -> Corrected:
+def _best_fix(
+    context: Context, data: bytes, cures: tuple[Reported, ...], cluster: ClusterContext
+) -> ConfFix:
     """Returns the corrected text. Uses the uncertain fixes only if nothing else helps."""
-    after = fixed(context, data, cures, cluster)
-    return after if after.cures(cures) else fixed(context, data, cures, cluster, TRIED)
+    after = apply_fixes(context, data, cures, cluster)
+    return after if after.cures(cures) else apply_fixes(context, data, cures, cluster, ALL_FIXES)
 
 
-def fixed(
+def apply_fixes(
     context: Context,
     data: bytes,
     findings: tuple[Reported, ...],
-    cluster: Site,
-    kinds: frozenset[Applicability] = _POSSIBLE,
-) -> Corrected:
+    cluster: ClusterContext,
+    kinds: frozenset[Applicability] = _AUTOMATIC,
+) -> ConfFix:
     """Returns the text with the fixes of these findings, and with a higher config_version if it is set."""
     # With its path, as some fixes differ on Proxmox VE.
-    check = checker(cluster.conf, chosen((), ()), context.targets)
+    check = make_checker(cluster.conf, select_rules((), ()), context.targets)
     wanted = {(reported.code, reported.severity) for reported in findings}
     before = check(data)
     result = fix(data, check, kinds, lambda item, _, after: (item.code, item.severity) in wanted)
-    return Corrected(data, with_next_version(context, data, result.data), before, result.report)
+    return ConfFix(data, with_next_version(context, data, result.data), before, result.report)
 
 
 def with_next_version(context: Context, data: bytes, after: bytes) -> bytes:
     """Returns the changed text `after`, with a higher config_version than `data` if that has one."""
-    model = model_of(data, context.targets)
+    model = parse_conf(data, context.targets)
     version = model.entry("totem.config_version") if model else None
-    new = model_of(after, context.targets)
+    new = parse_conf(after, context.targets)
     entry = new.entry("totem.config_version") if new else None
     if version and version.number is not None and entry and after != data:
         after = apply(after, [set_value(entry.pair, str(version.number + 1))])
     return after
 
 
-def on_all_nodes(
+def change_procedure(
     context: Context,
-    after: Corrected,
+    after: ConfFix,
     cures: tuple[Reported, ...],
     running: RunningMap,
     stack: Stack,
-    cluster: Site,
+    cluster: ClusterContext,
     *first: Part,
 ) -> Procedure:
-    new = model_of(after.data, context.targets)
+    new = parse_conf(after.data, context.targets)
     change = _change(context, after, needs_of(differences(new, running) if new else ()), cluster)
     procedure = context.procedure(
         f"{'correct' if after.runs else 'change'} {cluster.conf}{'' if cluster.proxmox else ' on all nodes'}",
         SAME_FILE,
         *first,
         *(["If all nodes have this error, correct it on all nodes:"] if first else []),
-        *(certificates := [*_certificates(context, after, stack, cluster)]),
-        *changed(cluster, change),
+        *(certificates := [*_certificate_lines(context, after, stack, cluster)]),
+        *change_online(cluster, change),
         cures=cures,
     )
     # Another host must sign the certificates.
@@ -316,18 +311,20 @@ def needs_of(drift: tuple[Difference, ...]) -> Needs:
     return max([Needs.RELOAD, *(change.needs for change in drift)])
 
 
-def _change(context: Context, after: Corrected, needs: Needs, cluster: Site) -> Change:
-    before, new = (model_of(text, context.targets) for text in (after.old, after.data))
+def _change(context: Context, after: ConfFix, needs: Needs, cluster: ClusterContext) -> ConfChange:
+    before, new = (parse_conf(text, context.targets) for text in (after.old, after.data))
     key = (new_key(new, cluster),) if before and new and _needs_key(before, new) else ()
-    return Change(after.old, after.data, needs, context.targets.corosync, key)
+    return ConfChange(after.old, after.data, needs, context.targets.corosync, key)
 
 
-def _certificates(context: Context, after: Corrected, stack: Stack, cluster: Site) -> Iterator[str]:
+def _certificate_lines(
+    context: Context, after: ConfFix, stack: Stack, cluster: ClusterContext
+) -> Iterator[str]:
     """Yields the lines that create certificates, if the quorum device needs them only with the new file."""
-    before, new = (model_of(text, context.targets) for text in (after.old, after.data))
+    before, new = (parse_conf(text, context.targets) for text in (after.old, after.data))
     tls = "quorum.device.net.tls"
     if cluster.device and not stack.device_certified and before and new:
-        yield from certified(new, cluster) if new.text(tls) != before.text(tls) else ()
+        yield from certificate_lines(new, cluster) if new.text(tls) != before.text(tls) else ()
 
 
 def _needs_key(before: Corosync, new: Corosync) -> bool:
@@ -336,42 +333,42 @@ def _needs_key(before: Corosync, new: Corosync) -> bool:
     return new.crypto.on and not (before.crypto.on and encrypts)
 
 
-def _to_start(
-    context: Context, after: Corrected, cures: tuple[Reported, ...], cluster: Site
+def _start_parts(
+    context: Context, after: ConfFix, cures: tuple[Reported, ...], cluster: ClusterContext
 ) -> Iterator[Part]:
     """Yields the steps for a file that corosync rejects. A node on which it runs has a valid file."""
     if cluster.proxmox:
-        yield f"$ diff {SHARED} {CONF}"
+        yield f"$ diff {PROXMOX_CONF} {CONF}"
         yield "If they differ, use the one from Proxmox VE:"
-        yield f"  cp {SHARED} {CONF} && {cluster.start}"
+        yield f"  cp {PROXMOX_CONF} {CONF} && {cluster.start}"
         yield f"If not, correct {cluster.conf_hint} on a node that has quorum. Then copy it here as above."
         return
     if not cluster.all_nodes:
         yield "This file names no node. Copy the file from one where corosync runs, or from a backup:"
-        yield f"  {_FROM_NODE} && {_taken(context)} && {cluster.start}"
+        yield f"  {_FETCH_CONF} && {_install(context)} && {cluster.start}"
         yield "If there is none, write a new one: hadoctor generate"
         return
     if cluster.peers:
-        yield from started_with_a_copy(context, cluster)
+        yield from copy_and_start(context, cluster)
     if after.cures(cures):
-        change = everywhere(cluster, _change(context, after, Needs.FULL_STOP, cluster))
-        if all(hit.finding.fix and hit.finding.fix.applicability in _POSSIBLE for hit in cures):
+        change = change_offline(cluster, _change(context, after, Needs.FULL_STOP, cluster))
+        if all(hit.finding.fix and hit.finding.fix.applicability in _AUTOMATIC for hit in cures):
             yield "If it runs on no node, change the file on all nodes:"
             yield change
-            yield from _beside_running_nodes(context, after, cluster)
+            yield from _start_here(context, after, cluster)
         else:
             yield "If it runs on no node, this change is probably right. Check it, then change all nodes:"
-            yield change.after_a_decision()
+            yield change.if_decided()
         return
     yield f"If it runs on no node, correct {CONF} here:"
     yield from dict.fromkeys(
         f"  line {hit.finding.at.line}: {hit.finding.fix.title}" for hit in cures if hit.finding.fix
     )
     yield "Then copy it to all nodes and start them:"
-    yield spread(cluster, context.targets.corosync)
+    yield copy_to_all(cluster, context.targets.corosync)
 
 
-def _beside_running_nodes(context: Context, after: Corrected, cluster: Site) -> Iterator[Part]:
+def _start_here(context: Context, after: ConfFix, cluster: ClusterContext) -> Iterator[Part]:
     """Yields a rollout that starts only this node. Nodes that started before the mistake keep running, if
     the gate finds that the corrected file fits their settings."""
     change = _change(context, after, Needs.NOTHING, cluster)
@@ -381,50 +378,50 @@ def _beside_running_nodes(context: Context, after: Corrected, cluster: Site) -> 
         yield Script((), script(cluster, *actions).rollout)
 
 
-def started_with_a_copy(context: Context, cluster: Site) -> tuple[str, Script]:
+def copy_and_start(context: Context, cluster: ClusterContext) -> tuple[str, Script]:
     return (
         "If corosync runs on another node, copy the file from there:",
-        script(cluster, *started_with(cluster, copied(cluster, context.targets.corosync))),
+        script(cluster, *start_with(cluster, peer_copy(cluster, context.targets.corosync))),
     )
 
 
-def _taken(context: Context) -> Command:
-    return sh("{} && mv {} {}", accepted(NEW, context.targets.corosync), NEW, CONF)
+def _install(context: Context) -> Command:
+    return sh("{} && mv {} {}", conf_test_line(NEW_CONF, context.targets.corosync), NEW_CONF, CONF)
 
 
-SECRET = Access(0o400)
+KEY_MODE = Access(0o400)
 
 
 @repairs("SEC005", "SEC006")
-def broken_key(context: Context, corosync: Corosync, stack: Stack, cluster: Site) -> Repairs:
+def get_key(context: Context, corosync: Corosync, stack: Stack, cluster: ClusterContext) -> Repairs:
     """Replaces a missing or truncated key with that of a node on which corosync runs."""
-    if cluster.peers and not _path(corosync).endswith("/"):
+    if cluster.peers and not _key_path(corosync).endswith("/"):
         yield context.procedure(
             "copy the key from another node",
             "the key must come from another node",
-            *_replaced(corosync, stack, cluster),
+            *_replace_key_parts(corosync, stack, cluster),
         )
 
 
-def _replaced(corosync: Corosync, stack: Stack, cluster: Site) -> Iterator[Part]:
-    copy = Install((cluster.local,), _path(corosync), Copied(cluster.peers), access=SECRET)
+def _replace_key_parts(corosync: Corosync, stack: Stack, cluster: ClusterContext) -> Iterator[Part]:
+    copy = Install((cluster.local,), _key_path(corosync), PeerCopy(cluster.peers), access=KEY_MODE)
     if stack.corosync is not None:
         yield script(cluster, copy)
         return
-    yield script(cluster, *started_with(cluster, copy))
+    yield script(cluster, *start_with(cluster, copy))
     yield "If no other node has a usable key, create one for all:"
     down, start = Require(Need.DOWN, cluster.nodes), Start(cluster.nodes, cluster.units)
     yield script(cluster, down, new_key(corosync, cluster), start)
 
 
 @repairs("SEC007")
-def weak_key(context: Context, corosync: Corosync, cluster: Site) -> Repairs:
+def replace_weak_key(context: Context, corosync: Corosync, cluster: ClusterContext) -> Repairs:
     """Creates a new key for all nodes. This can wait until all are online."""
     if not cluster.complete:
         return
     # Tested: corosync 3.1.7 reads the key again at a reload, without losing a member.
     reload = corosync.transport == "knet" and corosync.target.since("3.1")
-    applied = in_effect(
+    applied = activate(
         cluster, Needs.RELOAD if reload else Needs.FULL_STOP, new_key(corosync, cluster)
     )
     yield context.procedure(
@@ -434,56 +431,58 @@ def weak_key(context: Context, corosync: Corosync, cluster: Site) -> Repairs:
     )
 
 
-def new_key(corosync: Corosync, cluster: Site) -> Install:
-    return Install(cluster.nodes, _path(corosync), NewKey(cluster.nodes[0]), access=SECRET)
+def new_key(corosync: Corosync, cluster: ClusterContext) -> Install:
+    return Install(cluster.nodes, _key_path(corosync), NewKey(cluster.nodes[0]), access=KEY_MODE)
 
 
-def _path(corosync: Corosync) -> str:
+def _key_path(corosync: Corosync) -> str:
     return corosync.text("totem.keyfile") or AUTHKEY
 
 
 # Improvements of corosync.conf can wait, so they come last, and only if nothing is broken.
 
-_NOW = ("RUN", "FW")
+_RUNTIME_CODES = ("RUN", "FW")
 
 
-@repairs(*FAMILIES, *_NOW)
-def improvements(
-    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: Site
+@repairs(*CONF_CODES, *_RUNTIME_CODES)
+def improve_conf(
+    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: ClusterContext
 ) -> Repairs:
-    findings = of_file(context, conf, Severity.INFO)
-    if findings and _may_change(context, conf, stack, cluster):
-        after = fixed(context, conf.source.data, findings, cluster)
+    findings = file_findings(context, conf, Severity.INFO)
+    if findings and _can_edit(context, conf, stack, cluster):
+        after = apply_fixes(context, conf.source.data, findings, cluster)
         if cures := after.cures(findings):
-            yield on_all_nodes(context, after, cures, running, stack, cluster)
+            yield change_procedure(context, after, cures, running, stack, cluster)
 
 
-@repairs(*FAMILIES, *_NOW, upgrade=True)
-def before_upgrade(
-    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: Site
+@repairs(*CONF_CODES, *_RUNTIME_CODES, upgrade=True)
+def prepare_upgrade(
+    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: ClusterContext
 ) -> Repairs:
     """Makes all edits for an upgrade in one change, as each change may need a restart."""
     data = conf.source.data
-    cures = tuple(apart([item for item in context.findings if item.finding.at.source.data == data]))
-    if not cures or not _may_change(context, conf, stack, cluster):
+    cures = tuple(
+        non_overlapping([item for item in context.findings if item.finding.at.source.data == data])
+    )
+    if not cures or not _can_edit(context, conf, stack, cluster):
         return
     edits = [edit for cure in cures if cure.finding.fix for edit in cure.finding.fix.edits]
     new = with_next_version(context, data, apply(data, edits))
     # Today's release accepts each fix, but they were not tried together.
-    check = checker(cluster.conf, chosen((), ()), context.targets)
-    after = Corrected(data, new, check(data), check(new))
+    check = make_checker(cluster.conf, select_rules((), ()), context.targets)
+    after = ConfFix(data, new, check(data), check(new))
     if not new_errors(after.before, after.after):
-        yield on_all_nodes(context, after, cures, running, stack, cluster)
+        yield change_procedure(context, after, cures, running, stack, cluster)
 
 
-def _may_change(context: Context, conf: CorosyncFile, stack: Stack, cluster: Site) -> bool:
+def _can_edit(context: Context, conf: CorosyncFile, stack: Stack, cluster: ClusterContext) -> bool:
     """Returns whether the cluster is healthy enough for an optional change of corosync.conf."""
     broken = any(
         reported.severity is Severity.ERROR
         if reported.finding.at.source is conf.source
-        else reported.severity >= Severity.WARNING and reported.code.startswith(_NOW)
+        else reported.severity >= Severity.WARNING and reported.code.startswith(_RUNTIME_CODES)
         for reported in context.related
     )
-    if broken or not cluster.complete or not reads_it(stack):
+    if broken or not cluster.complete or not reads_conf(stack):
         return False
     return conf.source.name == CONF and context.world.read(CONF) == conf.source.data

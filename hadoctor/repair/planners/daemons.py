@@ -15,31 +15,31 @@ from hadoctor.model.corosync import CorosyncFile
 from hadoctor.phrase import is_masked
 from hadoctor.repair.plan import unchanged_since_failed_start
 from hadoctor.repair.planners.conf_change import check_conf_quietly
-from hadoctor.repair.planners.corosync_conf import started_with_a_copy
-from hadoctor.repair.planners.host import executable
+from hadoctor.repair.planners.corosync_conf import copy_and_start
+from hadoctor.repair.planners.host import chmod_exec
 from hadoctor.repair.planners.script import (
-    Writer,
-    all_stopped,
-    emptied,
-    here,
-    in_turn,
+    ShellWriter,
+    drain_restart,
+    make_rollout,
     remote,
-    rollout,
+    restart_all,
+    restart_each,
+    run_local,
     script,
     unmask,
 )
-from hadoctor.repair.planners.site import Site
-from hadoctor.repair.planners.systemd import RELOAD, UnitState, forget_failure
+from hadoctor.repair.planners.site import ClusterContext
+from hadoctor.repair.planners.systemd import RELOAD, UnitState, reset_failed
 from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
 from hadoctor.repair.rollout.actions import (
     CONF,
     Action,
-    Edited,
     Execute,
     Install,
     Need,
     Require,
     Start,
+    TextEdit,
     WhileStopped,
 )
 from hadoctor.repair.step import Disruption, Run, Step
@@ -50,59 +50,59 @@ PROGRAMS = {
     "corosync-qdevice": "/usr/sbin/corosync-qdevice",
     "pacemaker": "/usr/sbin/pacemakerd",
 }
-_RISK = (
+_JOIN_RISK = (
     "the node joins the cluster, which may move resources to it or fence it; an undo does not stop the"
     " services"
 )
-_ERRORS = ("COR", "TOT", "NET", "QUO", "FW", "CLU", "SYS", "SEC005", "SEC006", "FEN006", "FEN023")
+_BLOCKERS = ("COR", "TOT", "NET", "QUO", "FW", "CLU", "SYS", "SEC005", "SEC006", "FEN006", "FEN023")
 """Errors of these rules may separate the node from the others, or prevent the start of the daemons."""
-_ALONE = ("QUO004", "PCM010")
+_ISOLATING = ("QUO004", "PCM010")
 """With these findings, a node that is alone believes that it may fence the others."""
-_PEERS = ("RUN002", "RUN004")
+_PEER_CODES = ("RUN002", "RUN004")
 """Findings that some nodes are not members, according to a running corosync."""
-_NO_MATTER = ("QUO005",)
+_IGNORED_CODES = ("QUO005",)
 """A design error that the start does not make worse."""
-_STARTED = ("RUN017", "RUN018", "RUN021")
+_STARTABLE_CODES = ("RUN017", "RUN018", "RUN021")
 """Findings about daemons that can simply be started, unlike qdevice without certificates (RUN022)."""
-_DOWN = (*_STARTED, "RUN020", "RUN022")
-_UNKNOWN = "hadoctor cannot know how it is started here"
-_ARMS = "this also starts SBD, which arms the watchdog"
-_FOREIGN = "corosync was not started by systemd, which would start another one"
+_DOWN_CODES = (*_STARTABLE_CODES, "RUN020", "RUN022")
+_NO_UNIT = "hadoctor cannot know how it is started here"
+_STARTS_SBD = "this also starts SBD, which arms the watchdog"
+_NOT_BY_SYSTEMD = "corosync was not started by systemd, which would start another one"
 
 
-@repairs("RUN001", *_ERRORS, *_ALONE, *_PEERS)
-def start(
-    context: Context, stack: Stack, services: Services, cluster: Site, log: Log | Unknown
+@repairs("RUN001", *_BLOCKERS, *_ISOLATING, *_PEER_CODES)
+def start_daemons(
+    context: Context, stack: Stack, services: Services, cluster: ClusterContext, log: Log | Unknown
 ) -> Repairs:
     """Starts stopped daemons; never stops or restarts one. A node that starts alone and believes that it
     has quorum fences the others: if that is possible, a human gets a procedure instead."""
-    down = context.coded(*_STARTED)
-    names = [name for name in _wanted(stack) if _is_down(name, down)]
+    down = context.with_code(*_STARTABLE_CODES)
+    names = [name for name in _stopped_daemons(stack) if _is_down(name, down)]
     if not names:
         return
     units = [unit for name in names if (unit := services.get(name)) is not None]
     cures = tuple(hit for hit in down if any(daemon(name) in hit.finding.about for name in names))
-    why = _against(context, stack, services, units) if services.systemd else _UNKNOWN
+    why = _objection(context, stack, services, units) if services.systemd else _NO_UNIT
     if len(units) < len(names) or why:
-        actions = tuple(_starting(cluster, names, units)) if why not in ("", _UNKNOWN) else ()
-        commands = (*_before_start(names, units, why), *Writer(cluster).all_of(actions))
-        procedure = _by_hand(context, names, commands, cures, why or _UNKNOWN)
+        actions = tuple(_actions(cluster, names, units)) if why not in ("", _NO_UNIT) else ()
+        commands = (*_before_start(names, units, why), *ShellWriter(cluster).commands(actions))
+        procedure = _start_procedure(context, names, commands, cures, why or _NO_UNIT)
         startable = services.systemd and len(units) == len(names)
-        safe = startable and _safe_with_company(context, stack, services, units)
-        yield _with_company(procedure, names, actions, cluster) if safe else procedure
+        safe = startable and _is_safe_with_peers(context, stack, services, units)
+        yield _with_rollout(procedure, names, actions, cluster) if safe else procedure
         return
-    if stack.corosync is None and cluster.peers and _outdated(log):
+    if stack.corosync is None and cluster.peers and _is_conf_outdated(log):
         yield context.procedure(
             f"copy the newer {CONF} of the cluster",
             "corosync exits as long as its config_version is lower than that of another node",
-            *started_with_a_copy(context, cluster),
+            *copy_and_start(context, cluster),
             cures=cures,
         )
         return
     steps: list[Step] = []
     for unit in units:
         state = UnitState(unit.state, unit.active, unit.result)
-        steps += forget_failure(unit.name, state)
+        steps += reset_failed(unit.name, state)
     steps += [Run(("systemctl", "start", name), limit=60.0) for name in names]
     only_qdevice = names == ["corosync-qdevice"]
     yield context.repair(
@@ -110,50 +110,50 @@ def start(
         *steps,
         cures=cures,
         disruption=Disruption.RESTART if only_qdevice else Disruption.FAILOVER,
-        risk="the vote of the quorum device counts from then on" if only_qdevice else _RISK,
+        risk="the vote of the quorum device counts from then on" if only_qdevice else _JOIN_RISK,
         # The first election alone may take twenty seconds.
         settle=90.0,
     )
 
 
-def _safe_with_company(
+def _is_safe_with_peers(
     context: Context, stack: Stack, services: Services, units: list[Service]
 ) -> bool:
     """Returns whether a start is safe once the units are unmasked and the other nodes are running."""
     relaxed = context._replace(
-        related=tuple(item for item in context.related if item.code not in _ALONE)
+        related=tuple(item for item in context.related if item.code not in _ISOLATING)
     )
     usable = [unit._replace(state="disabled") if unit.state == "masked" else unit for unit in units]
-    return _against(relaxed, stack, services, usable) in ("", _ARMS) and not _findings(
+    return _objection(relaxed, stack, services, usable) in ("", _STARTS_SBD) and not _blocker(
         relaxed, stack
     )
 
 
-def _starting(cluster: Site, names: list[str], units: list[Service]) -> Iterator[Action]:
+def _actions(cluster: ClusterContext, names: list[str], units: list[Service]) -> Iterator[Action]:
     if any(unit.drop_ins or unit.refused for unit in units):
         yield Execute((cluster.local,), RELOAD, RELOAD)
     yield from (unmask(cluster, unit.name) for unit in units if unit.state.startswith("masked"))
     yield Start((cluster.local,), tuple(names))
 
 
-def _with_company(
-    procedure: Procedure, names: list[str], actions: tuple[Action, ...], cluster: Site
+def _with_rollout(
+    procedure: Procedure, names: list[str], actions: tuple[Action, ...], cluster: ClusterContext
 ) -> Procedure:
     """Adds a rollout, which checks what the procedure leaves to a human: whether the other nodes run."""
     members = tuple(sorted(cluster.peers)) if "corosync" in names else cluster.nodes
-    start = rollout(cluster, Require(Need.MEMBERS, members), *actions)
+    start = make_rollout(cluster, Require(Need.MEMBERS, members), *actions)
     title = f"start {' and '.join(names)} on {cluster.local}"
-    return procedure._replace(rollouts=(start,) if start and cluster.peers else (), deed=title)
+    return procedure._replace(rollouts=(start,) if start and cluster.peers else (), job_title=title)
 
 
-def _outdated(log: Log | Unknown) -> bool:
+def _is_conf_outdated(log: Log | Unknown) -> bool:
     return isinstance(log, Log) and any(
         symptom.kind == "config-version" and not log.conf_changed_after(symptom)
         for symptom in log.symptoms
     )
 
 
-def _wanted(stack: Stack) -> Iterator[str]:
+def _stopped_daemons(stack: Stack) -> Iterator[str]:
     """Yields the daemons that are not running, in the order in which they start."""
     if stack.corosync is None:
         yield "corosync"
@@ -169,7 +169,7 @@ def _is_down(name: str, findings: tuple[Reported, ...]) -> bool:
     return daemon(name) in down or (name == "pacemaker" and daemon("corosync") in down)
 
 
-def _against(context: Context, stack: Stack, services: Services, units: list[Service]) -> str:
+def _objection(context: Context, stack: Stack, services: Services, units: list[Service]) -> str:
     for unit in units:
         if unit.state in ("masked", "masked-runtime"):
             return is_masked(unit.name)
@@ -184,13 +184,13 @@ def _against(context: Context, stack: Stack, services: Services, units: list[Ser
         return "pacemakerd still runs: it would give up when corosync starts without it"
     corosync, sbd = services.get("corosync"), services.get("sbd")
     if stack.corosync is not None and corosync is not None and corosync.active != "active":
-        return _FOREIGN
+        return _NOT_BY_SYSTEMD
     if stack.sbd is not None or (sbd is not None and sbd.enabled):
-        return _ARMS
-    return _findings(context, stack) or _failed_before(context.world, units)
+        return _STARTS_SBD
+    return _blocker(context, stack) or _repeated_failure(context.world, units)
 
 
-def _failed_before(world: World, units: list[Service]) -> str:
+def _repeated_failure(world: World, units: list[Service]) -> str:
     started = {f"{unit.name}.service" for unit in units}
     for unit in units:
         if failed := [name for name in unit.failed_requirements if name not in started]:
@@ -204,14 +204,14 @@ def _failed_before(world: World, units: list[Service]) -> str:
     return ""
 
 
-def _findings(context: Context, stack: Stack) -> str:
+def _blocker(context: Context, stack: Stack) -> str:
     for reported in context.related:
-        blocks = reported.severity is Severity.ERROR and reported.within(_ERRORS)
-        blocks = blocks or reported.finding.blocks is not None or reported.code in _ALONE
+        blocks = reported.severity is Severity.ERROR and reported.within(_BLOCKERS)
+        blocks = blocks or reported.finding.blocks is not None or reported.code in _ISOLATING
         if stack.corosync is not None:
             hangs = reported.within(("RUN001",)) and reported.severity is Severity.ERROR
-            blocks = blocks or hangs or reported.within(_PEERS)
-        if blocks and reported.code not in (*_NO_MATTER, *_DOWN):
+            blocks = blocks or hangs or reported.within(_PEER_CODES)
+        if blocks and reported.code not in (*_IGNORED_CODES, *_DOWN_CODES):
             return str(reported)
     if stack.corosync is None:
         result = check_conf_quietly(context.world, context.targets.corosync)
@@ -229,13 +229,13 @@ def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[
     corosync from outside systemd alone, and resets every unit that it starts."""
     if "corosync" in names:
         yield "corosync -t"
-    if why == _FOREIGN:
+    if why == _NOT_BY_SYSTEMD:
         yield "corosync-cfgtool -H"
     failed = (unit.name for unit in units if unit.result == "start-limit-hit")
     yield from (sh("systemctl reset-failed -- {}", name) for name in failed)
 
 
-def _by_hand(
+def _start_procedure(
     context: Context,
     names: list[str],
     lines: tuple[str, ...],
@@ -247,11 +247,11 @@ def _by_hand(
     return context.procedure(
         f"start {' and '.join(names)} on this node",
         why,
-        *(sh("$ {}", line) for name in names for line in executable(context.world, PROGRAMS[name])),
+        *(sh("$ {}", line) for name in names for line in chmod_exec(context.world, PROGRAMS[name])),
         "Start only if the reason above is resolved or acceptable,"
         f" and another node shows a healthy cluster ({status}):",
         *(f"  {command}" for command in lines),
-        *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _UNKNOWN else []),
+        *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _NO_UNIT else []),
         "$ corosync-quorumtool -s",
         cures=cures,
     )
@@ -262,7 +262,7 @@ _CONTINUE = ("systemctl", "kill", "--signal=CONT", "pacemaker")
 
 
 @repairs("RUN023")
-def suspended(context: Context, stack: Stack, cluster: Site) -> Repairs:
+def resume_daemons(context: Context, stack: Stack, cluster: ClusterContext) -> Repairs:
     """Resumes suspended Pacemaker daemons. If another daemon is suspended, the node is lost in seconds."""
     for process in stack.processes:
         cures = context.about(daemon(process.full_name))
@@ -271,13 +271,15 @@ def suspended(context: Context, stack: Stack, cluster: Site) -> Repairs:
                 f"let {process.full_name} continue",
                 "somebody may have suspended it on purpose",
                 "If nobody is debugging it:",
-                here(cluster, _CONTINUE).after_a_check(),
+                run_local(cluster, _CONTINUE).if_checked(),
                 cures=cures,
             )
 
 
 @repairs("RUN103")
-def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, cluster: Site) -> Repairs:
+def reset_votes(
+    context: Context, quorum: QuorumState, conf: CorosyncFile, cluster: ClusterContext
+) -> Repairs:
     """Resets the expected votes if all nodes are members and have the same file, and so nodelist."""
     if cluster.complete and conf.source.name == CONF:
         expect, text = ("corosync-quorumtool", "-e"), conf.source.data
@@ -287,7 +289,7 @@ def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, cluster: Si
             script(
                 cluster,
                 Require(Need.MEMBERS, cluster.nodes),
-                Install(cluster.nodes, CONF, Edited(text, text)),
+                Install(cluster.nodes, CONF, TextEdit(text, text)),
                 Execute(
                     cluster.nodes[:1], (*expect, str(quorum.total)), (*expect, str(quorum.expected))
                 ),
@@ -296,11 +298,11 @@ def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, cluster: Si
 
 
 @repairs("RUN001")
-def one_node(context: Context, stack: Stack, cluster: Site) -> Repairs:
+def restart_node(context: Context, stack: Stack, cluster: ClusterContext) -> Repairs:
     """Restarts the cluster on this node if corosync and pacemakerd run, but a part of them does not."""
     if stack.corosync is None or stack.pacemaker is None:
         return
-    cures = context.coded("RUN019", "RUN020", "RUN024", "RUN025")
+    cures = context.with_code("RUN019", "RUN020", "RUN024", "RUN025")
     if not cures:
         return
     name = cluster.uname(cluster.local)
@@ -314,7 +316,7 @@ def one_node(context: Context, stack: Stack, cluster: Site) -> Repairs:
             "Only do this if the other nodes have quorum without this one. Otherwise all services stop:",
             *("$ " + remote(sh("corosync-quorumtool -s"), peer) for peer in helpers),
             "If they do:",
-            script(cluster, WhileStopped((cluster.local,), cluster.units)).after_a_decision(),
+            script(cluster, WhileStopped((cluster.local,), cluster.units)).if_decided(),
             cures=cures,
         )
         return
@@ -325,24 +327,24 @@ def one_node(context: Context, stack: Stack, cluster: Site) -> Repairs:
         why,
         f"{helper} must have a fence device for {name}:",
         "$ " + remote(sh("stonith_admin --list {}", name), helper),
-        script(cluster, *members, emptied(cluster, cluster.local), tool_node=helper),
+        script(cluster, *members, drain_restart(cluster, cluster.local), tool_node=helper),
         cures=cures,
     )
 
 
 @repairs("RUN016")
-def cut_off(context: Context, stack: Stack, cluster: Site) -> Repairs:
+def restart_corosync(context: Context, stack: Stack, cluster: ClusterContext) -> Repairs:
     """Restarts corosync for new addresses. That affects no other node, unless another link works."""
     local, member = (cluster.local,), cluster.complete and bool(cluster.peers)
     actions: tuple[Action, ...] = Require(Need.OUTSIDE, local), WhileStopped(local, cluster.units)
     if member:
-        restart = in_turn(cluster, local) if cluster.can_spare_a_node else all_stopped(cluster)
+        restart = restart_each(cluster, local) if cluster.can_spare_a_node else restart_all(cluster)
         actions = Require(Need.MEMBERS, cluster.nodes), *restart
     stops = stack.pacemaker is not None and not member
     yield context.procedure(
         "restart corosync on this node",
         "it stops the services on this node" if stops else "it stops corosync",
         "First correct the addresses of this node in /etc/hosts or corosync.conf. Then:",
-        script(cluster, *actions).after_a_check(),
+        script(cluster, *actions).if_checked(),
         "$ corosync-cfgtool -s",
     )

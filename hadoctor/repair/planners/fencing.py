@@ -31,19 +31,18 @@ from hadoctor.model.pacemaker.fencing import (
     effective_timeout,
     fence_devices,
     fencing_timeout,
-    read,
+    read_sbd_config,
     watchdog_timeout,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import IF_WANTED, is_masked
-from hadoctor.repair.planners.script import all_stopped, in_turn, on_all, script, while_stopped
-from hadoctor.repair.planners.site import Site
-from hadoctor.repair.planners.systemd import RELOAD, enable, framed
+from hadoctor.repair.planners.script import on_all, restart_all, restart_each, script, while_stopped
+from hadoctor.repair.planners.site import ClusterContext
+from hadoctor.repair.planners.systemd import RELOAD, and_reload, enable
 from hadoctor.repair.procedure import Context, Part, Repairs, repairs
 from hadoctor.repair.rollout.actions import (
-    DROP_IN,
+    SBD_DROP_IN,
     Action,
-    Edited,
     Execute,
     Expect,
     Install,
@@ -51,6 +50,7 @@ from hadoctor.repair.rollout.actions import (
     Require,
     SetProperty,
     Start,
+    TextEdit,
     WhileStopped,
 )
 from hadoctor.repair.step import Argv, Disruption, Run
@@ -58,7 +58,7 @@ from hadoctor.source import Source
 
 
 @repairs("RUN008", "RUN004")
-def failing(
+def fence_by_hand(
     context: Context, state: ClusterState, history: FenceHistory, devices: FenceDevices | Unknown
 ) -> Repairs:
     """Plans for a node whose fencing fails. That is urgent: its services stay down until it is fenced."""
@@ -84,12 +84,12 @@ def failing(
 
 
 @repairs("FEN001", "FEN002", "QUO005", "FEN027", "RUN", "FW")
-def fencing(
+def set_up_fencing(
     context: Context,
     pacemaker: Pacemaker,
     corosync: Corosync | Unknown,
     state: ClusterState | Unknown,
-    cluster: Site,
+    cluster: ClusterContext,
 ) -> Repairs:
     """Sets up and tests fencing, once everything else works: it is slow and restarts each node once."""
     runtime = ("RUN", "FW")
@@ -106,26 +106,30 @@ def fencing(
     yield context.procedure(
         "set up fencing" if not pacemaker.fence_devices else "test fencing, then turn it on",
         "only somebody at the machines can see whether the right one is switched off",
-        *(() if pacemaker.fence_devices else _new(cluster.shell, known)),
+        *(() if pacemaker.fence_devices else _new_device_lines(cluster.shell, known)),
         "Each node needs a device that another node can use:",
         *(sh("$ stonith_admin --list {}", name) for name in known),
         "At a quiet time, fence each node once from another node, and check that the right machine restarts:",
         f"  {cluster.shell.standby('NODE')} && crm_resource --wait && stonith_admin --reboot NODE",
         "When it has rejoined the cluster, and before you test the next node:",
         f"  {cluster.shell.online('NODE')}",
-        *(_on(cluster.shell, pacemaker) if pacemaker.fencing is False else ()),
+        *(_enable_lines(cluster.shell, pacemaker) if pacemaker.fencing is False else ()),
         cures=cures,
     )
 
 
-def _on(shell: Shell, pacemaker: Pacemaker) -> Iterator[str]:
+def _enable_lines(shell: Shell, pacemaker: Pacemaker) -> Iterator[str]:
     # The property has two names; use the one that is set.
-    name = pacemaker.fencing_switch.name if pacemaker.fencing_switch else "stonith-enabled"
+    name = (
+        pacemaker.fencing_enabled_setting.name
+        if pacemaker.fencing_enabled_setting
+        else "stonith-enabled"
+    )
     yield "When that works for all nodes:"
     yield f"  {shell.set_property(name, 'true')}"
 
 
-def _new(shell: Shell, names: list[str]) -> Iterator[str]:
+def _new_device_lines(shell: Shell, names: list[str]) -> Iterator[str]:
     yield "Choose the agent for your hardware:"
     yield "$ crm_resource --list-agents stonith"
     if shell is Shell.NONE:
@@ -136,25 +140,25 @@ def _new(shell: Shell, names: list[str]) -> Iterator[str]:
 
 
 _LOGIND_FILE = "/etc/systemd/logind.conf.d/99-hadoctor.conf"
-_IGNORE = b"# hadoctor:FEN024\n[Login]\nHandlePowerKey=ignore\n"
-_AGAIN = ("systemctl", "kill", "--kill-who=main", "--signal=HUP", "systemd-logind.service")
+_LOGIND_TEXT = b"# hadoctor:FEN024\n[Login]\nHandlePowerKey=ignore\n"
+_RELOAD_LOGIND = ("systemctl", "kill", "--kill-who=main", "--signal=HUP", "systemd-logind.service")
 """Makes logind reload its files; it keeps its sessions."""
 _IGNORE_POWER_KEY = "make systemd-logind ignore the power button"
-_RISK = (
+_POWER_KEY_RISK = (
     "pressing the power button no longer shuts the host down; holding it for some seconds still cuts"
     " the power"
 )
 
 
 @repairs("FEN024")
-def ignored(context: Context, key: PowerKey) -> Repairs:
+def ignore_power_key(context: Context, key: PowerKey) -> Repairs:
     """Makes logind ignore the power button on a host that is fenced through its management board."""
     if key.action == "ignore":
         yield context.repair(
             "reload the configuration of systemd-logind",
-            Run(_AGAIN),
+            Run(_RELOAD_LOGIND),
             disruption=Disruption.RELOAD,
-            risk=_RISK,
+            risk=_POWER_KEY_RISK,
         )
         return
     drop_in = os.path.dirname(key.origin).endswith(".d") and os.path.basename(key.origin)
@@ -163,14 +167,14 @@ def ignored(context: Context, key: PowerKey) -> Repairs:
             _IGNORE_POWER_KEY,
             f"{key.origin} overrides the setting",
             sh("$ {} -- {}    # HandlePowerKey=ignore", EDITOR, key.origin),
-            sh("$ {}", _AGAIN),
+            sh("$ {}", _RELOAD_LOGIND),
         )
         return
     yield context.repair(
         _IGNORE_POWER_KEY,
-        *framed(_AGAIN, *context.new_file(_LOGIND_FILE, _IGNORE)),
+        *and_reload(_RELOAD_LOGIND, *context.new_file(_LOGIND_FILE, _LOGIND_TEXT)),
         disruption=Disruption.RELOAD,
-        risk=_RISK,
+        risk=_POWER_KEY_RISK,
     )
 
 
@@ -179,23 +183,23 @@ def ignored(context: Context, key: PowerKey) -> Repairs:
 _MODULES_FILE = "/etc/modules-load.d/hadoctor-watchdog.conf"
 _SOFTDOG = b"# hadoctor:FEN023\nsoftdog\n"
 _START_SBD = "start sbd together with corosync"
-_LOADED = "load softdog at boot"
+_LOAD_SOFTDOG = "load softdog at boot"
 _UNPROTECTED = "the cluster must restart here, because without sbd nothing resets this node"
 
 
 @repairs("FEN005")
-def at_boot(
+def enable_sbd(
     context: Context,
     services: Services,
     watchdogs: Watchdogs | Unknown,
     disks: SbdDisks | Unknown,
-    cluster: Site,
+    cluster: ClusterContext,
 ) -> Repairs:
     cures = context.about(thing.unit("sbd"))
     unit = services.get("sbd")
     if not cures or unit is None or not services.systemd:
         return
-    why = _against(watchdogs, disks)
+    why = _sbd_objection(watchdogs, disks)
     if unit.masked or why:
         if why not in ("", _UNPROTECTED):
             hint = "Fix that first: otherwise neither sbd nor Pacemaker starts. Then, on this node:"
@@ -224,7 +228,7 @@ def at_boot(
         )
 
 
-def _against(watchdogs: Watchdogs | Unknown, disks: SbdDisks | Unknown) -> str:
+def _sbd_objection(watchdogs: Watchdogs | Unknown, disks: SbdDisks | Unknown) -> str:
     """Returns why sbd could not start, and would keep Pacemaker from starting."""
     if isinstance(watchdogs, Unknown) or not watchdogs.found:
         return "sbd would not start without a watchdog, and Pacemaker would not start without sbd"
@@ -239,7 +243,7 @@ def _against(watchdogs: Watchdogs | Unknown, disks: SbdDisks | Unknown) -> str:
 
 
 @repairs("FEN022")
-def time_to_start(
+def raise_start_timeout(
     context: Context, services: Services, settings: SbdFile, disks: SbdDisks | Unknown
 ) -> Repairs:
     cures = context.about(thing.unit("sbd"))
@@ -247,15 +251,15 @@ def time_to_start(
     wait = settings.sbd.delay(before.msgwait if before is not None else None)
     if not cures or not wait or not services.systemd:
         return
-    if not context.exists(DROP_IN):
+    if not context.exists(SBD_DROP_IN):
         yield context.repair(
             "raise the start timeout of sbd above its start delay",
-            *framed(RELOAD, *context.new_file(DROP_IN, start_timeout(wait))),
+            *and_reload(RELOAD, *context.new_file(SBD_DROP_IN, timeout_drop_in(wait))),
             cures=cures,
         )
 
 
-def start_timeout(delay: int) -> bytes:
+def timeout_drop_in(delay: int) -> bytes:
     """Returns the drop-in with a timeout of the delay plus a fifth, as in crmsh, but at least plus 30 s."""
     seconds = delay + max(30, -(-delay // 5))
     return f"# hadoctor:FEN022\n[Service]\nTimeoutStartSec={seconds}\n".encode()
@@ -268,7 +272,7 @@ def softdog_at_boot(context: Context, softdog: Softdog) -> Repairs:
         return
     if softdog.denied or context.exists(_MODULES_FILE):
         yield context.procedure(
-            _LOADED,
+            _LOAD_SOFTDOG,
             f"{softdog.denied} prevents it, probably on purpose"
             if softdog.denied
             else f"{_MODULES_FILE} exists but does not load it",
@@ -281,11 +285,11 @@ def softdog_at_boot(context: Context, softdog: Softdog) -> Repairs:
             cures=cures,
         )
         return
-    yield context.repair(_LOADED, *context.new_file(_MODULES_FILE, _SOFTDOG), cures=cures)
+    yield context.repair(_LOAD_SOFTDOG, *context.new_file(_MODULES_FILE, _SOFTDOG), cures=cures)
 
 
 @repairs("FEN023")
-def watchdog(context: Context) -> Repairs:
+def set_up_watchdog(context: Context) -> Repairs:
     """Asks for a watchdog. Only somebody who knows the machine can choose the driver."""
     if any(isinstance(reported.finding.data, Watchdogs) for reported in context.findings):
         yield context.procedure(
@@ -298,43 +302,41 @@ def watchdog(context: Context) -> Repairs:
         )
 
 
-_LEAST = 15
+_DEFAULT_TIMEOUT = 15
 """Watchdog timeout in seconds if no disk has one. sbd's default of 5 is short for a network disk."""
-_STORED = ("env", "CIB_file=/var/lib/pacemaker/cib/cib.xml", "crm_attribute")
+_EDIT_STORED_CIB = ("env", "CIB_file=/var/lib/pacemaker/cib/cib.xml", "crm_attribute")
 
 
 @repairs("RUN011")
-def blank(context: Context, disks: SbdDisks, cluster: Site) -> Repairs:
+def initialize_disks(context: Context, disks: SbdDisks, cluster: ClusterContext) -> Repairs:
     """Initializes blank disks. Nothing identifies them, and a wrong name would erase another disk."""
     lost = [disk for disk in disks.disks if disk.blank]
     cures = tuple(cure for cure in context.findings if cure.finding.data in lost)
     if not cures:
         return
-    timeout = disks.first.watchdog if disks.first is not None else _LEAST
+    timeout = disks.first.watchdog if disks.first is not None else _DEFAULT_TIMEOUT
     paths = [disk.path for disk in lost]
     checks = (Expect(cluster.nodes, ("test", "-b", path)) for path in paths)
-    write = Execute((cluster.local,), create(paths, timeout, 2 * timeout))
+    write = Execute((cluster.local,), sbd_create(paths, timeout, 2 * timeout))
     yield context.procedure(
         "initialize the SBD disk",
         "it erases the disks and stops the cluster on all nodes",
         "Are these the SBD disks, and are they the same on all nodes?",
         "$ " + on_all(cluster.local, cluster.all_nodes, sh("lsblk --fs -- {}", paths)),
         "Only if they are, on one node:",
-        script(
-            cluster, *checks, WhileStopped(cluster.nodes, cluster.units, (write,))
-        ).after_a_decision(),
+        script(cluster, *checks, WhileStopped(cluster.nodes, cluster.units, (write,))).if_decided(),
         sh("  sbd {} list    # must list all nodes", [sh("-d {}", path) for path in paths]),
         cures=cures,
     )
 
 
-def create(paths: Sequence[str], watchdog: int, msgwait: int) -> Argv:
+def sbd_create(paths: Sequence[str], watchdog: int, msgwait: int) -> Argv:
     named = (word for path in paths for word in ("-d", path))
     return "sbd", *named, "-1", str(watchdog), "-4", str(msgwait), "create"
 
 
 @repairs("FEN006")
-def without(context: Context, stack: Stack, cluster: Site) -> Repairs:
+def decide_on_sbd(context: Context, stack: Stack, cluster: ClusterContext) -> Repairs:
     """Plans for a watchdog timeout without SBD: Pacemaker then stops on all nodes, and its tools fail."""
     # A timeout that is only too short has an edit as its fix.
     cures = tuple(
@@ -347,28 +349,28 @@ def without(context: Context, stack: Stack, cluster: Site) -> Repairs:
         "decide whether the cluster uses SBD",
         "hadoctor cannot know whether it should",
         "If it should, set up a watchdog and enable sbd on each node.",
-        *_without(stack, SetProperty(option, ""), cluster),
+        *_delete_parts(stack, SetProperty(option, ""), cluster),
         cures=cures,
     )
 
 
-def _without(stack: Stack, delete: SetProperty, cluster: Site) -> Iterator[Part]:
+def _delete_parts(stack: Stack, delete: SetProperty, cluster: ClusterContext) -> Iterator[Part]:
     if stack.pacemaker is not None:
         yield "If not:"
-        yield script(cluster, delete).after_a_decision()
+        yield script(cluster, delete).if_decided()
         return
     yield "If not, delete the property on all nodes. This stops if Pacemaker runs on one:"
-    yield script(cluster, *in_stored_cib(cluster, delete)).after_a_decision()
+    yield script(cluster, *in_stored_cib(cluster, delete)).if_decided()
 
 
-def in_stored_cib(cluster: Site, *changes: SetProperty) -> Iterator[Action]:
+def in_stored_cib(cluster: ClusterContext, *changes: SetProperty) -> Iterator[Action]:
     """Yields actions that edit the CIB on disk, for a property that stops Pacemaker on all nodes."""
     yield Expect(
         cluster.nodes, ("systemctl", "show", "--property=MainPID", "pacemaker"), "MainPID=0"
     )
     for name, value in changes:
         change = ("--update", value) if value else ("--delete",)
-        yield Execute(cluster.nodes, (*_STORED, "--name", name, *change))
+        yield Execute(cluster.nodes, (*_EDIT_STORED_CIB, "--name", name, *change))
     yield Start(cluster.nodes, cluster.units)
 
 
@@ -380,25 +382,25 @@ _MARGIN = 20
 
 
 @repairs("FEN018", "FEN021")
-def headers(
+def correct_headers(
     context: Context,
     disks: SbdDisks,
     settings: SbdFile | Unknown,
     pacemaker: Pacemaker | Unknown,
     services: Services | Unknown,
-    cluster: Site,
+    cluster: ClusterContext,
 ) -> Repairs:
     """Corrects the timeouts in the headers of the SBD disks, which override those in the settings."""
     if not disks.usable:
         return
-    timeout = max(*(disk.watchdog for disk in disks.usable), *_wanted(context, "FEN021"), 0)
+    timeout = max(*(disk.watchdog for disk in disks.usable), *_wanted_seconds(context, "FEN021"), 0)
     before: list[Action] = []
     if isinstance(pacemaker, Pacemaker):
-        before += _waiting_for(pacemaker, timeout, 2 * timeout)
+        before += _raise_timeouts(pacemaker, timeout, 2 * timeout)
     if isinstance(settings, SbdFile):
         delay = settings.sbd.delay(2 * timeout) or 0
         if delay > (settings.sbd.delay(disks.usable[0].msgwait) or 0):
-            before += _allowing(context, delay, pacemaker, services, cluster)
+            before += _allow_delay(context, delay, pacemaker, services, cluster)
     cluster = cluster._replace(tied=True)
     rewrite = script(
         cluster,
@@ -408,26 +410,24 @@ def headers(
             for disk in disks.usable
         ),
         *before,
-        *all_stopped(cluster, *_rewritten(disks.usable, timeout, cluster)),
+        *restart_all(cluster, *_rewrite(disks.usable, timeout, cluster)),
     )
-    owned = disks.usable == disks.disks and all(_is_ours(disk, cluster) for disk in disks.disks)
+    owned = disks.usable == disks.disks and all(_is_private(disk, cluster) for disk in disks.disks)
     devices = (
-        [*_own_timeouts(pacemaker, 2 * timeout, cluster)]
-        if isinstance(pacemaker, Pacemaker)
-        else []
+        [*_per_device(pacemaker, 2 * timeout, cluster)] if isinstance(pacemaker, Pacemaker) else []
     )
     yield context.procedure(
         "correct the timeouts on the SBD disks",
         "it erases the disks and stops the cluster on all nodes",
         *devices,
         "Only if no other cluster uses these disks:",
-        rewrite.after_a_check()
+        rewrite.if_checked()
         if owned and isinstance(pacemaker, Pacemaker) and not devices
-        else rewrite.after_a_decision(),
+        else rewrite.if_decided(),
     )
 
 
-def _own_timeouts(pacemaker: Pacemaker, msgwait: int, cluster: Site) -> Iterator[str]:
+def _per_device(pacemaker: Pacemaker, msgwait: int, cluster: ClusterContext) -> Iterator[str]:
     """Yields lines that raise a device's own timeout. No property does that, and a rollout must not."""
     needed = -(-6 * msgwait // 5)
     for device in fence_devices(pacemaker):
@@ -437,64 +437,66 @@ def _own_timeouts(pacemaker: Pacemaker, msgwait: int, cluster: Site) -> Iterator
             yield "$ " + cluster.shell.set_fence_parameter(device.id, name, str(needed))
 
 
-def _is_ours(disk: SbdDisk, cluster: Site) -> bool:
+def _is_private(disk: SbdDisk, cluster: ClusterContext) -> bool:
     """Returns whether the other nodes can recognize a disk, and only this cluster has slots on it."""
     slots = {disk.slot(name) for node in cluster.nodes for name in (node, cluster.uname(node))}
     return bool(disk.uuid and disk.slots) and {*(disk.slots or ())} <= slots
 
 
-def _rewritten(disks: tuple[SbdDisk, ...], timeout: int, cluster: Site) -> Iterator[Action]:
+def _rewrite(disks: tuple[SbdDisk, ...], timeout: int, cluster: ClusterContext) -> Iterator[Action]:
     for disk in disks:
         do, undo = (
-            create([disk.path], timeout, 2 * timeout),
-            create([disk.path], disk.watchdog, disk.msgwait),
+            sbd_create([disk.path], timeout, 2 * timeout),
+            sbd_create([disk.path], disk.watchdog, disk.msgwait),
         )
         yield Execute(cluster.nodes[:1] or (cluster.local,), do, undo)
 
 
 @repairs("FEN021", "FEN054")
-def settings_of_all(
+def raise_sbd_setting(
     context: Context,
     settings: SbdFile,
     pacemaker: Pacemaker,
     services: Services | Unknown,
     stack: Stack,
-    cluster: Site,
+    cluster: ClusterContext,
 ) -> Repairs:
     """Raises SBD_WATCHDOG_TIMEOUT on a cluster without disks, or SBD_DELAY_START on one with disks."""
     old = settings.sbd
     code, name = ("FEN054", "SBD_DELAY_START") if old.devices else ("FEN021", _WATCHDOG)
-    times, source = _wanted(context, code), old.source
+    times, source = _wanted_seconds(context, code), old.source
     if not times or not cluster.nodes or context.world.read(source.name) != source.data:
         return
-    text = _with(old, name, max(times))
-    delay = read(Source(source.name, text)).delay(None) or 0
-    before: list[Action] = [] if old.devices else [*_waiting_for(pacemaker, max(times), 0)]
+    text = _set_value(old, name, max(times))
+    delay = read_sbd_config(Source(source.name, text)).delay(None) or 0
+    before: list[Action] = [] if old.devices else [*_raise_timeouts(pacemaker, max(times), 0)]
     if delay > (old.delay(None) or 0):
-        before += _allowing(context, delay, pacemaker, services, cluster)
-    install = Install(cluster.nodes, source.name, Edited(source.data, text))
+        before += _allow_delay(context, delay, pacemaker, services, cluster)
+    install = Install(cluster.nodes, source.name, TextEdit(source.data, text))
     # The delay only counts at the next start.
     runs = stack.sbd is not None and not old.devices
-    last = _restarted(cluster, pacemaker, install) if runs else (install,)
+    last = _restart(cluster, pacemaker, install) if runs else (install,)
     yield context.procedure(
         f"raise {name} to {max(times)} s on all nodes",
         "it must be the same on all nodes",
         script(cluster, Require(Need.MEMBERS, cluster.nodes), *before, *last),
-        cures=context.coded(code),
+        cures=context.with_code(code),
     )
 
 
-def levelled(cluster: Site, pacemaker: Pacemaker, files: Mapping[str, Sbd]) -> Iterator[Action]:
+def align_timeouts(
+    cluster: ClusterContext, pacemaker: Pacemaker, files: Mapping[str, Sbd]
+) -> Iterator[Action]:
     """Yields actions that give all nodes the longest SBD_WATCHDOG_TIMEOUT that one of them has."""
     timeout = max(sbd.watchdog_timeout for sbd in files.values()) // 1000
     installs = (
-        Install((node,), _path(sbd), Edited(sbd.source.data, _with(sbd, _WATCHDOG, timeout)))
+        Install((node,), _path(sbd), TextEdit(sbd.source.data, _set_value(sbd, _WATCHDOG, timeout)))
         for node, sbd in sorted(files.items())
         if sbd.watchdog_timeout != 1000 * timeout
     )
     yield Require(Need.MEMBERS, cluster.nodes)
-    yield from _waiting_for(pacemaker, timeout, 0)
-    yield from _restarted(cluster, pacemaker, *installs)
+    yield from _raise_timeouts(pacemaker, timeout, 0)
+    yield from _restart(cluster, pacemaker, *installs)
 
 
 def _path(sbd: Sbd) -> str:
@@ -502,40 +504,40 @@ def _path(sbd: Sbd) -> str:
     return sbd.source.name.rpartition(":")[2]
 
 
-def _restarted(cluster: Site, pacemaker: Pacemaker, *files: Install) -> tuple[Action, ...]:
+def _restart(cluster: ClusterContext, pacemaker: Pacemaker, *files: Install) -> tuple[Action, ...]:
     """Returns actions that install the files and restart the cluster: sbd only restarts with corosync."""
     # With a negative value, each node assumes that the others have its own timeout.
-    if cluster.can_spare_a_node and not _derived(pacemaker):
+    if cluster.can_spare_a_node and not _has_auto_timeout(pacemaker):
         nodes = tuple(node for file in files for node in file.nodes)
-        return *files, *in_turn(cluster, nodes)
-    return all_stopped(cluster, *files)
+        return *files, *restart_each(cluster, nodes)
+    return restart_all(cluster, *files)
 
 
-def _derived(pacemaker: Pacemaker) -> bool:
+def _has_auto_timeout(pacemaker: Pacemaker) -> bool:
     setting = watchdog_timeout(pacemaker)
     return setting is not None and (setting.value or "").strip().startswith("-")
 
 
 @repairs("FEN006", "FEN017", "FEN140")
-def properties(
+def raise_properties(
     context: Context,
     settings: SbdFile,
     pacemaker: Pacemaker,
     disks: SbdDisks | Unknown,
     stack: Stack,
-    cluster: Site,
+    cluster: ClusterContext,
 ) -> Repairs:
     """Raises the cluster properties with which Pacemaker does not wait long enough for SBD."""
     sbd, disk = settings.sbd, None if isinstance(disks, Unknown) else disks.first
-    short = tuple(cure for cure in context.coded("FEN006") if cure.finding.fix)
+    short = tuple(cure for cure in context.with_code("FEN006") if cure.finding.fix)
     watchdog_seconds = sbd.watchdog_timeout // 1000 if short else 0
-    waits = [*_waiting_for(pacemaker, watchdog_seconds, disk.msgwait if disk else 0)]
+    waits = [*_raise_timeouts(pacemaker, watchdog_seconds, disk.msgwait if disk else 0)]
     # A finding with data is about a device's own timeout.
-    general = (low for low in context.coded("FEN017") if low.finding.data is None)
+    general = (low for low in context.with_code("FEN017") if low.finding.data is None)
     cures = (*short, *general) if waits else ()
-    if context.coded("FEN140") and (delay := sbd.delay(disk.msgwait if disk else None)):
-        waits += _raised(pacemaker, "dc-deadtime", delay + _MARGIN)
-        cures += context.coded("FEN140")
+    if context.with_code("FEN140") and (delay := sbd.delay(disk.msgwait if disk else None)):
+        waits += _raise_property(pacemaker, "dc-deadtime", delay + _MARGIN)
+        cures += context.with_code("FEN140")
     if not cures or not cluster.nodes or (stack.pacemaker is None and not short):
         return
     stored = stack.pacemaker is None
@@ -547,11 +549,13 @@ def properties(
     )
 
 
-def _wanted(context: Context, code: str) -> list[int]:
-    return [item.finding.data for item in context.coded(code) if isinstance(item.finding.data, int)]
+def _wanted_seconds(context: Context, code: str) -> list[int]:
+    return [
+        item.finding.data for item in context.with_code(code) if isinstance(item.finding.data, int)
+    ]
 
 
-def _waiting_for(pacemaker: Pacemaker, watchdog: int, msgwait: int) -> Iterator[SetProperty]:
+def _raise_timeouts(pacemaker: Pacemaker, watchdog: int, msgwait: int) -> Iterator[SetProperty]:
     """Yields higher fencing timeouts. Fencing may take a fifth longer than the wait for a node's reset."""
     setting, limit = watchdog_timeout(pacemaker), fencing_timeout(pacemaker)
     reset = 0
@@ -560,12 +564,12 @@ def _waiting_for(pacemaker: Pacemaker, watchdog: int, msgwait: int) -> Iterator[
         reset = max(current // 1000, 2 * watchdog)
     needed = -(-6 * max(reset, msgwait) // 5)
     if limit is not None and limit[0] < 1000 * needed:
-        yield from _raised(pacemaker, "fencing-timeout", needed)
-    if setting is not None and not _derived(pacemaker):
-        yield from _raised(pacemaker, "fencing-watchdog-timeout", reset)
+        yield from _raise_property(pacemaker, "fencing-timeout", needed)
+    if setting is not None and not _has_auto_timeout(pacemaker):
+        yield from _raise_property(pacemaker, "fencing-watchdog-timeout", reset)
 
 
-def _raised(pacemaker: Pacemaker, name: str, seconds: int) -> Iterator[SetProperty]:
+def _raise_property(pacemaker: Pacemaker, name: str, seconds: int) -> Iterator[SetProperty]:
     setting = pacemaker.property(name)
     current = values.milliseconds(setting.value or "", pacemaker.target) if setting else None
     if (current or 0) < 1000 * seconds:
@@ -574,26 +578,26 @@ def _raised(pacemaker: Pacemaker, name: str, seconds: int) -> Iterator[SetProper
         yield SetProperty(setting.name if setting else pacemaker.spellings(name)[0], value)
 
 
-def _allowing(
+def _allow_delay(
     context: Context,
     delay: int,
     pacemaker: Pacemaker | Unknown,
     services: Services | Unknown,
-    cluster: Site,
+    cluster: ClusterContext,
 ) -> Iterator[Action]:
     """Yields actions that make systemd and the other node wait for a longer SBD_DELAY_START."""
     if isinstance(pacemaker, Pacemaker) and len(cluster.nodes) == 2:
-        yield from _raised(pacemaker, "dc-deadtime", delay + _MARGIN)
+        yield from _raise_property(pacemaker, "dc-deadtime", delay + _MARGIN)
     unit = None if isinstance(services, Unknown) else services.get("sbd")
     if unit is not None and unit.start_seconds and unit.start_seconds <= delay:
-        before = context.world.read(DROP_IN)
-        edit = Edited(None if isinstance(before, Unknown) else before, start_timeout(delay))
-        yield Execute(cluster.nodes, ("mkdir", "-p", dirname(DROP_IN)))
-        yield Install(cluster.nodes, DROP_IN, edit)
+        before = context.world.read(SBD_DROP_IN)
+        edit = TextEdit(None if isinstance(before, Unknown) else before, timeout_drop_in(delay))
+        yield Execute(cluster.nodes, ("mkdir", "-p", dirname(SBD_DROP_IN)))
+        yield Install(cluster.nodes, SBD_DROP_IN, edit)
         yield Execute(cluster.nodes, RELOAD, RELOAD)
 
 
-def _with(sbd: Sbd, name: str, seconds: int) -> bytes:
+def _set_value(sbd: Sbd, name: str, seconds: int) -> bytes:
     data, setting = sbd.source.data, sbd.get(name)
     if setting is not None:
         return data[: setting.at.start] + str(seconds).encode() + data[setting.at.end :]

@@ -16,46 +16,52 @@ from hadoctor.facts.node.firewall import BootFirewall, Crossing, Firewall, Firew
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import BOOT_FILES, EDITOR
 from hadoctor.model.firewall import managers
-from hadoctor.model.firewall import obstacles as blocked
-from hadoctor.model.firewall.iptables import words
+from hadoctor.model.firewall.iptables import split_words
 from hadoctor.model.firewall.managers import (
-    SERVICE,
+    FIREWALLD_SERVICE,
     TAG,
-    Gate,
-    Keeper,
-    Opening,
-    Place,
-    gates,
-    keeper,
-    obstacles,
-    opening,
-    passing,
-    plain,
-    ports_of,
+    AcceptRule,
+    BlockingChain,
+    Manager,
+    PeerFlow,
+    accept_rules,
+    blocking_chains,
+    group_flows,
+    iptables_match,
+    link_ports,
+    manager_of,
+    parse_zones,
     table_of,
+    zone_differences,
     zone_of,
-    zones,
 )
-from hadoctor.model.firewall.obstacles import Standing, worse
+from hadoctor.model.firewall.obstacles import (
+    ExposedPort,
+    FirewallObstacle,
+    Passage,
+    exposed_ports,
+    obstacles,
+    obstacles_after_reboot,
+)
 from hadoctor.model.firewall.packets import Direction, Packet, packets
-from hadoctor.model.firewall.ruleset import Rule, RuleSet, Table
-from hadoctor.repair.planners.script import all_or_nothing
+from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet, Table
+from hadoctor.repair.planners.script import fail_fast
 from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
-from hadoctor.repair.step import FILE, Argv, NftRule, Run, Step, WriteFile
+from hadoctor.repair.step import FILE_ARG, Argv, NftRule, Run, Step, WriteFile
 
-_CERTAIN = (Standing.SHUT, Standing.LUCK)
-_CORE = ("FW001", "FW003", "FW004")
-_REBOOT = "allow cluster traffic after a reboot, too"
+_CERTAINLY_BLOCKED = (Passage.BLOCKED, Passage.ONLY_AS_REPLY)
+_LINK_CODES = ("FW001", "FW003", "FW004")
+_REBOOT_TITLE = "allow cluster traffic after a reboot, too"
 
 
-class Stuck(NamedTuple):
-    place: Place
-    rule: Rule
+class FinalRule(NamedTuple):
+    place: BlockingChain
+    rule: FirewallRule
     why: str
 
 
-@repairs(*_CORE)
-def open_for_the_peers(
+@repairs(*_LINK_CODES)
+def open_for_peers(
     context: Context,
     corosync: Corosync,
     firewall: Firewall,
@@ -63,7 +69,7 @@ def open_for_the_peers(
     units: FirewallUnits | Unknown,
 ) -> Repairs:
     blockers = obstacles_of(crossing, corosync)
-    yield from _opened(context, crossing.rules, blockers, firewall, units, "allow cluster traffic")
+    yield from _unblock(context, crossing.rules, blockers, firewall, units, "allow cluster traffic")
 
 
 @repairs("FW007", "FW100")
@@ -71,27 +77,27 @@ def open_for_helpers(
     context: Context, firewall: Firewall, crossing: Crossing, units: FirewallUnits | Unknown
 ) -> Repairs:
     """Opens the ports of pcsd, the quorum device, DLM and NTP."""
-    blockers = [obstacle for obstacle, _ in context.with_data(blocked.Obstacle)]
+    blockers = [obstacle for obstacle, _ in context.with_data(FirewallObstacle)]
     title = f"allow traffic of {' and '.join(dict.fromkeys(item.service for item in blockers))}"
-    yield from _opened(context, crossing.rules, blockers, firewall, units, title)
+    yield from _unblock(context, crossing.rules, blockers, firewall, units, title)
 
 
-def _opened(
+def _unblock(
     context: Context,
     rules: RuleSet,
-    blockers: Iterable[blocked.Obstacle],
+    blockers: Iterable[FirewallObstacle],
     firewall: Firewall,
     units: FirewallUnits | Unknown,
     title: str,
 ) -> Repairs:
     """Yields a repair that lets the blocked packets pass, and procedures where no added rule helps."""
     code = context.findings[0].code
-    tools = _Tools(rules, context.world, f"{TAG}:{'FW001' if code in _CORE else code}")
+    tools = _RuleFinder(rules, context.world, f"{TAG}:{'FW001' if code in _LINK_CODES else code}")
     packets: list[Packet] = []
-    cured: list[blocked.Obstacle] = []
-    stuck: dict[tuple[str, int, str], tuple[Stuck, list[Packet]]] = {}
+    cured: list[FirewallObstacle] = []
+    stuck: dict[tuple[str, int, str], tuple[FinalRule, list[Packet]]] = {}
     for blocker in blockers:
-        if blocker.standing not in _CERTAIN:
+        if blocker.standing not in _CERTAINLY_BLOCKED:
             continue
         final_rules = [rule for packet in blocker.packets for rule in tools.stuck(packet)]
         for rule in final_rules:
@@ -101,7 +107,7 @@ def _opened(
             packets += blocker.packets
             cured.append(blocker)
     openings = tools.openings(packets)
-    steps = [*_steps(openings), *persistence(openings, context.world, firewall, units)]
+    steps = [*_steps(openings), *boot_file_steps(openings, context.world, firewall, units)]
     if steps:
         names = " and ".join(dict.fromkeys(new.place.keeper.tool for new in openings))
         related = {"FW003", "FW004"} if not stuck else set()
@@ -116,18 +122,20 @@ def _opened(
             settle=15.0,
         )
     for rule, dropped in stuck.values():
-        yield by_hand(context, title, rule.place, rule.rule, rule.why, gates(dropped), cured)
+        yield rule_procedure(
+            context, title, rule.place, rule.rule, rule.why, group_flows(dropped), cured
+        )
 
 
-def _risk(opened: list[Opening], steps: list[Step]) -> str:
+def _risk(opened: list[AcceptRule], steps: list[Step]) -> str:
     written = any(isinstance(step, WriteFile) for step in steps)
     lasting = written or all(
-        rule.lasts or (rule.place.keeper.tool == "firewalld" and rule.done) for rule in opened
+        rule.permanent or (rule.place.keeper.tool == "firewalld" and rule.done) for rule in opened
     )
     return "" if lasting else "the rules are lost at the next reboot"
 
 
-class _Tools:
+class _RuleFinder:
     """Finds the rules with which the firewall's tools can allow packets, given the existing rules."""
 
     def __init__(self, rules: RuleSet, world: World, tag: str) -> None:
@@ -138,40 +146,40 @@ class _Tools:
         self._run = cache(world.run)
         self._comments = {rule.comment for rule in rules.rules}
 
-    def stuck(self, packet: Packet) -> Iterator[Stuck]:
-        (gate,) = gates([packet])
-        for place, rule in obstacles(self._rules, packet):
-            why = place.keeper.hopeless
+    def stuck(self, packet: Packet) -> Iterator[FinalRule]:
+        (gate,) = group_flows([packet])
+        for place, rule in blocking_chains(self._rules, packet):
+            why = place.keeper.why_impossible
             if not why and not self._opening(place, gate):
                 why = f"no rule that {place.keeper.tool} can add would help"
             if why:
-                yield Stuck(place, rule, why)
+                yield FinalRule(place, rule, why)
 
-    def openings(self, packets: Iterable[Packet]) -> list[Opening]:
-        by_place: dict[Place, list[Packet]] = {}
+    def openings(self, packets: Iterable[Packet]) -> list[AcceptRule]:
+        by_place: dict[BlockingChain, list[Packet]] = {}
         for packet in packets:
-            for place, _ in obstacles(self._rules, packet):
+            for place, _ in blocking_chains(self._rules, packet):
                 by_place.setdefault(place, []).append(packet)
         rules = (
             rule
             for place, dropped in by_place.items()
-            for gate in gates(dropped)
+            for gate in group_flows(dropped)
             for rule in self._opening(place, gate)
         )
         return list(dict.fromkeys(rules))
 
-    def _opening(self, place: Place, gate: Gate) -> tuple[Opening, ...]:
+    def _opening(self, place: BlockingChain, gate: PeerFlow) -> tuple[AcceptRule, ...]:
         tool = place.keeper.tool
         if tool == "ufw":
             new_gate = self._new_to_ufw(gate)
-            return opening(place, new_gate, tag=self._tag(gate)) if new_gate else ()
+            return accept_rules(place, new_gate, tag=self._tag(gate)) if new_gate else ()
         zone = self._zone(place, gate) if tool == "firewalld" else ""
-        rules = opening(place, gate, zone=zone, tag=self._tag(gate))
+        rules = accept_rules(place, gate, zone=zone, tag=self._tag(gate))
         if tool == "firewalld":
             return tuple(rule for rule in rules if not self._is_active(rule))
         return rules
 
-    def _tag(self, gate: Gate) -> str:
+    def _tag(self, gate: PeerFlow) -> str:
         """Returns a comment that no rule has yet: an existing rule that does not help stays as it is."""
         tag = f"{self._tag_prefix} {gate.direction.value} {gate.peer} {gate.interface} {gate.ports('-')}"
         unique, number = tag, 1
@@ -180,44 +188,46 @@ class _Tools:
             unique = f"{tag} {number}"
         return unique
 
-    def _new_to_ufw(self, gate: Gate) -> Gate | None:
-        read = [self._world.read(path) for path in managers.FILES]
+    def _new_to_ufw(self, gate: PeerFlow) -> PeerFlow | None:
+        read = [self._world.read(path) for path in managers.UFW_RULE_FILES]
         texts = [data.decode("latin-1") for data in read if not isinstance(data, Unknown)]
         variants = (gate, gate._replace(interface=""))
-        return next((variant for variant in variants if not managers.known(texts, variant)), None)
+        return next(
+            (variant for variant in variants if not managers.has_ufw_rule(texts, variant)), None
+        )
 
-    def _zone(self, place: Place, gate: Gate) -> str:
+    def _zone(self, place: BlockingChain, gate: PeerFlow) -> str:
         if place.keeper.scope:
             return ""
         listed = self._run("firewall-cmd", "--list-all-zones")
         default = self._run("firewall-cmd", "--get-default-zone")
         if isinstance(listed, Unknown) or isinstance(default, Unknown):
             return ""
-        zone = zone_of(zones(listed.out, default.out.strip()), gate.interface, gate.peer)
+        zone = zone_of(parse_zones(listed.out, default.out.strip()), gate.interface, gate.peer)
         return zone.name if zone else ""
 
-    def _is_active(self, rule: Opening) -> bool:
+    def _is_active(self, rule: AcceptRule) -> bool:
         result = self._run(*rule.done)
         return not isinstance(result, Unknown) and result.ok
 
 
-def _steps(opened: list[Opening]) -> Iterator[Step]:
+def _steps(opened: list[AcceptRule]) -> Iterator[Step]:
     for rule in opened:
         if rule.place.keeper.tool == "nft":
             yield NftRule(rule.place.table, rule.place.chain, rule.rule, rule.tag)
         else:
-            yield Run(rule.do, rule.undo, rule.done, tuple(_touched(rule)))
+            yield Run(rule.do, rule.undo, rule.done, tuple(_written_files(rule)))
 
 
-def _touched(rule: Opening) -> Iterator[str]:
+def _written_files(rule: AcceptRule) -> Iterator[str]:
     tool = rule.place.keeper.tool
     if tool == "ufw":
-        yield from managers.FILES
-    elif tool == "firewalld" and rule.lasts:
-        yield from _files(rule.scope)
+        yield from managers.UFW_RULE_FILES
+    elif tool == "firewalld" and rule.permanent:
+        yield from _firewalld_files(rule.scope)
 
 
-def _files(scope: str) -> tuple[str, str]:
+def _firewalld_files(scope: str) -> tuple[str, str]:
     """Returns the files that firewalld writes for `--zone=public` or `--policy=NAME`."""
     kind, _, name = scope.removeprefix("--").partition("=")
     path = f"/etc/firewalld/{'policies' if kind == 'policy' else 'zones'}/{name}.xml"
@@ -225,7 +235,7 @@ def _files(scope: str) -> tuple[str, str]:
 
 
 @repairs("FW005")
-def open_after_the_next_boot(
+def open_at_boot(
     context: Context,
     corosync: Corosync,
     crossing: Crossing,
@@ -238,31 +248,31 @@ def open_after_the_next_boot(
     if isinstance(host, Unknown):
         return
     boot_rules = boot.firewall.rules()
-    tools = _Tools(boot_rules, context.world, f"{TAG}:FW005")
-    closed = list(worse(crossing.rules, boot_rules, corosync, host))
+    tools = _RuleFinder(boot_rules, context.world, f"{TAG}:FW005")
+    closed = list(obstacles_after_reboot(crossing.rules, boot_rules, corosync, host))
     wanted = [packet for blocker in closed for packet in blocker.packets]
     stuck = [rule for packet in wanted for rule in tools.stuck(packet)]
     opened = [] if stuck else tools.openings(wanted)
-    steps = list(persistence(opened, context.world, firewall, units))
+    steps = list(boot_file_steps(opened, context.world, firewall, units))
     cures = tuple(cure for cure in context.findings if cure.finding.data in closed)
     if cures and steps and {step.path for step in steps} <= set(boot.files):
         names = " and ".join(step.path for step in steps)
-        yield context.repair(f"{_REBOOT} ({names})", *steps, cures=cures)
+        yield context.repair(f"{_REBOOT_TITLE} ({names})", *steps, cures=cures)
     elif cures:
         yield context.procedure(
-            _REBOOT,
+            _REBOOT_TITLE,
             f"hadoctor cannot safely change the rules that {boot.unit} loads",
             *(sh("$ {} -- {}", EDITOR, path) for path in boot.files),
             "These packets must be accepted:",
-            *lines_of(gates(wanted)),
+            *packet_lines(group_flows(wanted)),
             cures=cures,
         )
 
 
 @repairs("FW005")
-def made_to_last(context: Context, firewall: FirewallUnits, corosync: Corosync) -> Repairs:
+def make_permanent(context: Context, firewall: FirewallUnits, corosync: Corosync) -> Repairs:
     """Makes firewalld's current settings for the cluster permanent, and nothing else."""
-    for setting in passing(firewall.runtime, firewall.permanent, ports_of(corosync)):
+    for setting in zone_differences(firewall.runtime, firewall.permanent, link_ports(corosync)):
         cures = tuple(cure for cure in context.findings if cure.finding.data == setting)
         if cures and setting.now:
             scope = f"--zone={setting.zone}"
@@ -272,17 +282,17 @@ def made_to_last(context: Context, firewall: FirewallUnits, corosync: Corosync) 
             )
             yield context.repair(
                 f"make {setting.what} permanent in firewalld's zone {setting.zone}",
-                Run(do, undo, query, _files(scope)),
+                Run(do, undo, query, _firewalld_files(scope)),
                 cures=cures,
                 cuts_off=True,
             )
 
 
-_DEPTH = 4
+_MAX_INCLUDE_DEPTH = 4
 
 
-def persistence(
-    opened: list[Opening], world: World, firewall: Firewall, units: FirewallUnits | Unknown
+def boot_file_steps(
+    opened: list[AcceptRule], world: World, firewall: Firewall, units: FirewallUnits | Unknown
 ) -> Iterator[WriteFile]:
     """Adds rules to the boot files, for tools that do not write these themselves. A file that does not
     create the chain stays as it is: then the rules come from somewhere else."""
@@ -291,22 +301,22 @@ def persistence(
     # For an active unit that is not enabled, the repair of FW005 enables it.
     loads = {unit.name for unit in units.units if unit.boots or unit.active}
     for store in BOOT_FILES:
-        rules = [rule for rule in opened if _of(rule, firewall) == store.tool]
+        rules = [rule for rule in opened if _boot_tool(rule, firewall) == store.tool]
         data = world.read(store.path)
         if not rules or store.unit not in loads or isinstance(data, Unknown):
             continue
         text = data.decode("latin-1")
         check: Argv
         if store.tool == "nft":
-            after, check = _nft(text, rules, world, store.path), ("nft", "-c", "-f", FILE)
+            after, check = _add_nft(text, rules, world, store.path), ("nft", "-c", "-f", FILE_ARG)
         else:
-            after = managers.with_iptables(text, rules)
-            check = (f"{store.tool}-restore", "--test", FILE)
+            after = managers.add_iptables_rules(text, rules)
+            check = (f"{store.tool}-restore", "--test", FILE_ARG)
         if after != text:
             yield WriteFile(store.path, data, after.encode("latin-1"), check=check)
 
 
-def _of(rule: Opening, firewall: Firewall) -> str:
+def _boot_tool(rule: AcceptRule, firewall: Firewall) -> str:
     """Returns the tool that restores a rule at boot: of iptables' variants, that without a suffix."""
     tool = rule.place.keeper.tool
     shown = firewall.iptables or firewall.ip6tables
@@ -315,56 +325,58 @@ def _of(rule: Opening, firewall: Firewall) -> str:
     return tool
 
 
-def _nft(text: str, rules: list[Opening], world: World, path: str) -> str:
+def _add_nft(text: str, rules: list[AcceptRule], world: World, path: str) -> str:
     check = world.run("nft", "-c", "-f", path)
     if isinstance(check, Unknown) or not check.ok:
         return text
-    texts = list(_texts(text, world, _DEPTH))
+    texts = list(_with_includes(text, world, _MAX_INCLUDE_DEPTH))
     lasting = (
         rule
         for rule in rules
-        if any(managers.makes(text, rule.place.table, rule.place.chain) for text in texts)
+        if any(managers.creates_chain(text, rule.place.table, rule.place.chain) for text in texts)
     )
-    return managers.with_nft(text, lasting)
+    return managers.add_nft_rules(text, lasting)
 
 
-def _texts(text: str, world: World, depth: int) -> Iterator[str]:
+def _with_includes(text: str, world: World, depth: int) -> Iterator[str]:
     yield text
-    for pattern in managers.includes(text) if depth else ():
+    for pattern in managers.included_files(text) if depth else ():
         if pattern.startswith("/"):
             folder, wanted = os.path.split(pattern)
             names = world.names(folder)
             for name in () if isinstance(names, Unknown) else names:
                 data = world.read(f"{folder}/{name}") if fnmatch(name, wanted) else None
                 if isinstance(data, bytes):
-                    yield from _texts(data.decode("latin-1"), world, depth - 1)
+                    yield from _with_includes(data.decode("latin-1"), world, depth - 1)
 
 
 _AT_BOOT = "Make the same change in the file that is loaded at boot."
 _PORTS = re.compile(r"dports? (\{[^}]*\}|\S+)")
 
 
-def by_hand(
+def rule_procedure(
     context: Context,
     title: str,
-    place: Place,
-    rule: Rule,
+    place: BlockingChain,
+    rule: FirewallRule,
     why: str,
-    flows: tuple[Gate, ...],
-    cured: Collection[blocked.Obstacle],
+    flows: tuple[PeerFlow, ...],
+    cured: Collection[FirewallObstacle],
 ) -> Procedure:
     """Returns a procedure for a rule that hadoctor cannot override. Other repairs remove `cured`."""
     return context.procedure(
         title,
         why,
         f"The blocking rule in {rule.place}: {rule.text}",
-        *_orders(place, rule, why, flows),
+        *_manual_steps(place, rule, why, flows),
         "$ hadoctor diagnose",
         cures=tuple(cure for cure in context.findings if cure.finding.data not in cured),
     )
 
 
-def _orders(place: Place, rule: Rule, why: str, flows: tuple[Gate, ...]) -> Iterator[str]:
+def _manual_steps(
+    place: BlockingChain, rule: FirewallRule, why: str, flows: tuple[PeerFlow, ...]
+) -> Iterator[str]:
     peers = list(dict.fromkeys(str(gate.peer) for gate in flows))
     tool = place.keeper.tool
     if "fail2ban" in why:
@@ -374,16 +386,18 @@ def _orders(place: Place, rule: Rule, why: str, flows: tuple[Gate, ...]) -> Iter
     elif "crowdsec" in why:
         yield from (sh("$ cscli decisions delete --ip {}", peer) for peer in peers)
         yield "Then add the nodes to a CrowdSec allowlist."
-    elif tool == "ufw" and place.keeper.hopeless:
+    elif tool == "ufw" and place.keeper.why_impossible:
         path = "/etc/ufw/before.rules" if flows[0].peer.family == 4 else "/etc/ufw/before6.rules"
         yield f"Add to {path}, before that rule:"
-        yield from (f"  -A {rule.chain} {' '.join(plain(gate))} -j ACCEPT" for gate in flows)
+        yield from (
+            f"  -A {rule.chain} {' '.join(iptables_match(gate))} -j ACCEPT" for gate in flows
+        )
         yield "$ ufw reload"
     elif tool == "ufw":
         yield "ufw already has these rules, but they come too late. Move them to the top:"
         yield "$ ufw status numbered"
         for gate in flows:
-            (accept,) = opening(
+            (accept,) = accept_rules(
                 place._replace(keeper=place.keeper._replace(first=True)), gate, tag=f"{TAG}:FW001"
             )
             yield sh("$ {}", accept.undo)
@@ -396,28 +410,28 @@ def _orders(place: Place, rule: Rule, why: str, flows: tuple[Gate, ...]) -> Iter
         yield "$ firewall-cmd --list-all-policies"
         yield "$ firewall-cmd --direct --get-all-rules"
         yield "These packets must be accepted:"
-        yield from lines_of(flows)
+        yield from packet_lines(flows)
     else:
         yield "Find out which program created this rule. These packets must be accepted before it:"
-        yield from lines_of(flows)
+        yield from packet_lines(flows)
 
 
-def lines_of(flows: tuple[Gate, ...]) -> Iterator[str]:
+def packet_lines(flows: tuple[PeerFlow, ...]) -> Iterator[str]:
     for gate in flows:
         direction = "from" if gate.direction is Direction.IN else "to"
         on = f" on {gate.interface}" if gate.interface else ""
         yield f"  {gate.protocol}/{gate.ports('-')} {direction} {gate.peer}{on}"
 
 
-def obstacles_of(crossing: Crossing, corosync: Corosync) -> list[blocked.Obstacle]:
+def obstacles_of(crossing: Crossing, corosync: Corosync) -> list[FirewallObstacle]:
     rules, host = crossing.rules, crossing.host
-    return [] if isinstance(host, Unknown) else list(blocked.obstacles(rules, corosync, host))
+    return [] if isinstance(host, Unknown) else list(obstacles(rules, corosync, host))
 
 
 @repairs("FW001", "RUN004", "RUN005")
-def perhaps_blocked(context: Context, corosync: Corosync, crossing: Crossing) -> Repairs:
+def check_uncertain_rules(context: Context, corosync: Corosync, crossing: Crossing) -> Repairs:
     blockers = obstacles_of(crossing, corosync)
-    if any(blocker.standing in (Standing.SHUT, Standing.LUCK) for blocker in blockers):
+    if any(blocker.standing in (Passage.BLOCKED, Passage.ONLY_AS_REPLY) for blocker in blockers):
         return
     for blocker in blockers:
         if blocker.text:
@@ -430,13 +444,13 @@ def perhaps_blocked(context: Context, corosync: Corosync, crossing: Crossing) ->
                 "$ nft list ruleset",
                 "$ iptables-save --counters",
                 "If so, these packets must be accepted before it:",
-                *lines_of(gates(blocker.packets)),
+                *packet_lines(group_flows(blocker.packets)),
                 cures=cures or context.findings,
             )
 
 
 @repairs("FW002")
-def narrower(
+def restrict_to_peers(
     context: Context, corosync: Corosync, crossing: Crossing, units: FirewallUnits | Unknown
 ) -> Repairs:
     host = crossing.host
@@ -445,7 +459,7 @@ def narrower(
     rules = crossing.rules
     incoming = [pkt for pkt in packets(corosync, host) if pkt.direction is Direction.IN]
     ports: dict[tuple[str, int], list[str]] = {}
-    doors = list(blocked.doors(rules, corosync, host))
+    doors = list(exposed_ports(rules, corosync, host))
     for door in doors:
         ports.setdefault((door.rule.place, door.rule.number), []).append(door.what)
     for door in doors:
@@ -453,18 +467,18 @@ def narrower(
         table = table_of(rules, door.rule)
         allowed = [pkt for pkt in incoming if f"{pkt.protocol}/{pkt.destination_port}" in opened]
         if table and allowed:
-            manager = keeper(table, door.rule)
-            by_service = _by_service(manager, units)
-            narrow = _serve if by_service else _narrow
+            manager = manager_of(table, door.rule)
+            by_service = _is_by_service(manager, units)
+            narrow = _allow_service if by_service else _allow_ports
             numbers = {what.split("/")[1] for what in opened}
-            extra = () if by_service else more_ports(door.rule.text, numbers)
+            extra = () if by_service else extra_ports(door.rule.text, numbers)
             removable = not extra or manager.tool == "nft"
-            removal = [*_away(manager, door.rule, extra, by_service)] if removable else []
+            removal = [*_remove_rule(manager, door.rule, extra, by_service)] if removable else []
             note = (
                 [f"It also allows port {', '.join(extra)}. That does not change."] if extra else []
             )
             cures = tuple(
-                cure for hit, (cure,) in context.with_data(blocked.Door) if hit.what in opened
+                cure for hit, (cure,) in context.with_data(ExposedPort) if hit.what in opened
             )
             yield context.procedure(
                 f"allow {' and '.join(opened)} only from the other nodes",
@@ -474,13 +488,13 @@ def narrower(
                 "Run this on every node. It allows the other nodes before it removes the old rule:"
                 if removal
                 else "Run this on every node. It allows the other nodes:",
-                "$ " + all_or_nothing(*narrow(table, door.rule, gates(allowed)), *removal),
-                *_rest(manager, extra, by_service),
+                "$ " + fail_fast(*narrow(table, door.rule, group_flows(allowed)), *removal),
+                *_next_steps(manager, extra, by_service),
                 cures=cures,
             )
 
 
-def more_ports(text: str, opened: set[str]) -> tuple[str, ...]:
+def extra_ports(text: str, opened: set[str]) -> tuple[str, ...]:
     match = _PORTS.search(text)
     ranges = re.findall(r"(\d+)(?:[:-](\d+))?", match[1]) if match else []
     others = []
@@ -498,34 +512,39 @@ def _range(low: int, high: int) -> str:
     return "" if high < low else f"{low}" if low == high else f"{low}-{high}"
 
 
-def _narrow(table: Table, rule: Rule, flows: tuple[Gate, ...]) -> Iterator[Command]:
-    place = Place(keeper(table, rule), rule.table, rule.chain)
-    place = place._replace(keeper=place.keeper._replace(hopeless="", first=False))
+def _allow_ports(
+    table: Table, rule: FirewallRule, flows: tuple[PeerFlow, ...]
+) -> Iterator[Command]:
+    place = BlockingChain(manager_of(table, rule), rule.table, rule.chain)
+    place = place._replace(keeper=place.keeper._replace(why_impossible="", first=False))
     for gate in flows:
-        for accept in opening(place, gate, tag=f"{TAG}:FW002"):
+        for accept in accept_rules(place, gate, tag=f"{TAG}:FW002"):
             yield sh("{}", accept.do)
 
 
-def _by_service(manager: Keeper, units: FirewallUnits | Unknown) -> bool:
+def _is_by_service(manager: Manager, units: FirewallUnits | Unknown) -> bool:
     """Returns whether firewalld's service for clusters allows the port, or this is unknown."""
     if manager.tool != "firewalld":
         return False
     known = () if isinstance(units, Unknown) else units.runtime
     matches = [zone for zone in known if manager.scope == f"--zone={zone.name}"]
-    return not matches or SERVICE in matches[0].services
+    return not matches or FIREWALLD_SERVICE in matches[0].services
 
 
-def _serve(table: Table, rule: Rule, flows: tuple[Gate, ...]) -> Iterator[Command]:
+def _allow_service(
+    table: Table, rule: FirewallRule, flows: tuple[PeerFlow, ...]
+) -> Iterator[Command]:
     """Allows the whole service: otherwise pcsd, pacemaker_remote and DLM would be blocked, too."""
-    where = keeper(table, rule).scope
+    where = manager_of(table, rule).scope
     for peer in dict.fromkeys(gate.peer for gate in flows):
-        rich = f'rule family="ipv{peer.family}" source address="{peer}" service name="{SERVICE}" accept'
+        source = f'family="ipv{peer.family}" source address="{peer}"'
+        rich = f'rule {source} service name="{FIREWALLD_SERVICE}" accept'
         for option in (["--permanent", where], [where]):
             yield sh("firewall-cmd {}", [*filter(None, option), f"--add-rich-rule={rich}"])
 
 
-def _away(
-    manager: Keeper, rule: Rule, extra: tuple[str, ...], by_service: bool
+def _remove_rule(
+    manager: Manager, rule: FirewallRule, extra: tuple[str, ...], by_service: bool
 ) -> Iterator[Command]:
     """Removes the rule, or the cluster's ports from it; nothing if a human must choose."""
     if manager.tool == "nft" and extra:
@@ -535,13 +554,15 @@ def _away(
         yield sh("nft delete rule {} handle {}", rule.place.split(" ", 2), rule.number)
     elif manager.tool == "firewalld" and by_service:
         for option in (["--permanent", manager.scope], [manager.scope]):
-            yield sh("firewall-cmd {}", [*filter(None, option), f"--remove-service={SERVICE}"])
+            yield sh(
+                "firewall-cmd {}", [*filter(None, option), f"--remove-service={FIREWALLD_SERVICE}"]
+            )
     elif manager.tool not in ("ufw", "firewalld"):
         name = rule.table.partition(" ")[2]
-        yield sh("{} -t {} -D {}", manager.tool, name, words(rule.text)[1:])
+        yield sh("{} -t {} -D {}", manager.tool, name, split_words(rule.text)[1:])
 
 
-def _rest(manager: Keeper, extra: tuple[str, ...], by_service: bool) -> Iterator[str]:
+def _next_steps(manager: Manager, extra: tuple[str, ...], by_service: bool) -> Iterator[str]:
     if by_service:
         yield "Also allow other hosts that use pcsd, pacemaker_remote, DLM, booth or qnetd on this node."
     elif manager.tool == "ufw":
@@ -556,7 +577,7 @@ def _rest(manager: Keeper, extra: tuple[str, ...], by_service: bool) -> Iterator
 
 
 @repairs("FW008")
-def neighbours(context: Context) -> Repairs:
+def allow_neighbour_discovery(context: Context) -> Repairs:
     for reported in context.findings:
         place = reported.finding.at.source.name
         chain = place.rpartition(" ")[2]
@@ -577,21 +598,21 @@ def neighbours(context: Context) -> Repairs:
 
 
 @repairs("FW006")
-def one_manager(context: Context, firewall: FirewallUnits) -> Repairs:
+def keep_one_manager(context: Context, firewall: FirewallUnits) -> Repairs:
     boots = [unit.name for unit in firewall.units if unit.boots]
     off = {"ufw": "ufw disable", "firewalld": "systemctl disable --now firewalld"}
     yield context.procedure(
         "manage the firewall with only one program",
         "hadoctor cannot know which rules you want",
         f"Several are loaded at boot: {', '.join(boots)}. Choose one and move all rules to it:",
-        *("$ " + _SHOWN[name] for name in boots if name in _SHOWN),
+        *("$ " + _LIST_COMMANDS[name] for name in boots if name in _LIST_COMMANDS),
         "Then disable the other one, on one node at a time. Work at the console:",
         *("  " + off.get(name, sh("systemctl disable -- {}", name)) for name in boots),
         "After each node, all links must be connected: corosync-cfgtool -s",
     )
 
 
-_SHOWN = {
+_LIST_COMMANDS = {
     "ufw": "ufw status verbose",
     "firewalld": "firewall-cmd --list-all-zones",
     "nftables": "nft list ruleset",
@@ -605,10 +626,8 @@ _SHOWN = {
 
 
 @repairs("FW005")
-def begins_with_the_next_start(
-    context: Context, firewall: FirewallUnits, corosync: Corosync
-) -> Repairs:
-    for setting in passing(firewall.runtime, firewall.permanent, ports_of(corosync)):
+def review_permanent(context: Context, firewall: FirewallUnits, corosync: Corosync) -> Repairs:
+    for setting in zone_differences(firewall.runtime, firewall.permanent, link_ports(corosync)):
         cures = tuple(cure for cure in context.findings if cure.finding.data == setting)
         if cures and not setting.now:
             where = sh("firewall-cmd --zone={}", setting.zone)

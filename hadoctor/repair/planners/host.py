@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.probe import query
-from hadoctor.collect.probe.files import AGENTS, SHARED
+from hadoctor.collect.probe.files import AGENT_STATE_FOLDER, SHARED_MEMORY
 from hadoctor.collect.probe.identity import runs_systemd
 from hadoctor.collect.probe.world import World
 from hadoctor.command import Command, sh
@@ -17,7 +17,7 @@ from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.node.applications import BrokenAgent
 from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.host import Storage, Sysctls, Upgrades
-from hadoctor.facts.node.identity import Addresses, Here, Identity, is_name
+from hadoctor.facts.node.identity import Addresses, Here, Identity, is_host_name
 from hadoctor.facts.node.log import LogStorage
 from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import RunningMap
@@ -31,53 +31,46 @@ from hadoctor.model.distributions import (
     UNATTENDED_UPGRADES,
     settings_files,
 )
-from hadoctor.model.host_files import Entry, hosts_edit_without, same, with_lines
-from hadoctor.model.links import Node
+from hadoctor.model.host_files import HostsPair, add_hosts_lines, host_name_forms, remove_host_names
+from hadoctor.model.links import NodelistNode
 from hadoctor.phrase import EVERY_NODE, either
-from hadoctor.repair.planners.script import (
-    all_or_nothing,
-    fetch,
-    on_each,
-    remote,
-    send,
-    while_stopped,
-)
-from hadoctor.repair.planners.site import Site, for_host
-from hadoctor.repair.planners.systemd import framed
+from hadoctor.repair.planners.script import fail_fast, fetch, on_each, remote, send, while_stopped
+from hadoctor.repair.planners.site import ClusterContext, distribution_lines
+from hadoctor.repair.planners.systemd import and_reload
 from hadoctor.repair.procedure import Context, Repairs, repairs
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import Access, Disruption, MakeFolder, Run, SetAccess, WriteFile
 from hadoctor.source import Source
-from hadoctor.thing import Kind, file, option
+from hadoctor.thing import ThingKind, file, option
 
-PACEMAKER = "/var/lib/pacemaker/"
-OF_PACEMAKER = Access(0o750, "hacluster", "haclient")
-CIB_OF_PACEMAKER = Access(0o600, "hacluster", "haclient")
+STATE_DIR = "/var/lib/pacemaker/"
+STATE_ACCESS = Access(0o750, "hacluster", "haclient")
+CIB_ACCESS = Access(0o600, "hacluster", "haclient")
 FOLDERS = {
     "/var/log/pacemaker": Access(0o770, "hacluster", "haclient"),
-    SHARED: Access(0o1777),
-    AGENTS: Access(0o1755),
+    SHARED_MEMORY: Access(0o1777),
+    AGENT_STATE_FOLDER: Access(0o1755),
 }
-OF_COROSYNC = Access(0o755)
-_CLOSED = ("SYS017", "SYS018", "SYS019")
+DIR_ACCESS = Access(0o755)
+_UNWRITABLE = ("SYS017", "SYS018", "SYS019")
 _ACCOUNT = frozenset(("user hacluster", "group haclient"))
-_APT = "/etc/apt/apt.conf.d/52hadoctor-cluster"
+_APT_FILE = "/etc/apt/apt.conf.d/52hadoctor-cluster"
 _JOURNALD = "/etc/systemd/journald.conf.d"
 _PERSISTENT = b"# hadoctor:SYS008\n[Journal]\nStorage=persistent\n"
-_AGAIN = ("systemctl", "restart", "systemd-journald.service")
+_RESTART_JOURNALD = ("systemctl", "restart", "systemd-journald.service")
 HOSTNAME = "/etc/hostname"
 _EXCLUDE = "exclude the cluster's packages from automatic upgrades"
 
 
 @repairs("SYS008")
-def folders(context: Context, files: ClusterFiles, identity: Identity | Unknown) -> Repairs:
+def restore_folders(context: Context, files: ClusterFiles, identity: Identity | Unknown) -> Repairs:
     if _ACCOUNT - set(files.users):
-        yield from _account(context, identity)
+        yield from _create_account(context, identity)
         return
     absent = tuple(hit for hit in context.about(*map(file, files.missing)) if hit.code == "SYS015")
     steps = [
         MakeFolder(
-            path, OF_PACEMAKER if path.startswith(PACEMAKER) else FOLDERS.get(path, OF_COROSYNC)
+            path, STATE_ACCESS if path.startswith(STATE_DIR) else FOLDERS.get(path, DIR_ACCESS)
         )
         for path in files.missing
     ]
@@ -85,31 +78,31 @@ def folders(context: Context, files: ClusterFiles, identity: Identity | Unknown)
         names = ", ".join(step.path for step in steps)
         yield context.repair(f"create {names} with the package's permissions", *steps, cures=absent)
     for state in (*files.files, *([files.shared] if files.shared else ())):
-        cures = tuple(hit for hit in context.about(file(state.path)) if hit.code in _CLOSED)
-        after = _as_packaged(state)
+        cures = tuple(hit for hit in context.about(file(state.path)) if hit.code in _UNWRITABLE)
+        after = _packaged_access(state)
         if cures and after is not None:
             title = f"allow Pacemaker to write to {state.path}"
-            yield context.repair(title, *_access(state, after), cures=cures)
+            yield context.repair(title, *_access_steps(state, after), cures=cures)
 
 
-def _as_packaged(state: FileState) -> Access | None:
+def _packaged_access(state: FileState) -> Access | None:
     if state.path in FOLDERS:
         return FOLDERS[state.path] if state.kind == "folder" else None
-    if not f"{state.path}/".startswith(PACEMAKER):
+    if not f"{state.path}/".startswith(STATE_DIR):
         return None
-    return {"folder": OF_PACEMAKER, "file": CIB_OF_PACEMAKER}.get(state.kind)
+    return {"folder": STATE_ACCESS, "file": CIB_ACCESS}.get(state.kind)
 
 
-def _account(context: Context, identity: Identity | Unknown) -> Repairs:
+def _create_account(context: Context, identity: Identity | Unknown) -> Repairs:
     """Plans to create Pacemaker's user and group. The new IDs may differ from those of its files."""
-    cures = context.coded("SYS016")
+    cures = context.with_code("SYS016")
     if cures:
         yield context.procedure(
             "create Pacemaker's user and group",
             "hadoctor does not create users",
-            *for_host(identity, lambda row: row.create_account),
+            *distribution_lines(identity, lambda row: row.create_account),
             "$ getent passwd hacluster; getent group haclient",
-            f"$ chown -R hacluster:haclient {PACEMAKER} /var/log/pacemaker",
+            f"$ chown -R hacluster:haclient {STATE_DIR} /var/log/pacemaker",
             "$ test ! -e /etc/pacemaker/authkey || chgrp haclient /etc/pacemaker /etc/pacemaker/authkey",
             "Then run 'hadoctor diagnose --fix' again, to start Pacemaker.",
             cures=cures,
@@ -127,7 +120,7 @@ _LOGS = (
 
 
 @repairs("SYS008")
-def room(context: Context, storage: Storage) -> Repairs:
+def free_disk_space(context: Context, storage: Storage) -> Repairs:
     """Asks for free, writable disk space. A program must not decide what to delete."""
     planned: set[str] = set()
     for space in storage.rooms:
@@ -158,13 +151,13 @@ def room(context: Context, storage: Storage) -> Repairs:
 
 @repairs("SYS008")
 def journal_on_disk(context: Context, journal: LogStorage) -> Repairs:
-    cures = context.coded("SYS014")
+    cures = context.with_code("SYS014")
     path = f"{_JOURNALD}/99-hadoctor.conf"
     if not cures or context.exists(path):
         return
     yield context.repair(
         "store the journal on disk",
-        *framed(_AGAIN, *context.new_file(path, _PERSISTENT)),
+        *and_reload(_RESTART_JOURNALD, *context.new_file(path, _PERSISTENT)),
         # A journal that started in memory moves to disk only on request.
         Run(("journalctl", "--flush"), ("journalctl", "--version"), limit=60.0, harmless=True),
         cures=cures,
@@ -176,30 +169,30 @@ def journal_on_disk(context: Context, journal: LogStorage) -> Repairs:
 
 
 @repairs("SYS005")
-def upgrades_by_hand(context: Context, upgrades: Upgrades, cluster: Site) -> Repairs:
+def hold_packages(context: Context, upgrades: Upgrades, cluster: ClusterContext) -> Repairs:
     """Excludes only the packages of the cluster; all others are upgraded as before."""
     risk = "you must then install their security updates by hand, node by node"
     names = " ".join(f'"^{name}";' for name in upgrades.packages)
     text = f"// hadoctor:SYS005\nUnattended-Upgrade::Package-Blacklist {{ {names} }};\n"
-    if upgrades.program == UNATTENDED_UPGRADES.program and not context.exists(_APT):
-        yield context.repair(_EXCLUDE, WriteFile(_APT, None, text.encode()), risk=risk)
+    if upgrades.program == UNATTENDED_UPGRADES.program and not context.exists(_APT_FILE):
+        yield context.repair(_EXCLUDE, WriteFile(_APT_FILE, None, text.encode()), risk=risk)
     else:
         yield context.procedure(
             _EXCLUDE,
-            f"{_APT} already exists"
+            f"{_APT_FILE} already exists"
             if upgrades.program == UNATTENDED_UPGRADES.program
             else f"hadoctor does not change the settings of {upgrades.program}",
             "On every node:",
-            *_excluded(upgrades, text.splitlines()[1]),
+            *_exclude_lines(upgrades, text.splitlines()[1]),
             "Then install their security updates by hand, node by node:",
             while_stopped(cluster, ("UPGRADE",)),
         )
 
 
-def _excluded(upgrades: Upgrades, for_apt: str) -> Iterator[str]:
+def _exclude_lines(upgrades: Upgrades, for_apt: str) -> Iterator[str]:
     patterns = [f"{name}*" for name in upgrades.packages]
     if upgrades.program == UNATTENDED_UPGRADES.program:
-        yield sh("$ {} -- {}    # {}", EDITOR, _APT, for_apt)
+        yield sh("$ {} -- {}    # {}", EDITOR, _APT_FILE, for_apt)
     elif upgrades.program == DNF_AUTOMATIC.program:
         yield f"Add this line to the section [base] of {DNF_AUTOMATIC.conf}:"
         yield f"  exclude={' '.join(patterns)}"
@@ -211,8 +204,8 @@ def _excluded(upgrades: Upgrades, for_apt: str) -> Iterator[str]:
 
 
 @repairs("SYS006")
-def lasting_name(
-    context: Context, identity: Identity, corosync: Corosync | Unknown, cluster: Site
+def keep_hostname(
+    context: Context, identity: Identity, corosync: Corosync | Unknown, cluster: ClusterContext
 ) -> Repairs:
     """Keeps the current name of the node, because a new name makes a new node."""
     names = [] if isinstance(corosync, Unknown) else [node.label for node in corosync.nodes]
@@ -220,7 +213,7 @@ def lasting_name(
     data = context.world.read(HOSTNAME)
     if current in names and stored and not isinstance(data, Unknown):
         lines = data.decode("latin-1").splitlines(keepends=True)
-        after = "".join(_renamed(lines, stored, current)).encode("latin-1")
+        after = "".join(_replace_hostname(lines, stored, current)).encode("latin-1")
         if after != data:
             yield context.repair(
                 f"keep the hostname {current} after a reboot",
@@ -240,26 +233,26 @@ def lasting_name(
     )
 
 
-def _renamed(lines: list[str], stored: str, current: str) -> Iterator[str]:
+def _replace_hostname(lines: list[str], stored: str, current: str) -> Iterator[str]:
     for line in lines:
         yield line.replace(stored, current, 1) if line.strip() == stored else line
 
 
-KEY = Access(0o400)
+AUTHKEY_ACCESS = Access(0o400)
 """The permissions with which corosync-keygen(8) creates the key."""
-KEY_FOLDER = Access(0o755)
+KEY_FOLDER_ACCESS = Access(0o755)
 
 
 @repairs("SEC003")
-def key_access(context: Context, key: Authkey) -> Repairs:
-    steps = list(_access(key.file, KEY))
+def restrict_key(context: Context, key: Authkey) -> Repairs:
+    steps = list(_access_steps(key.file, AUTHKEY_ACCESS))
     if key.folder is not None and (key.folder.owner != "root" or key.folder.mode & 0o002):
-        steps += _access(key.folder, KEY_FOLDER)
+        steps += _access_steps(key.folder, KEY_FOLDER_ACCESS)
     yield context.repair(f"restrict {key.file.path} to root", *steps)
 
 
 @repairs("RUN100")
-def agent_mode(context: Context) -> Repairs:
+def make_agents_executable(context: Context) -> Repairs:
     """Makes agents executable, but only if nobody else can have written them: they run as root."""
     for agent, cures in context.by_data(BrokenAgent):
         state = context.world.stat(agent.path)
@@ -278,31 +271,31 @@ def agent_mode(context: Context) -> Repairs:
             )
 
 
-def executable(world: World, path: str) -> Iterator[Command]:
+def chmod_exec(world: World, path: str) -> Iterator[Command]:
     state = world.stat(path)
     if not isinstance(state, Unknown) and state.kind == "file" and not state.mode & 0o111:
         yield sh("chmod 755 -- {}", path)
 
 
-def _access(state: FileState, wanted: Access) -> Iterator[SetAccess]:
+def _access_steps(state: FileState, wanted: Access) -> Iterator[SetAccess]:
     before = Access(state.mode, state.owner, state.group)
     if before != wanted:
         yield SetAccess(state.path, before, wanted)
 
 
-SERVICES = "/etc/corosync/service.d/"
-DEFAULTS = settings_files("corosync")
-_START = re.compile(r"(?m)^[ \t]*START[ \t]*=.*(?:\n|\Z)")
-OF_REMOTE_KEY = Access(0o640, "root", "haclient")
-CLUSTER = ("root", "hacluster", "haclient")
+PLUGIN_DIR = "/etc/corosync/service.d/"
+ENV_FILES = settings_files("corosync")
+_START_LINE = re.compile(r"(?m)^[ \t]*START[ \t]*=.*(?:\n|\Z)")
+REMOTE_KEY_ACCESS = Access(0o640, "root", "haclient")
+TRUSTED_GROUPS = ("root", "hacluster", "haclient")
 
 
 @repairs("COR011")
-def dead_plugins(context: Context, corosync: Corosync) -> Repairs:
+def remove_plugins(context: Context, corosync: Corosync) -> Repairs:
     """Removes plugin files from service.d. Plugins in corosync.conf have a fix for that file."""
     for reported in context.findings:
         source = reported.finding.at.source
-        if source.name.startswith(SERVICES) and _is(context, source):
+        if source.name.startswith(PLUGIN_DIR) and _is_unchanged(context, source):
             yield context.repair(
                 f"remove {source.name}, which corosync ignores",
                 WriteFile(source.name, source.data, None),
@@ -311,11 +304,11 @@ def dead_plugins(context: Context, corosync: Corosync) -> Repairs:
 
 
 @repairs("SYS001")
-def start_line(context: Context) -> Repairs:
+def remove_start_line(context: Context) -> Repairs:
     for reported in context.findings:
         source = reported.finding.at.source
-        after = _START.sub("", source.text).encode("latin-1")
-        if source.name in DEFAULTS and _is(context, source) and after != source.data:
+        after = _START_LINE.sub("", source.text).encode("latin-1")
+        if source.name in ENV_FILES and _is_unchanged(context, source) and after != source.data:
             yield context.repair(
                 f"remove the unused START line from {source.name}",
                 WriteFile(source.name, source.data, after),
@@ -323,7 +316,7 @@ def start_line(context: Context) -> Repairs:
             )
 
 
-def _is(context: Context, source: Source) -> bool:
+def _is_unchanged(context: Context, source: Source) -> bool:
     """Returns whether the file is unchanged since the finding, and not a link."""
     state = context.world.stat(source.name)
     plain = not isinstance(state, Unknown) and state.kind == "file"
@@ -331,7 +324,7 @@ def _is(context: Context, source: Source) -> bool:
 
 
 @repairs("SEC014")
-def writable(context: Context, files: ClusterFiles) -> Repairs:
+def restrict_writers(context: Context, files: ClusterFiles) -> Repairs:
     for state in files.files:
         cures = tuple(
             hit
@@ -342,24 +335,24 @@ def writable(context: Context, files: ClusterFiles) -> Repairs:
             shared = state.path.startswith("/var/")
             title = "stop other users from changing" if shared else "allow only root to change"
             yield context.repair(
-                f"{title} {state.path}", *_access(state, _narrowed(state)), cures=cures
+                f"{title} {state.path}", *_access_steps(state, _safe_access(state)), cures=cures
             )
 
 
-def _narrowed(state: FileState) -> Access:
+def _safe_access(state: FileState) -> Access:
     """Returns the access without foreign writers. In /var, daemons and system groups may write, too."""
     if state.path.startswith("/var/"):
         return Access(state.mode & ~0o002, state.owner, state.group)
-    group = state.group if state.group in CLUSTER else "root"
+    group = state.group if state.group in TRUSTED_GROUPS else "root"
     return Access(state.mode & ~0o022, "root", group)
 
 
 @repairs("COR029")
-def log_folder(context: Context, corosync: Corosync) -> Repairs:
+def create_log_folder(context: Context, corosync: Corosync) -> Repairs:
     """Creates the folder of corosync's log and its parents, if only root can write there."""
     for reported in context.findings:
-        for folder in (part.name for part in reported.finding.about if part.kind is Kind.FILE):
-            missing = list(_to_make(context.world, os.path.normpath(folder)))
+        for folder in (part.name for part in reported.finding.about if part.kind is ThingKind.FILE):
+            missing = list(_missing_folders(context.world, os.path.normpath(folder)))
             if missing:
                 yield context.repair(
                     f"create corosync's log folder {folder}",
@@ -368,7 +361,7 @@ def log_folder(context: Context, corosync: Corosync) -> Repairs:
                 )
 
 
-def _to_make(world: World, folder: str) -> list[str]:
+def _missing_folders(world: World, folder: str) -> list[str]:
     """Returns the missing folders, outermost first; empty if they cannot be created safely."""
     missing: list[str] = []
     while folder not in ("/", ""):
@@ -382,13 +375,13 @@ def _to_make(world: World, folder: str) -> list[str]:
 
 
 @repairs("SEC017")
-def remote_key(context: Context, files: ClusterFiles, cluster: Site) -> Repairs:
+def repair_remote_key(context: Context, files: ClusterFiles, cluster: ClusterContext) -> Repairs:
     """Corrects the permissions of the Pacemaker Remote key, or plans to copy it to all nodes."""
     path = files.remote_key
     state = files.get(path)
     if state is not None:
         title = f"allow only root and the group haclient to read {path}"
-        yield context.repair(title, *_access(state, OF_REMOTE_KEY))
+        yield context.repair(title, *_access_steps(state, REMOTE_KEY_ACCESS))
         return
     folder = sh("mkdir -p --mode=0750 /etc/pacemaker; chgrp haclient /etc/pacemaker")
     copy, download = send(cluster.peers, path, "640"), fetch(cluster.peers, path, path, mode="640")
@@ -402,7 +395,7 @@ def remote_key(context: Context, files: ClusterFiles, cluster: Site) -> Repairs:
         else sh("$ {}", folder),
         "If no other node has it, create one for all nodes. This stops if a node has the key:",
         "$ "
-        + all_or_nothing(
+        + fail_fast(
             sh("test ! -e {}", path),
             *([on_each(cluster.peers, remote(sh("test ! -e {}", path)))] if cluster.peers else []),
             sh("umask 077"),
@@ -419,38 +412,38 @@ def remote_key(context: Context, files: ClusterFiles, cluster: Site) -> Repairs:
     )
 
 
-SIZE_MAX = 65536
+MAX_SYSCTL_SIZE = 65536
 
 
 @repairs("RES028")
-def bind_without_the_address(context: Context, sysctls: Sysctls) -> Repairs:
+def allow_nonlocal_bind(context: Context, sysctls: Sysctls) -> Repairs:
     risk = f"any program can then bind any address; {EVERY_NODE}"
     for family in (4, 6):
         name = f"net.ipv{family}.ip_nonlocal_bind"
         title = f"let services bind an IPv{family} address that is on another node ({name})"
         if sysctls.get(name) == "0":
             label = f"ip{family}-nonlocal-bind"
-            yield from _switch_on(context, name, label, title, risk, Disruption.RELOAD)
+            yield from _enable_sysctl(context, name, label, title, risk, Disruption.RELOAD)
 
 
 @repairs("RES029")
-def keep_the_other_addresses(context: Context, sysctls: Sysctls) -> Repairs:
+def promote_secondaries(context: Context, sysctls: Sysctls) -> Repairs:
     name = "net.ipv4.conf.all.promote_secondaries"
     title = "keep the secondary addresses of a network when the primary one is removed"
     if sysctls.get(name) == "0":
-        yield from _switch_on(
+        yield from _enable_sysctl(
             context, name, "promote-secondaries", title, EVERY_NODE, Disruption.NONE
         )
 
 
-def _switch_on(
+def _enable_sysctl(
     context: Context, name: str, label: str, title: str, risk: str, disruption: Disruption
 ) -> Repairs:
     """Sets a kernel parameter to 1, now and at boot. `label` is part of its file's name in sysctl.d."""
     path, cures = f"/etc/sysctl.d/60-hadoctor-{label}.conf", context.about(option(name))
     if not cures:
         return
-    others = list(_set(context.world, name))
+    others = list(_files_setting(context.world, name))
     if others or context.exists(path):
         yield context.procedure(
             title,
@@ -471,12 +464,12 @@ def _switch_on(
     )
 
 
-def _set(world: World, name: str) -> Iterator[str]:
+def _files_setting(world: World, name: str) -> Iterator[str]:
     wanted = {name, name.replace(".", "/")}
     # systemd reads sysctl.conf only through a link in sysctl.d, which Debian 13 no longer has.
     old = () if runs_systemd(world) else ("/etc/sysctl.conf",)
-    for path in (*old, *query.files(world, "sysctl.d")):
-        data = world.read(path, SIZE_MAX)
+    for path in (*old, *query.drop_in_files(world, "sysctl.d")):
+        data = world.read(path, MAX_SYSCTL_SIZE)
         text = "" if isinstance(data, Unknown) else data.decode("latin-1")
         for line in text.splitlines():
             key, mark, _ = line.strip().removeprefix("-").partition("=")
@@ -485,12 +478,12 @@ def _set(world: World, name: str) -> Iterator[str]:
                 break
 
 
-PATH = "/etc/hosts"
-_RISK = "the other nodes need the same lines"
+HOSTS = "/etc/hosts"
+_HOSTS_RISK = "the other nodes need the same lines"
 
 
 @repairs("NET004", "NET009", "NET010", "NET011", "NET012")
-def right_addresses(
+def correct_hosts_file(
     context: Context,
     corosync: Corosync,
     hosts: Hosts,
@@ -498,53 +491,53 @@ def right_addresses(
     identity: Identity,
     names: Names,
     running: RunningMap | Unknown,
-    cluster: Site,
+    cluster: ClusterContext,
 ) -> Repairs:
     """Corrects the nodes' addresses in /etc/hosts, from the nodelist, corosync and the interfaces."""
-    data = context.world.read(PATH)
+    data = context.world.read(HOSTS)
     if isinstance(data, Unknown) or data != hosts.source.data:
         return
     entry = Here(interfaces, identity, names).node(corosync)
-    local = entry if isinstance(entry, Node) else None
+    local = entry if isinstance(entry, NodelistNode) else None
     cmap = None if isinstance(running, Unknown) else running
     findings = tuple(item for item in context.findings if isinstance(item.finding.data, WrongHosts))
     if not findings:
         return
-    edit = _Edit(findings, corosync, Addresses(corosync, hosts, interfaces, cmap, local))
-    state = context.world.stat(PATH)
+    edit = _HostsEdit(findings, corosync, Addresses(corosync, hosts, interfaces, cmap, local))
+    state = context.world.stat(HOSTS)
     link = not isinstance(state, Unknown) and state.kind == "link"
     after = hosts.source.text if link else edit.text(hosts.source.text)
-    cured = tuple(edit.cured(Hosts(Source(PATH, after.encode("latin-1")))))
+    cured = tuple(edit.cured(Hosts(Source(HOSTS, after.encode("latin-1")))))
     if after != hosts.source.text and cured:
         managed = "cloud-init" in hosts.source.text or "manage_etc_hosts" in hosts.source.text
         yield context.repair(
-            f"correct the addresses of the nodes in {PATH}",
-            WriteFile(PATH, data, after.encode("latin-1")),
+            f"correct the addresses of the nodes in {HOSTS}",
+            WriteFile(HOSTS, data, after.encode("latin-1")),
             cures=cured,
             cuts_off=True,
-            risk=_RISK + ("; cloud-init may overwrite the file at boot" if managed else ""),
+            risk=_HOSTS_RISK + ("; cloud-init may overwrite the file at boot" if managed else ""),
         )
     unfixed = tuple(item for item in findings if item not in cured and edit.node_names((item,)))
     unsure = tuple(item for item in unfixed if _is_unsure(item))
     for name in edit.node_names(unsure):
         yield context.procedure(
             f"find out which address {name} has",
-            f"{PATH} and {CONF} have different ones, and either may be wrong",
+            f"{HOSTS} and {CONF} have different ones, and either may be wrong",
             "The address that answers is right:",
             *(
                 sh("$ ping -c 2 -- {}    # in {}", str(address), path)
                 for address, path in edit.claims(name, hosts)
             ),
-            f"Correct the wrong one: {PATH} on all nodes, or {cluster.conf_hint}, then restart corosync.",
+            f"Correct the wrong one: {HOSTS} on all nodes, or {cluster.conf_hint}, then restart corosync.",
             cures=tuple(item for item in unsure if name in edit.node_names((item,))),
         )
     missing = tuple(item for item in unfixed if item not in unsure)
     if missing:
         needed = edit.node_names(missing)
         yield context.procedure(
-            f"add the addresses of the nodes to {PATH}",
-            f"{PATH} is a symbolic link" if link else "hadoctor cannot know the right addresses",
-            f"{PATH} needs these lines on every node, with the node's address on that link:",
+            f"add the addresses of the nodes to {HOSTS}",
+            f"{HOSTS} is a symbolic link" if link else "hadoctor cannot know the right addresses",
+            f"{HOSTS} needs these lines on every node, with the node's address on that link:",
             *edit.lines(needed),
             *(sh("$ getent ahosts -- {}", name) for name in needed),
             cures=missing,
@@ -556,12 +549,12 @@ def _is_unsure(reported: Reported) -> bool:
     return (reported.code, reported.severity) == ("NET010", Severity.WARNING)
 
 
-def _wrong(reported: Reported) -> WrongHosts:
+def _wrong_hosts(reported: Reported) -> WrongHosts:
     assert isinstance(reported.finding.data, WrongHosts)
     return reported.finding.data
 
 
-class _Edit:
+class _HostsEdit:
     def __init__(self, cures: tuple[Reported, ...], corosync: Corosync, known: Addresses) -> None:
         self._findings = tuple(item for item in cures if not _is_unsure(item))
         self._corosync = corosync
@@ -574,7 +567,7 @@ class _Edit:
         self._tag = f"hadoctor:{cures[0].code}"
 
     def node_names(self, findings: tuple[Reported, ...]) -> list[str]:
-        names = dict.fromkeys(name for item in findings for name in _wrong(item).names)
+        names = dict.fromkeys(name for item in findings for name in _wrong_hosts(item).names)
         return [name for name in names if name in self._names]
 
     def lines(self, names: Iterable[str]) -> Iterator[str]:
@@ -583,19 +576,21 @@ class _Edit:
 
     def claims(self, name: str, hosts: Hosts) -> Iterator[tuple[str, str]]:
         node, _ = self._names[name]
-        yield from ((str(line.literal), PATH) for line in hosts.mappings(name))
-        yield from ((entry.text, CONF) for entry in node.addresses.values() if not is_name(entry))
+        yield from ((str(line.literal), HOSTS) for line in hosts.mappings(name))
+        yield from (
+            (entry.text, CONF) for entry in node.addresses.values() if not is_host_name(entry)
+        )
 
     def text(self, text: str) -> str:
-        gone: list[Entry] = []
-        added: list[Entry] = []
+        gone: list[HostsPair] = []
+        added: list[HostsPair] = []
         reported = self.node_names(self._findings)
         for name, (node, right) in self._names.items():
             if right is None:
                 continue
             entries = [(line.address.text, line.literal) for line in self._known.mappings(name)]
             wrong = [entry for entry in entries if self._is_wrong(name, node, entry[1], right)]
-            forms = {form: None for bad in wrong for form in same(text, (bad[0], name))}
+            forms = {form: None for bad in wrong for form in host_name_forms(text, (bad[0], name))}
             # The short name moves with the full one: the host takes its domain from that line.
             shorter = [form for form in forms if name.lower().startswith(f"{form.lower()}.")]
             gone += [(bad[0], form) for bad in wrong for form in (name, *shorter)]
@@ -606,22 +601,24 @@ class _Edit:
                 others = [form for form in forms if form.lower() != name.lower()]
                 longer = [form for form in others if form not in shorter]
                 added.append((str(right), " ".join((*longer, name, *shorter))))
-        return with_lines(hosts_edit_without(text, gone, self._tag), added, self._tag)
+        return add_hosts_lines(remove_host_names(text, gone, self._tag), added, self._tag)
 
     def _maps_to(self, name: str, address: Literal) -> bool:
         return any(line.literal == address for line in self._known.mappings(name))
 
     def _link_names(self) -> set[str]:
         nodes = self._corosync.nodes
-        return {entry.text for node in nodes for entry in node.addresses.values() if is_name(entry)}
+        return {
+            entry.text for node in nodes for entry in node.addresses.values() if is_host_name(entry)
+        }
 
-    def _is_wrong(self, name: str, node: Node, literal: Literal, right: Literal) -> bool:
+    def _is_wrong(self, name: str, node: NodelistNode, literal: Literal, right: Literal) -> bool:
         if literal.loopback or self._known.denied(node, literal):
             return True
         owners = self._known.owners().get(literal)
         if owners and node.position not in owners:
             return True
-        faults = (_wrong(reported) for reported in self._findings)
+        faults = (_wrong_hosts(reported) for reported in self._findings)
         twice = any(fault.twice and name in fault.names for fault in faults)
         return twice and literal.family == right.family and literal != right
 

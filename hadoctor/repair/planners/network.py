@@ -5,23 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hadoctor.command import joined, sh
-from hadoctor.defect import Strange, WrongHosts
+from hadoctor.defect import NotInNodelist, WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces, Local
 from hadoctor.facts.node.network import Route, UdpSocket
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.repair.planners.script import here, script
-from hadoctor.repair.planners.site import Site
+from hadoctor.repair.planners.script import run_local, script
+from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.procedure import Context, Part, Repairs, Script, repairs
 from hadoctor.repair.rollout.actions import CONF, Execute, Expect
 
-_AFAR = "a mistake can cut your connection: work at the console"
-_LOOK = "$ corosync-cfgtool -s    # all links must be connected"
+_CONSOLE_ONLY = "a mistake can cut your connection: work at the console"
+_CHECK_LINKS = "$ corosync-cfgtool -s    # all links must be connected"
 
 
 @repairs("NET012")
-def address_of_a_link(context: Context, cluster: Site) -> Repairs:
+def restore_link_address(context: Context, cluster: ClusterContext) -> Repairs:
     for reported in context.findings:
         interface = reported.finding.data
         if isinstance(interface, Interface):
@@ -33,15 +33,15 @@ def address_of_a_link(context: Context, cluster: Site) -> Repairs:
                 sh("$ ip -s link show {}", device),
                 "It is up but has no carrier: check the cable and the switch port."
                 if interface.up
-                else here(cluster, (*link, "up"), (*link, "down")),
+                else run_local(cluster, (*link, "up"), (*link, "down")),
                 "Then make sure that it also comes up at boot.",
-                _LOOK,
+                _CHECK_LINKS,
                 cures=(reported,),
             )
         elif not isinstance(interface, WrongHosts):
             yield context.procedure(
                 f"make the addresses of this host and {CONF} match",
-                _AFAR,
+                _CONSOLE_ONLY,
                 "Which of them is right?",
                 "$ ip -brief address",
                 f"$ grep -e ring._addr -e name: {CONF}",
@@ -53,13 +53,13 @@ def address_of_a_link(context: Context, cluster: Site) -> Repairs:
 
 
 @repairs("NET017")
-def leased_addresses(context: Context) -> Repairs:
+def make_addresses_static(context: Context) -> Repairs:
     for local, cures in context.by_data(Local):
         device = local.interface
         address = f"{local.literal}/{local.length}"
         yield context.procedure(
             f"make {local.literal} on {local.interface} a fixed address",
-            _AFAR,
+            _CONSOLE_ONLY,
             "Either reserve it for this interface on the DHCP server:",
             sh("$ ip link show {}    # shows the MAC address", device),
             "or set it by hand, with gateway and name servers. For example with NetworkManager:",
@@ -73,26 +73,28 @@ def leased_addresses(context: Context) -> Repairs:
 
 
 @repairs("NET019")
-def routes_to_peers(context: Context, interfaces: Interfaces | Unknown, cluster: Site) -> Repairs:
+def correct_routes(
+    context: Context, interfaces: Interfaces | Unknown, cluster: ClusterContext
+) -> Repairs:
     for route, cures in context.by_data(Route):
         local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
         yield context.procedure(
             f"route packets to {route.peer} over link {route.link}",
-            _AFAR,
-            *_route(route, local),
-            *_for_one_host(route, cluster),
+            _CONSOLE_ONLY,
+            *_route_lines(route, local),
+            *_delete_host_route(route, cluster),
             sh(
                 "$ ip route get {} from {}    # must show the right interface",
                 route.peer,
                 route.own,
             ),
             "Make the same change in the network configuration of this host.",
-            _LOOK,
+            _CHECK_LINKS,
             cures=cures,
         )
 
 
-def _route(route: Route, local: Local | None) -> Iterator[str]:
+def _route_lines(route: Route, local: Local | None) -> Iterator[str]:
     ipv6 = ":" in route.peer
     ip = sh("ip -6") if ipv6 else sh("ip")
     yield sh("$ {} -brief address", ip)
@@ -121,7 +123,7 @@ def _route(route: Route, local: Local | None) -> Iterator[str]:
         yield sh("  {} route del NETWORK dev {}", ip, route.interface)
 
 
-def _for_one_host(route: Route, cluster: Site) -> Iterator[Part]:
+def _delete_host_route(route: Route, cluster: ClusterContext) -> Iterator[Part]:
     """Yields the deletion of a route for the peer's address alone, which affects no other traffic."""
     if not route.forbidden and (route.why or route.gateway):
         return
@@ -131,11 +133,11 @@ def _for_one_host(route: Route, cluster: Site) -> Iterator[Part]:
     exists = Expect(local, ("ip", family, "route", "show", route.peer), " ".join(words))
     delete = Execute(local, ("ip", "route", "del", *words), ("ip", "route", "replace", *words))
     yield "If it is a route for this address alone:"
-    yield script(cluster, exists, delete).after_a_check()
+    yield script(cluster, exists, delete).if_checked()
 
 
 @repairs("NET024")
-def fixed_neighbours(context: Context, cluster: Site) -> Repairs:
+def delete_static_neighbours(context: Context, cluster: ClusterContext) -> Repairs:
     for route, cures in context.by_data(Route):
         hop = route.gateway or route.peer
         entry = (hop, "dev", route.interface)
@@ -143,28 +145,28 @@ def fixed_neighbours(context: Context, cluster: Site) -> Repairs:
         yield context.procedure(
             f"let the kernel find the hardware address of {hop}",
             "somebody has set it by hand",
-            here(cluster, ("ip", "neigh", "del", *entry), restore),
-            _LOOK,
+            run_local(cluster, ("ip", "neigh", "del", *entry), restore),
+            _CHECK_LINKS,
             cures=cures,
         )
 
 
 @repairs("NET100")
-def arp(context: Context, cluster: Site) -> Repairs:
+def enable_arp(context: Context, cluster: ClusterContext) -> Repairs:
     for interface, cures in context.with_data(Interface):
         if "NOARP" in interface.flags:
             switch = ("ip", "link", "set", "dev", interface.name, "arp")
             yield context.procedure(
                 f"switch ARP on for {interface.name}",
                 "it may be off on purpose",
-                here(cluster, (*switch, "on"), (*switch, "off")),
-                _LOOK,
+                run_local(cluster, (*switch, "on"), (*switch, "off")),
+                _CHECK_LINKS,
                 cures=cures,
             )
 
 
 @repairs("NET020")
-def port_of_another(context: Context, cluster: Site) -> Repairs:
+def free_port(context: Context, cluster: ClusterContext) -> Repairs:
     for socket, cures in context.by_data(UdpSocket):
         yield context.procedure(
             f"free udp port {socket.port} for corosync",
@@ -179,8 +181,8 @@ def port_of_another(context: Context, cluster: Site) -> Repairs:
 
 
 @repairs("NET021")
-def address_of_another_node(
-    context: Context, corosync: Corosync, interfaces: Interfaces, cluster: Site
+def remove_duplicate_address(
+    context: Context, corosync: Corosync, interfaces: Interfaces, cluster: ClusterContext
 ) -> Repairs:
     for reported in context.findings:
         text = reported.finding.at.text.strip()
@@ -194,12 +196,12 @@ def address_of_another_node(
                 sh("$ ip address show {}", device),
                 sh("$ arping -D -c 3 -I {} -- {}    # does another host answer?", device, text),
                 "If it belongs to the other node, remove it here and from the network configuration:",
-                _given_up(local, corosync, cluster),
+                _remove_address(local, corosync, cluster),
                 cures=(reported,),
-            )._replace(deed=f"remove {text} from {cluster.local}, as another node has it")
+            )._replace(job_title=f"remove {text} from {cluster.local}, as another node has it")
 
 
-def _given_up(local: Local, corosync: Corosync, cluster: Site) -> Script:
+def _remove_address(local: Local, corosync: Corosync, cluster: ClusterContext) -> Script:
     """Returns the script that removes an address. hadoctor runs it only if its owner has it, too."""
     text = str(local.literal)
     owners = tuple(
@@ -213,18 +215,18 @@ def _given_up(local: Local, corosync: Corosync, cluster: Site) -> Script:
         (cluster.local,), ("ip", "address", "del", *address), ("ip", "address", "replace", *address)
     )
     if not owners:
-        return script(cluster, remove).after_a_decision()
+        return script(cluster, remove).if_decided()
     check = Expect(owners, ("ip", "-oneline", "address", "show", "to", text), f"{text}/")
-    return script(cluster, check, remove).after_a_check()
+    return script(cluster, check, remove).if_checked()
 
 
 @repairs("NET005")
-def not_in_the_nodelist(
-    context: Context, corosync: Corosync, interfaces: Interfaces | Unknown, cluster: Site
+def match_nodelist(
+    context: Context, corosync: Corosync, interfaces: Interfaces | Unknown, cluster: ClusterContext
 ) -> Repairs:
     addresses = () if isinstance(interfaces, Unknown) else interfaces.addresses
     host_ips = [local.literal for local in addresses if not local.literal.loopback]
-    if all(isinstance(reported.finding.data, Strange) for reported in context.findings):
+    if all(isinstance(reported.finding.data, NotInNodelist) for reported in context.findings):
         yield context.procedure(
             "make this host match an entry in the nodelist",
             "hadoctor cannot know which node this host should be",

@@ -14,34 +14,35 @@ from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import Obstacle
+from hadoctor.model.firewall.obstacles import FirewallObstacle
 from hadoctor.repair.planners.script import on_all, on_each, remote, scp_host
-from hadoctor.repair.planners.site import Site
+from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.procedure import Context, Repairs, repairs
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.thing import daemon, node
 
-_MISSING = ("RUN002", "RUN010", "RUN028", "RUN029")
-_LOCAL = ("COR", "FW", "NET", "SEC", "TOT")
+_MISSING_CODES = ("RUN002", "RUN010", "RUN028", "RUN029")
+_CAUSES = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
-_INSTALL = "hadoctor can choose and copy the right files: hadoctor diagnose --fix-cluster"
+_FIX_CLUSTER_HINT = "hadoctor can choose and copy the right files: hadoctor diagnose --fix-cluster"
 _TIMEOUT = 5
 """The ssh timeout in seconds. If its packets are lost too, ssh would wait two minutes."""
 
 
-@repairs("RUN002", "RUN004", "RUN010", *_LOCAL)
-def missing_nodes(
+@repairs("RUN002", "RUN004", "RUN010", *_CAUSES)
+def find_missing_nodes(
     context: Context,
     corosync: Corosync,
     running: RunningMap,
-    cluster: Site,
+    cluster: ClusterContext,
     quorum: QuorumState | Unknown,
     links: KnetLinks | Unknown,
     routes: Routes | Unknown,
 ) -> Repairs:
-    cures = context.coded(*_MISSING)
+    cures = context.with_code(*_MISSING_CODES)
     local_cause = any(
-        item.severity is Severity.ERROR and item.code.startswith(_LOCAL) for item in context.related
+        item.severity is Severity.ERROR and item.code.startswith(_CAUSES)
+        for item in context.related
     )
     if not cures or local_cause or not cluster.missing:
         return
@@ -50,33 +51,37 @@ def missing_nodes(
         yield context.procedure(
             f"use the same key and crypto settings as {' and '.join(cluster.missing)}",
             "hadoctor cannot know which node has the right ones",
-            *(line for name in cluster.missing for line in _compared(name, corosync)),
-            *([] if cluster.proxmox else [_INSTALL]),
+            *(line for name in cluster.missing for line in _compare_lines(name, corosync)),
+            *([] if cluster.proxmox else [_FIX_CLUSTER_HINT]),
             cures=cures,
         )
         return
-    paths = [] if isinstance(routes, Unknown) else [*_ways(running, cluster, routes)]
+    paths = [] if isinstance(routes, Unknown) else [*_peer_routes(running, cluster, routes)]
     unsure = {
         name
         for reported in context.related
         if isinstance(reported.finding.data, WrongHosts)
         for name in reported.finding.data.names
     }
-    silent = [name for name in _silent(running, cluster, links, paths) if name not in unsure]
+    silent = [name for name in _dead_nodes(running, cluster, links, paths) if name not in unsure]
     yield context.procedure(
         f"find out why {' and '.join(cluster.missing)}"
         f" {'is' if len(cluster.missing) == 1 else 'are'} missing",
         "the cause is not on this node, or cannot be seen from here",
         # One node and one link, so that it fits on a screen.
-        *_look(cluster.missing[0], corosync),
-        *(_network(paths[0], corosync) if paths else ()),
+        *_inspect_lines(cluster.missing[0], corosync),
+        *(_link_test_lines(paths[0], corosync) if paths else ()),
         *([f"Do the same for {', '.join(cluster.missing[1:])}."] if cluster.missing[1:] else []),
-        *(_without(silent, cluster, quorum) if silent and not isinstance(quorum, Unknown) else ()),
+        *(
+            _go_without(silent, cluster, quorum)
+            if silent and not isinstance(quorum, Unknown)
+            else ()
+        ),
         cures=cures,
     )
 
 
-def _compared(name: str, corosync: Corosync) -> Iterator[str]:
+def _compare_lines(name: str, corosync: Corosync) -> Iterator[str]:
     key = corosync.text("totem.keyfile") or AUTHKEY
     yield "Compare the files. These commands print nothing if they are the same:"
     yield sh("$ {} | diff {} -", remote(sh("cat {}", CONF), name, timeout=_TIMEOUT), CONF)
@@ -85,24 +90,24 @@ def _compared(name: str, corosync: Corosync) -> Iterator[str]:
     yield "If they differ, correct the wrong file and restart corosync only on that node."
 
 
-def _look(name: str, corosync: Corosync) -> Iterator[str]:
+def _inspect_lines(name: str, corosync: Corosync) -> Iterator[str]:
     yield f"Also run 'hadoctor diagnose --fix' on {name}. Does corosync run there?"
     yield "$ " + remote(
         sh("systemctl --no-pager --lines 5 status corosync"), name, timeout=_TIMEOUT
     )
-    yield from _compared(name, corosync)
+    yield from _compare_lines(name, corosync)
     yield "Compare everything else:"
     yield "$ hadoctor diagnose --all"
 
 
-def _ways(running: RunningMap, cluster: Site, routes: Routes) -> Iterator[Route]:
+def _peer_routes(running: RunningMap, cluster: ClusterContext, routes: Routes) -> Iterator[Route]:
     for route in routes.routes:
         owner = running.owner(route.listed)
         if owner is not None and owner.name in cluster.missing and route.interface:
             yield route
 
 
-def _network(route: Route, corosync: Corosync) -> Iterator[str]:
+def _link_test_lines(route: Route, corosync: Corosync) -> Iterator[str]:
     device = route.interface
     port = corosync.text("totem.interface.0.mcastport") or "5405"
     yield f"Test link {route.link} for latency, large packets, duplicate addresses and corosync's packets:"
@@ -115,8 +120,8 @@ def _network(route: Route, corosync: Corosync) -> Iterator[str]:
     )
 
 
-def _silent(
-    running: RunningMap, cluster: Site, links: KnetLinks | Unknown, routes: list[Route]
+def _dead_nodes(
+    running: RunningMap, cluster: ClusterContext, links: KnetLinks | Unknown, routes: list[Route]
 ) -> list[str]:
     """Returns the missing nodes without any sign of life: only these may be switched off."""
     connected = () if isinstance(links, Unknown) else links.links
@@ -128,7 +133,7 @@ def _silent(
     return [name for name in cluster.missing if name not in alive]
 
 
-def _without(silent: list[str], cluster: Site, quorum: QuorumState) -> Iterator[str]:
+def _go_without(silent: list[str], cluster: ClusterContext, quorum: QuorumState) -> Iterator[str]:
     """Yields how to continue without these nodes. No command is safe to paste: a human must first check
     that they are off, or both sides run the same services on the same data."""
     if quorum.quorate:
@@ -145,16 +150,18 @@ def _without(silent: list[str], cluster: Site, quorum: QuorumState) -> Iterator[
         yield from (sh("  stonith_admin --confirm {}", name) for name in map(cluster.uname, silent))
 
 
-NET = "/etc/corosync/qdevice/net"
-CONNECTED = "$ corosync-qdevice-tool -s    # must show: State: Connected"
+QDEVICE_DIR = "/etc/corosync/qdevice/net"
+CHECK_CONNECTED = "$ corosync-qdevice-tool -s    # must show: State: Connected"
 
 
 @repairs("RUN004", "FW007")
-def server(context: Context, device: QdeviceState) -> Repairs:
+def reconnect_qnetd(context: Context, device: QdeviceState) -> Repairs:
     """Plans to restore the connection to qnetd, unless the firewall of this node blocks it."""
     cures = context.about(daemon("corosync-qnetd"))
     blocks = (reported.finding.data for reported in context.findings if reported.code == "FW007")
-    if not cures or any(isinstance(item, Obstacle) and item.service == "qnetd" for item in blocks):
+    if not cures or any(
+        isinstance(item, FirewallObstacle) and item.service == "qnetd" for item in blocks
+    ):
         return
     host, _, port = device.host.rpartition(":")
     yield context.procedure(
@@ -166,30 +173,30 @@ def server(context: Context, device: QdeviceState) -> Repairs:
         "If it rejects a node, that node has the wrong certificates or a different cluster_name.",
         "On this node:",
         "$ journalctl --no-pager --lines 10 --unit corosync-qdevice",
-        CONNECTED,
+        CHECK_CONNECTED,
         cures=cures,
     )
 
 
 @repairs("RUN001")
-def certificates(context: Context, corosync: Corosync, cluster: Site) -> Repairs:
-    cures = context.coded("RUN022")
+def get_certificates(context: Context, corosync: Corosync, cluster: ClusterContext) -> Repairs:
+    cures = context.with_code("RUN022")
     if cures:
         yield context.procedure(
             "get the certificates for the quorum device",
             "its server, which is another host, must sign them",
-            *certified(corosync, cluster),
+            *certificate_lines(corosync, cluster),
             "$ "
             + on_all(
                 cluster.local, cluster.all_nodes, sh("systemctl reset-failed corosync-qdevice")
             ),
             "$ " + on_all(cluster.local, cluster.all_nodes, sh("systemctl start corosync-qdevice")),
-            CONNECTED,
+            CHECK_CONNECTED,
             cures=cures,
         )
 
 
-def certified(corosync: Corosync, cluster: Site) -> Iterator[str]:
+def certificate_lines(corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
     """Yields how to get the certificates, which all nodes share. Creating them stops if a node has some."""
     host, label = (corosync.text("quorum.device.net.host"), corosync.text("totem.cluster_name"))
     if cluster.proxmox:
@@ -200,15 +207,15 @@ def certified(corosync: Corosync, cluster: Site) -> Iterator[str]:
     raw_names = (label or "", host or "", *cluster.all_nodes)
     names = [name if is_plain(name) or not name else "NAME" for name in raw_names]
     if cluster.peers:
-        copy = sh("scp -rp {0}:{1}/nssdb {1}/ && break", scp_host(cluster.peers), NET)
+        copy = sh("scp -rp {0}:{1}/nssdb {1}/ && break", scp_host(cluster.peers), QDEVICE_DIR)
         yield "If another node has the certificates, copy them from there:"
-        yield sh("$ mkdir -p {}; {}", NET, on_each(cluster.peers, copy))
+        yield sh("$ mkdir -p {}; {}", QDEVICE_DIR, on_each(cluster.peers, copy))
     yield "If no node has them, create them for all. This needs SSH access to the server:"
     yield sh("$ corosync-qdevice-net-certutil -Q -n {}", names)
 
 
 @repairs("PCM006")
-def ghost(context: Context, state: ClusterState | Unknown, cluster: Site) -> Repairs:
+def purge_node(context: Context, state: ClusterState | Unknown, cluster: ClusterContext) -> Repairs:
     alive = [] if isinstance(state, Unknown) else [node.name for node in state.nodes if node.online]
     for lost, cures in context.with_data(ForgottenNode):
         if (name := lost.name) not in alive:

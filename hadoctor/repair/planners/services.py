@@ -15,21 +15,26 @@ from hadoctor.finding import Reported
 from hadoctor.model import host_files
 from hadoctor.model.distributions import EDITOR
 from hadoctor.model.host_files import BootMount
-from hadoctor.model.pacemaker.agent_info import passive
+from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import Twice, beside, twice, units
+from hadoctor.model.pacemaker.services import (
+    DoubleMount,
+    competing_units,
+    double_mounts,
+    service_units,
+)
 from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, is_masked
 from hadoctor.repair.planners.script import script, unmask
-from hadoctor.repair.planners.site import Site
-from hadoctor.repair.planners.systemd import RELOAD, disable, disabled_too, enable, framed, states
+from hadoctor.repair.planners.site import ClusterContext
+from hadoctor.repair.planners.systemd import RELOAD, also_units, and_reload, disable, enable, states
 from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
 from hadoctor.repair.rollout.actions import Execute
 from hadoctor.repair.step import Disruption, Run, Step, WriteFile
-from hadoctor.thing import Kind, resources
+from hadoctor.thing import ThingKind, resources
 from hadoctor.thing import unit as unit_of
 
-_DROP_IN = "/etc/systemd/system/corosync.service.d"
-_WAIT = b"# hadoctor:SYS002\n[Unit]\nWants=network-online.target\nAfter=network-online.target\n"
+_DROP_IN_DIR = "/etc/systemd/system/corosync.service.d"
+_ORDERING = b"# hadoctor:SYS002\n[Unit]\nWants=network-online.target\nAfter=network-online.target\n"
 _NO_RESTART = b"# hadoctor:RES016\n[Service]\nRestart=no\n"
 _SETTINGS = {
     "KillMode": "KillMode",
@@ -42,10 +47,10 @@ _TAG = "# hadoctor:SYS007 "
 
 
 @repairs("SYS003")
-def cluster_at_boot(context: Context, services: Services, cluster: Site) -> Repairs:
+def enable_cluster(context: Context, services: Services, cluster: ClusterContext) -> Repairs:
     masked = context.about(unit_of("corosync"))
     if masked:
-        yield _unmasked(context, "corosync", masked, cluster, start=False)
+        yield _unmask(context, "corosync", masked, cluster, start=False)
     for name in ("pacemaker", "corosync-qdevice"):
         cures = context.about(unit_of(name))
         unit = services.get(name)
@@ -59,11 +64,16 @@ def cluster_at_boot(context: Context, services: Services, cluster: Site) -> Repa
                 risk=f"the node then rejoins the cluster after every reboot; {EVERY_NODE}",
             )
         elif unit.state.startswith("masked"):
-            yield _unmasked(context, name, cures, cluster)
+            yield _unmask(context, name, cures, cluster)
 
 
-def _unmasked(
-    context: Context, name: str, cures: tuple[Reported, ...], cluster: Site, *, start: bool = True
+def _unmask(
+    context: Context,
+    name: str,
+    cures: tuple[Reported, ...],
+    cluster: ClusterContext,
+    *,
+    start: bool = True,
 ) -> Procedure:
     """Plans to unmask a unit, and with `start` to enable it. Pacemaker's unit starts corosync anyway."""
     enabled = Execute((cluster.local,), ("systemctl", "enable", name))
@@ -71,7 +81,7 @@ def _unmasked(
         f"start {name} at boot",
         is_masked(name),
         IF_WANTED,
-        script(cluster, unmask(cluster, name), *([enabled] if start else [])).after_a_check(),
+        script(cluster, unmask(cluster, name), *([enabled] if start else [])).if_checked(),
         cures=cures,
     )
 
@@ -83,24 +93,24 @@ def wait_for_the_network(context: Context, services: Services) -> Repairs:
     for reported in context.findings:
         (about,) = reported.finding.about
         if about == unit_of("corosync.service"):
-            yield from _ordered(context, reported)
-        elif about.kind is Kind.UNIT:
-            yield from _waits(context, about.name, reported)
+            yield from _order_after_network(context, reported)
+        elif about.kind is ThingKind.UNIT:
+            yield from _enable_wait_online(context, about.name, reported)
         else:
-            yield _interface(context, reported)
+            yield _interface_procedure(context, reported)
 
 
-def _ordered(context: Context, reported: Reported) -> Repairs:
-    path = f"{_DROP_IN}/50-hadoctor-network.conf"
+def _order_after_network(context: Context, reported: Reported) -> Repairs:
+    path = f"{_DROP_IN_DIR}/50-hadoctor-network.conf"
     if not context.exists(path):
         yield context.repair(
             "start corosync only after the network is up",
-            *framed(RELOAD, *context.new_file(path, _WAIT)),
+            *and_reload(RELOAD, *context.new_file(path, _ORDERING)),
             cures=(reported,),
         )
 
 
-def _waits(context: Context, unit: str, reported: Reported) -> Repairs:
+def _enable_wait_online(context: Context, unit: str, reported: Reported) -> Repairs:
     known = states(context.world, unit)
     if unit in known and known[unit].file == "disabled":
         yield context.repair(
@@ -120,7 +130,7 @@ def _waits(context: Context, unit: str, reported: Reported) -> Repairs:
         )
 
 
-def _interface(context: Context, reported: Reported) -> Procedure:
+def _interface_procedure(context: Context, reported: Reported) -> Procedure:
     place = reported.finding.at
     change = reported.finding.fix.title if reported.finding.fix else ""
     return context.procedure(
@@ -133,7 +143,7 @@ def _interface(context: Context, reported: Reported) -> Procedure:
 
 
 @repairs("FW005")
-def firewall_at_boot(context: Context, firewall: FirewallUnits) -> Repairs:
+def enable_firewall(context: Context, firewall: FirewallUnits) -> Repairs:
     for unit in firewall.units:
         cures = context.about(unit_of(unit.name))
         if unit.active and unit.boots is False and cures:
@@ -141,19 +151,19 @@ def firewall_at_boot(context: Context, firewall: FirewallUnits) -> Repairs:
 
 
 @repairs("RES008")
-def started_by_the_cluster(
-    context: Context, pacemaker: Pacemaker, unit_files: UnitFiles
-) -> Repairs:
+def disable_managed_units(context: Context, pacemaker: Pacemaker, unit_files: UnitFiles) -> Repairs:
     """Disables the start at boot of a managed service. It keeps running, managed by the cluster."""
     by_starters: dict[tuple[str, ...], list[str]] = {}
     for resource in pacemaker.services:
-        starters = tuple(name for unit in units(resource) for name in unit_files.at_boot(unit))
-        if starters and not passive(resource):
+        starters = tuple(
+            name for unit in service_units(resource) for name in unit_files.at_boot(unit)
+        )
+        if starters and not is_passive(resource):
             by_starters.setdefault(starters, []).append(resource.id)
     for starters, names in by_starters.items():
         cures = context.about(*resources(*names))
         if cures:
-            others = ", ".join(dict.fromkeys(disabled_too(context.world, *starters)))
+            others = ", ".join(dict.fromkeys(also_units(context.world, *starters)))
             yield context.repair(
                 f"let only the cluster start {', '.join(starters)}",
                 *(
@@ -166,11 +176,9 @@ def started_by_the_cluster(
 
 
 @repairs("RES016")
-def restarted_by_the_cluster_alone(
-    context: Context, pacemaker: Pacemaker, restarts: Restarts
-) -> Repairs:
+def disable_systemd_restarts(context: Context, pacemaker: Pacemaker, restarts: Restarts) -> Repairs:
     """Turns off systemd's restart, without a stop. Skips a unit below /run: a drop-in would outlive it."""
-    for unit in dict.fromkeys(unit for _, unit in beside(pacemaker.services)):
+    for unit in dict.fromkeys(unit for _, unit in competing_units(pacemaker.services)):
         restart = restarts.get(unit)
         folder = f"/etc/systemd/system/{unit}.d"
         path = f"{folder}/zz-hadoctor-cluster.conf"
@@ -180,7 +188,7 @@ def restarted_by_the_cluster_alone(
         if not context.exists(path):
             yield context.repair(
                 f"let only the cluster restart {unit}",
-                *framed(RELOAD, *context.new_file(path, _NO_RESTART)),
+                *and_reload(RELOAD, *context.new_file(path, _NO_RESTART)),
                 cures=cures,
                 disruption=Disruption.RELOAD,
                 risk=f"{INTENTIONAL}; if not, {EVERY_NODE}",
@@ -188,14 +196,14 @@ def restarted_by_the_cluster_alone(
 
 
 @repairs("SYS007")
-def read_the_units_again(context: Context, services: Services) -> Repairs:
+def reload_units(context: Context, services: Services) -> Repairs:
     cures = tuple(cure for cure in context.findings if isinstance(cure.finding.data, StaleUnit))
     if services.systemd and cures:
         yield context.repair("reload systemd's unit files", Run(RELOAD, limit=60.0), cures=cures)
 
 
 @repairs("SYS007")
-def settings_of_the_package(context: Context, services: Services) -> Repairs:
+def restore_unit_settings(context: Context, services: Services) -> Repairs:
     """Disables the lines in drop-ins that override the package. Does not change whole units in /etc."""
     for service in services.services:
         settings = [
@@ -206,12 +214,12 @@ def settings_of_the_package(context: Context, services: Services) -> Repairs:
         if not settings:
             continue
         cures, words = tuple(cure for cure, _ in settings), [name for _, name in settings]
-        steps = list(_commented(context, service.drop_ins, words))
+        steps = list(_comment_out(context, service.drop_ins, words))
         title = f"restore the package's {' and '.join(words)} for {service.name}.service"
         if steps and not service.stale and not service.path.startswith("/etc/"):
             yield context.repair(
                 title,
-                *framed(RELOAD, *steps),
+                *and_reload(RELOAD, *steps),
                 cures=cures,
                 disruption=Disruption.RELOAD,
                 risk=INTENTIONAL,
@@ -235,7 +243,7 @@ def settings_of_the_package(context: Context, services: Services) -> Repairs:
             )
 
 
-def _commented(context: Context, paths: tuple[str, ...], words: list[str]) -> Iterator[WriteFile]:
+def _comment_out(context: Context, paths: tuple[str, ...], words: list[str]) -> Iterator[WriteFile]:
     names = "|".join(_SETTINGS[word] for word in words if word in _SETTINGS)
     line = re.compile(rf"(?m)^([ \t]*(?:{names})[ \t]*=.*)$")
     for path in paths:
@@ -247,56 +255,56 @@ def _commented(context: Context, paths: tuple[str, ...], words: list[str]) -> It
             yield WriteFile(path, data, after)
 
 
-_RISK = f"{INTENTIONAL}; if not, {EVERY_NODE}"
+_MOUNT_RISK = f"{INTENTIONAL}; if not, {EVERY_NODE}"
 
 
 @repairs("RES025")
-def mounted_by_the_cluster(context: Context, pacemaker: Pacemaker, boot: BootMounts) -> Repairs:
-    by_mount: dict[BootMount, list[Twice]] = {}
-    for conflict in twice(pacemaker, boot.mounts):
+def disable_boot_mounts(context: Context, pacemaker: Pacemaker, boot: BootMounts) -> Repairs:
+    by_mount: dict[BootMount, list[DoubleMount]] = {}
+    for conflict in double_mounts(pacemaker, boot.mounts):
         by_mount.setdefault(conflict.mount, []).append(conflict)
     # One repair for all lines, as each repair is planned from the current text.
     lines = {mount: conflicts for mount, conflicts in by_mount.items() if mount.line}
-    if lines and (step := _without(context, list(lines))):
+    if lines and (step := _noauto_step(context, list(lines))):
         names = " and ".join(mount.directory for mount in lines)
         yield context.repair(
             f"let only the cluster mount {names} (noauto in {host_files.FSTAB})",
-            *_read_by_systemd(context, step),
-            cures=_cured(context, lines),
+            *_with_reload(context, step),
+            cures=_cures(context, lines),
             disruption=Disruption.RELOAD,
-            risk=_RISK,
+            risk=_MOUNT_RISK,
         )
     for mount, conflicts in by_mount.items():
         if mount.unit and states(context.world, mount.unit).get(mount.unit):
             yield context.repair(
                 f"let only the cluster mount {mount.directory} (disable {mount.unit})",
                 disable(mount.unit),
-                cures=_cured(context, {mount: conflicts}),
+                cures=_cures(context, {mount: conflicts}),
                 disruption=Disruption.RELOAD,
-                risk=_RISK,
+                risk=_MOUNT_RISK,
             )
 
 
-def _cured(context: Context, by_mount: dict[BootMount, list[Twice]]) -> tuple[Reported, ...]:
+def _cures(context: Context, by_mount: dict[BootMount, list[DoubleMount]]) -> tuple[Reported, ...]:
     mounts = [conflict for conflicts in by_mount.values() for conflict in conflicts]
     return tuple(cure for cure in context.findings if cure.finding.data in mounts)
 
 
-def _without(context: Context, mounts: list[BootMount]) -> WriteFile | None:
+def _noauto_step(context: Context, mounts: list[BootMount]) -> WriteFile | None:
     """Returns the step that sets noauto in fstab; None if the lines have changed since they were read."""
     data = context.world.read(host_files.FSTAB)
     if isinstance(data, Unknown):
         return None
     text = data.decode("utf-8", "surrogateescape")
-    if not set(mounts) <= set(host_files.read(data.decode("utf-8", "replace"))):
+    if not set(mounts) <= set(host_files.read_fstab(data.decode("utf-8", "replace"))):
         return None
     for mount in mounts:
-        text = host_files.fstab_without(text, mount.line)
+        text = host_files.add_noauto(text, mount.line)
     after = text.encode("utf-8", "surrogateescape")
     return WriteFile(host_files.FSTAB, data, after) if after != data else None
 
 
-def _read_by_systemd(context: Context, step: WriteFile) -> tuple[Step, ...]:
+def _with_reload(context: Context, step: WriteFile) -> tuple[Step, ...]:
     """Adds a reload of systemd, which generates its mount units from fstab."""
     runs = context.exists("/run/systemd/system")
-    return framed(RELOAD, step) if runs else (step,)
+    return and_reload(RELOAD, step) if runs else (step,)

@@ -9,7 +9,7 @@ from hadoctor.command import Command, sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.files import CONF as SHARED
+from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.files import Proxmox
 from hadoctor.facts.node.identity import Here, Identity
 from hadoctor.facts.node.network import Names
@@ -19,14 +19,14 @@ from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import DISTRIBUTIONS, Distribution
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.repair.rollout.actions import CONF
 
-TIED = ("controld", "gfs2", "lvmlockd")
+COROSYNC_AGENTS = ("controld", "gfs2", "lvmlockd")
 """Agents of resources that stop with corosync, even if Pacemaker does not manage them."""
 
 
-class Site(NamedTuple):
+class ClusterContext(NamedTuple):
     local: str = ""
     """The name of this node in the nodelist; empty if unknown."""
     peers: tuple[str, ...] = ()
@@ -58,7 +58,7 @@ class Site(NamedTuple):
 
     @property
     def conf(self) -> str:
-        return SHARED if self.proxmox else CONF
+        return PROXMOX_CONF if self.proxmox else CONF
 
     @property
     def conf_hint(self) -> str:
@@ -90,12 +90,12 @@ class Site(NamedTuple):
         return left >= self.quorum.quorum or ("2Node" in self.quorum.flags and left > 0)
 
     @staticmethod
-    def derived(facts: Facts) -> Site:
+    def derived(facts: Facts) -> ClusterContext:
         conf, running, stack = facts.get(Corosync), facts.get(RunningMap), facts.get(Stack)
         cluster, quorum = facts.get(ClusterState), facts.get(QuorumState)
         name_in_file = ""
         if not isinstance(conf, Unknown):
-            name_in_file = own_name(
+            name_in_file = local_name(
                 conf, facts.get(Interfaces), facts.get(Identity), facts.get(Names)
             )
             if name_in_file and conf.nodes[1:] and _runs_another_file(running, name_in_file):
@@ -112,7 +112,7 @@ class Site(NamedTuple):
         missing = tuple(n.name for n in listed if n.nodeid not in joined)
         sbd = not isinstance(stack, Unknown) and stack.sbd is not None
         state = ClusterState("") if isinstance(cluster, Unknown) else cluster
-        return Site(
+        return ClusterContext(
             local=local,
             peers=tuple(name for name in names if name != local),
             missing=tuple(name for name in missing if name != local) if joined else (),
@@ -121,7 +121,10 @@ class Site(NamedTuple):
             and stack.pacemaker_installed
             and stack.pacemaker_used,
             device=device,
-            tied=sbd or any(resource.agent.lower().endswith(TIED) for resource in state.resources),
+            tied=sbd
+            or any(
+                resource.agent.lower().endswith(COROSYNC_AGENTS) for resource in state.resources
+            ),
             proxmox=facts.get(Proxmox) == Proxmox(present=True),
             maintenance=state.maintenance,
             unames=tuple((node.name, state.name_of(node.nodeid) or node.name) for node in listed),
@@ -144,7 +147,7 @@ def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:
     return running.own.name != name or runs_sample(running)
 
 
-def own_name(
+def local_name(
     conf: Corosync,
     interfaces: Interfaces | Unknown,
     identity: Identity | Unknown,
@@ -154,10 +157,12 @@ def own_name(
         return ""
     known = Names(()) if isinstance(names, Unknown) else names
     node = Here(interfaces, identity, known).node(conf)
-    return node.label if isinstance(node, Node) else ""
+    return node.label if isinstance(node, NodelistNode) else ""
 
 
-def for_host(identity: Identity | Unknown, command: Callable[[Distribution], Command]) -> list[str]:
+def distribution_lines(
+    identity: Identity | Unknown, command: Callable[[Distribution], Command]
+) -> list[str]:
     """Returns the command for this distribution as a line, or a choice of lines if it is unknown."""
     if not isinstance(identity, Unknown) and identity.distribution:
         return [sh("$ {}", command(identity.distribution))]

@@ -5,12 +5,12 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.collect.probe.systemd import show
+from hadoctor.collect.probe.systemd import show_units
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.repair.step import NOTHING, Argv, Run, Step
+from hadoctor.repair.step import NO_OP, Argv, Run, Step
 
-LINKS = (
+LINK_FOLDERS = (
     "/etc/systemd/system",
     *(f"/etc/rc{level}.d" for level in "0123456S"),
     *(f"/etc/rc.d/rc{level}.d" for level in "0123456"),
@@ -20,13 +20,13 @@ RELOAD = ("systemctl", "daemon-reload")
 _ALSO = re.compile(r"(?m)^\s*Also\s*=(.*)$")
 
 
-def framed(command: Argv, *steps: Step) -> tuple[Step, ...]:
+def and_reload(command: Argv, *steps: Step) -> tuple[Step, ...]:
     """Returns the steps, followed by a command that activates them. The command must also run after their
     undo, so it is the undo of a first step that changes nothing."""
     return (
-        Run(NOTHING, command, limit=60.0, harmless=True),
+        Run(NO_OP, command, limit=60.0, harmless=True),
         *steps,
-        Run(command, NOTHING, limit=60.0, harmless=True),
+        Run(command, NO_OP, limit=60.0, harmless=True),
     )
 
 
@@ -45,20 +45,20 @@ class UnitState(NamedTuple):
 def enable(unit: str) -> Run:
     state = ("systemctl", "is-enabled", "--quiet", unit)
     undo = ("systemctl", "disable", unit)
-    return Run(("systemctl", "enable", unit), undo, state, (), LINKS, 60.0, harmless=True)
+    return Run(("systemctl", "enable", unit), undo, state, (), LINK_FOLDERS, 60.0, harmless=True)
 
 
 def disable(unit: str, *, runtime: bool = False) -> Run:
     """Returns the step that disables a unit. `runtime` is for one that is enabled by links below /run."""
     words = ("--runtime", unit) if runtime else (unit,)
-    links = ("/run/systemd/system",) if runtime else LINKS
+    links = ("/run/systemd/system",) if runtime else LINK_FOLDERS
     undo = ("systemctl", "enable", *words)
     return Run(("systemctl", "disable", *words), undo, (), (), links, 60.0, harmless=True)
 
 
-def disabled_too(world: World, *units: str) -> Iterator[str]:
+def also_units(world: World, *units: str) -> Iterator[str]:
     """Yields the units that systemctl disables together with these, from Also= in their files."""
-    shown = show(world, units, ("FragmentPath",))
+    shown = show_units(world, units, ("FragmentPath",))
     for fields in () if isinstance(shown, Unknown) else shown.values():
         data = world.read(fields.get("FragmentPath", ""))
         for line in () if isinstance(data, Unknown) else _ALSO.findall(data.decode("latin-1")):
@@ -76,7 +76,7 @@ def stop(unit: str) -> Run:
     return Run(("systemctl", "stop", unit), ("systemctl", "start", unit), limit=60.0, harmless=True)
 
 
-def forget_failure(unit: str, state: UnitState) -> tuple[Step, ...]:
+def reset_failed(unit: str, state: UnitState) -> tuple[Step, ...]:
     """Returns the step that must precede the start of a unit that systemd has given up on."""
     if state.result == "start-limit-hit" or state.active == "failed":
         return (Run(("systemctl", "reset-failed", unit)),)
@@ -86,7 +86,7 @@ def forget_failure(unit: str, state: UnitState) -> tuple[Step, ...]:
 def states(world: World, *units: str) -> dict[str, UnitState]:
     """Returns the states of the units that exist, by the given names; empty without systemd."""
     names = {f"{unit}.service" if "." not in unit else unit: unit for unit in units}
-    shown = show(world, names, ("UnitFileState", "ActiveState", "Result", "Id"))
+    shown = show_units(world, names, ("UnitFileState", "ActiveState", "Result", "Id"))
     if isinstance(shown, Unknown):
         return {}
     return {

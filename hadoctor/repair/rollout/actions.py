@@ -15,13 +15,13 @@ from hadoctor.command import is_host, sh
 from hadoctor.facts.serialize import load
 from hadoctor.facts.wire import decode, encode
 from hadoctor.model.distributions import settings_files
-from hadoctor.repair.rollout.store import IDENTITY
-from hadoctor.repair.step import FILE, Access, Argv, Disruption
+from hadoctor.repair.rollout.store import RUN_ID
+from hadoctor.repair.step import FILE_ARG, Access, Argv, Disruption
 from hadoctor.util.formats import ROLLOUT
 from hadoctor.util.secrets import Masks
 
 CONF = "/etc/corosync/corosync.conf"
-DROP_IN = "/etc/systemd/system/sbd.service.d/zz-hadoctor.conf"
+SBD_DROP_IN = "/etc/systemd/system/sbd.service.d/zz-hadoctor.conf"
 """The drop-in for sbd's start timeout. Its name sorts after crmsh's sbd_delay_start.conf."""
 
 
@@ -46,14 +46,14 @@ class Expect(NamedTuple):
     text: str = ""
 
 
-class Edited(NamedTuple):
+class TextEdit(NamedTuple):
     """New text for a file that must have the text `before` (None: be missing). Equal texts only compare."""
 
     before: bytes | None
     after: bytes
 
 
-class Copied(NamedTuple):
+class PeerCopy(NamedTuple):
     """The file from the first of these nodes that runs corosync and has another version. One must exist."""
 
     sources: tuple[str, ...]
@@ -70,14 +70,14 @@ class Install(NamedTuple):
 
     nodes: tuple[str, ...]
     path: str
-    content: Edited | Copied | NewKey
+    content: TextEdit | PeerCopy | NewKey
     check: Argv = ()
     """The command that checks the new version, with `step.FILE_ARG` in place of the path."""
     access: Access = Access(0o644)
 
     @property
     def keeps_text(self) -> bool:
-        return isinstance(self.content, Edited) and self.content.before == self.content.after
+        return isinstance(self.content, TextEdit) and self.content.before == self.content.after
 
     @property
     def only_compares(self) -> bool:
@@ -150,11 +150,11 @@ class Rollout(NamedTuple):
     disruption: Disruption
 
 
-def flattened(actions: Iterable[Action]) -> Iterator[Action]:
+def flatten(actions: Iterable[Action]) -> Iterator[Action]:
     for action in actions:
         yield action
         if isinstance(action, (InMaintenance, OnStandby, WhileStopped)):
-            yield from flattened(action.actions)
+            yield from flatten(action.actions)
 
 
 class Task(NamedTuple):
@@ -176,26 +176,26 @@ def tasks_of(rollout: Rollout) -> tuple[Task, ...]:
     return tuple(map(numbered, rollout.actions))
 
 
-def every(tasks: Iterable[Task]) -> Iterator[Task]:
+def all_tasks(tasks: Iterable[Task]) -> Iterator[Task]:
     for task in tasks:
         yield task
-        yield from every(task.inner)
+        yield from all_tasks(task.inner)
 
 
-def without(tasks: Iterable[Task], numbers: Collection[int]) -> tuple[Task, ...]:
+def without_tasks(tasks: Iterable[Task], numbers: Collection[int]) -> tuple[Task, ...]:
     kept = (task for task in tasks if task.number not in numbers)
-    return tuple(task._replace(inner=without(task.inner, numbers)) for task in kept)
+    return tuple(task._replace(inner=without_tasks(task.inner, numbers)) for task in kept)
 
 
-def undoing(
+def reverse_tasks(
     tasks: Iterable[Task], begun: Collection[int], *, changed: bool = False
 ) -> tuple[Task, ...]:
     """Returns the tasks that undo those that were begun, if each change is made backwards.
 
     A reload or restart must again follow the files that it activates, and is left out without them.
     `changed` says whether such files precede these tasks. What was started keeps running."""
-    groups: list[_Group] = []
-    files: _Group | None = None
+    groups: list[_UndoGroup] = []
+    files: _UndoGroup | None = None
     for task in (task for task in tasks if task.number in begun):
         action = task.action
         waiting = files is not None and not files.activations
@@ -203,23 +203,23 @@ def undoing(
             if action.keeps_text:
                 continue
             if files is None or not waiting:
-                files = _Group([], [])
+                files = _UndoGroup([], [])
                 groups.append(files)
             files.changes.append(task)
-        elif isinstance(action, SetProperty) or _reverses(action):
+        elif isinstance(action, SetProperty) or _has_inverse(action):
             # It takes effect at once, and so before files that still wait for their restart.
-            groups.insert(len(groups) - waiting, _Group([task], []))
+            groups.insert(len(groups) - waiting, _UndoGroup([task], []))
         else:
             needed = changed or files is not None
-            inner = undoing(task.inner, begun, changed=needed)
+            inner = reverse_tasks(task.inner, begun, changed=needed)
             if inner or (needed and (_reloads(action) or isinstance(action, WhileStopped))):
                 if files is None:
-                    groups.append(_Group([], []))
+                    groups.append(_UndoGroup([], []))
                 (files or groups[-1]).activations.append(task._replace(inner=inner))
     return tuple(task for group in reversed(groups) for task in group.backwards())
 
 
-def _reverses(action: Action) -> bool:
+def _has_inverse(action: Action) -> bool:
     return isinstance(action, Execute) and action.undo not in ((), action.do)
 
 
@@ -227,7 +227,7 @@ def _reloads(action: Action) -> bool:
     return isinstance(action, Reload) or (isinstance(action, Execute) and action.undo == action.do)
 
 
-class _Group(NamedTuple):
+class _UndoGroup(NamedTuple):
     changes: list[Task]
     activations: list[Task]
 
@@ -240,19 +240,19 @@ class _Group(NamedTuple):
 # The allowlist for rollouts. The record of a run comes from the nodes, and must not allow more.
 
 COROSYNC, DEVICE, PACEMAKER = UNITS = ("corosync", "corosync-qdevice", "pacemaker")
-TEXTS = (CONF, *settings_files("sbd"), DROP_IN)
+TEXT_FILES = (CONF, *settings_files("sbd"), SBD_DROP_IN)
 _KEY = re.compile(r"/etc/corosync/[\w.-]*key[\w.-]*", re.ASCII)
 _CHECKS = (
     (),
-    ("corosync", "-t", "-c", FILE),
-    ("env", f"COROSYNC_MAIN_CONFIG_FILE={FILE}", "corosync", "-t"),
+    ("corosync", "-t", "-c", FILE_ARG),
+    ("env", f"COROSYNC_MAIN_CONFIG_FILE={FILE_ARG}", "corosync", "-t"),
 )
 _PROPERTY = r"(?:stonith|fencing)-(?:watchdog-)?timeout|dc-deadtime"
 _VALUE = re.compile(r"[\w.+ -]{0,40}", re.ASCII)
 _DISK = r"/dev/[\w/:.+@#=-]{1,200}"
 _ADDRESS = r"[\da-f.:]{2,45}"
 _DEVICE = r"dev \w[\w.-]{0,14}"
-_QUESTIONS = (
+_QUERIES = (
     rf"sbd -d {_DISK} dump",
     rf"ip (-[46] route show|-oneline address show to) {_ADDRESS}",
     r"systemctl show --property=MainPID pacemaker",
@@ -271,17 +271,17 @@ _COMMANDS = (
 )
 
 
-def forbidden(rollout: Rollout) -> Iterator[str]:
+def violations(rollout: Rollout) -> Iterator[str]:
     for name in rollout.nodes:
         if not is_host(name):
             yield f"{name!a:.80} is not a host name"
-    for action in flattened(rollout.actions):
+    for action in flatten(rollout.actions):
         for name in set(nodes_of(action)) - set(rollout.nodes):
             yield f"{name!a:.80} is not a node of the cluster"
-        yield from _action(action)
+        yield from _check_action(action)
 
 
-def is_value(text: str) -> bool:
+def is_safe_value(text: str) -> bool:
     return _VALUE.fullmatch(text) is not None
 
 
@@ -293,49 +293,49 @@ def nodes_of(action: Action) -> tuple[str, ...]:
     content = action.content if isinstance(action, Install) else None
     if isinstance(content, NewKey):
         return (*action.nodes, content.maker)
-    return action.nodes + (content.sources if isinstance(content, Copied) else ())
+    return action.nodes + (content.sources if isinstance(content, PeerCopy) else ())
 
 
-def _action(action: Action) -> Iterator[str]:
+def _check_action(action: Action) -> Iterator[str]:
     if isinstance(action, Install):
-        yield from _install(action)
+        yield from _check_install(action)
     elif isinstance(action, (Start, WhileStopped)):
         if not action.nodes or action.units != tuple(
             unit for unit in UNITS if unit in action.units
         ):
             yield f"hadoctor does not start or stop {' '.join(action.units)!a:.80}"
     elif isinstance(action, SetProperty):
-        if not re.fullmatch(_PROPERTY, action.name) or not is_value(action.value):
+        if not re.fullmatch(_PROPERTY, action.name) or not is_safe_value(action.value):
             yield f"hadoctor does not set {action.name!a:.80} to {action.value!a:.80}"
-    elif isinstance(action, Expect) and not _is_among(_QUESTIONS, action.command):
+    elif isinstance(action, Expect) and not _matches_any(_QUERIES, action.command):
         yield f"hadoctor does not run {sh('{}', action.command)!a:.200}"
     elif isinstance(action, Execute):
         for command in (action.do, *filter(None, [action.undo])):
-            if not _is_among(_COMMANDS, command):
+            if not _matches_any(_COMMANDS, command):
                 yield f"hadoctor does not run {sh('{}', command)!a:.200}"
 
 
-def _install(action: Install) -> Iterator[str]:
-    content, is_text = action.content, action.path in TEXTS
-    if isinstance(content, NewKey if is_text else Edited) or not (
+def _check_install(action: Install) -> Iterator[str]:
+    content, is_text = action.content, action.path in TEXT_FILES
+    if isinstance(content, NewKey if is_text else TextEdit) or not (
         is_text or _KEY.fullmatch(action.path)
     ):
         yield f"hadoctor does not write {action.path!a:.200}"
     if action.check not in _CHECKS:
         yield f"hadoctor does not run {sh('{}', action.check)!a:.200}"
-    if isinstance(content, Edited) and any(
+    if isinstance(content, TextEdit) and any(
         Masks(()).text(data) != data for data in content if data
     ):
         yield f"{action.path!a:.200} contains a secret, which must stay on its node"
 
 
-def _is_among(patterns: tuple[str, ...], command: Argv) -> bool:
+def _matches_any(patterns: tuple[str, ...], command: Argv) -> bool:
     line = " ".join(command)
     plain = tuple(line.split(" ")) == command
     return plain and any(re.fullmatch(pattern, line, re.ASCII) for pattern in patterns)
 
 
-class State(Enum):
+class RunState(Enum):
     RUNNING = "running"
     UNDOING = "undoing"
     DONE = "done"
@@ -346,14 +346,14 @@ class State(Enum):
     """Only in a `RunOutcome`: nothing was changed."""
 
 
-class Progress(NamedTuple):
+class RunProgress(NamedTuple):
     """The numbers of the begun and finished tasks. A task is stored as begun before any change."""
 
     begun: tuple[int, ...] = ()
     done: tuple[int, ...] = ()
 
 
-class Run(NamedTuple):
+class RolloutRun(NamedTuple):
     """A rollout and its progress. Each of its nodes stores a copy, without any secret."""
 
     identity: str
@@ -365,9 +365,9 @@ class Run(NamedTuple):
     """The value of maintenance-mode before the run last turned it on."""
     quorate: bool = True
     """Whether the cluster had quorum before."""
-    state: State = State.RUNNING
-    forward: Progress = Progress()
-    backward: Progress = Progress()
+    state: RunState = RunState.RUNNING
+    forward: RunProgress = RunProgress()
+    backward: RunProgress = RunProgress()
     held: tuple[int, ...] = ()
     """The tasks whose stop, standby or maintenance mode may still be in effect."""
     serial: int = 0
@@ -378,18 +378,18 @@ class Run(NamedTuple):
 
     @property
     def open(self) -> bool:
-        return self.state in (State.RUNNING, State.UNDOING)
+        return self.state in (RunState.RUNNING, RunState.UNDOING)
 
     @property
     def undo_tasks(self) -> tuple[Task, ...]:
-        return undoing(tasks_of(self.rollout), self.forward.begun)
+        return reverse_tasks(tasks_of(self.rollout), self.forward.begun)
 
     @property
     def remaining(self) -> tuple[Task, ...]:
         """Returns the tasks that are still to do, in the run's present direction."""
-        if self.state is State.UNDOING:
-            return without(self.undo_tasks, self.backward.done)
-        return without(tasks_of(self.rollout), self.forward.done)
+        if self.state is RunState.UNDOING:
+            return without_tasks(self.undo_tasks, self.backward.done)
+        return without_tasks(tasks_of(self.rollout), self.forward.done)
 
     @property
     def order(self) -> bytes:
@@ -397,43 +397,41 @@ class Run(NamedTuple):
         return encode([self.title, self.rollout, self.properties])
 
 
-class Outcome(NamedTuple):
+class RunOutcome(NamedTuple):
     identity: str
-    state: State
+    state: RunState
     why: str = ""
 
 
-def encode_record(run: Run) -> bytes:
+def encode_record(run: RolloutRun) -> bytes:
     return encode({"format": ROLLOUT.mark, **run._asdict()})
 
 
-def read_record(identity: str, data: bytes) -> Run:
+def read_record(identity: str, data: bytes) -> RolloutRun:
     fields = decode(data)
     if not isinstance(fields, dict):
         raise ValueError("it is damaged")
     if why := ROLLOUT.refusal(fields.get("format")):
         raise ValueError(why)
     try:
-        run: Run = load(Run, fields, "the record")
-        why = next(forbidden(run.rollout), "")
+        run: RolloutRun = load(RolloutRun, fields, "the record")
+        why = next(violations(run.rollout), "")
     except RecursionError:
         raise ValueError("it is damaged") from None
     values = (run.maintenance, *run.properties.values())
-    if why or run.identity != identity or not all(map(is_value, values)):
+    if why or run.identity != identity or not all(map(is_safe_value, values)):
         raise ValueError(why or "it is damaged")
     return run._replace(doubt="")
 
 
-def agreed(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Run]:
+def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[RolloutRun]:
     """Yields the runs in `stored` (records by node and ID), oldest first.
 
     Nodes are not trusted, so a run only counts if all its nodes have the same `order`. A single node can
     misreport the progress, but cannot make the others do anything that they have not stored."""
-    names = {
-        name for records in stored.values() for name in records if re.fullmatch(IDENTITY, name)
-    }
+    names = {name for records in stored.values() for name in records if re.fullmatch(RUN_ID, name)}
     for identity in sorted(names):
-        copies: dict[str, Run] = {}
+        copies: dict[str, RolloutRun] = {}
         why = ""
         for node, records in stored.items():
             try:
@@ -442,7 +440,7 @@ def agreed(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Run]:
             except ValueError as error:
                 why = f"the record on {node} cannot be used: {error}"
         if not copies:
-            yield Run(identity, "", _NOTHING, {}, state=State.STUCK, why=why, doubt=why)
+            yield RolloutRun(identity, "", _EMPTY, {}, state=RunState.STUCK, why=why, doubt=why)
             continue
         run = max(copies.values(), key=lambda copy: (_RANKS.get(copy.state, 0), copy.serial))
         run = run._replace(serial=max(copy.serial for copy in copies.values()))
@@ -454,11 +452,11 @@ def agreed(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Run]:
         if others:
             why = why or f"{others[0]} does not have the same record"
             # Without progress, it ended while its first record was written.
-            state = State.STUCK if run.forward.begun else State.UNDONE
+            state = RunState.STUCK if run.forward.begun else RunState.UNDONE
             run = run._replace(state=state if run.open else run.state, why=why, doubt=why)
         yield run
 
 
-_RANKS = {State.UNDOING: 1, State.STUCK: 1, State.DONE: 2, State.UNDONE: 3}
+_RANKS = {RunState.UNDOING: 1, RunState.STUCK: 1, RunState.DONE: 2, RunState.UNDONE: 3}
 """No single node can reopen a finished run: an undo only begins when all nodes have stored it."""
-_NOTHING = Rollout((), (), Disruption.NONE)
+_EMPTY = Rollout((), (), Disruption.NONE)

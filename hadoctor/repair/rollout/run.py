@@ -17,8 +17,8 @@ from hadoctor.phrase import listed
 from hadoctor.repair import gate
 from hadoctor.repair.apply import DeferSignals, StoppedError
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.gate import Gate, narrowed
-from hadoctor.repair.health import Accepted
+from hadoctor.repair.gate import Gate, narrow_rollout
+from hadoctor.repair.health import Approval
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout import steps
 from hadoctor.repair.rollout.actions import (
@@ -28,34 +28,34 @@ from hadoctor.repair.rollout.actions import (
     InMaintenance,
     Install,
     OnStandby,
-    Outcome,
-    Progress,
     Reload,
     Require,
     Rollout,
-    Run,
+    RolloutRun,
+    RunOutcome,
+    RunProgress,
+    RunState,
     SetProperty,
     Start,
-    State,
     Task,
     WhileStopped,
-    agreed,
+    all_tasks,
     encode_record,
-    every,
-    flattened,
+    flatten,
+    merge_records,
     tasks_of,
 )
-from hadoctor.repair.rollout.steps import Watch, value_of
-from hadoctor.repair.rollout.store import START, UNDO
+from hadoctor.repair.rollout.steps import RunMonitor, get_property
+from hadoctor.repair.rollout.store import START_UNIT, UNDO_UNIT
 from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.status import SBD, Tell, refuse
+from hadoctor.repair.status import SBD, Notify, refuse
 from hadoctor.repair.step import Argv
 from hadoctor.scheduler.status import MAINTENANCE
 
-_SURPRISES = (RefusedError, StoppedError)
+_RUN_ERRORS = (RefusedError, StoppedError)
 
 
-def runs(sessions: Sessions) -> list[Run]:
+def read_runs(sessions: Sessions) -> list[RolloutRun]:
     """Returns all runs, oldest first. A node whose records cannot be read counts as not reached."""
     stored = {}
     for name in sessions:
@@ -65,179 +65,183 @@ def runs(sessions: Sessions) -> list[Run]:
         run._replace(doubt=run.doubt or f"the records on {silent[0]} cannot be read")
         if (silent := [node for node in sessions.reached(run.rollout.nodes) if node not in stored])
         else run
-        for run in agreed(stored)
+        for run in merge_records(stored)
     ]
 
 
-def carry_out(
+def run_rollout(
     title: str,
     rollout: Rollout,
     sessions: Sessions,
-    accepted: Accepted,
-    notify: Tell,
+    accepted: Approval,
+    notify: Notify,
     verify: Callable[[], str],
-) -> Outcome:
+) -> RunOutcome:
     """Runs a rollout that has just passed the gate. `verify` returns any reason to roll it back."""
     identity = f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-all-{os.urandom(2).hex()}"
-    rollout = narrowed(rollout, sessions.reached(sessions))
-    monitor = Watch(sessions, rollout.nodes, accepted, notify)
+    rollout = narrow_rollout(rollout, sessions.reached(sessions))
+    monitor = RunMonitor(sessions, rollout.nodes, accepted, notify)
     try:
-        refuse(_unfinished(sessions))
+        refuse(_unfinished_runs(sessions))
         quorate = any(node.quorate for node in monitor.poll().nodes.values())
-        actions = flattened(rollout.actions)
+        actions = flatten(rollout.actions)
         names = (action.name for action in actions if isinstance(action, SetProperty))
-        properties = {name: value_of(monitor, name) for name in names}
+        properties = {name: get_property(monitor, name) for name in names}
     except RefusedError as error:
-        return Outcome("", State.REFUSED, str(error))
-    run = Run(identity, title, rollout, properties, quorate=quorate)
-    return _forward(Walk(run, sessions, accepted, notify), verify)
+        return RunOutcome("", RunState.REFUSED, str(error))
+    run = RolloutRun(identity, title, rollout, properties, quorate=quorate)
+    return _advance(TaskRunner(run, sessions, accepted, notify), verify)
 
 
-def resume(run: Run, sessions: Sessions, accepted: Accepted, notify: Tell) -> Outcome:
+def resume(run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Notify) -> RunOutcome:
     """Continues in the direction in which the run was going."""
-    if why := _hindrance(run, sessions) or f"it is {run.state.value}" * (not run.open):
-        return Outcome(run.identity, State.REFUSED, why)
-    runner = Walk(run, sessions, accepted, notify)
+    if why := _why_blocked(run, sessions) or f"it is {run.state.value}" * (not run.open):
+        return RunOutcome(run.identity, RunState.REFUSED, why)
+    runner = TaskRunner(run, sessions, accepted, notify)
     return (
-        _backward(runner, run.why) if run.state is State.UNDOING else _forward(runner, lambda: "")
+        _roll_back(runner, run.why)
+        if run.state is RunState.UNDOING
+        else _advance(runner, lambda: "")
     )
 
 
-def predict_undo(run: Run, sessions: Sessions) -> Prediction:
+def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
     """Judges the undo of a finished run like a new one. Raises RefusedError."""
-    refuse(filter(None, [_hindrance(run, sessions)]))
+    refuse(filter(None, [_why_blocked(run, sessions)]))
     gate, tasks = Gate(sessions.access, run.rollout.nodes), run.undo_tasks
     if run.open:
-        return gate.rest(run._replace(state=State.UNDOING))._replace(objections=())
-    refuse((*_unfinished(sessions), *gate.status.lost.values()))
+        return gate.rest(run._replace(state=RunState.UNDOING))._replace(objections=())
+    refuse((*_unfinished_runs(sessions), *gate.status.lost.values()))
     if not tasks:
         raise RefusedError("it has changed nothing that can be undone")
     acting = (*gate.status.running(PACEMAKER), *gate.status.running(SBD))
     if not run.quorate and any(gate.status.nodes[name].quorate for name in acting):
         raise RefusedError("the cluster had no quorum before, and would stop its services again")
-    for number, action, _ in every(tasks):
+    for number, action, _ in all_tasks(tasks):
         if isinstance(action, Install) and number not in run.backward.done:
             sessions.ask_all(action.nodes, "untouched", run.identity, number, action.path)
     return gate.whole_run(tasks, run.identity)
 
 
-def take_back(run: Run, sessions: Sessions, accepted: Accepted, notify: Tell) -> Outcome:
+def undo_run(run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Notify) -> RunOutcome:
     """Undoes a run whose undo has just passed the gate."""
-    runner = Walk(run, sessions, accepted, notify)
+    runner = TaskRunner(run, sessions, accepted, notify)
     try:
-        runner.save(needed=not run.open, state=State.UNDOING)
+        runner.save(needed=not run.open, state=RunState.UNDOING)
     except RefusedError as error:
-        return Outcome(run.identity, State.REFUSED, str(error))
-    return _backward(runner, "")
+        return RunOutcome(run.identity, RunState.REFUSED, str(error))
+    return _roll_back(runner, "")
 
 
-def _unfinished(sessions: Sessions) -> Iterator[str]:
-    return (f"run {run.identity} is not finished" for run in runs(sessions) if run.open)
+def _unfinished_runs(sessions: Sessions) -> Iterator[str]:
+    return (f"run {run.identity} is not finished" for run in read_runs(sessions) if run.open)
 
 
-def _hindrance(run: Run, sessions: Sessions) -> str:
+def _why_blocked(run: RolloutRun, sessions: Sessions) -> str:
     """Returns why a run cannot be resumed or undone. A missing node may have the latest record."""
     missing = [node for node in run.rollout.nodes if not sessions.reached([node])]
     if run.doubt or not missing:
         return run.doubt
-    return "; ".join((f"{listed(missing)} cannot be reached", *_left(run)))
+    return "; ".join((f"{listed(missing)} cannot be reached", *_held_effects(run)))
 
 
-def _forward(runner: Walk, verify: Callable[[], str]) -> Outcome:
+def _advance(runner: TaskRunner, verify: Callable[[], str]) -> RunOutcome:
     with DeferSignals():
         try:
             runner.save()
             runner.run_tasks(tasks_of(runner.run.rollout))
             refuse(filter(None, [verify()]))
-        except _SURPRISES as error:
+        except _RUN_ERRORS as error:
             why = str(error)
         else:
-            return _ended(runner, State.DONE, "")
+            return _end(runner, RunState.DONE, "")
     if _lacks_node(runner) and runner.run.forward.begun:
-        return _given_up(runner, why)
+        return _give_up(runner, why)
     runner.notify(f"going back: {why}")
-    return _backward(runner, why)
+    return _roll_back(runner, why)
 
 
-def _backward(failed: Walk, cause: str) -> Outcome:
+def _roll_back(failed: TaskRunner, cause: str) -> RunOutcome:
     # A new runner, so that the failures that ended the old one do not end this one.
     run = failed.run._replace(why=cause)
     runner, tasks = (
-        Walk(run, failed.sessions, failed.monitor.accepted, failed.notify),
+        TaskRunner(run, failed.sessions, failed.monitor.accepted, failed.notify),
         run.undo_tasks,
     )
     with DeferSignals():
         try:
-            runner.save(state=State.UNDOING)
+            runner.save(state=RunState.UNDOING)
             if tasks:
                 runner.monitor.poll()
             runner.run_tasks(tasks)
             runner.release()
-        except _SURPRISES as error:
+        except _RUN_ERRORS as error:
             why = "; ".join(filter(None, (run.why, f"cannot go back: {error}")))
             interrupted = isinstance(error, StoppedError)
         else:
-            return _ended(runner, State.UNDONE, "; ".join(filter(None, (run.why, *_lasting(run)))))
-    return _given_up(runner, why, final=not interrupted)
+            return _end(runner, RunState.UNDONE, "; ".join(filter(None, (run.why, *_remains(run)))))
+    return _give_up(runner, why, final=not interrupted)
 
 
-def _given_up(runner: Walk, why: str, *, final: bool = False) -> Outcome:
+def _give_up(runner: TaskRunner, why: str, *, final: bool = False) -> RunOutcome:
     """Restarts what is stopped and ends the run. It stays open if work remains or a node is missing."""
     try:
         with DeferSignals():
             runner.release()
-    except _SURPRISES as error:
+    except _RUN_ERRORS as error:
         final = False
         why = f"{why}; {error}" if str(error) not in why else why
-        why = "; ".join((why, *_left(runner.run)))
-    return _ended(
-        runner, State.STUCK if final and not _lacks_node(runner) else runner.run.state, why
+        why = "; ".join((why, *_held_effects(runner.run)))
+    return _end(
+        runner, RunState.STUCK if final and not _lacks_node(runner) else runner.run.state, why
     )
 
 
-def _lasting(run: Run) -> Iterator[str]:
-    for number, action, _ in every(tasks_of(run.rollout)):
+def _remains(run: RolloutRun) -> Iterator[str]:
+    for number, action, _ in all_tasks(tasks_of(run.rollout)):
         if number in run.forward.begun and isinstance(action, Start):
             yield f"what was started on {listed(action.nodes)} keeps running"
         elif number in run.forward.begun and isinstance(action, Execute) and not action.undo:
             yield f"this cannot be undone: {sh('{}', action.do)}"
 
 
-def _left(run: Run) -> Iterator[str]:
-    for number, action, _ in every(tasks_of(run.rollout)):
+def _held_effects(run: RolloutRun) -> Iterator[str]:
+    for number, action, _ in all_tasks(tasks_of(run.rollout)):
         if number in run.held and isinstance(action, InMaintenance):
             yield "the cluster stays in maintenance mode, so nothing fails over"
         elif number in run.held and isinstance(action, WhileStopped) and PACEMAKER in action.units:
             yield (
                 f"where Pacemaker is still stopped, it starts automatically as soon as it would fence"
-                f" nobody (systemctl status {START})"
+                f" nobody (systemctl status {START_UNIT})"
             )
 
 
-def _lacks_node(runner: Walk) -> bool:
+def _lacks_node(runner: TaskRunner) -> bool:
     return runner.sessions.reached(runner.run.rollout.nodes) != runner.run.rollout.nodes
 
 
-def _ended(runner: Walk, state: State, why: str) -> Outcome:
+def _end(runner: TaskRunner, state: RunState, why: str) -> RunOutcome:
     runner.monitor.lenient = True
     runner.save(state=state, why=why)
-    return Outcome(runner.run.identity, state, why)
+    return RunOutcome(runner.run.identity, state, why)
 
 
-class Walk:
+class TaskRunner:
     """Executes tasks in one direction, and keeps the record on all nodes up to date. An unfinished task is
     simply repeated, as each checks the real state. Methods raise RefusedError at the first error."""
 
-    def __init__(self, run: Run, sessions: Sessions, accepted: Accepted, notify: Tell) -> None:
+    def __init__(
+        self, run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Notify
+    ) -> None:
         self.run = run
         self.sessions = sessions
         self.notify = notify
-        self.monitor = Watch(sessions, run.rollout.nodes, accepted, notify)
+        self.monitor = RunMonitor(sessions, run.rollout.nodes, accepted, notify)
         self._alone: frozenset[str] = frozenset()
 
     @property
     def is_undoing(self) -> bool:
-        return self.run.state is not State.RUNNING
+        return self.run.state is not RunState.RUNNING
 
     def save(self, *, needed: bool = False, **changes: Any) -> None:
         """Stores the record. Unless it is `needed`, a full disk or lost node must not stop a rollback."""
@@ -259,14 +263,14 @@ class Walk:
         have resources that only maintenance mode keeps from starting a second time."""
         self.monitor.lenient = True
         try:
-            for task in reversed(list(every(tasks_of(self.run.rollout)))):
+            for task in reversed(list(all_tasks(tasks_of(self.run.rollout)))):
                 if task.number in self.run.held:
                     self._leave(task)
         finally:
             self.monitor.lenient = False
 
     @property
-    def _progress(self) -> Progress:
+    def _progress(self) -> RunProgress:
         return self.run.backward if self.is_undoing else self.run.forward
 
     def _mark(self, task: Task, field: str, **changes: Any) -> None:
@@ -286,13 +290,13 @@ class Walk:
     def _prepare(self, task: Task) -> None:
         """Stages the files before anything stops. Checks only the first, as later ones may need it."""
         for position, file in enumerate(
-            sub for sub in every([task]) if isinstance(sub.action, Install)
+            sub for sub in all_tasks([task]) if isinstance(sub.action, Install)
         ):
             assert isinstance(file.action, Install)
             if file.number not in self._progress.begun:
-                steps.stage(self.monitor, self.run.identity, file.number, file.action)
+                steps.stage_file(self.monitor, self.run.identity, file.number, file.action)
                 if not position and file is not task:
-                    steps.check(self.monitor, self.run.identity, file.number, file.action)
+                    steps.check_file(self.monitor, self.run.identity, file.number, file.action)
 
     def _run_task(self, task: Task) -> None:
         if task.number in self._progress.done:
@@ -316,12 +320,12 @@ class Walk:
         arguments = (self.monitor, self.run.identity, task.number, action)
         if self.is_undoing:
             self._begin(task, f"restoring {action.path} on {listed(action.nodes)}")
-            steps.put_back(*arguments)
+            steps.restore_file(*arguments)
         else:
-            steps.check(*arguments)
+            steps.check_file(*arguments)
             verb = "comparing" if action.keeps_text else "installing"
             self._begin(task, f"{verb} {action.path} on {listed(action.nodes)}")
-            steps.put(*arguments)
+            steps.install_file(*arguments)
 
     def _pass_gate(self, task: Task, *, patient: bool = False) -> Prediction:
         undoing = self.run.identity * self.is_undoing
@@ -333,11 +337,11 @@ class Walk:
         if isinstance(action, (Require, Expect)):
             refuse(gate.unmet_conditions([action], (), monitor.access, status))
         elif isinstance(action, Reload):
-            actions = flattened(self.run.rollout.actions)
+            actions = flatten(self.run.rollout.actions)
             changed = frozenset(
                 node for action in actions if isinstance(action, Install) for node in action.nodes
             )
-            nodes = steps.to_reload(monitor, action.node, changed)
+            nodes = steps.nodes_to_reload(monitor, action.node, changed)
             self._pass_gate(task)
             self._begin(task, "reloading corosync")
             steps.reload(monitor, nodes)
@@ -349,7 +353,7 @@ class Walk:
         elif isinstance(action, SetProperty):
             before = self.run.properties.get(action.name, "")
             value = before if self.is_undoing else action.value
-            if steps.value_of(monitor, action.name) not in (before, action.value):
+            if steps.get_property(monitor, action.name) not in (before, action.value):
                 raise RefusedError(f"somebody else has changed {action.name}")
             self._begin(task, f"setting {action.name} to {value or 'its default'}")
             steps.set_property(monitor, action.name, value)
@@ -364,12 +368,12 @@ class Walk:
         """Runs a command. If a change of the network cuts the connection, the node undoes it."""
         cuts_off = undo[:1] == ("ip",)
         if cuts_off:
-            self.sessions.ask(node, "arm", UNDO, undo)
+            self.sessions.ask(node, "arm", UNDO_UNIT, undo)
         try:
             self.sessions.execute([node], command)
         finally:
             if cuts_off:
-                self.sessions.ask(node, "disarm", UNDO)
+                self.sessions.ask(node, "disarm", UNDO_UNIT)
 
     def _enter(self, task: Task) -> None:
         action, monitor = task.action, self.monitor
@@ -391,7 +395,7 @@ class Walk:
         else:
             monitor.wait_idle(monitor.nodes)
             held = task.number in self.run.held
-            before = self.run.maintenance if held else steps.value_of(monitor, MAINTENANCE)
+            before = self.run.maintenance if held else steps.get_property(monitor, MAINTENANCE)
             self._hold(task, "turning maintenance mode on", maintenance=before)
             steps.begin_maintenance(monitor)
 

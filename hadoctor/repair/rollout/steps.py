@@ -7,54 +7,54 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
 
-from hadoctor.collect.probe.corosync import running
+from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.tasks import key_summary
 from hadoctor.facts import Unknown
 from hadoctor.repair import cib_patch, gate
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import ADDRESSES_MAX
+from hadoctor.repair.distribute import MAX_ADDRESSES
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import CATCH_UP, Accepted, LossKind, node_health, node_losses
-from hadoctor.repair.prediction import Prediction, source
+from hadoctor.repair.health import SYNC_TIME, Approval, LossKind, node_health, node_losses
+from hadoctor.repair.prediction import Prediction, find_source
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
     PACEMAKER,
-    TEXTS,
-    Copied,
-    Edited,
+    TEXT_FILES,
     Install,
+    PeerCopy,
     Start,
+    TextEdit,
     WhileStopped,
-    is_value,
+    is_safe_value,
 )
-from hadoctor.repair.rollout.store import ONLINE, START, staged
+from hadoctor.repair.rollout.store import ONLINE_UNIT, START_UNIT, staged
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import (
     DLM,
-    LONGEST,
+    MAX_WAIT,
     ClusterStatus,
+    Notify,
     PacemakerStatus,
-    Tell,
     poll,
     refuse,
     wait,
 )
-from hadoctor.repair.step import FILE
-from hadoctor.scheduler.status import MAINTENANCE, PROPERTIES
+from hadoctor.repair.step import FILE_ARG
+from hadoctor.scheduler.status import MAINTENANCE, PROPERTIES_PATH
 
-PATIENCE = 90.0
+WAIT_TIMEOUT = 90.0
 """Seconds to wait for a condition while the cluster does nothing."""
-ATTRIBUTES = 45.0
+ATTRIBUTE_TIMEOUT = 45.0
 """Seconds for agents to set their attributes again; longer than the usual delay of ping's."""
 Obstacles = Callable[[ClusterStatus], Iterable[str]]
 
 
-class Watch:
+class RunMonitor:
     """Polls the nodes of a rollout, waits for states, and raises RefusedError at a loss or failure."""
 
     def __init__(
-        self, sessions: Sessions, nodes: tuple[str, ...], accepted: Accepted, notify: Tell
+        self, sessions: Sessions, nodes: tuple[str, ...], accepted: Approval, notify: Notify
     ) -> None:
         self.sessions, self.access = sessions, sessions.access
         self.nodes, self.accepted, self.notify = nodes, accepted, notify
@@ -74,7 +74,7 @@ class Watch:
         def obstacle() -> str:
             return next(iter(obstacles(self.poll())), "")
 
-        if why := wait(obstacle, PATIENCE, self.notify, times=times, progressing=self._is_busy):
+        if why := wait(obstacle, WAIT_TIMEOUT, self.notify, times=times, progressing=self._is_busy):
             refuse([f"gave up waiting: {why}"])
         return self.latest
 
@@ -82,7 +82,7 @@ class Watch:
         self, excused: Collection[str] = (), obstacles: Obstacles = lambda _: ()
     ) -> ClusterStatus:
         return self.wait_until(
-            lambda status: (*obstacles(status), *gate.unsettled(status, excused)), times=2
+            lambda status: (*obstacles(status), *gate.why_not_idle(status, excused)), times=2
         )
 
     def pass_gate(self, predict: Callable[[Gate], Prediction], *, patient: bool) -> Prediction:
@@ -104,7 +104,7 @@ class Watch:
 
         if harm() and patient:
             replica = any(loss.kind is LossKind.PRIMARY for loss in prediction.losses)
-            wait(predict_again, CATCH_UP if replica else ATTRIBUTES, self.notify)
+            wait(predict_again, SYNC_TIME if replica else ATTRIBUTE_TIMEOUT, self.notify)
         refuse(filter(None, [harm()]))
         return prediction
 
@@ -126,65 +126,65 @@ class Watch:
         refuse("the {} of '{}' on '{}' has failed".format(*failure) for failure in new)
 
 
-START_LIMIT = 600.0
+START_TIMEOUT = 600.0
 """Seconds for a unit to start; SBD may delay a start by some minutes."""
 
 
-def stage(monitor: Watch, identity: str, number: int, action: Install) -> None:
+def stage_file(monitor: RunMonitor, identity: str, number: int, action: Install) -> None:
     """Puts the new version into the run's folder. No file is replaced until all nodes have checked it."""
     sessions, content = monitor.sessions, action.content
-    if isinstance(content, Edited):
+    if isinstance(content, TextEdit):
         sessions.ask_all(action.nodes, "stage", identity, number, content.after)
-    elif isinstance(content, Copied):
-        origin = source(action, content.sources, monitor.access, monitor.poll())
+    elif isinstance(content, PeerCopy):
+        origin = find_source(action, content.sources, monitor.access, monitor.poll())
         if origin is None:
             raise RefusedError(f"no node on which corosync runs has a different {action.path}")
-        if action.path in TEXTS:
+        if action.path in TEXT_FILES:
             text = sessions.ask(origin, "text", action.path)
             if not isinstance(text, bytes):
                 raise RefusedError(f"{origin} sent an invalid answer")
             sessions.ask_all(action.nodes, "stage", identity, number, text)
         else:
-            _fetch(monitor, action.nodes, (identity, number), origin, action.path)
+            _fetch_key(monitor, action.nodes, (identity, number), origin, action.path)
     else:
         sessions.ask(content.maker, "make_key", identity, number)
         others = tuple(node for node in action.nodes if node != content.maker)
-        _fetch(monitor, others, (identity, number), content.maker, staged(identity, number))
+        _fetch_key(monitor, others, (identity, number), content.maker, staged(identity, number))
 
 
-def check(monitor: Watch, identity: str, number: int, action: Install) -> None:
-    if isinstance(action.content, Edited):
+def check_file(monitor: RunMonitor, identity: str, number: int, action: Install) -> None:
+    if isinstance(action.content, TextEdit):
         monitor.sessions.ask_all(action.nodes, "holds", action.path, action.content[:])
     if action.check:
-        monitor.sessions.ask_all(action.nodes, "check", identity, number, action.check, FILE)
+        monitor.sessions.ask_all(action.nodes, "check", identity, number, action.check, FILE_ARG)
 
 
-def put(monitor: Watch, identity: str, number: int, action: Install) -> None:
-    mode = 0o644 if action.path in TEXTS else 0o400
+def install_file(monitor: RunMonitor, identity: str, number: int, action: Install) -> None:
+    mode = 0o644 if action.path in TEXT_FILES else 0o400
     monitor.sessions.ask_all(action.nodes, "put", identity, number, action.path, mode)
 
 
-def put_back(monitor: Watch, identity: str, number: int, action: Install) -> None:
+def restore_file(monitor: RunMonitor, identity: str, number: int, action: Install) -> None:
     for call in ("untouched", "put_back"):
         monitor.sessions.ask_all(action.nodes, call, identity, number, action.path)
 
 
-def _fetch(
-    monitor: Watch, nodes: tuple[str, ...], task: tuple[str, int], origin: str, path: str
+def _fetch_key(
+    monitor: RunMonitor, nodes: tuple[str, ...], task: tuple[str, int], origin: str, path: str
 ) -> None:
     """Lets each node get the key with its own ssh."""
     world = monitor.access.world(origin)
-    key, settings = world.on_node(key_summary, path), running(world)
+    key, settings = world.on_node(key_summary, path), running_map(world)
     if isinstance(key, Unknown) or not key.digest:
         raise RefusedError(f"{origin} has no usable key in {path}")
     addresses: list[str] = []
     if not isinstance(settings, Unknown) and settings.own:
         addresses += settings.addresses(settings.own).values()
-    place = (origin, path, addresses[:ADDRESSES_MAX])
+    place = (origin, path, addresses[:MAX_ADDRESSES])
     monitor.sessions.ask_all(nodes, "fetch_key", *task, place, key.digest)
 
 
-def stop(monitor: Watch, action: WhileStopped) -> None:
+def stop(monitor: RunMonitor, action: WhileStopped) -> None:
     """Stops each unit on all of the nodes before the next one."""
     # Unless Pacemaker keeps running elsewhere, it must find all nodes.
     full_stop = set(monitor.latest.running(PACEMAKER)) <= set(action.nodes)
@@ -198,11 +198,11 @@ def stop(monitor: Watch, action: WhileStopped) -> None:
             refuse(
                 Gate(monitor.access, monitor.nodes, monitor.latest).stop_of_corosync(action.nodes)
             )
-        monitor.sessions.execute(action.nodes, ("systemctl", "stop", unit), LONGEST)
+        monitor.sessions.execute(action.nodes, ("systemctl", "stop", unit), MAX_WAIT)
         monitor.wait_until(partial(_running, action, (unit,)))
 
 
-def start(monitor: Watch, action: Start | WhileStopped, *, alone: bool = False) -> None:
+def start(monitor: RunMonitor, action: Start | WhileStopped, *, alone: bool = False) -> None:
     """Starts the units. Pacemaker only starts on nodes that have joined the cluster. If they will stay
     `alone`, the fallback service on each node starts it once they have joined."""
     sessions, nodes = monitor.sessions, monitor.sessions.reached(action.nodes)
@@ -210,21 +210,21 @@ def start(monitor: Watch, action: Start | WhileStopped, *, alone: bool = False) 
         if unit == PACEMAKER and alone:
             return
         if unit == PACEMAKER:
-            refuse(gate.start_objections(monitor.wait_until(partial(_apart, action)), action))
+            refuse(gate.start_objections(monitor.wait_until(partial(_absent, action)), action))
         # Fails for a unit that is not loaded.
         with suppress(RefusedError):
             sessions.execute(nodes, ("systemctl", "reset-failed", unit))
-        sessions.execute(nodes, ("systemctl", "start", unit), START_LIMIT)
+        sessions.execute(nodes, ("systemctl", "start", unit), START_TIMEOUT)
     if PACEMAKER in action.units:
         monitor.wait_idle(
-            obstacles=lambda status: _apart(action, status) or gate.offline(status, nodes)
+            obstacles=lambda status: _absent(action, status) or gate.why_offline(status, nodes)
         )
     elif not alone:
-        monitor.wait_until(partial(_apart, action))
-    sessions.ask_all(nodes, "disarm", START)
+        monitor.wait_until(partial(_absent, action))
+    sessions.ask_all(nodes, "disarm", START_UNIT)
 
 
-def to_reload(monitor: Watch, first: str, changed: frozenset[str]) -> list[str]:
+def nodes_to_reload(monitor: RunMonitor, first: str, changed: frozenset[str]) -> list[str]:
     """Returns one node per partition. A `changed` node that has restarted may be on its own."""
     status = monitor.latest
     chosen: list[str] = []
@@ -235,7 +235,7 @@ def to_reload(monitor: Watch, first: str, changed: frozenset[str]) -> list[str]:
     return chosen
 
 
-def reload(monitor: Watch, nodes: list[str]) -> None:
+def reload(monitor: RunMonitor, nodes: list[str]) -> None:
     before = node_health(monitor.access, monitor.poll())
 
     def member_losses(status: ClusterStatus) -> Iterator[str]:
@@ -252,81 +252,81 @@ def _running(action: WhileStopped, units: tuple[str, ...], status: ClusterStatus
         yield from (f"{unit} still runs on {n}" for n in status.running(unit) if n in action.nodes)
 
 
-def _apart(action: Start | WhileStopped, status: ClusterStatus) -> list[str]:
+def _absent(action: Start | WhileStopped, status: ClusterStatus) -> list[str]:
     refuse(why for name, why in status.lost.items() if name in action.nodes)
     down = (name for name in action.nodes if name not in status.running(COROSYNC))
     refuse(f"corosync is not running on {name}" for name in down)
-    return list(gate.apart(status, action.nodes))
+    return list(gate.why_not_joined(status, action.nodes))
 
 
-def value_of(monitor: Watch, name: str) -> str:
+def get_property(monitor: RunMonitor, name: str) -> str:
     cib = live_cib(monitor.access.world(_pacemaker_node(monitor)))
     if isinstance(cib, Unknown):
         raise RefusedError(cib.why)
     try:
-        pairs = ET.fromstring(cib).iterfind(PROPERTIES)
+        pairs = ET.fromstring(cib).iterfind(PROPERTIES_PATH)
     except ET.ParseError as error:
         raise RefusedError(f"cannot read the CIB: {error}") from error
     values = [pair.get("value", "") for pair in pairs if pair.get("name") == name]
-    if len(values) > 1 or not all(map(is_value, values)):
+    if len(values) > 1 or not all(map(is_safe_value, values)):
         raise RefusedError(f"{name} is set more than once, or to an unusual value")
     return "".join(values)
 
 
-def set_property(monitor: Watch, name: str, value: str) -> None:
+def set_property(monitor: RunMonitor, name: str, value: str) -> None:
     change = (f"--update={value}",) if value else ("--delete",)
     command = ("crm_attribute", "--type", "crm_config", "--name", name, *change)
     monitor.sessions.execute([_pacemaker_node(monitor)], command)
 
 
-def begin_maintenance(monitor: Watch) -> None:
-    if any(_managing(monitor.latest)):
+def begin_maintenance(monitor: RunMonitor) -> None:
+    if any(_not_in_maintenance(monitor.latest)):
         set_property(monitor, MAINTENANCE, "true")
-        monitor.wait_idle(monitor.nodes, _managing)
+        monitor.wait_idle(monitor.nodes, _not_in_maintenance)
 
 
-def end_maintenance(monitor: Watch, before: str) -> None:
+def end_maintenance(monitor: RunMonitor, before: str) -> None:
     """Restores the earlier value, unless the cluster would then fence a node or do unplanned harm."""
     monitor.poll()
-    if value_of(monitor, MAINTENANCE) != before:
+    if get_property(monitor, MAINTENANCE) != before:
         monitor.pass_gate(Gate.end_of_maintenance, patient=True)
         set_property(monitor, MAINTENANCE, before)
     if not monitor.lenient:
         monitor.wait_idle()
 
 
-def begin_standby(monitor: Watch, node: str) -> None:
+def begin_standby(monitor: RunMonitor, node: str) -> None:
     """Begins a standby that lasts until Pacemaker restarts on the node, or the node loses hadoctor."""
     if node in monitor.latest.running(PACEMAKER):
         name = monitor.latest.uname(node)
-        monitor.sessions.ask(node, "arm", ONLINE, cib_patch.online_command(name))
+        monitor.sessions.ask(node, "arm", ONLINE_UNIT, cib_patch.online_command(name))
         monitor.sessions.execute([_pacemaker_node(monitor, node)], cib_patch.standby_command(name))
-        monitor.wait_idle([node], partial(_occupied, node))
+        monitor.wait_idle([node], partial(_resources_left, node))
 
 
-def end_standby(monitor: Watch, node: str) -> None:
+def end_standby(monitor: RunMonitor, node: str) -> None:
     if monitor.poll().running(PACEMAKER):
         online = cib_patch.online_command(monitor.latest.uname(node))
         monitor.sessions.execute([_pacemaker_node(monitor, node)], online)
-    monitor.sessions.ask(node, "disarm", ONLINE)
+    monitor.sessions.ask(node, "disarm", ONLINE_UNIT)
     if not monitor.lenient:
-        monitor.wait_idle(obstacles=lambda status: gate.offline(status, [node]))
+        monitor.wait_idle(obstacles=lambda status: gate.why_offline(status, [node]))
 
 
-def _pacemaker_node(monitor: Watch, *avoid: str) -> str:
+def _pacemaker_node(monitor: RunMonitor, *avoid: str) -> str:
     answer = monitor.latest.pacemaker(avoid)
     if answer is None:
         raise RefusedError("Pacemaker does not answer on any node")
     return answer[0]
 
 
-def _managing(status: ClusterStatus) -> Iterator[str]:
+def _not_in_maintenance(status: ClusterStatus) -> Iterator[str]:
     answer = status.pacemaker()
     if answer is None or not answer[1].cluster.maintenance:
         yield "the cluster is not in maintenance mode"
 
 
-def _occupied(node: str, status: ClusterStatus) -> Iterator[str]:
+def _resources_left(node: str, status: ClusterStatus) -> Iterator[str]:
     answer = status.pacemaker([node])
     if answer is None:
         yield "Pacemaker does not answer on any node"

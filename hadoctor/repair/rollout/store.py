@@ -7,22 +7,22 @@ import os
 import re
 
 from hadoctor.repair import disk
-from hadoctor.repair.disk import Making, RefusedError
-from hadoctor.repair.journal import BASE
+from hadoctor.repair.disk import FileAttributes, RefusedError
+from hadoctor.repair.journal import STATE_DIR
 
-IDENTITY = r"[0-9]{8}T[0-9]{6}Z-all-[0-9a-f]{4}"
-RUNS_MAX = 50
-_RECORD = "run.json"
+RUN_ID = r"[0-9]{8}T[0-9]{6}Z-all-[0-9a-f]{4}"
+MAX_RUNS = 50
+_RECORD_FILE = "run.json"
 
 
-def staged(identity: str, number: int, base: str = BASE) -> str:
+def staged(identity: str, number: int, base: str = STATE_DIR) -> str:
     """Returns the path of the new version of a file."""
     return f"{base}/rollouts/{identity}/{number:d}.after"
 
 
 def saved(identity: str, number: int) -> str:
     """Returns the path of the version that a run has replaced."""
-    return f"{BASE}/rollouts/{identity}/{number:d}.before"
+    return f"{STATE_DIR}/rollouts/{identity}/{number:d}.before"
 
 
 class Store:
@@ -30,18 +30,18 @@ class Store:
 
     All methods raise RefusedError, and can be repeated. `number` is the number of the task."""
 
-    def __init__(self, base: str = BASE) -> None:
+    def __init__(self, base: str = STATE_DIR) -> None:
         self._base = base
         self._folder = f"{base}/rollouts"
 
     def save(self, identity: str, data: bytes) -> None:
-        self._keep(identity, _RECORD, data)
+        self._keep(identity, _RECORD_FILE, data)
 
     def records(self) -> dict[str, bytes]:
-        with disk.told(self._folder):
+        with disk.os_errors(self._folder):
             names = os.listdir(self._folder) if os.path.lexists(self._folder) else []
-        latest = sorted(name for name in names if re.fullmatch(IDENTITY, name))[-RUNS_MAX:]
-        records = ((name, self._kept(name, _RECORD)) for name in latest)
+        latest = sorted(name for name in names if re.fullmatch(RUN_ID, name))[-MAX_RUNS:]
+        records = ((name, self._kept(name, _RECORD_FILE)) for name in latest)
         return {name: data for name, data in records if data is not None}
 
     def new(self, identity: str, number: int) -> bytes | None:
@@ -53,58 +53,58 @@ class Store:
 
     def put(self, identity: str, number: int, path: str, mode: int) -> None:
         """Saves the current file and replaces it. A secret gets `mode`; other files keep their access."""
-        new, file = self.new(identity, number), disk.look(path)
+        new, file = self.new(identity, number), disk.read_file(path)
         if new is None:
             raise RefusedError(f"{path}: the new version is missing")
         if self._kept(identity, f"{number:d}.json") is None:
             if file:
                 self._keep(identity, f"{number:d}.before", file.data)
-            saved = file and Making.like(file.saved(""))
+            saved = file and FileAttributes.like(file.saved(""))
             self._keep(identity, f"{number:d}.json", json.dumps(saved).encode())
         self.untouched(identity, number, path)
-        attrs = Making(mode, os.geteuid(), os.getegid(), file.attributes if file else {})
+        attrs = FileAttributes(mode, os.geteuid(), os.getegid(), file.attributes if file else {})
         if file and mode & 0o077:
-            attrs = Making.like(file.saved(""))._replace(modified=None)
+            attrs = FileAttributes.like(file.saved(""))._replace(modified=None)
         if not file or file.data != new:
             disk.put_file(path, _draft(identity), new, attrs)
 
     def put_back(self, identity: str, number: int, path: str) -> None:
-        disk.forget(path, _draft(identity))
+        disk.remove_temp_file(path, _draft(identity))
         saved = self._kept(identity, f"{number:d}.json")
         if saved is None:
             return
         self.untouched(identity, number, path)
-        old, file = self._kept(identity, f"{number:d}.before"), disk.look(path)
+        old, file = self._kept(identity, f"{number:d}.before"), disk.read_file(path)
         if old is None and file:
             disk.remove(path)
         elif old is not None and (not file or file.data != old):
-            disk.put_file(path, _draft(identity), old, Making(*json.loads(saved.decode())))
+            disk.put_file(path, _draft(identity), old, FileAttributes(*json.loads(saved.decode())))
 
     def untouched(self, identity: str, number: int, path: str) -> None:
         """Raises RefusedError if somebody else has changed the file since it was saved."""
         if self._kept(identity, f"{number:d}.json") is not None:
-            file = disk.look(path)
+            file = disk.read_file(path)
             known = (self._kept(identity, f"{number:d}.before"), self.new(identity, number))
             if (file.data if file else None) not in known:
                 raise RefusedError(f"{path}: changed since the repair")
 
     def _of(self, identity: str) -> str:
         """Returns the folder of a run."""
-        if not re.fullmatch(IDENTITY, identity):
+        if not re.fullmatch(RUN_ID, identity):
             raise RefusedError("invalid ID")
         return f"{self._folder}/{identity}"
 
     def _kept(self, identity: str, name: str) -> bytes | None:
-        file = disk.look(f"{self._of(identity)}/{name}")
+        file = disk.read_file(f"{self._of(identity)}/{name}")
         return file.data if file else None
 
     def _keep(self, identity: str, name: str, data: bytes) -> None:
         for folder in (self._base, self._folder, self._of(identity)):
             if not os.path.lexists(folder):
-                with disk.folder_of(folder) as parent, disk.told(folder):
+                with disk.open_parent(folder) as parent, disk.os_errors(folder):
                     os.mkdir(folder, 0o700)
                     os.fsync(parent)
-        attributes = Making(0o600, os.geteuid(), os.getegid())
+        attributes = FileAttributes(0o600, os.geteuid(), os.getegid())
         disk.put_file(f"{self._of(identity)}/{name}", f"{name}.new", data, attributes)
 
 
@@ -115,11 +115,11 @@ def _draft(identity: str) -> str:
 # The fallback services act if hadoctor is gone. They are transient systemd services that wait for the
 # journal's lock, which is free once the connection ends, and never act while another run holds it.
 
-START = "hadoctor-start-again"
-ONLINE = "hadoctor-end-standby"
-UNDO = "hadoctor-undo-command"
-LOCK = f"{BASE}/lock"
-_PATH = "/run/hadoctor-start-again.sh"
+START_UNIT = "hadoctor-start-again"
+ONLINE_UNIT = "hadoctor-end-standby"
+UNDO_UNIT = "hadoctor-undo-command"
+LOCK = f"{STATE_DIR}/lock"
+_SCRIPT_PATH = "/run/hadoctor-start-again.sh"
 # Pacemaker fences the nodes that it does not see. So it only starts once this node has had quorum and
 # enough members for some seconds, which never happens if the nodes were left with different files.
 _SCRIPT = f"""\
@@ -148,12 +148,12 @@ done
 
 def starting(units: list[str], members: int) -> list[str]:
     """Writes the script that starts these units again, and returns its command."""
-    attributes = disk.Making(0o600, os.geteuid(), os.getegid())
-    disk.put_file(_PATH, ".hadoctor-start-again", _SCRIPT.encode(), attributes)
-    return ["/bin/sh", _PATH, str(members), *units]
+    attributes = disk.FileAttributes(0o600, os.geteuid(), os.getegid())
+    disk.put_file(_SCRIPT_PATH, ".hadoctor-start-again", _SCRIPT.encode(), attributes)
+    return ["/bin/sh", _SCRIPT_PATH, str(members), *units]
 
 
 def forget() -> None:
     """Deletes the script that `starting` wrote."""
-    if os.path.lexists(_PATH):
-        disk.remove(_PATH)
+    if os.path.lexists(_SCRIPT_PATH):
+        disk.remove(_SCRIPT_PATH)

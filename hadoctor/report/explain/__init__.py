@@ -8,41 +8,40 @@ from collections.abc import Iterator
 
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.options import OPTIONS
-from hadoctor.model.pacemaker.option import Option as PacemakerOption
-from hadoctor.model.pacemaker.option import Place, Type
+from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER_OPTIONS
-from hadoctor.model.pacemaker.options.resource import INSTEAD
-from hadoctor.model.reload import in_general
+from hadoctor.model.pacemaker.options.resource import REPLACEMENTS
+from hadoctor.model.reload import describe_needs
 from hadoctor.report.explain import agents
 from hadoctor.source import suggest
-from hadoctor.target import PACEMAKERS, TARGETS, release_range
+from hadoctor.target import PACEMAKER_TARGETS, TARGETS, release_range
 
-_ENOUGH = 5
+_MIN_PREFIX = 5
 """The minimum length of a prefix from which a word is suggested."""
 
 
 def explain_text(word: str) -> str:
     """Returns the pages for all meanings of the word, or an empty string if it is unknown."""
     word = word.strip()
-    pages = [*sections(word), *pacemaker_pages(word), *agents.pages(word)]
+    pages = [*section_pages(word), *pacemaker_pages(word), *agents.pages(word)]
     rows = find_corosync(word)
     if rows:
         pages.insert(0, corosync_text(rows))
     return "\n".join(pages)
 
 
-def known() -> list[str]:
+def known_words() -> list[str]:
     """Returns all words that have a page."""
     return [*corosync_words(), *pacemaker_words(), *agents.words()]
 
 
-def near(word: str) -> str | None:
+def suggest_word(word: str) -> str | None:
     """Returns the known word that was probably meant, or None."""
-    candidates = known()
+    candidates = known_words()
     longer = [
         name
         for name in candidates
-        if len(word) >= _ENOUGH and name.lower().startswith(word.lower())
+        if len(word) >= _MIN_PREFIX and name.lower().startswith(word.lower())
     ]
     if longer:
         return min(longer, key=len)
@@ -51,9 +50,9 @@ def near(word: str) -> str | None:
 
 # The page of an option of corosync.conf, made from its rows in the option table.
 
-KEY = 27
+KEY_WIDTH = 27
 """The width of the key column on the page of a section. A few keys are longer."""
-_NUMBER = re.compile(r"\.\d+(?=\.|$)")
+_PATH_INDEX = re.compile(r"\.\d+(?=\.|$)")
 _SECTIONS = tuple(
     dict.fromkeys(
         ".".join(parts[:depth])
@@ -67,16 +66,16 @@ def find_corosync(text: str) -> list[Option]:
     """Returns the rows of the option table for a path, or for a key in any section.
 
     Numbers of links and nodes are ignored: nodelist.node.0.ring1_addr means nodelist.node.ringX_addr."""
-    path = _NUMBER.sub("", text.strip().strip("."))
+    path = _PATH_INDEX.sub("", text.strip().strip("."))
     path = re.sub(r"\bring\d+_addr$", "ringX_addr", path)
     path = re.sub(r"\bexec_(?!NAME)\w+$", "exec_NAME", path)
     rows = [option for option in OPTIONS if option.path == path]
     return rows or [option for option in OPTIONS if option.key == path]
 
 
-def sections(word: str) -> Iterator[str]:
+def section_pages(word: str) -> Iterator[str]:
     """Yields a page for each section with this path or name, listing its options and subsections."""
-    path = _NUMBER.sub("", word.strip().strip("."))
+    path = _PATH_INDEX.sub("", word.strip().strip("."))
     for name in _SECTIONS:
         if path in (name, name.rpartition(".")[2]):
             yield "".join(line + "\n" for line in _section(name))
@@ -91,7 +90,7 @@ def _section(path: str) -> Iterator[str]:
         yield f"  sections in it: {', '.join(inside)}"
     for key, row in rows.items():
         if not row.dead:
-            yield f"  {key:{KEY}}  {row.meaning}"
+            yield f"  {key:{KEY_WIDTH}}  {row.meaning}"
     dead = [key for key, row in rows.items() if row.dead]
     if dead:
         yield f"  without effect in the newest release: {', '.join(dead)}"
@@ -122,14 +121,14 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
             meaning = row.meaning
         if row.dead:
             yield f"{margin}no effect: {row.dead}"
-        yield f"{margin}takes: {_takes(row)}"
+        yield f"{margin}takes: {_describe_values(row)}"
         if row.default:
             default = f"{row.default} {row.unit}" if row.default.isdigit() else row.default
             yield f"{margin}default: {default.strip()}"
         if row.transports:
             yield f"{margin}counts for transport: {row.transports.replace(' ', ', ')}"
         if not row.dead:
-            yield f"{margin}a change needs: {in_general(row)}"
+            yield f"{margin}a change needs: {describe_needs(row)}"
     if len(versions) == 1 and (versions[0].since or versions[0].until):
         yield f"  known to: corosync {release_range(versions[0].since, versions[0].until)}"
     supported = [
@@ -140,7 +139,7 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
     yield f"  source: {versions[-1].source}"
 
 
-def _takes(row: Option) -> str:
+def _describe_values(row: Option) -> str:
     if row.words:
         words = ", ".join(row.words)
         bad = {
@@ -164,7 +163,7 @@ _PLACES = {place.value: place for place in Place} | {
     "op_defaults": Place.OPERATION,
     "params": Place.FENCE,
 }
-_WHERE = {
+_PLACE_DESCRIPTIONS = {
     Place.PROPERTY: "a cluster property",
     Place.RESOURCE: "a meta-attribute of resources; in rsc_defaults for all",
     Place.GROUP: "a meta-attribute of groups",
@@ -179,36 +178,38 @@ _WHERE = {
     Place.NODE: "a node attribute",
 }
 _UNITS = "a number with s, ms, us, m or h; seconds without"
-_FORMS = {
-    Type.BOOLEAN: "true, on, yes, y, 1, false, off, no, n or 0, in any case",
-    Type.SCORE: "a whole number or INFINITY, with + or -; INFINITY is 1000000",
-    Type.INTERVAL: f"{_UNITS}; or an ISO 8601 duration such as PT5M",
-    Type.TIMEOUT: _UNITS,
-    Type.SIGNED_TIMEOUT: f"{_UNITS}; a negative number means automatic",
-    Type.PERCENTAGE: "a whole number and %",
-    Type.PORT: "a port, 0..65535",
-    Type.DATE: "a date, ISO 8601",
+_TYPE_DESCRIPTIONS = {
+    OptionType.BOOLEAN: "true, on, yes, y, 1, false, off, no, n or 0, in any case",
+    OptionType.SCORE: "a whole number or INFINITY, with + or -; INFINITY is 1000000",
+    OptionType.INTERVAL: f"{_UNITS}; or an ISO 8601 duration such as PT5M",
+    OptionType.TIMEOUT: _UNITS,
+    OptionType.SIGNED_TIMEOUT: f"{_UNITS}; a negative number means automatic",
+    OptionType.PERCENTAGE: "a whole number and %",
+    OptionType.PORT: "a port, 0..65535",
+    OptionType.DATE: "a date, ISO 8601",
 }
 
 
 def pacemaker_pages(word: str) -> Iterator[str]:
     place = _PLACES.get(word)
     if place is not None and any(option.place is place for option in PACEMAKER_OPTIONS):
-        yield _lines(_all_of(word, place))
+        yield _join_lines(_place_page(word, place))
     rows = find_pacemaker(word)
     for path in dict.fromkeys(row.path for row in rows):
-        yield _lines(_pacemaker_page(path, [row for row in rows if row.path == path]))
+        yield _join_lines(_pacemaker_page(path, [row for row in rows if row.path == path]))
     if not rows:
-        for (place, name), instead in INSTEAD.items():
-            if _asks_for(word, place, name):
+        for (place, name), instead in REPLACEMENTS.items():
+            if _names_option(word, place, name):
                 path = name if place is Place.PROPERTY else f"{place.value}.{name}"
-                yield _lines((path, f"  no effect since pacemaker 2; write instead: {instead}"))
+                yield _join_lines(
+                    (path, f"  no effect since pacemaker 2; write instead: {instead}")
+                )
 
 
-def _all_of(word: str, place: Place) -> Iterator[str]:
+def _place_page(word: str, place: Place) -> Iterator[str]:
     """Yields a page that lists all options of a place. If an option has several rows, the last one is used,
     which is for the newest releases."""
-    yield f"{word}: {_WHERE[place]}"
+    yield f"{word}: {_PLACE_DESCRIPTIONS[place]}"
     rows = {option.name: option for option in PACEMAKER_OPTIONS if option.place is place}
     width = max(map(len, rows))
     for name, row in rows.items():
@@ -221,7 +222,7 @@ def find_pacemaker(word: str) -> list[PacemakerOption]:
     return [
         option
         for option in PACEMAKER_OPTIONS
-        if any(_asks_for(word, option.place, n) for n in (option.name, *option.legacy))
+        if any(_names_option(word, option.place, n) for n in (option.name, *option.legacy))
     ]
 
 
@@ -236,17 +237,17 @@ def pacemaker_words() -> Iterator[str]:
         for word, place in _PLACES.items()
         if any(option.place is place for option in PACEMAKER_OPTIONS)
     )
-    yield from (name for _, name in INSTEAD)
+    yield from (name for _, name in REPLACEMENTS)
 
 
-def _asks_for(word: str, place: Place, name: str) -> bool:
+def _names_option(word: str, place: Place, name: str) -> bool:
     prefix, dot, suffix = word.partition(".")
     return word == name or bool(dot and _PLACES.get(prefix) is place and suffix == name)
 
 
 def _pacemaker_page(path: str, rows: list[PacemakerOption]) -> Iterator[str]:
     yield path
-    yield f"  {_WHERE[rows[0].place]}"
+    yield f"  {_PLACE_DESCRIPTIONS[rows[0].place]}"
     previous = ("", "")
     for row in rows:
         if len(rows) > 1:
@@ -257,21 +258,23 @@ def _pacemaker_page(path: str, rows: list[PacemakerOption]) -> Iterator[str]:
             if row.note:
                 yield margin + row.note
             previous = (row.meaning, row.note)
-        yield from (margin + line for line in _facts(row))
+        yield from (margin + line for line in _option_details(row))
     if len(rows) == 1 and (rows[0].since or rows[0].until):
         yield f"  known to: pacemaker {release_range(rows[0].since, rows[0].until)}"
     supported = [
-        name for name, target in PACEMAKERS.items() if any(row.known_to(target) for row in rows)
+        name
+        for name, target in PACEMAKER_TARGETS.items()
+        if any(row.known_to(target) for row in rows)
     ]
-    if len(supported) < len(PACEMAKERS):
+    if len(supported) < len(PACEMAKER_TARGETS):
         yield f"  for --target pacemaker={'|'.join(supported)}; an unknown, ignored name for the others"
 
 
-def _facts(row: PacemakerOption) -> Iterator[str]:
+def _option_details(row: PacemakerOption) -> Iterator[str]:
     if row.words:
         yield f"takes: {', '.join(row.words)}"
     else:
-        yield f"takes: {_FORMS.get(row.type, row.type.value)}"
+        yield f"takes: {_TYPE_DESCRIPTIONS.get(row.type, row.type.value)}"
     if row.default:
         yield f"default: {row.default}"
     if row.unreadable:
@@ -287,5 +290,5 @@ def _facts(row: PacemakerOption) -> Iterator[str]:
         yield "its authors advise to leave it alone unless you know why"
 
 
-def _lines(lines: Iterator[str] | tuple[str, ...]) -> str:
+def _join_lines(lines: Iterator[str] | tuple[str, ...]) -> str:
     return "".join(line + "\n" for line in lines)

@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 
 from hadoctor.model.pacemaker.agents import (
     ALIASES,
-    Action,
     Agent,
+    AgentAction,
     Parameter,
     Traits,
     agent,
@@ -29,7 +29,7 @@ _WIDTH = 92
 
 def pages(word: str) -> Iterator[str]:
     for name in [word] if word.count(":") == 2 else _matches(word):
-        metadata = agent(*_parts(name))
+        metadata = agent(*_split_name(name))
         if metadata is not None:
             yield "".join(line + "\n" for line in _page(metadata))
 
@@ -38,12 +38,12 @@ def _matches(word: str) -> Iterator[str]:
     """Yields the full names of the matching agents. Aliases are left out, as the page of the original lists
     them."""
     for name in names():
-        cls, _, type = _parts(name)
+        cls, _, type = _split_name(name)
         if word in (type, f"{cls}:{type}") and name not in ALIASES:
             yield name
 
 
-def _parts(name: str) -> tuple[str, str, str]:
+def _split_name(name: str) -> tuple[str, str, str]:
     """Returns the class, provider and type of an agent name."""
     cls, *provider, type = name.split(":")
     return cls, "".join(provider), type
@@ -58,11 +58,11 @@ def words() -> Iterator[str]:
 
 def _page(metadata: Agent) -> Iterator[str]:
     original = metadata.original or metadata.name
-    description = described(original)
+    description = description_of(original)
     yield metadata.name
     if description.summary:
         yield f"  {description.summary}"
-    if metadata.presumed:
+    if metadata.is_presumed_copy:
         yield f"  unknown provider: this page describes {original}, and a copy may differ"
     elif metadata.original:
         yield f"  the same agent as {original}"
@@ -83,7 +83,7 @@ def _page(metadata: Agent) -> Iterator[str]:
         yield "  parameters:"
         width = max(len(parameter.name) for parameter in parameters)
         for parameter in parameters:
-            yield f"    {parameter.name:{width}}  {summary(parameter)}"
+            yield f"    {parameter.name:{width}}  {summarize_parameter(parameter)}"
             if meaning := description.of(parameter.name):
                 yield from (f"        {line}" for line in textwrap.wrap(meaning, _WIDTH))
     old = [parameter.name for parameter in metadata.parameters.values() if parameter.deprecated]
@@ -92,8 +92,8 @@ def _page(metadata: Agent) -> Iterator[str]:
     actions = [action for action in metadata.actions if action.name not in _ACTIONS_FOR_TOOLS]
     if actions:
         yield "  actions, with the advised times:"
-        yield from (f"    {_action(action)}" for action in actions)
-    for release in releases(*_parts(metadata.name)):
+        yield from (f"    {_format_action(action)}" for action in actions)
+    for release in releases(*_split_name(metadata.name)):
         file = f" ({' '.join(release.source.split())})" if release.source else ""
         yield f"  source: meta-data of {release.package}{file}"
 
@@ -108,7 +108,7 @@ def _requirements(agent_traits: Traits) -> Iterator[str]:
         yield "  must not have a recurring monitor"
 
 
-def summary(parameter: Parameter) -> str:
+def summarize_parameter(parameter: Parameter) -> str:
     facts = [parameter.type or "text"]
     if parameter.words:
         facts = [" | ".join(parameter.words)]
@@ -125,7 +125,7 @@ def summary(parameter: Parameter) -> str:
     return ", ".join(facts)
 
 
-def _action(action: Action) -> str:
+def _format_action(action: AgentAction) -> str:
     facts = [action.name]
     for name in ("role", "interval", "timeout", "depth"):
         value = getattr(action, name)
@@ -151,10 +151,10 @@ class AgentDescription(NamedTuple):
         return texts[-1] if texts else ""
 
 
-def described(agent: str) -> AgentDescription:
+def description_of(agent: str) -> AgentDescription:
     """Returns the description of the agent with this full name. It is empty if the agent has none."""
     summary, parameters = "", dict[str, str]()
-    for entry in entries():
+    for entry in description_entries():
         if any(fnmatchcase(agent, name) for name in entry["names"]):
             summary = entry.get("summary", summary)
             parameters |= entry.get("parameters", {})
@@ -162,7 +162,7 @@ def described(agent: str) -> AgentDescription:
 
 
 @cache
-def entries() -> tuple[Mapping[str, Any], ...]:
+def description_entries() -> tuple[Mapping[str, Any], ...]:
     folder = Path(__file__).with_name("descriptions")
     texts = (read_text(str(folder / n)) for n in list_folder(str(folder)) if n.endswith(".toml"))
     return tuple(entry for text in texts for entry in tomllib.loads(text)["agents"])

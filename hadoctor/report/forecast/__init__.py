@@ -20,7 +20,7 @@ from hadoctor.source import Span
 from hadoctor.util.formats import PLAN
 
 
-def for_people(forecast: Forecast, stream: TextIO, *, color: bool, verbose: bool) -> None:
+def write_text(forecast: Forecast, stream: TextIO, *, color: bool, verbose: bool) -> None:
     terminal.write_terminal(_lines(forecast, verbose), stream, color=color)
 
 
@@ -31,7 +31,7 @@ def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
         yield from ([], [("plain", f"{title}:")])
         for reported in findings:
             yield [
-                ("path", f"  {printable(place(reported.finding.at))}  "),
+                ("path", f"  {printable(format_location(reported.finding.at))}  "),
                 (reported.severity.word, f"{reported.severity.word} "),
                 ("code", reported.code),
                 ("plain", f" {printable(reported.finding.message)}"),
@@ -49,16 +49,16 @@ def _findings(forecast: Forecast, *, infos: bool) -> Iterator[tuple[str, list[Re
             yield title, shown
 
 
-def _finding(reported: Reported) -> dict[str, object]:
+def _finding_object(reported: Reported) -> dict[str, object]:
     named = {
         "code": reported.code,
         "severity": reported.severity.word,
         "message": reported.finding.message,
     }
-    return {**named, **place_object(reported.finding.at)}
+    return {**named, **location_object(reported.finding.at)}
 
 
-def as_json(forecast: Forecast, stream: TextIO) -> None:
+def write_json(forecast: Forecast, stream: TextIO) -> None:
     """Writes the JSON that plan-v1.schema.json describes. Within one version of the format, fields are only
     added."""
     document = {
@@ -68,23 +68,26 @@ def as_json(forecast: Forecast, stream: TextIO) -> None:
         "outcome": forecast.outcome.word,
         **{program: _module(program).document(part) for program, part in forecast.parts.items()},
         "findings": {
-            "added": list(map(_finding, forecast.added)),
-            "removed": list(map(_finding, forecast.removed)),
+            "added": list(map(_finding_object, forecast.added)),
+            "removed": list(map(_finding_object, forecast.removed)),
         },
     }
     json.dump(document, stream, indent=2)
     stream.write("\n")
 
 
-def as_markdown(forecast: Forecast, stream: TextIO) -> None:
-    lines = [f"### Plan for {code(forecast.change)} against {code(forecast.against)}"]
+def write_markdown(forecast: Forecast, stream: TextIO) -> None:
+    lines = [f"### Plan for {code_span(forecast.change)} against {code_span(forecast.against)}"]
     for program, part in forecast.parts.items():
         lines += "", *_module(program).markdown(part)
     for title, findings in _findings(forecast, infos=False):
         lines += "", f"{title.capitalize()}:", ""
         for reported in findings:
-            at, text = code(place(reported.finding.at)), code(reported.finding.message)
-            lines.append(f"* {at} {reported.severity.word} {code(reported.code)} {text}")
+            at, text = (
+                code_span(format_location(reported.finding.at)),
+                code_span(reported.finding.message),
+            )
+            lines.append(f"* {at} {reported.severity.word} {code_span(reported.code)} {text}")
     stream.write("\n".join(lines).replace("\n\n\n", "\n\n") + "\n")
 
 
@@ -95,15 +98,15 @@ def _module(program: str) -> ModuleType:
 # Helpers for locations, and for Markdown that shows names from a configuration literally.
 
 
-def place(at: Span) -> str:
+def format_location(at: Span) -> str:
     return f"{at.source.name}:{at.line}"
 
 
-def place_object(at: Span | None) -> dict[str, str | int | None]:
+def location_object(at: Span | None) -> dict[str, str | int | None]:
     return {"path": at.source.name if at else None, "line": at.line if at else None}
 
 
-def code(text: str) -> str:
+def code_span(text: str) -> str:
     """Returns the text as a Markdown code span. Only there do sites such as GitHub leave mentions,
     references, links and emoji alone."""
     text = printable(text)

@@ -4,13 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from hadoctor.facts.node.running import RUNNING
+from hadoctor.facts.node.running import RUNNING_SOURCE
 from hadoctor.model.cmap import Entry
-from hadoctor.model.reload import NODE, Edit, Needs
+from hadoctor.model.reload import NODE_PATH, CorosyncChange, Needs
 from hadoctor.phrase import listed
-from hadoctor.report.forecast import code, table
+from hadoctor.report.forecast import code_span, table
 from hadoctor.report.text import HANG, Piece, printable
-from hadoctor.scheduler.plan.corosync import Action, Note, Rollout, Step
+from hadoctor.scheduler.plan.corosync import (
+    CorosyncAction,
+    CorosyncNote,
+    CorosyncPlan,
+    CorosyncStep,
+)
 from hadoctor.syntax.derived import origin
 
 Quote = Callable[[str], str]
@@ -35,25 +40,25 @@ NEEDS = {
 }
 """For each way of applying a change: the style, the label of an edit, and the summary."""
 STEPS = {
-    Action.COPY_KEY: "Make sure that the same key is on {}.",
-    Action.COPY: "Copy the new file to {}.",
-    Action.STOP: "Stop Pacemaker and corosync on {}.",
-    Action.RELOAD: "Run corosync-cfgtool -R on one node. It reloads {}.",
-    Action.RESTART: "Restart corosync and Pacemaker on {}. Wait for each to rejoin before the next.",
-    Action.START: "Start corosync and Pacemaker on {}.",
-    Action.STOP_DEVICE: "Stop corosync-qdevice on {}.",
-    Action.START_DEVICE: "Start corosync-qdevice on {}.",
+    CorosyncAction.COPY_KEY: "Make sure that the same key is on {}.",
+    CorosyncAction.COPY: "Copy the new file to {}.",
+    CorosyncAction.STOP: "Stop Pacemaker and corosync on {}.",
+    CorosyncAction.RELOAD: "Run corosync-cfgtool -R on one node. It reloads {}.",
+    CorosyncAction.RESTART: "Restart corosync and Pacemaker on {}. Wait for each to rejoin before the next.",
+    CorosyncAction.START: "Start corosync and Pacemaker on {}.",
+    CorosyncAction.STOP_DEVICE: "Stop corosync-qdevice on {}.",
+    CorosyncAction.START_DEVICE: "Start corosync-qdevice on {}.",
 }
-FAILS = "corosync rejects a reload with this edit, and then applies none of the others"
-SAME = "not checked: if both resolve to the same address, this edit needs nothing"
+RELOAD_FAILS = "corosync rejects a reload with this edit, and then applies none of the others"
+MAYBE_SAME_ADDRESS = "not checked: if both resolve to the same address, this edit needs nothing"
 
 
-def lines(plan: Rollout, _verbose: bool) -> Iterator[list[Piece]]:
-    yield [("path", "corosync.conf"), ("dim", _basis(plan))]
+def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
+    yield [("path", "corosync.conf"), ("dim", _describe_baseline(plan))]
     width = max((len(NEEDS[edit.needs][1]) for edit in plan.edits), default=0)
     for edit in plan.edits:
         style, label, _ = NEEDS[edit.needs]
-        what, place = _what(edit, printable), printable(_place(edit))
+        what, place = _describe_edit(edit, printable), printable(_location(edit))
         yield [(style, f"  {label:{width}}  "), HANG, ("", what), ("dim", f"  {place}")]
         for why in _reasons(edit):
             yield [("", " " * (width + 6)), HANG, ("note", why)]
@@ -61,37 +66,52 @@ def lines(plan: Rollout, _verbose: bool) -> Iterator[list[Piece]]:
         yield []
     for number, step in enumerate(plan.steps, 1):
         style = "error" if step.quorum and not step.quorum.holds else "dim"
-        yield [("", f"  {number}. "), HANG, ("", _step(step, printable)), (style, _votes(step))]
+        yield [
+            ("", f"  {number}. "),
+            HANG,
+            ("", _format_step(step, printable)),
+            (style, _format_votes(step)),
+        ]
     if plan.notes:
         yield []
     for note in plan.notes:
-        yield [("note", "  note: "), HANG, ("", _note(note, printable))]
+        yield [("note", "  note: "), HANG, ("", _format_note(note, printable))]
     yield []
     for sentence in _summary(plan, printable):
         yield [HANG, ("path", sentence)]
 
 
-def markdown(plan: Rollout) -> Iterator[str]:
-    yield from (f"### corosync.conf{_basis(plan)}", "", " ".join(_summary(plan, code)), "")
+def markdown(plan: CorosyncPlan) -> Iterator[str]:
+    yield from (
+        f"### corosync.conf{_describe_baseline(plan)}",
+        "",
+        " ".join(_summary(plan, code_span)),
+        "",
+    )
     if plan.edits:
         rows = (
-            (NEEDS[edit.needs][1], _what(edit, code), code(_place(edit)), "; ".join(_reasons(edit)))
+            (
+                NEEDS[edit.needs][1],
+                _describe_edit(edit, code_span),
+                code_span(_location(edit)),
+                "; ".join(_reasons(edit)),
+            )
             for edit in plan.edits
         )
         yield from (*table(("needs", "edit", "place", "why"), rows), "")
     for number, step in enumerate(plan.steps, 1):
-        yield f"{number}. {_step(step, code)}{_votes(step)}"
+        yield f"{number}. {_format_step(step, code_span)}{_format_votes(step)}"
     yield from [""] * bool(plan.steps)
     for note in plan.notes:
-        yield from (f"Note: {_note(note, code)}", "")
+        yield from (f"Note: {_format_note(note, code_span)}", "")
 
 
-def document(plan: Rollout) -> dict[str, object]:
+def document(plan: CorosyncPlan) -> dict[str, object]:
     return {
         "outcome": plan.outcome.word,
         "release": plan.release or None,
         "running": plan.running,
-        "needs": _word(plan.needs),
+        "needs": _needs_name(plan.needs),
         "rejected": plan.rejected or None,
         "unknown": list(plan.unknown),
         "edits": [
@@ -99,10 +119,10 @@ def document(plan: Rollout) -> dict[str, object]:
                 "key": edit.key,
                 "node": edit.node or None,
                 "kind": "changed" if edit.old and edit.new else "added" if edit.new else "removed",
-                "old": None if edit.key == NODE else _value(edit.old),
-                "new": None if edit.key == NODE else _value(edit.new),
-                "place": _place(edit),
-                "needs": _word(edit.needs),
+                "old": None if edit.key == NODE_PATH else _masked_value(edit.old),
+                "new": None if edit.key == NODE_PATH else _masked_value(edit.new),
+                "place": _location(edit),
+                "needs": _needs_name(edit.needs),
                 "fails_reload": edit.fails_reload,
                 "why": "; ".join(_reasons(edit)) or None,
             }
@@ -116,61 +136,66 @@ def document(plan: Rollout) -> dict[str, object]:
             }
             for step in plan.steps
         ],
-        "notes": [{"kind": note.kind, "text": _note(note, str)} for note in plan.notes],
+        "notes": [{"kind": note.kind, "text": _format_note(note, str)} for note in plan.notes],
     }
 
 
-def _word(needs: Needs) -> str:
+def _needs_name(needs: Needs) -> str:
     return needs.name.lower().replace("_", "-")
 
 
-def _basis(plan: Rollout) -> str:
+def _describe_baseline(plan: CorosyncPlan) -> str:
     basis = "the running daemon" if plan.running else "a file only"
     return f" (corosync {plan.release}, compared with {basis})" if plan.release else ""
 
 
-def _value(entry: Entry | None) -> str | None:
+def _masked_value(entry: Entry | None) -> str | None:
     if entry is None:
         return None
     source, start, end = entry.span
     return source.masked(start, end).decode(errors="replace")
 
 
-def _place(edit: Edit) -> str:
+def _location(edit: CorosyncChange) -> str:
     at = origin(edit.at)
     name = at.source.name
-    return name if name == RUNNING or not at.end else f"{name}:{at.line}"
+    return name if name == RUNNING_SOURCE or not at.end else f"{name}:{at.line}"
 
 
-def _what(edit: Edit, quote: Quote) -> str:
-    if edit.key == NODE:
+def _describe_edit(edit: CorosyncChange, quote: Quote) -> str:
+    if edit.key == NODE_PATH:
         return f"node {quote(edit.node)} is {'added' if edit.new else 'removed'}"
     key = quote(edit.key)
     if edit.node:
-        key = f"{quote(edit.key.removeprefix(f'{NODE}.'))} of {quote(edit.node)}"
+        key = f"{quote(edit.key.removeprefix(f'{NODE_PATH}.'))} of {quote(edit.node)}"
     old, new = (
-        "not set" if value is None else quote(value) for value in map(_value, (edit.old, edit.new))
+        "not set" if value is None else quote(value)
+        for value in map(_masked_value, (edit.old, edit.new))
     )
     return f"{key}: {old} → {new}"
 
 
-def _reasons(edit: Edit) -> list[str]:
-    return [why for why in (edit.why, FAILS * edit.fails_reload, SAME * edit.by_name) if why]
+def _reasons(edit: CorosyncChange) -> list[str]:
+    return [
+        why
+        for why in (edit.why, RELOAD_FAILS * edit.fails_reload, MAYBE_SAME_ADDRESS * edit.by_name)
+        if why
+    ]
 
 
-def _step(step: Step, quote: Quote) -> str:
-    return STEPS[step.action].format(_nodes(step.nodes, quote) or "all nodes")
+def _format_step(step: CorosyncStep, quote: Quote) -> str:
+    return STEPS[step.action].format(_format_nodes(step.nodes, quote) or "all nodes")
 
 
-def _note(note: Note, quote: Quote) -> str:
-    return note.text.format(_nodes(note.nodes, quote))
+def _format_note(note: CorosyncNote, quote: Quote) -> str:
+    return note.text.format(_format_nodes(note.nodes, quote))
 
 
-def _nodes(names: Sequence[str], quote: Quote) -> str:
+def _format_nodes(names: Sequence[str], quote: Quote) -> str:
     return listed(map(quote, names), len(names))
 
 
-def _votes(step: Step) -> str:
+def _format_votes(step: CorosyncStep) -> str:
     if step.quorum is None:
         return ""
     votes, needed, holds = step.quorum
@@ -179,7 +204,7 @@ def _votes(step: Step) -> str:
     return f" {state}{tie}: {votes} vote{'s' * (votes != 1)}, {needed} needed."
 
 
-def _summary(plan: Rollout, quote: Quote) -> Iterator[str]:
+def _summary(plan: CorosyncPlan, quote: Quote) -> Iterator[str]:
     if plan.rejected:
         yield f"Corosync would not start with this file: {quote(plan.rejected)}"
     elif plan.edits:
@@ -188,6 +213,8 @@ def _summary(plan: Rollout, quote: Quote) -> Iterator[str]:
         yield "No setting of corosync changes."
     if plan.loses_quorum:
         yield "The cluster is without quorum in between."
-    elif plan.needs < Needs.FULL_STOP and any(step.action is Action.STOP for step in plan.steps):
+    elif plan.needs < Needs.FULL_STOP and any(
+        step.action is CorosyncAction.STOP for step in plan.steps
+    ):
         yield "Services on the removed nodes move or stop."
     yield from (f"Not predicted: {quote(why)}" for why in plan.unknown)

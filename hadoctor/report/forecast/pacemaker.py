@@ -7,50 +7,50 @@ from typing import Any, NamedTuple
 
 from hadoctor.phrase import listed
 from hadoctor.report import human
-from hadoctor.report.forecast import code, place, place_object, table
+from hadoctor.report.forecast import code_span, format_location, location_object, table
 from hadoctor.report.text import Piece, plural, printable
 from hadoctor.scheduler.plan.pacemaker import (
-    Action,
-    Cause,
-    Edit,
+    ActionCause,
+    ActionKind,
+    ConfigurationEdit,
     Effects,
-    Kind,
-    Mode,
-    Note,
-    Prediction,
+    LoadMode,
+    PacemakerPrediction,
+    PredictedAction,
+    PredictionNote,
 )
 
-MOST = 8
+MAX_SHOWN = 8
 """The maximum number of names and harmless edits shown without -v."""
-_ALL = 1_000_000
+_NO_LIMIT = 1_000_000
 _MODES = {
-    Mode.REPLACE: "it replaces the whole configuration",
-    Mode.UPDATE: "it is added to the configuration; whatever it does not mention stays",
-    Mode.COMMANDS: "its commands are applied to the configuration, commit by commit",
+    LoadMode.REPLACE: "it replaces the whole configuration",
+    LoadMode.UPDATE: "it is added to the configuration; whatever it does not mention stays",
+    LoadMode.COMMANDS: "its commands are applied to the configuration, commit by commit",
 }
 _VERBS = {
-    Kind.FENCE: ("is fenced", "are fenced"),
-    Kind.DEMOTE: ("is demoted", "are demoted"),
-    Kind.PROMOTE: ("is promoted", "are promoted"),
+    ActionKind.FENCE: ("is fenced", "are fenced"),
+    ActionKind.DEMOTE: ("is demoted", "are demoted"),
+    ActionKind.PROMOTE: ("is promoted", "are promoted"),
 }
 _DEFERRED = "when maintenance ends, or the resources are managed again"
 
 
 class _Row(NamedTuple):
-    kind: Kind
+    kind: ActionKind
     names: str
     where: str
     link: str
 
 
-def _rows(actions: Iterable[Action], cause: Cause | None, limit: int) -> list[_Row]:
+def _rows(actions: Iterable[PredictedAction], cause: ActionCause | None, limit: int) -> list[_Row]:
     """Returns the rows of the action table. Resources with the same action on the same nodes share a
     row."""
-    places: dict[tuple[Kind, str, bool, str], list[str]] = {}
+    places: dict[tuple[ActionKind, str, bool, str], list[str]] = {}
     for action in actions:
         later = cause is not None and action in cause.later
         places.setdefault((action.kind, action.resource, later, action.to), []).append(action.node)
-    names: dict[tuple[Kind, str, str], list[str]] = {}
+    names: dict[tuple[ActionKind, str, str], list[str]] = {}
     for (kind, resource, later, to), nodes in places.items():
         where = f"from {', '.join(nodes)} to {to}" if to else f"on {', '.join(nodes)}"
         link = cause.links.get(resource, "") if cause else ""
@@ -64,33 +64,33 @@ def _rows(actions: Iterable[Action], cause: Cause | None, limit: int) -> list[_R
         _Row(kind, listed(resources, limit), *columns)
         for (kind, *columns), resources in names.items()
     ]
-    return sorted(rows, key=lambda row: (list(Kind).index(row.kind), row.link))
+    return sorted(rows, key=lambda row: (list(ActionKind).index(row.kind), row.link))
 
 
-def _counts(actions: Sequence[Action]) -> str:
+def _summarize_actions(actions: Sequence[PredictedAction]) -> str:
     """Returns a summary such as `2 resources restart`. Actions on the same resources share one phrase."""
     verbs: dict[tuple[str, frozenset[str]], list[str]] = {}
-    for kind in Kind:
+    for kind in ActionKind:
         if names := frozenset(
             action.resource or action.node for action in actions if action.kind is kind
         ):
             forms = _VERBS.get(kind, (f"{kind.value}s", kind.value))
-            noun = "node" if kind is Kind.FENCE else "resource"
+            noun = "node" if kind is ActionKind.FENCE else "resource"
             verbs.setdefault((noun, names), []).append(forms[len(names) > 1])
     return ", ".join(
         f"{plural(len(names), noun)} {listed(words)}" for (noun, names), words in verbs.items()
     )
 
 
-def _edits(effects: Effects) -> list[Edit]:
+def _edits(effects: Effects) -> list[ConfigurationEdit]:
     caused = (edit for cause in effects.causes for edit in cause.edits)
     return list(dict.fromkeys((*caused, *effects.harmless)))
 
 
-def _headline(prediction: Prediction) -> Piece:
+def _headline(prediction: PacemakerPrediction) -> Piece:
     number = len({edit for commit in prediction.commits for edit in _edits(commit)})
-    summary = _counts(prediction.actions)
-    if deferred := _counts(prediction.deferred.actions):
+    summary = _summarize_actions(prediction.actions)
+    if deferred := _summarize_actions(prediction.deferred.actions):
         summary = f"{summary or 'nothing happens now'}; after maintenance {deferred}"
     if prediction.rejected or prediction.unknown:
         head = (
@@ -106,13 +106,13 @@ def _headline(prediction: Prediction) -> Piece:
     return style, f"{plural(number, 'edit')}: {'; '.join(filter(None, (summary, reassurance)))}"
 
 
-def _notes(prediction: Prediction) -> Iterator[tuple[str, str, Note]]:
+def _notes(prediction: PacemakerPrediction) -> Iterator[tuple[str, str, PredictionNote]]:
     yield from (("error", "rejected", note) for note in prediction.rejected)
     yield from (("error", "not predicted", note) for note in prediction.unknown)
     yield from (("warning", "warning", note) for note in prediction.warnings)
 
 
-def _doubt(cause: Cause) -> str:
+def _cause_heading(cause: ActionCause) -> str:
     """Returns a heading for a cause that is not exactly one edit, or an empty string."""
     if cause.minimal:
         return "these edits together:" if cause.edits[1:] else ""
@@ -121,7 +121,7 @@ def _doubt(cause: Cause) -> str:
     return "the search for causes reached its limit, and did not tell these edits apart:"
 
 
-def _losses(prediction: Prediction, limit: int) -> Iterator[tuple[str, str]]:
+def _loss_lines(prediction: PacemakerPrediction, limit: int) -> Iterator[tuple[str, str]]:
     """Yields the style and text of each line about surviving the loss of a node."""
     if prediction.verdict is None:
         return
@@ -143,7 +143,7 @@ def _losses(prediction: Prediction, limit: int) -> Iterator[tuple[str, str]]:
         yield from (("plain", f"  {down}") for down in human.reasons(loss.down, limit))
 
 
-def _basis(prediction: Prediction) -> Iterator[str]:
+def _assumption_lines(prediction: PacemakerPrediction) -> Iterator[str]:
     if prediction.program:
         yield f"predicted by {prediction.program}; {_MODES[prediction.mode]}"
         yield from (f"assumes: {text}" for text in ("all actions succeed", *prediction.assumed))
@@ -152,22 +152,24 @@ def _basis(prediction: Prediction) -> Iterator[str]:
 # For the terminal
 
 
-def lines(prediction: Prediction, verbose: bool) -> Iterator[list[Piece]]:
-    limit = _ALL if verbose else MOST
+def lines(prediction: PacemakerPrediction, verbose: bool) -> Iterator[list[Piece]]:
+    limit = _NO_LIMIT if verbose else MAX_SHOWN
     yield [_headline(prediction)]
     for number, (style, label, note) in enumerate(_notes(prediction)):
         yield from [] if number else [[]]
-        at = f"{place(note.at)}  " if note.at else ""
+        at = f"{format_location(note.at)}  " if note.at else ""
         yield [("path", printable(at)), (style, label), ("plain", f": {printable(note.text)}")]
     for cause in (cause for commit in prediction.commits for cause in commit.causes):
-        yield from _cause(cause, limit)
+        yield from _cause_lines(cause, limit)
     if prediction.deferred.causes:
         yield from ([], [("warning", f"{_DEFERRED}:")])
-        yield from (line for cause in prediction.deferred.causes for line in _cause(cause, limit))
-    harmless = _harmless(prediction)
+        yield from (
+            line for cause in prediction.deferred.causes for line in _cause_lines(cause, limit)
+        )
+    harmless = _harmless_edits(prediction)
     if harmless:
-        yield from ([], [("good", f"{_without_action(prediction)}:")])
-        yield from (_edit(edit, "  ") for edit in harmless[:limit])
+        yield from ([], [("good", f"{_harmless_heading(prediction)}:")])
+        yield from (_edit_line(edit, "  ") for edit in harmless[:limit])
     if harmless[limit:]:
         yield [("dim", f"  and {len(harmless) - limit} more (-v shows them)")]
     if prediction.pending:
@@ -175,11 +177,11 @@ def lines(prediction: Prediction, verbose: bool) -> Iterator[list[Piece]]:
         yield from _table(_rows(prediction.pending, None, limit))
     if prediction.program:
         yield []
-    yield from ([(style, printable(text))] for style, text in _losses(prediction, limit))
-    yield from ([("dim", printable(text))] for text in _basis(prediction))
+    yield from ([(style, printable(text))] for style, text in _loss_lines(prediction, limit))
+    yield from ([("dim", printable(text))] for text in _assumption_lines(prediction))
 
 
-def _harmless(prediction: Prediction) -> list[Edit]:
+def _harmless_edits(prediction: PacemakerPrediction) -> list[ConfigurationEdit]:
     """Returns the edits that cause no action, neither now nor after maintenance ends."""
     causes = (
         cause for effects in (*prediction.commits, prediction.deferred) for cause in effects.causes
@@ -189,7 +191,7 @@ def _harmless(prediction: Prediction) -> list[Edit]:
     return [edit for edit in dict.fromkeys(edits) if edit not in acting]
 
 
-def _without_action(prediction: Prediction) -> str:
+def _harmless_heading(prediction: PacemakerPrediction) -> str:
     """Returns the heading for the harmless edits.
 
     It says "further" if there are actions: a new password would restart a resource, but adds nothing if
@@ -197,15 +199,18 @@ def _without_action(prediction: Prediction) -> str:
     return f"these edits cause no {'further ' * bool(prediction.actions)}action"
 
 
-def _edit(edit: Edit, indent: str = "") -> list[Piece]:
-    return [("path", indent + printable(place(edit.at))), ("plain", f"  {printable(edit.text)}")]
+def _edit_line(edit: ConfigurationEdit, indent: str = "") -> list[Piece]:
+    return [
+        ("path", indent + printable(format_location(edit.at))),
+        ("plain", f"  {printable(edit.text)}"),
+    ]
 
 
-def _cause(cause: Cause, limit: int) -> Iterator[list[Piece]]:
+def _cause_lines(cause: ActionCause, limit: int) -> Iterator[list[Piece]]:
     yield []
-    if heading := _doubt(cause):
+    if heading := _cause_heading(cause):
         yield [("dim", heading)]
-    yield from map(_edit, cause.edits[:limit])
+    yield from map(_edit_line, cause.edits[:limit])
     if cause.edits[limit:]:
         yield [("dim", f"and {len(cause.edits) - limit} more (-v shows them)")]
     yield from _table(_rows(cause.actions, cause, limit))
@@ -225,35 +230,45 @@ def _table(rows: Sequence[_Row]) -> Iterator[list[Piece]]:
 # As Markdown
 
 
-def markdown(prediction: Prediction) -> Iterator[str]:
+def markdown(prediction: PacemakerPrediction) -> Iterator[str]:
     yield from (f"**Pacemaker: {_headline(prediction)[1]}**", "")
     for _, label, note in _notes(prediction):
-        yield f"* **{label}**: {f'{code(place(note.at))} ' if note.at else ''}{code(note.text)}"
+        yield (
+            f"* **{label}**:"
+            f" {f'{code_span(format_location(note.at))} ' if note.at else ''}{code_span(note.text)}"
+        )
     causes = [cause for commit in prediction.commits for cause in commit.causes]
     for title, group in (("", causes), (f"{_DEFERRED.capitalize()}:", prediction.deferred.causes)):
         if group:
             yield from ("", title, "") if title else ("",)
             cells = (row for cause in group for row in _cells(cause))
             yield from table(("edit", "action", "resources", "where", "through"), cells)
-    if harmless := _harmless(prediction):
-        yield from ("", f"{_without_action(prediction).capitalize()}:", "")
-        yield from (f"* {code(place(edit.at))} {code(edit.text)}" for edit in harmless)
+    if harmless := _harmless_edits(prediction):
+        yield from ("", f"{_harmless_heading(prediction).capitalize()}:", "")
+        yield from (
+            f"* {code_span(format_location(edit.at))} {code_span(edit.text)}" for edit in harmless
+        )
     if prediction.pending:
         yield from ("", "The cluster would do this even without the change:", "")
-        for row in _rows(prediction.pending, None, _ALL):
-            yield f"* {row.kind.value} {code(f'{row.names} {row.where}'.strip())}"
-    notes = (*(text for _, text in _losses(prediction, MOST)), *_basis(prediction))
+        for row in _rows(prediction.pending, None, _NO_LIMIT):
+            yield f"* {row.kind.value} {code_span(f'{row.names} {row.where}'.strip())}"
+    notes = (
+        *(text for _, text in _loss_lines(prediction, MAX_SHOWN)),
+        *_assumption_lines(prediction),
+    )
     yield from ("", "Notes:", "") if notes else ()
-    yield from (f"* {code(text.strip())}" for text in notes)
+    yield from (f"* {code_span(text.strip())}" for text in notes)
 
 
-def _cells(cause: Cause) -> Iterator[list[str]]:
-    edits = [f"{code(place(edit.at))} {code(edit.text)}" for edit in cause.edits]
-    first = "<br>".join(filter(None, (_doubt(cause), *edits)))
-    rows = _rows(cause.actions, cause, _ALL)
+def _cells(cause: ActionCause) -> Iterator[list[str]]:
+    edits = [
+        f"{code_span(format_location(edit.at))} {code_span(edit.text)}" for edit in cause.edits
+    ]
+    first = "<br>".join(filter(None, (_cause_heading(cause), *edits)))
+    rows = _rows(cause.actions, cause, _NO_LIMIT)
     for number, (kind, *texts) in enumerate(rows):
         action = f"**{kind.value}**" if kind.disturbs else kind.value
-        yield ["" if number else first, action, *(text and code(text) for text in texts)]
+        yield ["" if number else first, action, *(text and code_span(text) for text in texts)]
     if not rows:
         yield [first, "", "", "", ""]
 
@@ -261,19 +276,19 @@ def _cells(cause: Cause) -> Iterator[list[str]]:
 # As JSON
 
 
-def document(prediction: Prediction) -> dict[str, Any]:
+def document(prediction: PacemakerPrediction) -> dict[str, Any]:
     losses = prediction.verdict.losses if prediction.verdict else ()
     return {
         "outcome": prediction.outcome.word,
         "mode": prediction.mode.value,
         "program": prediction.program or None,
-        "actions": list(map(_action, prediction.actions)),
-        "commits": list(map(_effects, prediction.commits)),
-        "after_maintenance": _effects(prediction.deferred),
-        "pending": list(map(_action, prediction.pending)),
-        "rejected": list(map(_remark, prediction.rejected)),
-        "unknown": list(map(_remark, prediction.unknown)),
-        "warnings": list(map(_remark, prediction.warnings)),
+        "actions": list(map(_action_object, prediction.actions)),
+        "commits": list(map(_effects_object, prediction.commits)),
+        "after_maintenance": _effects_object(prediction.deferred),
+        "pending": list(map(_action_object, prediction.pending)),
+        "rejected": list(map(_remark_object, prediction.rejected)),
+        "unknown": list(map(_remark_object, prediction.unknown)),
+        "warnings": list(map(_remark_object, prediction.warnings)),
         "assumed": list(prediction.assumed),
         "losses": [
             {
@@ -290,7 +305,7 @@ def document(prediction: Prediction) -> dict[str, Any]:
     }
 
 
-def _action(action: Action) -> dict[str, Any]:
+def _action_object(action: PredictedAction) -> dict[str, Any]:
     return {
         "action": action.kind.value,
         "resource": action.resource or None,
@@ -300,20 +315,20 @@ def _action(action: Action) -> dict[str, Any]:
     }
 
 
-def _effects(effects: Effects) -> dict[str, Any]:
+def _effects_object(effects: Effects) -> dict[str, Any]:
     return {
-        "actions": list(map(_action, effects.actions)),
+        "actions": list(map(_action_object, effects.actions)),
         "causes": [
             {
-                "edits": list(map(_remark, cause.edits)),
-                "actions": list(map(_action, cause.actions)),
+                "edits": list(map(_remark_object, cause.edits)),
+                "actions": list(map(_action_object, cause.actions)),
                 "minimal": cause.minimal,
             }
             for cause in effects.causes
         ],
-        "harmless": list(map(_remark, effects.harmless)),
+        "harmless": list(map(_remark_object, effects.harmless)),
     }
 
 
-def _remark(remark: Edit | Note) -> dict[str, Any]:
-    return {"message": remark.text, **place_object(remark.at)}
+def _remark_object(remark: ConfigurationEdit | PredictionNote) -> dict[str, Any]:
+    return {"message": remark.text, **location_object(remark.at)}

@@ -12,19 +12,19 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor import __version__
 from hadoctor.report.history import words
-from hadoctor.report.history.words import Account, series
+from hadoctor.report.history.words import HistoryReport, find_series
 from hadoctor.util.formats import HISTORY
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage
 
-__all__ = ["FORMATS", "Account", "render_history"]
+__all__ = ["FORMATS", "HistoryReport", "render_history"]
 
 FORMATS = ("human", "json", "html")
 
 
 def render_history(
-    name: str, account: Account, stream: TextIO, *, color: bool = False, verbose: bool = False
+    name: str, account: HistoryReport, stream: TextIO, *, color: bool = False, verbose: bool = False
 ) -> None:
     if name == "json":
         render_json(account, stream)
@@ -42,41 +42,45 @@ def render_history(
 # Incidents as JSON, described by history-v1.schema.json.
 
 
-def render_json(account: Account, stream: TextIO) -> None:
+def render_json(account: HistoryReport, stream: TextIO) -> None:
     json.dump(document(account), stream, indent=2)
     stream.write("\n")
 
 
-def document(account: Account) -> dict[str, Any]:
+def document(account: HistoryReport) -> dict[str, Any]:
     history = account.history
     return {
         "format": HISTORY.mark,
         "tool": {"name": "hadoctor", "version": __version__},
         "nodes": [{"name": node, "logs": logs} for node, logs in account.origins.items()],
         "not_read": list(account.gaps),
-        "start": _time(history.first or None, history),
-        "end": _time(history.last or None, history),
+        "start": _iso_time(history.first or None, history),
+        "end": _iso_time(history.last or None, history),
         "clock": {
             "node": history.clock or None,
             "utc_offset": history.zone,
             "skews": [
-                {"node": skew.node, "seconds": round(skew.seconds, 3), "lines": _lines(skew.lines)}
+                {
+                    "node": skew.node,
+                    "seconds": round(skew.seconds, 3),
+                    "lines": _line_objects(skew.lines),
+                }
                 for skew in history.skews
             ],
         },
-        "incidents": incidents(history),
+        "incidents": incident_objects(history),
         "repeated": [
             {
                 "incidents": [number - 1 for number in group.numbers],
                 "pattern": group.pattern or None,
             }
-            for group in series(history)
+            for group in find_series(history)
             if group.words
         ],
     }
 
 
-def incidents(history: History) -> list[dict[str, Any]]:
+def incident_objects(history: History) -> list[dict[str, Any]]:
     return [incident_object(incident, history) for incident in history.incidents]
 
 
@@ -85,38 +89,38 @@ def incident_object(incident: Incident, history: History) -> dict[str, Any]:
         "cause": incident.cause,
         "trigger": incident.trigger.value,
         "node": incident.node,
-        "start": _time(incident.start, history),
-        "end": _time(incident.end, history),
+        "start": _iso_time(incident.start, history),
+        "end": _iso_time(incident.end, history),
         "fenced": list(incident.fenced),
         "resources": list(incident.resources),
         "events": [
             {
-                "time": _time(step.time, history),
+                "time": _iso_time(step.time, history),
                 "node": step.node,
                 "kind": step.kind,
                 "message": step.text,
                 "decisive": step.decisive,
-                "lines": _lines(step.lines),
+                "lines": _line_objects(step.lines),
             }
             for step in incident.steps
         ],
-        "outages": [_outage(outage, history) for outage in incident.outages],
+        "outages": [_outage_object(outage, history) for outage in incident.outages],
         "unknown": list(incident.unknown),
         "wanted": list(incident.wanted),
         "advice": list(words.next_steps(incident)),
     }
 
 
-def _outage(outage: Outage, history: History) -> dict[str, Any]:
+def _outage_object(outage: Outage, history: History) -> dict[str, Any]:
     shortest, longest = (
         None if outage.end is None else round(max(0, outage.end - start), 3)
         for start in (outage.latest, outage.earliest)
     )
     return {
         "resource": outage.resource,
-        "start": _time(outage.earliest, history),
-        "latest_start": _time(outage.latest, history),
-        "end": _time(outage.end, history),
+        "start": _iso_time(outage.earliest, history),
+        "latest_start": _iso_time(outage.latest, history),
+        "end": _iso_time(outage.end, history),
         "min_seconds": shortest,
         "max_seconds": longest,
         "from": outage.before or None,
@@ -124,14 +128,14 @@ def _outage(outage: Outage, history: History) -> dict[str, Any]:
     }
 
 
-def _lines(lines: tuple[Line, ...]) -> list[dict[str, Any]]:
+def _line_objects(lines: tuple[Line, ...]) -> list[dict[str, Any]]:
     return [
         {"node": line.node, "path": line.origin, "line": line.number or None, "text": line.text}
         for line in lines
     ]
 
 
-def _time(seconds: float | None, history: History) -> str | None:
+def _iso_time(seconds: float | None, history: History) -> str | None:
     if seconds is None:
         return None
-    return words.dated(seconds, history.zone).isoformat(timespec="milliseconds")
+    return words.to_datetime(seconds, history.zone).isoformat(timespec="milliseconds")

@@ -7,46 +7,49 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.command import sh
-from hadoctor.diagnosis.changes import bundles, foremost
+from hadoctor.diagnosis.changes import bundle_paths, main_incident
 from hadoctor.report.history import words
-from hadoctor.report.history.words import Series, series
+from hadoctor.report.history.words import Series, find_series
 from hadoctor.report.text import HANG, Piece, plural, printable, width
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.diagnosis.history.incident import History, Incident, Line
     from hadoctor.report.board import Lines
-    from hadoctor.report.history.words import Account
+    from hadoctor.report.history.words import HistoryReport
 
-LABEL = len("evidence: ")
-STEPS, ROWS, OUTAGES = 16, 30, 6
+LABEL_WIDTH = len("evidence: ")
+MAX_STEPS, MAX_ROWS, MAX_OUTAGES = 16, 30, 6
 """The maximum numbers of steps, listed incidents and outages shown without -v."""
 
 
-def document(account: Account, *, verbose: bool = False) -> Lines:
+def document(account: HistoryReport, *, verbose: bool = False) -> Lines:
     history, incidents = account.history, account.history.incidents
     style = "path" if incidents else "warning" if account.gaps else "good"
-    yield [HANG, (style, printable(f"{words.total(history)} in {words.what_was_read(history)}"))]
+    yield [
+        HANG,
+        (style, printable(f"{words.incident_count(history)} in {words.describe_logs(history)}")),
+    ]
     for node, origins in account.origins.items() if verbose else ():
         yield [("dim", printable(f"{node}: ")), HANG, ("dim", printable(", ".join(origins)))]
-    yield [HANG, ("dim", printable(words.clock(history)))]
+    yield [HANG, ("dim", printable(words.describe_clock(history)))]
     for skew in history.skews:
-        yield [HANG, ("warning", printable(words.skew(skew)))]
+        yield [HANG, ("warning", printable(words.describe_skew(skew)))]
         for line in skew.lines if verbose else ():
-            yield from _quoted(line, "  ")
+            yield from _quote_line(line, "  ")
     yield from ([HANG, ("warning", printable(gap))] for gap in account.gaps)
     if not incidents:
         return
-    all_series = series(history)
+    all_series = find_series(history)
     if incidents[1:]:
         yield []
-        yield from _list(all_series if verbose else all_series[-ROWS:], history)
+        yield from _series_lines(all_series if verbose else all_series[-MAX_ROWS:], history)
     chosen = account.chosen or len(incidents)
     for number in range(1, chosen + 1) if verbose and not account.chosen else [chosen]:
         yield []
         if incidents[1:]:
             yield [("plain", f"incident {number} of {len(incidents)}:")]
-        yield from in_full(incidents[number - 1], history, verbose=verbose)
+        yield from full_incident(incidents[number - 1], history, verbose=verbose)
     more = ["--incident N (another one in full)"] if incidents[1:] else []
     if not verbose:
         more.append(f"-v ({'all incidents, with ' if incidents[1:] else ''}each step's log lines)")
@@ -54,53 +57,53 @@ def document(account: Account, *, verbose: bool = False) -> Lines:
     yield [HANG, ("dim", f"more: {', '.join([*more, '--open (a picture)'])}")]
 
 
-def short(incident: Incident, history: History, *, verbose: bool = False) -> Lines:
+def short_incident(incident: Incident, history: History, *, verbose: bool = False) -> Lines:
     """Yields the cause, the chain of events and the outages of an incident."""
     yield [HANG, ("path", printable(words.headline(incident, history)))]
     yield []
-    yield from _chain(incident, history, verbose)
-    outages = list(words.outages(incident, history))
-    if not verbose and len(outages) > OUTAGES + 1:
-        outages[OUTAGES:] = ["-v shows those of the other resources"]
+    yield from _step_lines(incident, history, verbose)
+    outages = list(words.describe_outages(incident, history))
+    if not verbose and len(outages) > MAX_OUTAGES + 1:
+        outages[MAX_OUTAGES:] = ["-v shows those of the other resources"]
     if outages:
         yield []
-    yield from _labelled("outage", outages)
+    yield from _labelled_lines("outage", outages)
 
 
-def in_full(incident: Incident, history: History, *, verbose: bool = False) -> Lines:
-    yield from short(incident, history, verbose=verbose)
+def full_incident(incident: Incident, history: History, *, verbose: bool = False) -> Lines:
+    yield from short_incident(incident, history, verbose=verbose)
     details: list[list[Piece]] = []
     for number, line in enumerate(words.evidence(incident)):
-        details += _quoted(line, ("" if number else "evidence:").ljust(LABEL))
-    details += _labelled("unknown", incident.unknown)
-    details += _labelled("next", words.next_steps(incident))
+        details += _quote_line(line, ("" if number else "evidence:").ljust(LABEL_WIDTH))
+    details += _labelled_lines("unknown", incident.unknown)
+    details += _labelled_lines("next", words.next_steps(incident))
     if details and not incident.outages:
         yield []
     yield from details
 
 
-def _list(shown: Sequence[Series], history: History) -> Lines:
+def _series_lines(shown: Sequence[Series], history: History) -> Lines:
     if earlier := len(history.incidents) - sum(len(group.numbers) for group in shown):
         yield [("dim", f"  -v shows {plural(earlier, 'earlier incident')}")]
     digits = len(str(len(history.incidents)))
     for group in shown:
         first, last = (history.incidents[group.numbers[end] - 1] for end in (0, -1))
-        repeats = f" ({group.words}; first on {words.moment(first.start, history)})"
+        repeats = f" ({group.words}; first on {words.format_time(first.start, history)})"
         yield [
             ("plain", f"  {group.numbers[-1]:>{digits}}  "),
-            ("dim", f"{words.moment(last.start, history)}  "),
+            ("dim", f"{words.format_time(last.start, history)}  "),
             HANG,
             ("plain", printable(last.cause)),
             ("warning", repeats if group.words else ""),
         ]
 
 
-def _chain(incident: Incident, history: History, verbose: bool) -> Lines:
+def _step_lines(incident: Incident, history: History, verbose: bool) -> Lines:
     steps = incident.steps
     names = [printable(step.node) for step in steps]
     column, hidden = max(map(width, names), default=0), 0
     for number, (step, name) in enumerate(zip(steps, names, strict=True)):
-        if not verbose and not step.decisive and STEPS - 4 <= number < len(steps) - 4:
+        if not verbose and not step.decisive and MAX_STEPS - 4 <= number < len(steps) - 4:
             hidden += 1
             continue
         if hidden:
@@ -113,18 +116,18 @@ def _chain(incident: Incident, history: History, verbose: bool) -> Lines:
             ("path" if step.decisive else "plain", printable(step.text)),
         ]
         for line in step.lines if verbose else ():
-            yield from _quoted(line, " " * 12)
+            yield from _quote_line(line, " " * 12)
 
 
-def _quoted(line: Line, margin: str) -> Lines:
-    yield [("plain", margin), ("gutter", printable(words.place(line)))]
-    yield [("plain", " " * (len(margin) + 2)), HANG, ("dim", printable(words.quoted(line)))]
+def _quote_line(line: Line, margin: str) -> Lines:
+    yield [("plain", margin), ("gutter", printable(words.log_location(line)))]
+    yield [("plain", " " * (len(margin) + 2)), HANG, ("dim", printable(words.log_text(line)))]
 
 
-def _labelled(label: str, texts: Iterable[str]) -> Lines:
+def _labelled_lines(label: str, texts: Iterable[str]) -> Lines:
     for number, text in enumerate(texts):
         head = "" if number else f"{label}:"
-        yield [("plain", head.ljust(LABEL)), HANG, ("plain", printable(text))]
+        yield [("plain", head.ljust(LABEL_WIDTH)), HANG, ("plain", printable(text))]
 
 
 # The incident in the diagnosis of bundles and pasted logs.
@@ -133,27 +136,31 @@ TITLE = "what happened, according to the logs"
 
 
 def lines(history: History, snapshots: Snapshots, *, verbose: bool) -> Lines:
-    more = _pointer(history, snapshots)
+    more = _history_command(history, snapshots)
     yield [("plain", f"{TITLE}:")]
-    yield from ([HANG, ("warning", printable(words.skew(skew)))] for skew in history.skews)
-    for incident in history.incidents if verbose else [foremost(history)]:
+    yield from ([HANG, ("warning", printable(words.describe_skew(skew)))] for skew in history.skews)
+    for incident in history.incidents if verbose else [main_incident(history)]:
         yield from (
-            short(incident, history)
+            short_incident(incident, history)
             if more and not verbose
-            else in_full(incident, history, verbose=verbose)
+            else full_incident(incident, history, verbose=verbose)
         )
         yield []
     if not more and not verbose and history.incidents[1:]:
-        more = f"-v shows all {words.total(history)}"
+        more = f"-v shows all {words.incident_count(history)}"
     if more:
         yield [HANG, ("dim", printable(more))]
         yield []
 
 
-def _pointer(history: History, snapshots: Snapshots) -> str:
+def _history_command(history: History, snapshots: Snapshots) -> str:
     """Returns the command that shows more. It is empty for pasted text, whose incident is shown in full."""
-    paths = bundles(snapshots)
-    what = f"all {words.total(history)}" if history.incidents[1:] else "evidence and next steps"
+    paths = bundle_paths(snapshots)
+    what = (
+        f"all {words.incident_count(history)}"
+        if history.incidents[1:]
+        else "evidence and next steps"
+    )
     return f"{what}: " + sh("hadoctor history -- {}", paths) if paths else ""
 
 
@@ -161,7 +168,7 @@ def timeline(history: History) -> list[dict[str, str]]:
     steps = dict.fromkeys(step for incident in history.incidents for step in incident.steps)
     return [
         {
-            "time": words.dated(step.time, 0).isoformat(),
+            "time": words.to_datetime(step.time, 0).isoformat(),
             "node": step.lines[0].node if step.lines else step.node,
             "message": f"{step.node}: {step.text}",
         }

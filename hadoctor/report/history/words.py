@@ -18,60 +18,60 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage, Skew
     from hadoctor.facts.logs.events import NodeLog
 
-EVIDENCE = 4
+MAX_EVIDENCE_LINES = 4
 """Maximum number of lines that are quoted for a cause."""
 
 
-def dated(seconds: float, zone: int | None) -> datetime:
+def to_datetime(seconds: float, zone: int | None) -> datetime:
     """Returns a Unix time as a datetime. `zone` is the UTC offset in seconds. Values out of range count as
     0."""
     east = timedelta(seconds=zone if zone and abs(zone) < 86400 else 0)
     return datetime.fromtimestamp(seconds if 0 < seconds < 2**36 else 0, timezone(east))
 
 
-def moment(seconds: float, history: History) -> str:
-    return f"{dated(seconds, history.zone):%b %d %H:%M:%S}"
+def format_time(seconds: float, history: History) -> str:
+    return f"{to_datetime(seconds, history.zone):%b %d %H:%M:%S}"
 
 
 def clock_time(seconds: float, incident: Incident, history: History) -> str:
     """Returns the time of day, with the date if the incident spans several days."""
     times = (incident.start, incident.end, seconds)
-    days = {dated(time, history.zone).date() for time in times}
-    return moment(seconds, history)[7 if len(days) == 1 else 0 :]
+    days = {to_datetime(time, history.zone).date() for time in times}
+    return format_time(seconds, history)[7 if len(days) == 1 else 0 :]
 
 
 def headline(incident: Incident, history: History) -> str:
-    return f"{moment(incident.start, history)}: {incident.cause}"
+    return f"{format_time(incident.start, history)}: {incident.cause}"
 
 
 def period(history: History) -> str:
-    first, last = (dated(time, history.zone) for time in (history.first, history.last))
+    first, last = (to_datetime(time, history.zone) for time in (history.first, history.last))
     day = "" if first.date() == last.date() else f"{last:%Y-%m-%d} "
     return f"from {first:%Y-%m-%d %H:%M:%S} to {day}{last:%H:%M:%S}"
 
 
-def what_was_read(history: History) -> str:
+def describe_logs(history: History) -> str:
     nodes = listed(history.nodes, 6)
     return f"the logs of {nodes} {period(history)}" if history.last else f"the logs of {nodes}"
 
 
-def clock(history: History) -> str:
-    zone = f"in {dated(0, history.zone):%Z}"
+def describe_clock(history: History) -> str:
+    zone = f"in {to_datetime(0, history.zone):%Z}"
     if history.zone is None:
         zone = "as logged (the logs name no time zone)"
     several = history.clock and history.nodes[1:]
     return f"times are {zone}" + (f", by the clock of {history.clock}" if several else "")
 
 
-def skew(clock_skew: Skew) -> str:
+def describe_skew(clock_skew: Skew) -> str:
     side = "ahead" if clock_skew.seconds > 0 else "behind"
     return (
-        f"the clock of {clock_skew.node} was {duration(abs(clock_skew.seconds))} {side}; its times are"
+        f"the clock of {clock_skew.node} was {format_duration(abs(clock_skew.seconds))} {side}; its times are"
         " corrected here, except in quoted lines. Check its time synchronisation"
     )
 
 
-def duration(seconds: float) -> str:
+def format_duration(seconds: float) -> str:
     rounded = round(seconds)
     if rounded < 120:
         return f"{rounded} s" if seconds >= 1 else "less than 1 s"
@@ -81,7 +81,7 @@ def duration(seconds: float) -> str:
     return f"{rounded // 60} min {rounded % 60} s"
 
 
-def by_resource(incident: Incident) -> dict[str, list[Outage]]:
+def outages_by_resource(incident: Incident) -> dict[str, list[Outage]]:
     """Returns the outages of each resource, oldest first."""
     grouped: dict[str, list[Outage]] = {outage.resource: [] for outage in incident.outages}
     for outage in sorted(incident.outages, key=lambda outage: outage.earliest):
@@ -89,7 +89,7 @@ def by_resource(incident: Incident) -> dict[str, list[Outage]]:
     return grouped
 
 
-def length(*periods: Outage) -> str:
+def format_downtime(*periods: Outage) -> str:
     """Returns the total duration of the outages, as a range if the logs don't show exactly when they
     began."""
     shortest = longest = 0.0
@@ -100,28 +100,28 @@ def length(*periods: Outage) -> str:
             shortest + max(0, outage.end - outage.latest),
             longest + outage.end - outage.earliest,
         )
-    if longest - shortest < 1 or duration(shortest) == duration(longest):
-        return duration(longest)
+    if longest - shortest < 1 or format_duration(shortest) == format_duration(longest):
+        return format_duration(longest)
     if shortest < 1:
-        return f"up to {duration(ceil(longest))}"
+        return f"up to {format_duration(ceil(longest))}"
     if longest < 119:
         return f"{floor(shortest)} to {ceil(longest)} s"
-    return f"{duration(floor(shortest))} to {duration(ceil(longest))}"
+    return f"{format_duration(floor(shortest))} to {format_duration(ceil(longest))}"
 
 
-def outages(incident: Incident, history: History) -> Iterator[str]:
+def describe_outages(incident: Incident, history: History) -> Iterator[str]:
     """Returns a sentence for each outage. Resources with the same outage share a sentence."""
     alike: dict[str, list[str]] = {}
-    for name, periods in by_resource(incident).items():
+    for name, periods in outages_by_resource(incident).items():
         ended = [outage for outage in periods if outage.end is not None]
         parts = [f"{len(ended)} times, in all" if ended[1:] else ""]
         if ended:
             before, after = ended[0].before, ended[-1].after
-            parts.append(f"for {length(*ended)}")
+            parts.append(f"for {format_downtime(*ended)}")
             parts.append(f"({before} → {after})" if before and after and before != after else "")
         if periods[-1].end is None:
             since = clock_time(periods[-1].latest, incident, history)
-            parts.append(f"{'and ' if ended else ''}since {since}, {length(periods[-1])}")
+            parts.append(f"{'and ' if ended else ''}since {since}, {format_downtime(periods[-1])}")
         alike.setdefault(" ".join(filter(None, parts)), []).append(f"'{name}'")
     return (f"{listed(names, 8)} {words}" for words, names in alike.items())
 
@@ -135,16 +135,16 @@ def evidence(incident: Incident) -> list[Line]:
         if step.decisive
         for rank, line in enumerate(step.lines)
     ]
-    chosen = sorted(sorted(lines)[:EVIDENCE], key=lambda entry: entry[1])
+    chosen = sorted(sorted(lines)[:MAX_EVIDENCE_LINES], key=lambda entry: entry[1])
     return list(dict.fromkeys(line for *_, line in chosen))
 
 
-def place(line: Line) -> str:
+def log_location(line: Line) -> str:
     where = f"{line.origin}:{line.number}" if line.number else line.origin
     return where if line.node in line.origin else f"{where} ({line.node})"
 
 
-def quoted(line: Line) -> str:
+def log_text(line: Line) -> str:
     """Returns the text of a log line with spaces for tabs, which Pacemaker's own log contains."""
     return line.text.replace("\t", " ")
 
@@ -155,7 +155,7 @@ def next_steps(incident: Incident) -> Iterator[str]:
     yield from incident.advice
 
 
-def total(history: History) -> str:
+def incident_count(history: History) -> str:
     count = len(history.incidents)
     return plural(count, "incident") if count else "no incident"
 
@@ -163,7 +163,7 @@ def total(history: History) -> str:
 # Incidents that recur, and the pattern in their times, which often points to a scheduled job.
 
 MINUTE, HOUR, DAY, WEEK = 60, 3600, 86400, 7 * 86400
-PATTERN = 3
+MIN_OCCURRENCES = 3
 """The minimum number of occurrences for a pattern. Fewer would fit some pattern by chance."""
 
 
@@ -182,7 +182,7 @@ class Series(NamedTuple):
         return ", ".join(filter(None, (f"{count} times", self.pattern))) if count > 1 else ""
 
 
-def series(history: History) -> list[Series]:
+def find_series(history: History) -> list[Series]:
     """Returns the incidents grouped into series, ordered by their latest incident.
 
     One sentence describes a whole series, so its causes may differ only in measurements."""
@@ -192,23 +192,24 @@ def series(history: History) -> list[Series]:
         alike.setdefault((incident.trigger, incident.node, shape), []).append(number)
     return [
         Series(
-            tuple(numbers), pattern([history.incidents[n - 1].start for n in numbers], history.zone)
+            tuple(numbers),
+            describe_pattern([history.incidents[n - 1].start for n in numbers], history.zone),
         )
         for numbers in sorted(alike.values(), key=max)
     ]
 
 
-def pattern(times: Sequence[float], zone: int | None) -> str:
+def describe_pattern(times: Sequence[float], zone: int | None) -> str:
     """Returns a description of the pattern in the sorted `times`, or an empty string if there is none."""
-    if len(times) < PATTERN:
+    if len(times) < MIN_OCCURRENCES:
         return ""
     local = [time + (zone or 0) for time in times]
     gaps = [later - earlier for earlier, later in pairwise(times)]
     usual = statistics.median(gaps)
     regular = usual >= 1 and all(abs(gap - usual) <= usual / 5 for gap in gaps)
-    days = {dated(time, zone).date() for time in times}
+    days = {to_datetime(time, zone).date() for time in times}
     weekday = ""
-    if len(days) >= PATTERN and len({day.weekday() for day in days}) == 1:
+    if len(days) >= MIN_OCCURRENCES and len({day.weekday() for day in days}) == 1:
         weekly = (max(days) - min(days)).days == 7 * (len(days) - 1)
         weekday = f"{'every' if weekly else 'always on a'} {min(days):%A}"
     if (near := _phase(local, DAY, 45 * MINUTE)) is not None:
@@ -226,7 +227,7 @@ def _phase(times: Sequence[float], cycle: int, spread: int) -> float | None:
     different cycles."""
     offsets = [(time - times[0] + cycle / 2) % cycle - cycle / 2 for time in times]
     cycles = {round((time - times[0]) / cycle) for time in times}
-    if len(cycles) < PATTERN or max(offsets) - min(offsets) > spread:
+    if len(cycles) < MIN_OCCURRENCES or max(offsets) - min(offsets) > spread:
         return None
     return (times[0] + statistics.median(offsets)) % cycle
 
@@ -240,7 +241,7 @@ def _interval(seconds: float) -> str:
     return "few seconds"
 
 
-class Account(NamedTuple):
+class HistoryReport(NamedTuple):
     """The input of a report on incidents."""
 
     history: History

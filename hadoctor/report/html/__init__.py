@@ -16,17 +16,33 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
-from hadoctor.report.cluster_board import caveats, collected, date, state, used
-from hadoctor.report.diagnosis import NORMAL, ONLY_PAST, recognised, wanted
-from hadoctor.report.gaps import baseline_lines, by_node, total, unread
-from hadoctor.report.gaps import lines as uncounted
+from hadoctor.report.cluster_board import (
+    caveats,
+    describe_collection_time,
+    describe_state,
+    format_date,
+    used_origins,
+)
+from hadoctor.report.diagnosis import (
+    LOOKS_NORMAL,
+    ONLY_PAST_INCIDENT,
+    describe_recognised,
+    requests_for_output,
+)
+from hadoctor.report.gaps import (
+    baseline_lines,
+    unchecked_by_node,
+    uncounted_lines,
+    uncounted_total,
+    unread_lines,
+)
 from hadoctor.report.html import findings
-from hadoctor.report.html.clusters import Cluster, clusters_of
+from hadoctor.report.html.clusters import DrawnCluster, clusters_of
 from hadoctor.report.html.findings import NOW, Sections, counts
-from hadoctor.report.html.incidents import diagnosed
-from hadoctor.report.html.markup import Html, bullets, folded, join, page, styled, tag
+from hadoctor.report.html.incidents import incident_section
+from hadoctor.report.html.markup import Html, bullets, collapsible, join, page, styled, tag
 from hadoctor.report.html.table import picture
-from hadoctor.report.summary import judged_for, skipped
+from hadoctor.report.summary import describe_targets, skipped_lines
 from hadoctor.report.text import Piece, plural
 from hadoctor.thing import node
 
@@ -48,7 +64,7 @@ def render(
 
 def document(
     report: Report,
-    clusters: Sequence[Cluster],
+    clusters: Sequence[DrawnCluster],
     written: str,
     diagnosis: Diagnosis | None = None,
     *,
@@ -67,24 +83,33 @@ def document(
         if tone == "good" and not selected:
             past = diagnosis and diagnosis.history
             tone, headline = (
-                ("warning", ONLY_PAST.capitalize()) if past else (tone, NORMAL.capitalize())
+                ("warning", ONLY_PAST_INCIDENT.capitalize())
+                if past
+                else (tone, LOOKS_NORMAL.capitalize())
             )
-        others = [("plain", recognised(pasted)), *(("warning", text) for text in wanted(pasted))]
-    when = collected(diagnosis) if diagnosis and used(diagnosis) else f"page written {written}"
-    about = (f"hadoctor {report.version}", judged_for(report), when)
+        others = [
+            ("plain", describe_recognised(pasted)),
+            *(("warning", text) for text in requests_for_output(pasted)),
+        ]
+    when = (
+        describe_collection_time(diagnosis)
+        if diagnosis and used_origins(diagnosis)
+        else f"page written {written}"
+    )
+    about = (f"hadoctor {report.version}", describe_targets(report), when)
     header = tag(
         "header",
         tag("h1", headline, class_=tone),
         *(tag("p", styled([piece])) for piece in others),
         bullets([*gaps, diagnosis.recent] if diagnosis and diagnosis.recent else gaps, "warning"),
-        bullets(filter(None, [total(report)])),
+        bullets(filter(None, [uncounted_total(report)])),
         bullets(baseline_lines(report.baseline, verbose=False) if report.baseline else ()),
         tag("p", " · ".join(filter(None, about)), class_="dim"),
         tag("a", "Skip to the findings", href="#findings", class_="skip"),
     )
-    pictures = [picture(cluster, _flagged(report, cluster)) for cluster in clusters]
+    pictures = [picture(cluster, _severity_by_resource(report, cluster)) for cluster in clusters]
     drawn = tag("div", *pictures, id="pictures") if any(pictures) else ""
-    incident = diagnosed(diagnosis.history) if diagnosis and diagnosis.history else ""
+    incident = incident_section(diagnosis.history) if diagnosis and diagnosis.history else ""
     cards, infos = findings.cards(parts)
     appendix = join(infos, *_background(report, diagnosis))
     main: list[str]
@@ -99,7 +124,7 @@ def document(
     return page(f"{name}: {headline}", header, *main)
 
 
-def _flagged(report: Report, cluster: Cluster) -> dict[str, Severity]:
+def _severity_by_resource(report: Report, cluster: DrawnCluster) -> dict[str, Severity]:
     """Returns the worst severity among the findings about each resource of this cluster."""
     places = (cluster.path, *(observer.prefix for observer in cluster.observers))
     return {
@@ -112,7 +137,7 @@ def _flagged(report: Report, cluster: Cluster) -> dict[str, Severity]:
 
 def _gaps(report: Report, diagnosis: Diagnosis | None) -> Iterator[str]:
     yield from (f"{item.path}: not checked: {item.error}" for item in report.unreadable)
-    yield from by_node(report.unseen)
+    yield from unchecked_by_node(report.unseen)
     yield from caveats(diagnosis) if diagnosis else ()
     for broken in report.broken:
         yield f"{broken.code} failed on {broken.input}, which is a bug in hadoctor: {broken.error}"
@@ -120,16 +145,19 @@ def _gaps(report: Report, diagnosis: Diagnosis | None) -> Iterator[str]:
 
 def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
     inputs = [item.path for item in report.inputs if not item.error]
-    if diagnosis and used(diagnosis):
+    if diagnosis and used_origins(diagnosis):
         inputs = [
-            f"{origin.path}: {origin.tool} of {origin.node}, collected {date(origin.taken, origin.zone)}"
-            for origin in used(diagnosis)
+            (
+                f"{origin.path}: {origin.tool} of {origin.node}, collected"
+                f" {format_date(origin.taken, origin.zone)}"
+            )
+            for origin in used_origins(diagnosis)
         ]
-    if total(report):
-        yield folded(total(report), bullets(uncounted(report)))
-    yield folded("Inputs", bullets([*inputs, *unread(report.unread, verbose=True)]))
-    _, *reasons = [styled(line) for line in skipped(report) if line] or [Html()]
-    yield folded(plural(len(report.skipped), "skipped check"), bullets(reasons))
+    if uncounted_total(report):
+        yield collapsible(uncounted_total(report), bullets(uncounted_lines(report)))
+    yield collapsible("Inputs", bullets([*inputs, *unread_lines(report.unread, verbose=True)]))
+    _, *reasons = [styled(line) for line in skipped_lines(report) if line] or [Html()]
+    yield collapsible(plural(len(report.skipped), "skipped check"), bullets(reasons))
     notes = [
         f"{comment.at.source.name}:{comment.at.line}: {comment.why}" for comment in report.unused
     ]
@@ -140,19 +168,19 @@ def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
 
 # The verdict at the top of the page. Bad news comes first, and good news only if it is certain.
 
-RANKS = ("error", "warning", "good")
+STYLE_ORDER = ("error", "warning", "good")
 
 
 def statements(
-    parts: Sections, clusters: Sequence[Cluster], *, incomplete: bool, selected: bool
+    parts: Sections, clusters: Sequence[DrawnCluster], *, incomplete: bool, selected: bool
 ) -> list[Piece]:
     """Returns the styled statements for the top of the page. The first one is the headline."""
     pieces = [
         (style, f"{cluster.name}: {words}" if len(clusters) > 1 else words)
         for cluster in clusters
-        for style, words in _survival(cluster)
+        for style, words in _survival_statements(cluster)
     ]
-    if urgent := _urgent(parts):
+    if urgent := _urgent_statement(parts):
         # Predictions assume a cluster that works.
         return [urgent, *(piece for piece in pieces if piece[0] != "good")]
     problems = {level: words for level, words in counts(parts).items() if level > Severity.INFO}
@@ -168,13 +196,13 @@ def statements(
     elif not incomplete:
         observers = clusters[0].observers if len(clusters) == 1 else ()
         if observers:
-            pieces.insert(0, ("good", f"Healthy: {state(observers[0].facts)}"))
+            pieces.insert(0, ("good", f"Healthy: {describe_state(observers[0].facts)}"))
         else:
             pieces.append(("good", "No errors or warnings"))
-    return sorted(pieces, key=lambda piece: RANKS.index(piece[0]))
+    return sorted(pieces, key=lambda piece: STYLE_ORDER.index(piece[0]))
 
 
-def _urgent(parts: Sections) -> Piece | None:
+def _urgent_statement(parts: Sections) -> Piece | None:
     for title, causes in parts.items():
         for cause in causes:
             first = cause.shown.reported
@@ -195,7 +223,7 @@ def _urgent(parts: Sections) -> Piece | None:
     return None
 
 
-def _survival(cluster: Cluster) -> Iterator[Piece]:
+def _survival_statements(cluster: DrawnCluster) -> Iterator[Piece]:
     verdict, pacemaker = cluster.verdict, cluster.pacemaker
     if verdict is None or verdict.unchecked or pacemaker is None:
         return

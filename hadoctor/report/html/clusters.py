@@ -7,25 +7,24 @@ from enum import Enum
 from itertools import islice, product
 from typing import NamedTuple, TypeVar
 
-from hadoctor.facts.groups import pairs
+from hadoctor.facts.groups import pair_configurations
 from hadoctor.facts.node.cluster import ClusterState, ResourceState, by_resource
 from hadoctor.facts.node.running import QuorumState
-from hadoctor.facts.peers import gather
+from hadoctor.facts.peers import group_peers
 from hadoctor.facts.subject import NODE, PACEMAKER, Subject
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.constraints import Colocation, Member, Order
+from hadoctor.model.pacemaker.constraints import Colocation, ConstraintMember, Order
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import few, is_promoted
-from hadoctor.model.pacemaker.relations import pairs as relations_pairs
+from hadoctor.model.pacemaker.relations import constraint_pairs, is_promoted, make_name_resolver
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.scheduler.verdict import Loss, Placement, Verdict
 
 T = TypeVar("T")
 
 
-class Cluster(NamedTuple):
+class DrawnCluster(NamedTuple):
     files: tuple[Subject, ...]
     """Its Pacemaker configuration and its corosync.conf, if they are known."""
     observers: tuple[Subject, ...] = ()
@@ -36,15 +35,15 @@ class Cluster(NamedTuple):
 
     @property
     def corosync(self) -> Corosync | None:
-        return fact(Corosync, *self.files)
+        return first_fact(Corosync, *self.files)
 
     @property
     def pacemaker(self) -> Pacemaker | None:
-        return fact(Pacemaker, *self.files)
+        return first_fact(Pacemaker, *self.files)
 
     @property
     def state(self) -> ClusterState | None:
-        return fact(ClusterState, *self.observers[:1])
+        return first_fact(ClusterState, *self.observers[:1])
 
     @property
     def degraded(self) -> bool:
@@ -67,7 +66,7 @@ class Cluster(NamedTuple):
         configured = self.corosync.text("totem.cluster_name") if self.corosync else None
         return configured or (setting.value if setting else None) or self.path
 
-    def members(self) -> dict[str, Node | None]:
+    def members(self) -> dict[str, NodelistNode | None]:
         """Returns the nodelist entry of each node that runs corosync, by its name in Pacemaker."""
         ids = (
             {member.name: member.id for member in self.pacemaker.members if member.name}
@@ -78,7 +77,7 @@ class Cluster(NamedTuple):
             ids |= {node.name: node.id for node in self.state.nodes if node.type == "member"}
         by_id = {id_: name for name, id_ in ids.items()}
         spelled = {name.lower(): name for name in ids}
-        entries: dict[str, Node | None] = {}
+        entries: dict[str, NodelistNode | None] = {}
         for node in sorted(self.corosync.nodes if self.corosync else (), key=lambda n: n.position):
             unnamed = None if node.name else by_id.get(str(node.nodeid))
             entries.setdefault(spelled.get(node.label.lower()) or unnamed or node.label, node)
@@ -86,44 +85,44 @@ class Cluster(NamedTuple):
         return entries | {name: None for name in others if name not in entries}
 
 
-def fact(kind: type[T], *subjects: Subject) -> T | None:
+def first_fact(kind: type[T], *subjects: Subject) -> T | None:
     candidates = (subject.facts.get(kind) for subject in subjects)
     return next((value for value in candidates if isinstance(value, kind)), None)
 
 
-def clusters_of(subjects: Sequence[Subject]) -> Iterator[Cluster]:
+def clusters_of(subjects: Sequence[Subject]) -> Iterator[DrawnCluster]:
     nodes = [subject for subject in subjects if subject.language == NODE]
     files = [subject for subject in subjects if subject.whole]
-    for peers in _peers(nodes):
-        observers = sorted(peers, key=_knowledge, reverse=True)
+    for peers in _group_peers(nodes):
+        observers = sorted(peers, key=_reliability, reverse=True)
         node_files = [file for file in files if file.saved == observers[0].saved]
         node_files.sort(key=lambda file: file.language != PACEMAKER)
-        yield Cluster(tuple(node_files), tuple(observers))
+        yield DrawnCluster(tuple(node_files), tuple(observers))
     saved = {node.saved for node in nodes}
     seen: set[bytes] = set()
-    for corosync, cib in pairs(file for file in files if file.saved not in saved):
+    for corosync, cib in pair_configurations(file for file in files if file.saved not in saved):
         pair = tuple(file for file in (cib, corosync) if file is not None)
         texts = {file.source.data for file in pair if file.source}
         # Each node has a copy of the same files.
         if not texts <= seen:
             seen |= texts
-            yield Cluster(pair)
+            yield DrawnCluster(pair)
 
 
-def _peers(nodes: Sequence[Subject]) -> Iterator[list[Subject]]:
+def _group_peers(nodes: Sequence[Subject]) -> Iterator[list[Subject]]:
     left = {node.saved: node for node in nodes}
-    for peers in gather(nodes).clusters if len(nodes) > 1 else ():
+    for peers in group_peers(nodes).clusters if len(nodes) > 1 else ():
         files = (member.file for member in (*peers.members, *peers.unconfigured))
         yield [left.pop(file) for file in files if file in left]
     yield from ([node] for node in left.values())
 
 
-def _knowledge(node: Subject) -> tuple[bool, bool, int, bool]:
+def _reliability(node: Subject) -> tuple[bool, bool, int, bool]:
     """Returns a sort key for how reliable a node's view is. The largest partition with quorum knows best
     what runs."""
-    quorum = fact(QuorumState, node) or QuorumState(quorate=False)
-    state = fact(ClusterState, node)
-    return bool(state), (state or quorum).quorate, quorum.total, bool(fact(Corosync, node))
+    quorum = first_fact(QuorumState, node) or QuorumState(quorate=False)
+    state = first_fact(ClusterState, node)
+    return bool(state), (state or quorum).quorate, quorum.total, bool(first_fact(Corosync, node))
 
 
 # What the cells of the table show: now, with all nodes online, and without each node.
@@ -166,10 +165,10 @@ class View(NamedTuple):
     loss: Loss | None = None
 
 
-def views(cluster: Cluster) -> Iterator[View]:
+def views(cluster: DrawnCluster) -> Iterator[View]:
     """Yields the views of a cluster. The page opens with the first."""
     if cluster.observers:
-        yield View("now", _now(cluster.state) if cluster.state else {})
+        yield View("now", _current_cells(cluster.state) if cluster.state else {})
     verdict = cluster.verdict
     if verdict is None or verdict.unchecked:
         return
@@ -178,15 +177,15 @@ def views(cluster: Cluster) -> Iterator[View]:
     yield View(
         "online",
         {
-            placed.resource: _online(placed, placed.resource in passive)
+            placed.resource: _placement_cells(placed, placed.resource in passive)
             for placed in verdict.placement
         },
     )
     for loss in verdict.losses:
-        yield View(f"without-{loss.node}", dict(_without(loss, verdict, passive)), loss)
+        yield View(f"without-{loss.node}", dict(_cells_after_loss(loss, verdict, passive)), loss)
 
 
-def _online(placed: Placement, passive: bool) -> Cells:
+def _placement_cells(placed: Placement, passive: bool) -> Cells:
     if not placed.nodes:
         return Cells({}, Mark.STOPPED if passive else Mark.DOWN)
     return Cells(
@@ -194,11 +193,13 @@ def _online(placed: Placement, passive: bool) -> Cells:
     )
 
 
-def _without(loss: Loss, verdict: Verdict, passive: set[str]) -> Iterator[tuple[str, Cells]]:
+def _cells_after_loss(
+    loss: Loss, verdict: Verdict, passive: set[str]
+) -> Iterator[tuple[str, Cells]]:
     before = {placed.resource: placed for placed in verdict.placement}
     for new in loss.placement:
         old = before.get(new.resource, Placement(new.resource))
-        marks, status = _online(new, new.resource in passive and not old.nodes)
+        marks, status = _placement_cells(new, new.resource in passive and not old.nodes)
         for node in new.nodes:
             if (node in new.promoted) != (node in old.promoted):
                 marks[node] = Mark.TAKES_OVER if node in new.promoted else Mark.DEMOTED
@@ -211,7 +212,7 @@ def _without(loss: Loss, verdict: Verdict, passive: set[str]) -> Iterator[tuple[
         yield new.resource, Cells(dict.fromkeys(old.nodes, Mark.LEFT) | marks, status)
 
 
-def _now(state: ClusterState) -> dict[str, Cells]:
+def _current_cells(state: ClusterState) -> dict[str, Cells]:
     # The node inside a bundle's container is named like its connection.
     hosts = {
         resource.id: resource.nodes[0]
@@ -250,7 +251,7 @@ def _mark(instance: ResourceState) -> Mark:
 
 LANES = 4
 """The number of constraint lines that fit next to the names. Further constraints are only shown as text."""
-TIES_MAX = 20_000
+MAX_DEPENDENCIES = 20_000
 
 
 class Row(NamedTuple):
@@ -268,7 +269,7 @@ class Row(NamedTuple):
     """The CSS classes of each segment of a constraint line in this row."""
 
 
-class Tie(NamedTuple):
+class RowDependency(NamedTuple):
     """An order or colocation between two resources. `line` is the CSS class of its line, or empty if none
     is drawn."""
 
@@ -279,10 +280,10 @@ class Tie(NamedTuple):
 
 
 def rows(pacemaker: Pacemaker) -> list[Row]:
-    ties = list(dict.fromkeys(islice(_ties(pacemaker), TIES_MAX)))
+    ties = list(dict.fromkeys(islice(_dependencies(pacemaker), MAX_DEPENDENCIES)))
     table_rows = [
         _row(resource)
-        for top in _ordered(pacemaker, ties)
+        for top in _sort_resources(pacemaker, ties)
         for resource in top.walk()
         if not _is_clone(resource)
     ]
@@ -297,14 +298,14 @@ def rows(pacemaker: Pacemaker) -> list[Row]:
                 spans.add((abs(end - start), start, end, tie.line))
     lanes: list[dict[int, str]] = [{} for _ in range(LANES)]
     for _, start, end, style in sorted(spans):
-        _draw(lanes, start, end, style)
+        _draw_line(lanes, start, end, style)
     return [
         row._replace(ties=tuple(words[n]), lines=tuple(lane[n] for lane in lanes if n in lane))
         for n, row in enumerate(table_rows)
     ]
 
 
-def _draw(lanes: list[dict[int, str]], start: int, end: int, style: str) -> None:
+def _draw_line(lanes: list[dict[int, str]], start: int, end: int, style: str) -> None:
     """Draws a line in the first free lane. Each row has its own segment, so that lines survive wrapped text
     and page breaks."""
     span = range(min(start, end), max(start, end) + 1)
@@ -334,19 +335,23 @@ def _row(resource: Resource) -> Row:
     )
 
 
-def _ties(pacemaker: Pacemaker) -> Iterator[Tie]:
-    named = few(pacemaker)
+def _dependencies(pacemaker: Pacemaker) -> Iterator[RowDependency]:
+    named = make_name_resolver(pacemaker)
     for order in pacemaker.orders:
-        for first, second in relations_pairs(order):
+        for first, second in constraint_pairs(order):
             for later, earlier in product(named(second.name), named(first.name)):
-                yield Tie(later, earlier, *_order(order, first, second))
+                yield RowDependency(later, earlier, *_describe_order(order, first, second))
     for colocation in pacemaker.colocations:
-        for dependent, primary in relations_pairs(colocation) if colocation.score else ():
+        for dependent, primary in constraint_pairs(colocation) if colocation.score else ():
             for follower, leader in product(named(dependent.name), named(primary.name)):
-                yield Tie(follower, leader, *_colocation(colocation, dependent, primary))
+                yield RowDependency(
+                    follower, leader, *_describe_colocation(colocation, dependent, primary)
+                )
 
 
-def _order(order: Order, first: Member, second: Member) -> tuple[str, str]:
+def _describe_order(
+    order: Order, first: ConstraintMember, second: ConstraintMember
+) -> tuple[str, str]:
     mode = order.mode.lower()
     action = (first.role or "start").lower()
     then_action = (second.role or action).lower()
@@ -355,7 +360,9 @@ def _order(order: Order, first: Member, second: Member) -> tuple[str, str]:
     return (words, "order") if mode == "mandatory" else (f"{words} ({mode})", "")
 
 
-def _colocation(colocation: Colocation, dependent: Member, primary: Member) -> tuple[str, str]:
+def _describe_colocation(
+    colocation: Colocation, dependent: ConstraintMember, primary: ConstraintMember
+) -> tuple[str, str]:
     score = colocation.score or 0
     attribute = colocation.element.get("node-attribute")
     words = (
@@ -370,12 +377,12 @@ def _colocation(colocation: Colocation, dependent: Member, primary: Member) -> t
     return " ".join(filter(None, words)), "with" if drawn else ""
 
 
-def _role(member: Member) -> str:
+def _role(member: ConstraintMember) -> str:
     role = (member.role or "").lower()
     return "" if role == "started" else role
 
 
-def _ordered(pacemaker: Pacemaker, ties: Sequence[Tie]) -> Iterator[Resource]:
+def _sort_resources(pacemaker: Pacemaker, ties: Sequence[RowDependency]) -> Iterator[Resource]:
     """Yields each top-level resource after those that it needs, followed by those that need it. Cycles are
     cut."""
     needs: dict[Resource, list[Resource]] = {}

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from hadoctor.diagnosis.graph import section
+from hadoctor.diagnosis.graph import report_section
 from hadoctor.engine import Cause, Report
-from hadoctor.finding import Lead, Reported, Severity
+from hadoctor.finding import Hint, Reported, Severity
 from hadoctor.report import board, entry
-from hadoctor.report.board import Folded
+from hadoctor.report.board import FoldedCause
 from hadoctor.report.fold import fold
-from hadoctor.report.html.markup import Html, bullets, folded, join, styled, tag
+from hadoctor.report.html.markup import Html, bullets, collapsible, join, styled, tag
 from hadoctor.report.text import frame, plural
 from hadoctor.rule import When
-from hadoctor.thing import Kind
+from hadoctor.thing import ThingKind
 
 NOW, CONFIGURATION, LOGS = "Current problems", "In the configuration", "In the logs"
 TITLES = {
@@ -25,17 +25,17 @@ TITLES = {
 }
 INFO = "For information"
 COLUMNS = 64
-FRAMED = 10
+MAX_FRAMES = 10
 """The number of findings of one rule that get a code frame, to keep the page small. Also limits the marks
 in a frame."""
-Sections = dict[str, list[Folded]]
+Sections = dict[str, list[FoldedCause]]
 
 
 def sections(report: Report, *, live: bool) -> Sections:
     """Returns the findings by section title. `live` says whether the state of a node is known, and not only
     files."""
     if not live:
-        causes = [Folded(shown, ()) for shown in fold(report.findings)]
+        causes = [FoldedCause(shown, ()) for shown in fold(report.findings)]
         causes.sort(
             key=lambda cause: (not cause.findings[0].finding.blocks, -cause.findings[0].severity)
         )
@@ -49,14 +49,14 @@ def sections(report: Report, *, live: bool) -> Sections:
     ]
     infos = fold(reported for reported in report.findings if reported.severity is Severity.INFO)
     parts: Sections = {title: [] for title in TITLES.values()}
-    for cause in board.folded((*report.causes, *files)):
-        parts[TITLES[section(cause.findings)]].append(cause)
-    return parts | {INFO: [Folded(info, ()) for info in infos]}
+    for cause in board.fold_causes((*report.causes, *files)):
+        parts[TITLES[report_section(cause.findings)]].append(cause)
+    return parts | {INFO: [FoldedCause(info, ()) for info in infos]}
 
 
 def resources(*findings: Reported) -> list[str]:
     topics = (topic for reported in findings for topic in reported.finding.about)
-    return list(dict.fromkeys(topic.name for topic in topics if topic.kind is Kind.RESOURCE))
+    return list(dict.fromkeys(topic.name for topic in topics if topic.kind is ThingKind.RESOURCE))
 
 
 def counts(parts: Sections) -> dict[Severity, str]:
@@ -83,7 +83,7 @@ def cards(parts: Sections) -> tuple[Html, Html]:
     numbers: Counter[str] = Counter()
     shown = {
         title: tag(
-            "div", tag("h3", title) if title else "", *_by_rule(part, numbers), class_="part"
+            "div", tag("h3", title) if title else "", *_cards_by_rule(part, numbers), class_="part"
         )
         for title, part in parts.items()
         if part
@@ -94,7 +94,7 @@ def cards(parts: Sections) -> tuple[Html, Html]:
     return join(heading, controls, status, *shown.values()), infos
 
 
-def _by_rule(causes: Sequence[Folded], numbers: Counter[str]) -> Iterator[Html]:
+def _cards_by_rule(causes: Sequence[FoldedCause], numbers: Counter[str]) -> Iterator[Html]:
     rules: dict[tuple[str, Severity], list[Html]] = {}
     for cause in causes:
         reported = cause.shown.reported
@@ -105,32 +105,40 @@ def _by_rule(causes: Sequence[Folded], numbers: Counter[str]) -> Iterator[Html]:
     for (code, _), rule_cards in rules.items():
         shown = 1 if len(rule_cards) > 3 else len(rule_cards)
         yield from rule_cards[:shown]
-        yield folded(f"{len(rule_cards) - shown} more of {code}", *rule_cards[shown:])
+        yield collapsible(f"{len(rule_cards) - shown} more of {code}", *rule_cards[shown:])
 
 
-def _card(cause: Folded, number: int) -> Html:
+def _card(cause: FoldedCause, number: int) -> Html:
     reported, finding = cause.shown.reported, cause.shown.reported.finding
     anchor = f"{reported.code}-{number}"
     place = finding.at.source.name + (f":{finding.at.line}" if entry.has_lines(finding.at) else "")
-    seen = list(entry.all_seen(reported))
+    seen = list(entry.cited_outputs(reported))
     facts = (
         *(("Seen", text) for text in seen),
         ("Why", finding.why),
         ("Fix", finding.fix.title if finding.fix else ""),
-        ("Also", entry.also(cause.shown.covered)),
+        ("Also", entry.format_covered(cause.shown.covered)),
     )
     follows = (
-        join(_label(other), f"{_on(other)}: {other.finding.message}") for other in cause.follows
+        join(_label(other), f"{_node_suffix(other)}: {other.finding.message}")
+        for other in cause.follows
     )
     link = tag("a", f"{reported.code} {reported.name}", href=f"#{anchor}")
     return tag(
         "article",
-        tag("p", styled([entry.severity(reported)]), " ", link, _on(reported), class_="label"),
+        tag(
+            "p",
+            styled([entry.styled_severity(reported)]),
+            " ",
+            link,
+            _node_suffix(reported),
+            class_="label",
+        ),
         tag("h4", finding.message),
         tag("p", place, class_="dim") if entry.has_lines(finding.at) or not seen else "",
-        _frame(reported) if number <= FRAMED else "",
+        _frame(reported) if number <= MAX_FRAMES else "",
         *(tag("p", tag("b", f"{word}: "), text) for word, text in facts if text),
-        *_leads(cause),
+        *_hints(cause),
         join(tag("p", tag("b", "Consequences:")), bullets(follows)) if cause.follows else "",
         id=anchor,
         data_severity=reported.severity.word,
@@ -138,25 +146,25 @@ def _card(cause: Folded, number: int) -> Html:
     )
 
 
-def _leads(cause: Folded) -> Iterator[Html]:
+def _hints(cause: FoldedCause) -> Iterator[Html]:
     """Yields the hints of a cause. They are expanded if they are the only explanation, otherwise
     collapsed."""
     for kind in dict.fromkeys(hint.kind for hint in cause.leads):
-        items = bullets(_lead(board.discreet(hint)) for hint in cause.leads if hint.kind is kind)
-        title = tag("summary", tag("b", board.TITLES[kind].capitalize()))
-        yield tag("details", title, items, open=board.unexplained(cause.shown.reported))
+        items = bullets(_hint(board.redact_hint(hint)) for hint in cause.leads if hint.kind is kind)
+        title = tag("summary", tag("b", board.HINT_TITLES[kind].capitalize()))
+        yield tag("details", title, items, open=board.is_unexplained(cause.shown.reported))
 
 
-def _lead(hint: Lead) -> Html:
-    lines = Html("\n".join(styled([board.detail(line)]) for line in hint.details))
-    return join(board.sentence(hint), tag("pre", lines, tabindex=0) if lines else "")
+def _hint(hint: Hint) -> Html:
+    lines = Html("\n".join(styled([board.style_detail(line)]) for line in hint.details))
+    return join(board.format_hint(hint), tag("pre", lines, tabindex=0) if lines else "")
 
 
 def _label(reported: Reported) -> Html:
-    return join(styled([entry.severity(reported)]), f" {reported.code}")
+    return join(styled([entry.styled_severity(reported)]), f" {reported.code}")
 
 
-def _on(reported: Reported) -> str:
+def _node_suffix(reported: Reported) -> str:
     return f" on {', '.join(reported.on)}" if reported.on else ""
 
 
@@ -166,9 +174,9 @@ def _frame(reported: Reported) -> Html:
         return Html()
     # A finding may list hundreds of places.
     lines = frame(
-        marks[:FRAMED],
+        marks[:MAX_FRAMES],
         COLUMNS,
-        entry.corrected(reported.finding.fix) if reported.finding.fix else "",
+        entry.corrected_line(reported.finding.fix) if reported.finding.fix else "",
     )
-    more = tag("p", "Further places are not shown.") if marks[FRAMED:] else ""
+    more = tag("p", "Further places are not shown.") if marks[MAX_FRAMES:] else ""
     return join(tag("pre", Html("\n".join(map(styled, lines))), tabindex=0), more)

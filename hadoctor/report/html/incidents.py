@@ -7,22 +7,22 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor import __version__
-from hadoctor.diagnosis.changes import foremost
+from hadoctor.diagnosis.changes import main_incident
 from hadoctor.diagnosis.history.incident import History, Incident, Line
 from hadoctor.report.history import words
 from hadoctor.report.history.terminal import TITLE
-from hadoctor.report.history.words import Account, series
-from hadoctor.report.html.markup import Html, bullets, folded, join, page, tag
+from hadoctor.report.history.words import HistoryReport, find_series
+from hadoctor.report.html.markup import Html, bullets, collapsible, join, page, tag
 
 # A picture with a lane for each node and each resource, and time from left to right.
 #
 # Horizontal positions are percentages, so that it fills any width without scaling its text.
 
-ROW, RADIUS, MARGIN = 30, 11, 34
+ROW_HEIGHT, RADIUS, MARGIN = 30, 11, 34
 """In pixels. The height of a row is also in page.css."""
-SPREAD = 380
+TIME_WIDTH = 380
 """The width in pixels that is divided in proportion to time."""
-LETTER = 6.5
+LETTER_WIDTH = 6.5
 
 
 class Lane(NamedTuple):
@@ -30,7 +30,7 @@ class Lane(NamedTuple):
     of_resource: bool = False
 
 
-class Mark(NamedTuple):
+class EventMark(NamedTuple):
     """A numbered event on the timeline."""
 
     lane: Lane
@@ -51,18 +51,18 @@ class Bar(NamedTuple):
     label: str = ""
 
 
-class _Axis:
+class _TimeAxis:
     """The time axis. It is proportional to time, except that marks do not overlap and long pauses are
     shortened."""
 
-    def __init__(self, marks: Sequence[Mark], bars: Sequence[Bar]) -> None:
+    def __init__(self, marks: Sequence[EventMark], bars: Sequence[Bar]) -> None:
         ends = {time for bar in bars for time in (bar.start, bar.end) if time is not None}
         points = sorted(
             [(mark.time, n) for n, mark in enumerate(marks)] + [(end, len(marks)) for end in ends]
         )
         gaps = sorted(later[0] - earlier[0] for earlier, later in pairwise(points))
         longest = max(sum(gaps[:-2]) / 2, 8)
-        scale = SPREAD / (sum(min(gap, longest) for gap in gaps) or 1)
+        scale = TIME_WIDTH / (sum(min(gap, longest) for gap in gaps) or 1)
         self.times: dict[float, float] = {}
         self.marks: dict[int, float] = {}
         free: dict[Lane, float] = {}
@@ -83,7 +83,7 @@ class _Axis:
 
 def picture(
     lanes: Sequence[Lane],
-    marks: Sequence[Mark],
+    marks: Sequence[EventMark],
     bars: Sequence[Bar],
     clock: Callable[[float], str],
     *,
@@ -91,16 +91,16 @@ def picture(
 ) -> Html:
     """Returns the timeline, which needs at least one mark. `chained` says whether a line joins the
     marks."""
-    axis = _Axis(marks, bars)
-    middle = {lane: ROW * row + ROW * 3 // 2 for row, lane in enumerate(lanes)}
-    height = ROW * (len(lanes) + 1)
+    axis = _TimeAxis(marks, bars)
+    middle = {lane: ROW_HEIGHT * row + ROW_HEIGHT * 3 // 2 for row, lane in enumerate(lanes)}
+    height = ROW_HEIGHT * (len(lanes) + 1)
     places = [(axis.share(axis.marks[n]), middle[mark.lane]) for n, mark in enumerate(marks)]
     links = pairwise(places) if chained else ()
     drawing = tag(
         "svg",
         *_ticks(axis, clock, height),
         *(tag("line", x2="100%", y1=y, y2=y) for lane, y in middle.items() if not lane.of_resource),
-        *_lanes_bars(bars, axis, middle),
+        *_draw_bars(bars, axis, middle),
         *(
             tag("line", x1=start[0], y1=start[1], x2=end[0], y2=end[1], class_="chain")
             for start, end in links
@@ -116,19 +116,19 @@ def picture(
     return tag("div", tag("ul", *names), tag("div", drawing), class_="lanes")
 
 
-def _ticks(axis: _Axis, clock: Callable[[float], str], height: int) -> Iterator[Html]:
+def _ticks(axis: _TimeAxis, clock: Callable[[float], str], height: int) -> Iterator[Html]:
     free, last = 0.0, ""
     for time, x in axis.times.items():
         label = clock(time)
-        room = len(label) * LETTER
+        room = len(label) * LETTER_WIDTH
         left = min(max(x - room / 2, 2), axis.width - room)
         if left >= free and label != last:
             free, last, at = left + room + 10, label, axis.share(x)
-            yield tag("line", x1=at, x2=at, y1=ROW - 6, y2=height, class_="tick")
-            yield tag("text", label, x=axis.share(left + room / 2), y=ROW // 2, class_="dim")
+            yield tag("line", x1=at, x2=at, y1=ROW_HEIGHT - 6, y2=height, class_="tick")
+            yield tag("text", label, x=axis.share(left + room / 2), y=ROW_HEIGHT // 2, class_="dim")
 
 
-def _lanes_bars(bars: Sequence[Bar], axis: _Axis, middle: dict[Lane, int]) -> Iterator[Html]:
+def _draw_bars(bars: Sequence[Bar], axis: _TimeAxis, middle: dict[Lane, int]) -> Iterator[Html]:
     labels: list[Html] = []
     free: dict[Lane, float] = {}
     for bar in bars:
@@ -136,7 +136,7 @@ def _lanes_bars(bars: Sequence[Bar], axis: _Axis, middle: dict[Lane, int]) -> It
         right = max(axis.width if bar.end is None else axis.times[bar.end], left + 2)
         x, y, width = axis.share(left), middle[bar.lane], axis.share(right - left)
         yield tag("rect", x=x, y=y - 9, width=width, height=18, rx=3, class_=bar.style)
-        half = len(bar.label) * LETTER / 2
+        half = len(bar.label) * LETTER_WIDTH / 2
         beside = right - left < 2 * half < left - 6
         centre = left - half - 3 if beside else (left + right) / 2
         centre = min(max(centre, half), axis.width - half)
@@ -146,7 +146,7 @@ def _lanes_bars(bars: Sequence[Bar], axis: _Axis, middle: dict[Lane, int]) -> It
     yield from labels
 
 
-def _mark(mark: Mark, x: str, y: int) -> Html:
+def _mark(mark: EventMark, x: str, y: int) -> Html:
     return tag(
         "a",
         tag("title", mark.title),
@@ -157,7 +157,7 @@ def _mark(mark: Mark, x: str, y: int) -> Html:
     )
 
 
-FULL, RESOURCES = 100, 12
+MAX_FULL_INCIDENTS, MAX_RESOURCES = 100, 12
 """The maximum numbers of incidents shown in full, and of resources in a picture."""
 UNKNOWN = Lane("unknown")
 LEGEND = {
@@ -168,64 +168,74 @@ LEGEND = {
 }
 
 
-def document(account: Account) -> str:
+def document(account: HistoryReport) -> str:
     history, incidents = account.history, account.history.incidents
     chosen = account.chosen or len(incidents)
-    read = f"{words.total(history).capitalize()} in {words.what_was_read(history)}"
+    read = f"{words.incident_count(history).capitalize()} in {words.describe_logs(history)}"
     alone = len(incidents) == 1
     headline = words.headline(incidents[0], history) if alone else read
     tone = "" if incidents else "warning" if account.gaps else "good"
-    about = (read if alone else "", words.clock(history), f"hadoctor {__version__}")
+    about = (read if alone else "", words.describe_clock(history), f"hadoctor {__version__}")
     header = tag(
         "header",
         tag("h1", headline, class_=tone),
-        bullets([*account.gaps, *map(words.skew, history.skews)], "warning"),
+        bullets([*account.gaps, *map(words.describe_skew, history.skews)], "warning"),
         tag("p", " · ".join(filter(None, about)), class_="dim"),
     )
-    parts = [_in_full(chosen, history)] if alone else []
+    parts = [_full_incident(chosen, history)] if alone else []
     if incidents[1:]:
-        parts = [_overview(history, _shown(chosen, history)), _several(chosen, history)]
+        parts = [
+            _overview(history, _shown_numbers(chosen, history)),
+            _chosen_and_others(chosen, history),
+        ]
     logs = (f"{node}: {', '.join(origins)}" for node, origins in account.origins.items() if origins)
-    clocks = (_quoted(line) for skew in history.skews for line in skew.lines)
-    parts += folded("Inputs", bullets(logs)), folded("How the clocks were compared", *clocks)
+    clocks = (_quote_line(line) for skew in history.skews for line in skew.lines)
+    parts += (
+        collapsible("Inputs", bullets(logs)),
+        collapsible("How the clocks were compared", *clocks),
+    )
     return page(f"hadoctor: {headline}", header, tag("section", *parts, class_="wide"))
 
 
-def diagnosed(history: History) -> Html:
+def incident_section(history: History) -> Html:
     """Returns the section about incidents for the page of a diagnosis."""
     return tag(
         "section",
         tag("h3", TITLE.capitalize(), class_="dim"),
-        bullets(map(words.skew, history.skews), "warning"),
-        _several(history.incidents.index(foremost(history)) + 1, history),
-        tag("p", words.clock(history), class_="dim"),
+        bullets(map(words.describe_skew, history.skews), "warning"),
+        _chosen_and_others(history.incidents.index(main_incident(history)) + 1, history),
+        tag("p", words.describe_clock(history), class_="dim"),
         class_="wide",
     )
 
 
-def _shown(chosen: int, history: History) -> list[int]:
+def _shown_numbers(chosen: int, history: History) -> list[int]:
     """Returns the numbers of the incidents that appear in full."""
-    return sorted({chosen, *range(1, len(history.incidents) + 1)[-FULL:]})
+    return sorted({chosen, *range(1, len(history.incidents) + 1)[-MAX_FULL_INCIDENTS:]})
 
 
-def _several(chosen: int, history: History) -> Html:
+def _chosen_and_others(chosen: int, history: History) -> Html:
     title = tag("h2", words.headline(history.incidents[chosen - 1], history))
-    others = [_closed(n, history) for n in reversed(_shown(chosen, history)) if n != chosen]
+    others = [
+        _collapsed_incident(n, history)
+        for n in reversed(_shown_numbers(chosen, history))
+        if n != chosen
+    ]
     return join(
-        tag("div", title, _in_full(chosen, history), id=f"incident-{chosen}"),
+        tag("div", title, _full_incident(chosen, history), id=f"incident-{chosen}"),
         tag("h2", "Other incidents") if others else "",
         *others,
     )
 
 
-def _closed(number: int, history: History) -> Html:
+def _collapsed_incident(number: int, history: History) -> Html:
     title = tag("summary", _badge(number), words.headline(history.incidents[number - 1], history))
-    return tag("details", title, _in_full(number, history), id=f"incident-{number}")
+    return tag("details", title, _full_incident(number, history), id=f"incident-{number}")
 
 
 def _overview(history: History, shown: Sequence[int]) -> Html:
     marks = [
-        Mark(
+        EventMark(
             Lane(incident.node) if incident.node else UNKNOWN,
             incident.start,
             number,
@@ -237,23 +247,25 @@ def _overview(history: History, shown: Sequence[int]) -> Html:
         if number in shown
     ]
     rows = []
-    for group in reversed(series(history)):
+    for group in reversed(find_series(history)):
         last = group.numbers[-1]
         text = words.headline(history.incidents[last - 1], history)
         link = tag("a", text, href=f"#incident-{last}") if last in shown else text
         repeats = tag("b", f" ({group.words})", class_="warning") if group.words else ""
         rows.append(join(_badge(last), tag("span", link, repeats)))
-    cut = f"Only the latest {FULL} are shown in full; --incident N adds another one."
+    cut = f"Only the latest {MAX_FULL_INCIDENTS} are shown in full; --incident N adds another one."
     lanes = _lanes(history, marks, ())
     return join(
         bullets(rows, "list"),
-        picture(lanes, marks, (), lambda time: words.moment(time, history)[:-3], chained=False),
+        picture(
+            lanes, marks, (), lambda time: words.format_time(time, history)[:-3], chained=False
+        ),
         _legend({"decisive": "with fencing"} if any(mark.style for mark in marks) else {}),
         tag("p", cut, class_="dim") if len(shown) < len(history.incidents) else "",
     )
 
 
-def _in_full(number: int, history: History) -> Html:
+def _full_incident(number: int, history: History) -> Html:
     incident = history.incidents[number - 1]
 
     def clock(time: float) -> str:
@@ -263,18 +275,18 @@ def _in_full(number: int, history: History) -> Html:
     for n, step in enumerate(incident.steps, 1):
         target, style = f"incident-{number}-{n}", "decisive" if step.decisive else ""
         title = f"{clock(step.time)} {step.node}: {step.text}"
-        marks.append(Mark(Lane(step.node), step.time, n, title, target, style))
+        marks.append(EventMark(Lane(step.node), step.time, n, title, target, style))
         what = tag("span", tag("time", clock(step.time)), " ", tag("b", step.node), " ", step.text)
-        lines = [*map(_quoted, step.lines)] or [tag("p", "Concluded from the other steps.")]
+        lines = [*map(_quote_line, step.lines)] or [tag("p", "Concluded from the other steps.")]
         summary = tag("summary", _badge(n, style), what)
         steps.append(tag("details", summary, *lines, id=target, open=step.decisive))
-    bars = list(_incidents_bars(incident))
+    bars = list(_outage_bars(incident))
     used = {mark.style for mark in marks} | {bar.style for bar in bars}
     drawn = marks and picture(_lanes(history, marks, bars), marks, bars, clock, chained=True)
     notes = (
-        _titled("Outage", words.outages(incident, history)),
-        _titled("What the logs cannot show", incident.unknown),
-        _titled("Next steps", words.next_steps(incident)),
+        _titled_list("Outage", words.describe_outages(incident, history)),
+        _titled_list("What the logs cannot show", incident.unknown),
+        _titled_list("Next steps", words.next_steps(incident)),
     )
     return join(
         join(drawn, _legend({key: text for key, text in LEGEND.items() if key in used}))
@@ -289,22 +301,22 @@ def _in_full(number: int, history: History) -> Html:
     )
 
 
-def _lanes(history: History, marks: Sequence[Mark], bars: Sequence[Bar]) -> list[Lane]:
+def _lanes(history: History, marks: Sequence[EventMark], bars: Sequence[Bar]) -> list[Lane]:
     used = dict.fromkeys([*(mark.lane for mark in marks), *(bar.lane for bar in bars)])
     return sorted(
         {**dict.fromkeys(map(Lane, history.nodes)), **used}, key=lambda lane: lane.of_resource
     )
 
 
-def _incidents_bars(incident: Incident) -> Iterator[Bar]:
-    for name, outages in list(words.by_resource(incident).items())[:RESOURCES]:
+def _outage_bars(incident: Incident) -> Iterator[Bar]:
+    for name, outages in list(words.outages_by_resource(incident).items())[:MAX_RESOURCES]:
         lane = Lane(name, of_resource=True)
         if outages[0].before:
             yield Bar(Lane(outages[0].before), None, outages[0].earliest, "runs")
         for outage, until in zip(
             outages, [*(later.earliest for later in outages[1:]), None], strict=True
         ):
-            unsure, label = outage.latest - outage.earliest >= 1, words.length(outage)
+            unsure, label = outage.latest - outage.earliest >= 1, words.format_downtime(outage)
             if unsure:
                 yield Bar(lane, outage.earliest, outage.end, "maybe", label)
                 yield Bar(lane, outage.latest, outage.end, "out")
@@ -323,12 +335,16 @@ def _badge(number: int, style: str = "") -> Html:
     return join(tag("span", str(number), class_=f"badge {style}".strip()), " ")
 
 
-def _titled(title: str, texts: Iterable[str]) -> Html:
+def _titled_list(title: str, texts: Iterable[str]) -> Html:
     items = bullets(texts)
     return join(tag("h3", title), items) if items else Html()
 
 
-def _quoted(line: Line) -> Html:
+def _quote_line(line: Line) -> Html:
     return tag(
-        "pre", tag("small", words.place(line)), Html("\n"), words.quoted(line), class_="line"
+        "pre",
+        tag("small", words.log_location(line)),
+        Html("\n"),
+        words.log_text(line),
+        class_="line",
     )

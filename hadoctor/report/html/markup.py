@@ -11,7 +11,7 @@ from html import escape
 from hadoctor.report.text import Piece, printable
 from hadoctor.util.package_data import read_text
 
-VOID = ("input", "meta", "link")
+VOID_ELEMENTS = ("input", "meta", "link")
 
 
 class Html(str):
@@ -32,7 +32,7 @@ def tag(name: str, /, *children: str, **attributes: str | int | bool) -> Html:
         if value is not False and value != "":
             head += " " + key.rstrip("_").replace("_", "-")
             head += "" if value is True else f'="{escape(printable(str(value)))}"'
-    return Html(f"<{head}>" if name in VOID else f"<{head}>{join(*children)}</{name}>")
+    return Html(f"<{head}>" if name in VOID_ELEMENTS else f"<{head}>{join(*children)}</{name}>")
 
 
 def bullets(items: Iterable[str], style: str = "") -> Html:
@@ -40,7 +40,7 @@ def bullets(items: Iterable[str], style: str = "") -> Html:
     return tag("ul", *elements, class_=style) if elements else Html()
 
 
-def folded(title: str, *children: str) -> Html:
+def collapsible(title: str, *children: str) -> Html:
     return tag("details", tag("summary", title), *children) if any(children) else Html()
 
 
@@ -60,7 +60,7 @@ def styled(line: Iterable[Piece]) -> Html:
 
 def page(title: str, header: Html, *main: str) -> str:
     """Returns a complete page in ASCII, so that no locale can damage it."""
-    style, script = _shipped("page.css"), _shipped("page.js")
+    style, script = _read_asset("page.css"), _read_asset("page.js")
     policy = (
         "default-src 'none'; base-uri 'none'; form-action 'none'; img-src data:;"
         f" style-src {_digest(style)}; script-src {_digest(script)}"
@@ -79,7 +79,7 @@ def page(title: str, header: Html, *main: str) -> str:
     return text.encode("ascii", "xmlcharrefreplace").decode()
 
 
-def _shipped(name: str) -> Html:
+def _read_asset(name: str) -> Html:
     return Html(read_text(os.path.join(os.path.dirname(__file__), name)))
 
 

@@ -9,18 +9,27 @@ from hadoctor.facts.node.cluster import NodeState
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.finding import Severity
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 from hadoctor.model.votes import Votes
 from hadoctor.phrase import listed
-from hadoctor.report.html.clusters import Cells, Cluster, Mark, Row, View, fact, rows, views
-from hadoctor.report.html.markup import Html, bullets, folded, join, styled, tag
+from hadoctor.report.html.clusters import (
+    Cells,
+    DrawnCluster,
+    Mark,
+    Row,
+    View,
+    first_fact,
+    rows,
+    views,
+)
+from hadoctor.report.html.markup import Html, bullets, collapsible, join, styled, tag
 from hadoctor.report.human import destinations, outcome, reasons
 from hadoctor.report.text import Piece, plural
-from hadoctor.scheduler.moves import Down
+from hadoctor.scheduler.moves import DownResource
 from hadoctor.scheduler.verdict import Loss
 
 CELLS_MAX = 200_000
-TIES = 6
+MAX_CONSTRAINTS = 6
 LETTERS = {None: "-"} | {mark: chr(ord("a") + number) for number, mark in enumerate(Mark)}
 """The letter for each mark. page.js gets a row as one letter for its status and one for each node."""
 BUTTONS = {"now": "Now", "online": "All nodes online"}
@@ -33,7 +42,7 @@ LEGEND = {
 NOWHERE = Cells({})
 
 
-def picture(cluster: Cluster, flagged: Mapping[str, Severity]) -> Html:
+def picture(cluster: DrawnCluster, flagged: Mapping[str, Severity]) -> Html:
     """Returns the section for a cluster. `flagged` has the worst severity of each resource with
     findings."""
     all_views = list(views(cluster))
@@ -49,7 +58,7 @@ def picture(cluster: Cluster, flagged: Mapping[str, Severity]) -> Html:
     if len(columns) * (len(listed) + len(columns)) > CELLS_MAX:
         return join(tag("p", "This cluster is too large to draw."), details(cluster))
     names = list(columns)
-    heads = (_node(name, all_views, degraded=cluster.degraded) for name in names)
+    heads = (_node_heading(name, all_views, degraded=cluster.degraded) for name in names)
     body = (_table_row(row, first.get(row.id, NOWHERE), names, flagged) for row in listed)
     table = tag(
         "table",
@@ -68,7 +77,7 @@ def picture(cluster: Cluster, flagged: Mapping[str, Severity]) -> Html:
         tag("div", table, class_="scroll", tabindex=0, role="group", aria_label="Table"),
         _legend(all_views, listed),
         details(cluster),
-        _data(all_views, listed, names),
+        _script_data(all_views, listed, names),
         class_="cluster",
     )
 
@@ -86,14 +95,14 @@ def _controls(all_views: Sequence[View]) -> Html:
     return tag("div", *buttons, hint, only, class_="controls", hidden=True)
 
 
-def _node(name: str, all_views: Sequence[View], *, degraded: bool) -> Html:
+def _node_heading(name: str, all_views: Sequence[View], *, degraded: bool) -> Html:
     """Returns the column heading of a node.
 
     A degraded cluster gets no prediction there: "survives" above the last remaining node would invite
     someone to reboot it."""
     for number, view in enumerate(all_views):
         if view.loss and view.loss.node == name:
-            result = tag("small", "if lost: ", styled([losses_result(view.loss)]))
+            result = tag("small", "if lost: ", styled([loss_result(view.loss)]))
             return tag(
                 "th", _button(number, tag("b", name), " ", "" if degraded else result), scope="col"
             )
@@ -115,7 +124,7 @@ def _table_row(
             title=f"Findings about {row.id}",
             aria_label=f"{worst.word} findings",
         )
-    more = [f"{len(row.ties) - TIES} more"] if row.ties[TIES:] else []
+    more = [f"{len(row.ties) - MAX_CONSTRAINTS} more"] if row.ties[MAX_CONSTRAINTS:] else []
     head = tag(
         "th",
         *(tag("i", class_=line) for line in row.lines),
@@ -124,11 +133,12 @@ def _table_row(
         _mark("em", cells.status),
         flag,
         " ",
-        tag("small", "; ".join((row.kind, *row.ties[:TIES], *more))),
+        tag("small", "; ".join((row.kind, *row.ties[:MAX_CONSTRAINTS], *more))),
         scope="row",
     )
     marks = (
-        _mark("td", cells.nodes[column]) if column in cells.nodes else EMPTY for column in columns
+        _mark("td", cells.nodes[column]) if column in cells.nodes else EMPTY_CELL
+        for column in columns
     )
     return tag("tr", head, *marks, class_="group" if row.heading else "inner" * row.inner)
 
@@ -152,7 +162,7 @@ def _legend(all_views: Sequence[View], listed: Sequence[Row]) -> Html:
     return bullets(items, "legend")
 
 
-def _data(all_views: Sequence[View], listed: Sequence[Row], columns: Sequence[str]) -> Html:
+def _script_data(all_views: Sequence[View], listed: Sequence[Row], columns: Sequence[str]) -> Html:
     def letters(cells: Cells) -> str:
         marks = (cells.status, *map(cells.nodes.get, columns))
         return "".join(LETTERS[mark] for mark in marks).rstrip("-")
@@ -174,24 +184,24 @@ def _data(all_views: Sequence[View], listed: Sequence[Row], columns: Sequence[st
 
 # The rows above the resources: the state, links and votes of each node.
 
-EMPTY = tag("td")
+EMPTY_CELL = tag("td")
 
 
-def membership(cluster: Cluster, columns: Mapping[str, Node | None]) -> Iterator[Html]:
+def membership(cluster: DrawnCluster, columns: Mapping[str, NodelistNode | None]) -> Iterator[Html]:
     if cluster.observers:
         yield _membership_row(
-            "state now", "", (_state(cluster, *column) for column in columns.items())
+            "state now", "", (_state_cell(cluster, *column) for column in columns.items())
         )
     corosync = cluster.corosync
     if corosync is None or not corosync.nodes:
         return
     names = {node.nodeid: name for name, node in columns.items() if node}
-    cut = set(_cut(cluster))
+    cut = set(_down_links(cluster))
     for link in sorted({number for node in corosync.nodes for number in node.addresses}):
         cells = []
         for node in columns.values():
             if node is None or link not in node.addresses:
-                cells.append(EMPTY)
+                cells.append(EMPTY_CELL)
                 continue
             lost = [name for id_, name in names.items() if (link, node.nodeid, id_) in cut]
             words = "down" if len(lost) == len(names) - 1 else f"down to {listed(lost)}"
@@ -199,7 +209,7 @@ def membership(cluster: Cluster, columns: Mapping[str, Node | None]) -> Iterator
             cells.append(tag("td", node.addresses[link].text, " ", note, class_="link"))
         yield _membership_row(f"link {link}", corosync.transport, cells)
     if corosync.votes.counted:
-        votes = (tag("td", str(node.votes)) if node else EMPTY for node in columns.values())
+        votes = (tag("td", str(node.votes)) if node else EMPTY_CELL for node in columns.values())
         yield _membership_row("votes", _quorum(corosync.votes), votes)
 
 
@@ -215,10 +225,10 @@ def _quorum(votes: Votes) -> str:
     return f"quorum: {votes.quorum} of {votes.expected}" + ", tie breaker" * votes.tie_breaking
 
 
-def _cut(cluster: Cluster) -> Iterator[tuple[int, int, int]]:
+def _down_links(cluster: DrawnCluster) -> Iterator[tuple[int, int, int]]:
     """Yields each link that a node reports as down, with the ids of its ends in both orders."""
     for observer in cluster.observers:
-        links, running = fact(KnetLinks, observer), fact(RunningMap, observer)
+        links, running = first_fact(KnetLinks, observer), first_fact(RunningMap, observer)
         if links and running and running.own:
             for link in links.links:
                 if link.enabled and not link.connected:
@@ -226,8 +236,8 @@ def _cut(cluster: Cluster) -> Iterator[tuple[int, int, int]]:
                     yield link.link, link.nodeid, running.own.nodeid
 
 
-def _state(cluster: Cluster, name: str, node: Node | None) -> Html:
-    quorums = [fact(QuorumState, observer) for observer in cluster.observers]
+def _state_cell(cluster: DrawnCluster, name: str, node: NodelistNode | None) -> Html:
+    quorums = [first_fact(QuorumState, observer) for observer in cluster.observers]
     status = (
         next((node for node in cluster.state.nodes if node.name == name), None)
         if cluster.state
@@ -257,7 +267,7 @@ def _state(cluster: Cluster, name: str, node: Node | None) -> Html:
 
 # The verdict in words: above the table for the chosen view, and below it for all nodes.
 
-ALL = 1_000_000
+NO_LIMIT = 1_000_000
 CHANGES = {
     Mark.STARTS: "started elsewhere",
     Mark.TAKES_OVER: "promoted elsewhere",
@@ -265,14 +275,14 @@ CHANGES = {
 }
 
 
-def losses_result(loss: Loss) -> Piece:
+def loss_result(loss: Loss) -> Piece:
     if loss.unchecked:
         return "warning", "not checked"
     # No number: the verdict counts a group once, and the table shows each member.
     return ("error", "outage") if loss.down and loss.running else outcome(loss)
 
 
-def caption(view: View, cluster: Cluster) -> Html:
+def caption(view: View, cluster: DrawnCluster) -> Html:
     loss = view.loss
     if view.key == "now":
         observer = cluster.observers[0]
@@ -285,31 +295,31 @@ def caption(view: View, cluster: Cluster) -> Html:
         return tag("p", f"As {name} sees it.", caveat)
     if loss is None:
         never = cluster.verdict.never if cluster.verdict else ()
-        return join(tag("p", "Predicted with all nodes online."), _down(never))
+        return join(tag("p", "Predicted with all nodes online."), _down_list(never))
     counts = (
         (sum(mark in cells.nodes.values() for cells in view.cells.values()), words)
         for mark, words in CHANGES.items()
     )
     changes = "".join(f"; {plural(n, 'resource')} {words}" for n, words in counts if n)
     fenced = f" {loss.node} is fenced first." if loss.fenced else ""
-    return join(_warning(cluster), _loss(loss, f"{changes}.{fenced}"))
+    return join(_degraded_warning(cluster), _loss(loss, f"{changes}.{fenced}"))
 
 
-def details(cluster: Cluster) -> Html:
+def details(cluster: DrawnCluster) -> Html:
     verdict = cluster.verdict
     if verdict is None or verdict.unchecked:
         why = verdict.unchecked if verdict else "no Pacemaker configuration is known"
         return tag("p", f"The loss of a node was not simulated: {why}.", class_="dim")
     assumed = ["all nodes are online and nothing has failed", *verdict.assumed]
-    losses = (_loss(loss, destinations(loss.moves, ALL)) for loss in verdict.losses)
+    losses = (_loss(loss, destinations(loss.moves, NO_LIMIT)) for loss in verdict.losses)
     return join(
         tag("p", f"Predictions are by {verdict.program}, and assume:", class_="dim"),
         bullets(assumed, "dim"),
-        folded("The loss of each node, as text", _warning(cluster), *losses),
+        collapsible("The loss of each node, as text", _degraded_warning(cluster), *losses),
     )
 
 
-def _warning(cluster: Cluster) -> Html:
+def _degraded_warning(cluster: DrawnCluster) -> Html:
     text = "This assumes that all nodes are online and healthy. It may not hold now."
     return tag("p", tag("b", text), class_="warning") if cluster.degraded else Html()
 
@@ -317,10 +327,10 @@ def _warning(cluster: Cluster) -> Html:
 def _loss(loss: Loss, more: str) -> Html:
     explained = {down.why for down in loss.down}
     notes = [note for note in (loss.unchecked, *loss.notes) if note and note not in explained]
-    head = tag("b", f"Without {loss.node}: ", styled([losses_result(loss)]))
-    return join(tag("p", head, more), _down(loss.down), bullets(notes))
+    head = tag("b", f"Without {loss.node}: ", styled([loss_result(loss)]))
+    return join(tag("p", head, more), _down_list(loss.down), bullets(notes))
 
 
-def _down(down: tuple[Down, ...]) -> Html:
-    lines = list(reasons(down, ALL))
-    return join(bullets(lines[:4]), folded(f"{len(lines) - 4} more", bullets(lines[4:])))
+def _down_list(down: tuple[DownResource, ...]) -> Html:
+    lines = list(reasons(down, NO_LIMIT))
+    return join(bullets(lines[:4]), collapsible(f"{len(lines) - 4} more", bullets(lines[4:])))

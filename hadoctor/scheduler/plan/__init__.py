@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from hadoctor.finding import Reported
 
 
-class Outcome(IntEnum):
+class PlanOutcome(IntEnum):
     """How serious a change is. A forecast has the highest outcome of its parts."""
 
     HARMLESS = 0
@@ -28,7 +28,7 @@ class Outcome(IntEnum):
         return self.name.lower()
 
 
-class Current(NamedTuple):
+class CurrentConfiguration(NamedTuple):
     """The current configuration, with which a change is compared."""
 
     name: str
@@ -38,11 +38,11 @@ class Current(NamedTuple):
     """None for a plain configuration file."""
 
 
-class Part(Protocol):
+class ForecastPart(Protocol):
     """The effects of a change on one program."""
 
     @property
-    def outcome(self) -> Outcome: ...
+    def outcome(self) -> PlanOutcome: ...
 
 
 class Forecast(NamedTuple):
@@ -50,12 +50,12 @@ class Forecast(NamedTuple):
 
     change: str
     against: str
-    parts: dict[str, Part]
+    parts: dict[str, ForecastPart]
     """By program: `pacemaker` or `corosync`."""
     added: tuple[Reported, ...] = ()
     """The findings that only the new configuration has."""
     removed: tuple[Reported, ...] = ()
 
     @property
-    def outcome(self) -> Outcome:
+    def outcome(self) -> PlanOutcome:
         return max(part.outcome for part in self.parts.values())

@@ -13,37 +13,49 @@ from hadoctor.facts import Facts
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.files import Proxmox
 from hadoctor.facts.node.network import Sockets
-from hadoctor.facts.node.running import QuorumState, RunningMap, in_use
+from hadoctor.facts.node.running import QuorumState, RunningMap, running_configuration
 from hadoctor.facts.node.services import Stack
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Subject
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
-from hadoctor.model.pcs.arguments import Conf, NotUnderstoodError
-from hadoctor.model.pcs.catalogue import MisspeltError, handler
+from hadoctor.model.links import NodelistNode
+from hadoctor.model.pcs.arguments import CorosyncConf, NotUnderstoodError
+from hadoctor.model.pcs.catalogue import MisspeltError, find_handler
 from hadoctor.model.pcs.commands import corosync
 from hadoctor.model.pcs.load import load
-from hadoctor.model.reload import CIPHER, KEY, NODE, Edit, Needs, edits, paired
-from hadoctor.scheduler.plan import Current, Outcome
+from hadoctor.model.reload import (
+    AUTHKEY_OPTIONS,
+    CIPHER_OPTIONS,
+    NODE_PATH,
+    CorosyncChange,
+    Needs,
+    find_changes,
+    match_nodes,
+)
+from hadoctor.scheduler.plan import CurrentConfiguration, PlanOutcome
 from hadoctor.scheduler.quorum import count_votes
 from hadoctor.source import Source, Span
 from hadoctor.syntax.corosync import parse
-from hadoctor.syntax.derived import Derived, added, copy, origin
-from hadoctor.syntax.pcs import commands
+from hadoctor.syntax.derived import DerivedSource, added_piece, copied_piece, origin
+from hadoctor.syntax.pcs import parse_commands
 from hadoctor.target import Target
 
 
-def predict(new: Subject, current: Current, rejection: Callable[[bytes, Target], str]) -> Rollout:
+def predict(
+    new: Subject, current: CurrentConfiguration, rejection: Callable[[bytes, Target], str]
+) -> CorosyncPlan:
     """Returns the plan for changing corosync.conf to `new`, which is a file or a script of pcs commands.
 
     `rejection` returns why a release of corosync would not accept a file."""
-    state = state_of(current)
+    state = read_corosync_state(current)
     if state is None:
-        return Rollout(unknown=(f"{current.name} has no readable corosync.conf to compare with",))
+        return CorosyncPlan(
+            unknown=(f"{current.name} has no readable corosync.conf to compare with",)
+        )
     target = state.before.file.target
-    plan = Rollout(target.words, state.running)
+    plan = CorosyncPlan(target.words, state.running)
     source = new.source
-    if script := script_of(new):
-        source, unknown = applied(script, state.file)
+    if script := pcs_script(new):
+        source, unknown = apply_script(script, state.file)
         plan = plan._replace(unknown=unknown)
     if source is None or not (script or new.whole):
         return plan._replace(unknown=("the change is only a part of a corosync.conf",))
@@ -51,9 +63,9 @@ def predict(new: Subject, current: Current, rejection: Callable[[bytes, Target],
     if why := rejection(source.data, target):
         return plan._replace(rejected=why)
     file = Corosync(parse(source, target), target)
-    edit_by_key: dict[tuple[str, str], Edit] = {}
+    edit_by_key: dict[tuple[str, str], CorosyncChange] = {}
     for old in state.configurations:
-        for edit in edits(old, file):
+        for edit in find_changes(old, file):
             previous = edit_by_key.setdefault((edit.key, edit.node), edit)
             if (edit.needs, edit.fails_reload) > (previous.needs, previous.fails_reload):
                 edit_by_key[edit.key, edit.node] = edit
@@ -69,16 +81,16 @@ def predict(new: Subject, current: Current, rejection: Callable[[bytes, Target],
     )
     plan = plan._replace(
         edits=tuple(ordered),
-        needs=needs_of(ordered),
-        steps=tuple(steps(state.before, file, ordered)),
+        needs=combined_needs(ordered),
+        steps=tuple(plan_steps(state.before, file, ordered)),
     )
-    return plan._replace(notes=tuple(notes(state.before, file, plan, proxmox=state.proxmox)))
+    return plan._replace(notes=tuple(plan_notes(state.before, file, plan, proxmox=state.proxmox)))
 
 
 # The result of a prediction for corosync.conf.
 
 
-class Action(Enum):
+class CorosyncAction(Enum):
     COPY_KEY = "copy-key"
     COPY = "copy"
     STOP = "stop"
@@ -89,7 +101,7 @@ class Action(Enum):
     START_DEVICE = "start-device"
 
 
-class Quorum(NamedTuple):
+class StepQuorum(NamedTuple):
     """The votes at the worst moment of a step."""
 
     votes: int
@@ -98,14 +110,14 @@ class Quorum(NamedTuple):
     """Whether the nodes have quorum. A tie breaker can keep it with one vote less than needed."""
 
 
-class Step(NamedTuple):
-    action: Action
+class CorosyncStep(NamedTuple):
+    action: CorosyncAction
     nodes: tuple[str, ...]
     """Empty if the file lists no nodes."""
-    quorum: Quorum | None = None
+    quorum: StepQuorum | None = None
 
 
-class Note(NamedTuple):
+class CorosyncNote(NamedTuple):
     """A warning or advice about the change."""
 
     kind: str
@@ -115,18 +127,18 @@ class Note(NamedTuple):
     disrupts: bool = False
 
 
-class Rollout(NamedTuple):
+class CorosyncPlan(NamedTuple):
     """The edits of a new corosync.conf, and the steps that put them into effect."""
 
     release: str = ""
     """The release of corosync."""
     running: bool = False
     """Whether the settings of a running daemon were compared, and not only a file."""
-    edits: tuple[Edit, ...] = ()
+    edits: tuple[CorosyncChange, ...] = ()
     needs: Needs = Needs.NOTHING
     """What the change as a whole needs to take effect."""
-    steps: tuple[Step, ...] = ()
-    notes: tuple[Note, ...] = ()
+    steps: tuple[CorosyncStep, ...] = ()
+    notes: tuple[CorosyncNote, ...] = ()
     rejected: str = ""
     """Why corosync does not start with the new file."""
     unknown: tuple[str, ...] = ()
@@ -139,33 +151,35 @@ class Rollout(NamedTuple):
         return any(step.quorum and not step.quorum.holds for step in self.steps)
 
     @property
-    def outcome(self) -> Outcome:
+    def outcome(self) -> PlanOutcome:
         if self.rejected:
-            return Outcome.REJECTED
+            return PlanOutcome.REJECTED
         if self.unknown:
-            return Outcome.INCOMPLETE
-        stops = any(step.action in (Action.STOP, Action.RESTART) for step in self.steps)
+            return PlanOutcome.INCOMPLETE
+        stops = any(
+            step.action in (CorosyncAction.STOP, CorosyncAction.RESTART) for step in self.steps
+        )
         if stops or self.loses_quorum or any(note.disrupts for note in self.notes):
-            return Outcome.DISRUPTIVE
-        return Outcome.HARMLESS
+            return PlanOutcome.DISRUPTIVE
+        return PlanOutcome.HARMLESS
 
 
 # The corosync.conf that pcs commands would leave behind. Nothing is run.
 
 
-def script_of(subject: Subject) -> PacemakerFile | None:
+def pcs_script(subject: Subject) -> PacemakerFile | None:
     """Returns the subject's file if it consists of pcs commands."""
     file = subject.facts.get(PacemakerFile) if subject.language == PACEMAKER else None
     return file if isinstance(file, PacemakerFile) and file.notation == PCS else None
 
 
-def programs(subject: Subject) -> set[str]:
+def affected_programs(subject: Subject) -> set[str]:
     """Returns the programs whose configuration the pcs commands change; empty for any other input."""
-    script = script_of(subject)
+    script = pcs_script(subject)
     affected = set()
-    for command in commands(script.source) if script else ():
+    for command in parse_commands(script.source) if script else ():
         try:
-            dispatch = handler(command) if command.program.text == "pcs" else None
+            dispatch = find_handler(command) if command.program.text == "pcs" else None
         except (MisspeltError, NotUnderstoodError):
             affected.add(PACEMAKER)
             continue
@@ -177,22 +191,22 @@ def programs(subject: Subject) -> set[str]:
     return affected
 
 
-def applied(script: PacemakerFile, file: Corosync) -> tuple[Source, tuple[str, ...]]:
+def apply_script(script: PacemakerFile, file: Corosync) -> tuple[Source, tuple[str, ...]]:
     """Returns the text of corosync.conf after the commands, and why some of them were left out.
 
     The sections that pcs commands do not edit are copied from `file`, and have no position in the
     script."""
-    start = Conf.of(file, Span(script.source, 0, 0))
+    start = CorosyncConf.of(file, Span(script.source, 0, 0))
     loaded = load(script.source, script.targets, start)
     text = loaded.confs[-1].text()
     data = file.source.data
     other_sections = (
-        added(f"\n{data[section.start : section.close_end].decode('latin-1')}\n", 0)
+        added_piece(f"\n{data[section.start : section.close_end].decode('latin-1')}\n", 0)
         for path in sorted(file.schema.sections - {"totem", "nodelist", "quorum"})
         if "." not in path
         for section in file.sections(path)
     )
-    complete = Derived(text, (copy(text, 0, len(text.data)), *other_sections))
+    complete = DerivedSource(text, (copied_piece(text, 0, len(text.data)), *other_sections))
     return complete, tuple(
         f"line {origin(skipped.at).line}: {skipped.why}" for skipped in loaded.not_understood
     )
@@ -201,20 +215,20 @@ def applied(script: PacemakerFile, file: Corosync) -> tuple[Source, tuple[str, .
 # The settings that corosync uses now, as far as the input shows them.
 
 
-class State(NamedTuple):
+class CorosyncState(NamedTuple):
     """The files and running settings of corosync before the change."""
 
     file: Corosync
     """The file on the first node's disk."""
     configurations: tuple[Corosync, ...]
     """The settings in use on each node that runs corosync; the files if no node does."""
-    before: Before
+    before: ClusterBeforeChange
     """The cluster as seen by the node with the most members."""
     running: bool = False
     proxmox: bool = False
 
 
-def state_of(current: Current) -> State | None:
+def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
     """Returns the state of corosync, or None if there is no readable corosync.conf."""
     if current.snapshots is None:
         nodes: list[Facts] = []
@@ -233,7 +247,7 @@ def state_of(current: Current) -> State | None:
     proxmox = any(node.get(Proxmox) == Proxmox(present=True) for node in nodes)
     daemons = [
         (
-            in_use(file, running, facts.get(Sockets), facts.get(QuorumState)),
+            running_configuration(file, running, facts.get(Sockets), facts.get(QuorumState)),
             running,
             facts.get(QuorumState),
         )
@@ -247,8 +261,8 @@ def state_of(current: Current) -> State | None:
         )
         # A node that was not asked may well be running.
         stopped = down >= max(1, len(first_file.nodes))
-        before = Before(first_file, () if stopped else first_file.nodes, stopped)
-        return State(first_file, tuple(file for file, _ in files), before, proxmox=proxmox)
+        before = ClusterBeforeChange(first_file, () if stopped else first_file.nodes, stopped)
+        return CorosyncState(first_file, tuple(file for file, _ in files), before, proxmox=proxmox)
     file, running, quorum = max(daemons, key=lambda daemon: len(daemon[1].joined))
     joined = running.joined
     members = tuple(
@@ -257,8 +271,8 @@ def state_of(current: Current) -> State | None:
     device_votes = True
     if isinstance(quorum, QuorumState) and quorum.voters:
         device_votes = quorum.total > sum(voter.votes for voter in quorum.voters if voter.nodeid)
-    before = Before(file, members, device_votes=device_votes)
-    return State(
+    before = ClusterBeforeChange(file, members, device_votes=device_votes)
+    return CorosyncState(
         files[0][0], tuple(daemon[0] for daemon in daemons), before, running=True, proxmox=proxmox
     )
 
@@ -266,11 +280,11 @@ def state_of(current: Current) -> State | None:
 # The order in which to make a change, and the votes during each step.
 
 
-class Before(NamedTuple):
+class ClusterBeforeChange(NamedTuple):
     """The cluster before the change."""
 
     file: Corosync
-    members: tuple[Node, ...]
+    members: tuple[NodelistNode, ...]
     """The nodes on which corosync runs."""
     stopped: bool = False
     """Whether corosync is known to be stopped on all nodes."""
@@ -278,62 +292,77 @@ class Before(NamedTuple):
     """Whether the quorum device gives its votes, if there is one."""
 
 
-def needs_of(changes: Sequence[Edit]) -> Needs:
+def combined_needs(changes: Sequence[CorosyncChange]) -> Needs:
     """Returns what the edits need together to take effect.
 
     Without a reload, nodes get new keys, nodes and links only when they restart, and so at different times.
     Such a change needs a full stop."""
     if any(edit.fails_reload for edit in changes) and any(
-        edit.needs is Needs.RELOAD and (edit.key in (*CIPHER, *KEY) or edit.key.startswith(NODE))
+        edit.needs is Needs.RELOAD
+        and (edit.key in (*CIPHER_OPTIONS, *AUTHKEY_OPTIONS) or edit.key.startswith(NODE_PATH))
         for edit in changes
     ):
         return Needs.FULL_STOP
     return max((edit.needs for edit in changes), default=Needs.NOTHING)
 
 
-def steps(before: Before, new: Corosync, changes: Sequence[Edit]) -> Iterator[Step]:
+def plan_steps(
+    before: ClusterBeforeChange, new: Corosync, changes: Sequence[CorosyncChange]
+) -> Iterator[CorosyncStep]:
     """Yields the steps that put the edits into effect, in order."""
-    old, needs = before.file, needs_of(changes)
-    pairs = paired(old, new)
+    old, needs = before.file, combined_needs(changes)
+    pairs = match_nodes(old, new)
     staying = [pairs[node] for node in before.members if node in pairs]
     added = [node for node in new.nodes if node not in pairs.values()]
     effective = [edit for edit in changes if edit.needs]
-    if new.crypto.on and (not old.crypto.on or any(edit.key in KEY for edit in effective)):
-        yield Step(Action.COPY_KEY, _names(new.nodes))
+    if new.crypto.on and (
+        not old.crypto.on or any(edit.key in AUTHKEY_OPTIONS for edit in effective)
+    ):
+        yield CorosyncStep(CorosyncAction.COPY_KEY, _node_names(new.nodes))
     elif new.crypto.on and added:
-        yield Step(Action.COPY_KEY, _names(added))
-    copy = Step(Action.COPY, _names(new.nodes))
+        yield CorosyncStep(CorosyncAction.COPY_KEY, _node_names(added))
+    copy = CorosyncStep(CorosyncAction.COPY, _node_names(new.nodes))
     if before.stopped or not needs:
         yield copy
         return
     if needs is Needs.FULL_STOP:
-        yield Step(Action.STOP, _names(before.members))
+        yield CorosyncStep(CorosyncAction.STOP, _node_names(before.members))
         yield copy
-        yield Step(Action.START, _names(new.nodes))
+        yield CorosyncStep(CorosyncAction.START, _node_names(new.nodes))
         return
     device = before.device_votes and bool(old.votes.device)
     remaining = [node for node in before.members if node in pairs]
     if leaving := [node for node in before.members if node not in pairs]:
-        yield Step(Action.STOP, _names(leaving), _quorum(old, old, remaining, device))
+        yield CorosyncStep(
+            CorosyncAction.STOP, _node_names(leaving), _step_quorum(old, old, remaining, device)
+        )
     new_device = any(edit.needs is Needs.DEVICE_RESTART for edit in changes)
     if new_device and old.votes.device:
         # The server accepts only nodes that agree on the algorithm and the tie breaker.
         device = False
-        yield Step(Action.STOP_DEVICE, _names(remaining), _quorum(old, old, remaining, device))
+        yield CorosyncStep(
+            CorosyncAction.STOP_DEVICE,
+            _node_names(remaining),
+            _step_quorum(old, old, remaining, device),
+        )
     yield copy
     reloads = not any(edit.fails_reload for edit in changes)
     if reloads and any(edit.needs <= Needs.DEVICE_RESTART for edit in effective):
-        yield Step(Action.RELOAD, _names(staying), _quorum(new, old, staying, device))
+        yield CorosyncStep(
+            CorosyncAction.RELOAD, _node_names(staying), _step_quorum(new, old, staying, device)
+        )
     if new_device and new.votes.device:
         device = True
-        yield Step(Action.START_DEVICE, _names(staying))
+        yield CorosyncStep(CorosyncAction.START_DEVICE, _node_names(staying))
     all_members = [*staying, *added]
     if added:
-        yield Step(Action.START, _names(added), _quorum(new, old, all_members, device))
+        yield CorosyncStep(
+            CorosyncAction.START, _node_names(added), _step_quorum(new, old, all_members, device)
+        )
     if needs is Needs.ROLLING_RESTART:
         # The other nodes may have been restarted already, or not yet.
         quorums = (
-            _quorum(file, started, [node for node in nodes if node is not down], device)
+            _step_quorum(file, started, [node for node in nodes if node is not down], device)
             for file, started, nodes in (
                 (new, new, all_members),
                 (new, old, all_members) if reloads else (old, old, remaining),
@@ -343,16 +372,16 @@ def steps(before: Before, new: Corosync, changes: Sequence[Edit]) -> Iterator[St
         worst = min(
             filter(None, quorums), key=lambda quorum: (quorum.holds, quorum.votes), default=None
         )
-        yield Step(Action.RESTART, _names(staying), worst)
+        yield CorosyncStep(CorosyncAction.RESTART, _node_names(staying), worst)
 
 
-def _names(nodes: Iterable[Node]) -> tuple[str, ...]:
+def _node_names(nodes: Iterable[NodelistNode]) -> tuple[str, ...]:
     return tuple(node.label for node in sorted(nodes, key=lambda node: node.position))
 
 
-def _quorum(
-    file: Corosync, started: Corosync, members: Sequence[Node], device: bool
-) -> Quorum | None:
+def _step_quorum(
+    file: Corosync, started: Corosync, members: Sequence[NodelistNode], device: bool
+) -> StepQuorum | None:
     """Returns the quorum of `members`, whose daemons were started with `started` and have reloaded `file`.
 
     Returns None if there are no votes to count."""
@@ -361,59 +390,67 @@ def _quorum(
     node_votes, device = sum(node.votes for node in members), device and bool(members)
     count = count_votes(file, node_votes, device=device, members=len(members), started=started)
     wins_tie = count.tie_breaker in {node.nodeid for node in members if node.nodeid is not None}
-    return Quorum(count.votes, count.needed, count.votes >= count.needed or wins_tie)
+    return StepQuorum(count.votes, count.needed, count.votes >= count.needed or wins_tie)
 
 
 # Warnings and advice about a change of corosync.conf.
 
-VERSION = "totem.config_version"
+CONFIG_VERSION = "totem.config_version"
 
 
-def notes(before: Before, new: Corosync, plan: Rollout, *, proxmox: bool) -> Iterator[Note]:
-    yield from _of_version(before.file, new, plan, proxmox)
+def plan_notes(
+    before: ClusterBeforeChange, new: Corosync, plan: CorosyncPlan, *, proxmox: bool
+) -> Iterator[CorosyncNote]:
+    yield from _config_version_notes(before.file, new, plan, proxmox)
     if before.stopped:
-        yield Note("stopped", "Corosync is not running. It uses the new file when it starts.")
+        yield CorosyncNote(
+            "stopped", "Corosync is not running. It uses the new file when it starts."
+        )
         return
-    pairs = paired(before.file, new)
+    pairs = match_nodes(before.file, new)
     if absent := [after.label for node, after in pairs.items() if node not in before.members]:
         text = "Not in the cluster now: {}. Copy the file before corosync starts there."
-        yield Note("absent", text, tuple(absent))
+        yield CorosyncNote("absent", text, tuple(absent))
     for node, after in pairs.items():
         if node.name and node.label != after.label:
             text = (
                 "Pacemaker still knows {} by its old name. It must be restarted there,"
                 " and constraints and fencing must use the new name."
             )
-            yield Note("renamed", text, (after.label,), disrupts=node in before.members)
+            yield CorosyncNote("renamed", text, (after.label,), disrupts=node in before.members)
     if any(edit.fails_reload for edit in plan.edits):
         text = (
             "To change a link without a restart, remove it and add it again, with a reload after"
             " each step. Another link must work meanwhile."
         )
-        yield from [Note("link", text)] * (new.transport == "knet")
+        yield from [CorosyncNote("link", text)] * (new.transport == "knet")
     if any(edit.key == "totem.cluster_name" for edit in plan.edits):
         text = "DLM and GFS2 use the name of the cluster. With them, stop all nodes instead."
-        yield from [Note("cluster-name", text)] * (plan.needs is not Needs.FULL_STOP)
-    if plan.loses_quorum and sum(edit.key == NODE for edit in plan.edits) > 1:
-        yield Note("one-at-a-time", "Add or remove one node at a time, with a reload for each.")
+        yield from [CorosyncNote("cluster-name", text)] * (plan.needs is not Needs.FULL_STOP)
+    if plan.loses_quorum and sum(edit.key == NODE_PATH for edit in plan.edits) > 1:
+        yield CorosyncNote(
+            "one-at-a-time", "Add or remove one node at a time, with a reload for each."
+        )
     if new.votes.wait_for_all and plan.needs >= Needs.ROLLING_RESTART:
         text = "With wait_for_all, a node that starts has no quorum until it has seen all others."
-        yield Note("wait-for-all", text)
+        yield CorosyncNote("wait-for-all", text)
 
 
-def _of_version(old: Corosync, new: Corosync, plan: Rollout, proxmox: bool) -> Iterator[Note]:
-    before, after = old.number(VERSION) or 0, new.number(VERSION) or 0
+def _config_version_notes(
+    old: Corosync, new: Corosync, plan: CorosyncPlan, proxmox: bool
+) -> Iterator[CorosyncNote]:
+    before, after = old.number(CONFIG_VERSION) or 0, new.number(CONFIG_VERSION) or 0
     if after > before or not before:
         return
     if proxmox:
         text = f"Proxmox VE applies the file only if config_version is above {before}."
-        yield Note("config-version", text)
+        yield CorosyncNote("config-version", text)
     elif 0 < after < before:
         text = (
             f"config_version goes down from {before} to {after}: a node that starts with the new"
             " file exits while another one runs with the old number."
         )
-        yield Note("config-version", text)
+        yield CorosyncNote("config-version", text)
     elif plan.needs:
         text = f"Raise config_version above {before}, so that a node with the old file cannot join."
-        yield Note("config-version", text)
+        yield CorosyncNote("config-version", text)

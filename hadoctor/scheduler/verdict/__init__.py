@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.scheduler.moves import Down, Move
+from hadoctor.scheduler.moves import DownResource, Move
 
 
 class Placement(NamedTuple):
@@ -22,7 +22,7 @@ class Loss(NamedTuple):
 
     node: str
     moves: tuple[Move, ...] = ()
-    down: tuple[Down, ...] = ()
+    down: tuple[DownResource, ...] = ()
     """Resources that ran before and are now down. Fence devices are not counted."""
     running: int = 0
     """How many resources still run."""
@@ -52,7 +52,7 @@ class Verdict(NamedTuple):
     """Why there is no verdict."""
     nodes: tuple[str, ...] = ()
     """The nodes that are online at the start."""
-    never: tuple[Down, ...] = ()
+    never: tuple[DownResource, ...] = ()
     """Resources that are down even with all nodes online."""
     losses: tuple[Loss, ...] = ()
     """One per node; empty if nothing runs that could be lost."""

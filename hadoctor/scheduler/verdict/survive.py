@@ -14,42 +14,56 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.language import NOTATIONS
 from hadoctor.facts import Unknown
-from hadoctor.facts.groups import pairs
+from hadoctor.facts.groups import pair_configurations
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.reasons import Question, Reasons
 from hadoctor.facts.subject import PACEMAKER, Subject
-from hadoctor.model.cib.load import NAMES, SHIPPED, first_with_schema, newest
+from hadoctor.model.cib.load import (
+    SCHEMA_NAMES,
+    SHIPPED_SCHEMAS,
+    first_release_with_schema,
+    newest_schema,
+)
 from hadoctor.model.cib.text import render
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import fencing, values
 from hadoctor.model.pacemaker.constraints import Colocation
-from hadoctor.model.pacemaker.fencing import Fencing
+from hadoctor.model.pacemaker.fencing import FencingPredictor
 from hadoctor.model.pacemaker.node_names import corosync_names
-from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
-from hadoctor.model.pacemaker.placement import readers, writers
-from hadoctor.scheduler.moves import Down, Stopped, down, moves, placed, replica, stopped, without
+from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
+from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
+from hadoctor.scheduler.moves import (
+    DownResource,
+    StoppedResources,
+    active_nodes,
+    explain_stopped,
+    find_moves,
+    find_stopped,
+    guest_node_name,
+    state_after_loss,
+)
 from hadoctor.scheduler.preview import Situation, settle
 from hadoctor.scheduler.quorum import UNKNOWN_ID, count_votes
-from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError, TooSlowError
-from hadoctor.scheduler.start import Start, lean, start
+from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError, TooSlowError
+from hadoctor.scheduler.start import InitialCib, build_initial_cib, without_monitors
 from hadoctor.scheduler.transition import Transition
 from hadoctor.scheduler.verdict import Loss, Placement, Verdict
 from hadoctor.syntax.element import Element
 from hadoctor.target import leading_release
 
 if TYPE_CHECKING:
-    from hadoctor.collect.remote.route import Route
+    from hadoctor.collect.remote.route import SshRoute
 
-LIMIT = 60.0
+TIMEOUT = 60.0
 """The timeout in seconds for one configuration."""
-TRIAL = 3.0
+SHORT_TIMEOUT = 3.0
 """The timeout in seconds for a configuration that no known release can schedule in time."""
-APART = (
+ANTI_COLOCATION_MESSAGE = (
     "colocations such as '{}' keep many resources apart, and each of them doubles the scheduler's time,"
     " also in the real cluster; utilization can keep them apart instead"
 )
-LARGE = 20
+LARGE_CLUSTER_PRIMITIVES = 20
 """From this many primitives on, an extra run for planning and parallel runs save time."""
 
 
@@ -68,38 +82,44 @@ class Configuration(NamedTuple):
     """Resources and the nodes where they run now, if the configuration comes from a node."""
 
 
-def judge(configuration: Configuration, limit: float = LIMIT, on: Route | None = None) -> Verdict:
+def simulate_losses(
+    configuration: Configuration, limit: float = TIMEOUT, on: SshRoute | None = None
+) -> Verdict:
     """Returns the verdict on a configuration.
 
     `limit` is the timeout in seconds. `on` is the route to the node whose scheduler is asked."""
     path = configuration.path
     pacemaker = configuration.pacemaker
-    simplified = lean(pacemaker.configuration, pacemaker.target)
-    initial = start(pacemaker, configuration.corosync, configuration.cib, simplified)
+    simplified = without_monitors(pacemaker.configuration, pacemaker.target)
+    initial = build_initial_cib(pacemaker, configuration.corosync, configuration.cib, simplified)
     if not initial.nodes:
         return Verdict(path, unchecked="it has no nodes")
-    slow_colocation = too_many_apart(pacemaker)
+    slow_colocation = find_slow_colocation(pacemaker)
     try:
-        with Scheduler(min(limit, TRIAL) if slow_colocation else limit, on) as scheduler:
-            return _Judge(configuration, scheduler, initial).verdict()
+        with Scheduler(min(limit, SHORT_TIMEOUT) if slow_colocation else limit, on) as scheduler:
+            return _LossSimulator(configuration, scheduler, initial).verdict()
     except SchedulerError as error:
         if slow_colocation and isinstance(error, TooSlowError):
-            return Verdict(path, unchecked=f"{error}: {APART.format(slow_colocation)}")
+            return Verdict(
+                path, unchecked=f"{error}: {ANTI_COLOCATION_MESSAGE.format(slow_colocation)}"
+            )
         return Verdict(path, unchecked=str(error))
 
 
-class _Judge:
+class _LossSimulator:
     """Runs the simulations for one configuration."""
 
-    def __init__(self, configuration: Configuration, scheduler: Scheduler, initial: Start) -> None:
+    def __init__(
+        self, configuration: Configuration, scheduler: Scheduler, initial: InitialCib
+    ) -> None:
         self.configuration = configuration
         self.pacemaker = configuration.pacemaker
         self.corosync = configuration.corosync
         self.scheduler = scheduler
         self.initial = initial
-        self.is_large = len(self.pacemaker.primitives) >= LARGE
+        self.is_large = len(self.pacemaker.primitives) >= LARGE_CLUSTER_PRIMITIVES
         self.running = [(id_, node) for id_, node in configuration.running if node in initial.nodes]
-        self.fencing = Fencing(self.pacemaker, initial.nodes)
+        self.fencing = FencingPredictor(self.pacemaker, initial.nodes)
         self.options = ("--watchdog=true",) if self.fencing.watchdog else ()
 
     def verdict(self) -> Verdict:
@@ -116,7 +136,7 @@ class _Judge:
             losses = [self._simulate_loss(node, before) for node in nodes]
         return Verdict(
             self.configuration.path,
-            f"{NAME} {version}".strip(),
+            f"{CRM_SIMULATE} {version}".strip(),
             nodes=self.initial.nodes,
             never=never_running,
             losses=tuple(losses),
@@ -135,7 +155,7 @@ class _Judge:
         series = leading_release(version)[:2]
         started = [f"--op-inject={id_}_start_0@{node}=0" for id_, node in self.running]
         for schema in self.configuration.schemas:
-            if series and schema in NAMES and first_with_schema(schema)[:2] > series:
+            if series and schema in SCHEMA_NAMES and first_release_with_schema(schema)[:2] > series:
                 continue
             try:
                 return self._settle(self.initial.cib(schema), *started)
@@ -144,7 +164,7 @@ class _Judge:
             except SchedulerError as error:
                 first_error = first_error or error
         raise first_error or SchedulerError(
-            f"{NAME} {version} is too old for schema '{self.configuration.schemas[0]}'"
+            f"{CRM_SIMULATE} {version} is too old for schema '{self.configuration.schemas[0]}'"
         )
 
     def _settle(self, cib: bytes, *event: str, options: tuple[str, ...] = ()) -> Transition:
@@ -153,9 +173,9 @@ class _Judge:
             self.scheduler, cib, *event, options=(*self.options, *options), quickly=self.is_large
         )
 
-    def _never_running(self, start: Transition) -> tuple[Down, ...]:
+    def _never_running(self, start: Transition) -> tuple[DownResource, ...]:
         """Returns the resources that do not run, or are not promoted, even with all nodes online."""
-        placement, resources = placed(start.state, self.pacemaker), self.pacemaker.resources
+        placement, resources = active_nodes(start.state, self.pacemaker), self.pacemaker.resources
         down_resources = {id_: False for id_, where in placement.items() if not where.nodes}
         for id_, where in placement.items():
             promotable = resources[id_].kind == "primitive" and resources[id_].promotable is True
@@ -164,24 +184,28 @@ class _Judge:
         return self._explain_down(down_resources, start)
 
     def _explain_down(
-        self, down_resources: Stopped, after: Transition, lost: str = "", cause: str = ""
-    ) -> tuple[Down, ...]:
+        self, down_resources: StoppedResources, after: Transition, lost: str = "", cause: str = ""
+    ) -> tuple[DownResource, ...]:
         def search(questions: Sequence[Question]) -> Reasons:
-            from hadoctor.scheduler.reasons import reasons
+            from hadoctor.scheduler.reasons import find_reasons
 
             # The other losses matter more than the reasons for this one.
             scheduler = self.scheduler.within(self.scheduler.seconds_left / 4)
-            return reasons(scheduler, Situation(self.pacemaker, after.cib), questions, lost)
+            return find_reasons(scheduler, Situation(self.pacemaker, after.cib), questions, lost)
 
-        return down(down_resources, after.state, self.pacemaker, search, cause)
+        return explain_stopped(down_resources, after.state, self.pacemaker, search, cause)
 
     def _placement(self, state: ClusterState) -> tuple[Placement, ...]:
-        hosts = {replica(resource): host for resource in state.resources for host in resource.nodes}
+        hosts = {
+            guest_node_name(resource): host
+            for resource in state.resources
+            for host in resource.nodes
+        }
 
         def on(nodes: Iterable[str]) -> tuple[str, ...]:
             return tuple(sorted({hosts.get(node, node) for node in nodes}))
 
-        placement = placed(state, self.pacemaker)
+        placement = active_nodes(state, self.pacemaker)
         return tuple(
             Placement(id_, on(active.nodes), on(active.promoted))
             for id_, active in placement.items()
@@ -190,12 +214,12 @@ class _Judge:
     # The loss of a node
 
     def _simulate_loss(self, node: str, before: Transition) -> Loss:
-        quorum = rest(node, len(self.initial.nodes), self.corosync)
+        quorum = quorum_after_loss(node, len(self.initial.nodes), self.corosync)
         notes: list[str] = []
         unfenced = self.fencing.why_not(node) if self.fencing.on and self.fencing.possible else ""
         try:
             if unfenced or len(self.initial.nodes) == 1:
-                state = without(before.state, node, self.pacemaker)
+                state = state_after_loss(before.state, node, self.pacemaker)
                 after = Transition(state, before.cib, (), frozenset(), finished=True)
             else:
                 options = () if quorum.quorate else ("--quorum=false",)
@@ -215,10 +239,10 @@ class _Judge:
             cause = "" if policy == "ignore" else no_quorum
         if not after.finished:
             notes.append("the cluster never settles: there are always new actions")
-        down_resources = stopped(before.state, after.state, self.pacemaker)
+        down_resources = find_stopped(before.state, after.state, self.pacemaker)
         return Loss(
             node,
-            moves(before.state, after.state, self.pacemaker),
+            find_moves(before.state, after.state, self.pacemaker),
             self._explain_down(down_resources, after, node, cause),
             running=self._count_running(after.state),
             fenced=node in after.fenced,
@@ -231,7 +255,7 @@ class _Judge:
         """Returns the number of running resources, without fence devices."""
         return sum(
             bool(where.nodes) and not self.pacemaker.resources[id_].is_fencing
-            for id_, where in placed(state, self.pacemaker).items()
+            for id_, where in active_nodes(state, self.pacemaker).items()
         )
 
     def _no_quorum_policy(self) -> str:
@@ -239,7 +263,7 @@ class _Judge:
         return (setting.value or "stop") if setting is not None else "stop"
 
     def _assumptions(self, before: Transition) -> Iterator[str]:
-        assumption = assumed(len(self.initial.nodes), self.corosync)
+        assumption = quorum_assumption(len(self.initial.nodes), self.corosync)
         if assumption:
             yield assumption
         if not self.fencing.on and len(self.initial.nodes) > 1:
@@ -247,7 +271,7 @@ class _Judge:
                 "a lost node is really down: without fencing that is uncertain,"
                 " and its resources may run twice"
             )
-        if self.fencing.watchdog and fencing.runs(self.pacemaker) is None:
+        if self.fencing.watchdog and fencing.is_sbd_running(self.pacemaker) is None:
             yield "SBD runs on every node"
         if self.running:
             yield "resources other than clones begin where they run now"
@@ -265,28 +289,28 @@ class _Judge:
 # Where each must stay apart from all others, every further resource doubles the number of chains: with 18,
 # a run of Pacemaker 2.1.5 or 3.0.0 takes about half a second.
 
-CHAINS_MAX = 2**18
+MAX_CHAINS = 2**18
 """With more chains, the runs of a verdict take longer than its time limit."""
 
 
-def too_many_apart(pacemaker: Pacemaker) -> str:
+def find_slow_colocation(pacemaker: Pacemaker) -> str:
     """Returns the id of a colocation that is part of too many negative chains; empty if there is none."""
     graph: dict[str, dict[str, str]] = {}
     for colocation in pacemaker.colocations:
-        for dependent, avoided in _apart(colocation):
+        for dependent, avoided in _avoiding_pairs(colocation):
             graph.setdefault(dependent, {})[avoided] = colocation.id
     chains: dict[str, int] = {}
     try:
         for id_ in TopologicalSorter(graph).static_order():
             chains[id_] = 1 + sum(chains[other] for other in graph.get(id_, ()))
-            if chains[id_] > CHAINS_MAX:
+            if chains[id_] > MAX_CHAINS:
                 return next(iter(graph[id_].values()))
     except CycleError:
         pass
     return ""
 
 
-def _apart(colocation: Colocation) -> Iterator[tuple[str, str]]:
+def _avoiding_pairs(colocation: Colocation) -> Iterator[tuple[str, str]]:
     """Yields the pairs of resources of which the first avoids the second.
 
     In a set with a negative score, each member avoids all earlier ones."""
@@ -297,7 +321,7 @@ def _apart(colocation: Colocation) -> Iterator[tuple[str, str]]:
         if resource_set.sequential and score < 0:
             names = (
                 member.name
-                for member in islice(resource_set.members("role"), CHAINS_MAX.bit_length() + 1)
+                for member in islice(resource_set.members("role"), MAX_CHAINS.bit_length() + 1)
             )
             yield from ((later, earlier) for earlier, later in combinations(names, 2))
 
@@ -305,7 +329,7 @@ def _apart(colocation: Colocation) -> Iterator[tuple[str, str]]:
 # Whether the remaining nodes have quorum after losing one, as votequorum counts.
 
 
-class Rest(NamedTuple):
+class RemainingQuorum(NamedTuple):
     """Whether the nodes that remain after a loss have quorum."""
 
     quorate: bool
@@ -313,7 +337,7 @@ class Rest(NamedTuple):
     """Their votes if those are not enough, such as `1 of 2 votes`."""
 
 
-def assumed(nodes: int, corosync: Corosync | None) -> str | None:
+def quorum_assumption(nodes: int, corosync: Corosync | None) -> str | None:
     """Returns the assumption that the verdict makes about quorum, if any."""
     if corosync is None:
         if nodes == 2:
@@ -331,13 +355,13 @@ def assumed(nodes: int, corosync: Corosync | None) -> str | None:
     return None
 
 
-def rest(lost: str, nodes: int, corosync: Corosync | None) -> Rest:
+def quorum_after_loss(lost: str, nodes: int, corosync: Corosync | None) -> RemainingQuorum:
     """Returns whether the other nodes have quorum after the loss of a node.
 
     `nodes` is the number of nodes including the lost one. It is used if corosync.conf does not list
     them."""
     if corosync is None or not corosync.votes.counted:
-        return Rest(nodes > 1)
+        return RemainingQuorum(nodes > 1)
     node = corosync_names(corosync)[0].get(lost.lower())
     total = corosync.votes.node_votes if corosync.nodes else nodes
     count = count_votes(corosync, total - (1 if node is None else node.votes), device=True)
@@ -348,8 +372,8 @@ def rest(lost: str, nodes: int, corosync: Corosync | None) -> Rest:
         *(other.nodeid or UNKNOWN_ID for other in corosync.nodes if other is not node),
     }
     if count.votes >= count.needed or (count.expected % 2 == 0 and count.tie_breaker in ids):
-        return Rest(True)
-    return Rest(False, f"{count.votes} of {count.expected} votes")
+        return RemainingQuorum(True)
+    return RemainingQuorum(False, f"{count.votes} of {count.expected} votes")
 
 
 # Predictions for all Pacemaker configurations of a run.
@@ -362,21 +386,21 @@ def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
     subjects = [subject for subject in subjects if subject.whole]
     results: list[Verdict] = []
     seen: set[str] = set()
-    for corosync, subject in pairs(subjects):
+    for corosync, subject in pair_configurations(subjects):
         if subject is None or subject.language != PACEMAKER:
             continue
-        configuration = _configuration(subject, corosync)
+        configuration = _prepare_configuration(subject, corosync)
         if isinstance(configuration, Verdict):
             results.append(configuration)
             continue
         text = render(configuration.pacemaker.configuration)
         if text not in seen:
             seen.add(text)
-            results.append(judge(configuration))
+            results.append(simulate_losses(configuration))
     return tuple(results)
 
 
-def _configuration(subject: Subject, partner: Subject | None) -> Configuration | Verdict:
+def _prepare_configuration(subject: Subject, partner: Subject | None) -> Configuration | Verdict:
     """Returns the configuration to simulate, or a verdict that says why it cannot be simulated.
 
     `partner` is the corosync.conf of the same cluster."""
@@ -392,7 +416,7 @@ def _configuration(subject: Subject, partner: Subject | None) -> Configuration |
         return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejects} it")
     if not pacemaker.whole:
         return Verdict(path, unchecked="this is only a part of a configuration")
-    if command := _needed_output(pacemaker):
+    if command := _missing_output_command(pacemaker):
         return Verdict(
             path, unchecked=f"placement depends on the nodes; add the output of {command}"
         )
@@ -402,30 +426,30 @@ def _configuration(subject: Subject, partner: Subject | None) -> Configuration |
         pacemaker,
         corosync if isinstance(corosync, Corosync) else None,
         file.cib,
-        _schemas(file),
-        tuple(_running(subject, pacemaker)),
+        _candidate_schemas(file),
+        tuple(_current_locations(subject, pacemaker)),
     )
 
 
-def _needed_output(pacemaker: Pacemaker) -> str:
+def _missing_output_command(pacemaker: Pacemaker) -> str:
     """Returns the command that shows what the scheduler needs and `pcs config` leaves out; empty if nothing
     is missing."""
-    if Hidden.CAPACITIES in pacemaker.hidden and pacemaker.property("placement-strategy"):
+    if HiddenParts.CAPACITIES in pacemaker.hidden and pacemaker.property("placement-strategy"):
         return "pcs node utilization"
-    if Hidden.NODE_ATTRIBUTES not in pacemaker.hidden:
+    if HiddenParts.NODE_ATTRIBUTES not in pacemaker.hidden:
         return ""
     names = [
-        *readers(pacemaker),
+        *attribute_readers(pacemaker),
         *(element.get("target-attribute") for element in pacemaker.elements),
     ]
-    measured = writers(pacemaker)
+    measured = ping_resources(pacemaker)
     uses_attributes = any(
         name and name not in measured and not name.startswith("#") for name in names
     )
     return "pcs node attribute" if uses_attributes else ""
 
 
-def _running(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
+def _current_locations(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
     """Yields each resource other than clones with the node where it runs now.
 
     Stickiness keeps resources where they are, which may not be where they would first start."""
@@ -435,9 +459,9 @@ def _running(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple[str, str]
             yield resource.id, resource.nodes[0]
 
 
-def _schemas(file: PacemakerFile) -> tuple[str, ...]:
+def _candidate_schemas(file: PacemakerFile) -> tuple[str, ...]:
     named = file.cib.get("validate-with") if file.cib is not None else None
     if named is not None:
         return (named,)
     # A configuration for one release may be simulated by another.
-    return tuple(dict.fromkeys([newest(file.targets.pacemaker), *SHIPPED]))
+    return tuple(dict.fromkeys([newest_schema(file.targets.pacemaker), *SHIPPED_SCHEMAS]))

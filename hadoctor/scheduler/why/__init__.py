@@ -11,66 +11,70 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState, NodeState, plain
-from hadoctor.facts.reasons import NOT_SEARCHED, Explanation, Question
+from hadoctor.facts.reasons import NOT_SEARCHED, DownExplainer, Question
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed, quoted
-from hadoctor.scheduler.graph import at_rest
-from hadoctor.scheduler.simulate import NAME
-from hadoctor.scheduler.transition import Planned
+from hadoctor.scheduler.graph import idle_outcome
+from hadoctor.scheduler.simulate import CRM_SIMULATE
+from hadoctor.scheduler.transition import SummaryEntry
 from hadoctor.scheduler.why.answer import (
     Aim,
-    Answer,
+    ExplainedClaim,
     Goal,
-    Topic,
-    available,
-    distances,
+    WhyAnswer,
+    constraint_distances,
+    describe_placement,
+    is_available,
+    is_placed,
+    is_reached,
     nodes_of,
-    placed,
     primitive_ids,
-    reached,
-    where,
 )
-from hadoctor.scheduler.why.obstacles.history import Failed, history
+from hadoctor.scheduler.why.obstacles.history import ResourceFailure, history_obstacles
 from hadoctor.scheduler.why.search import Search
 
-COMPARED = 3
+MAX_COMPARED = 3
 """How many other nodes are explained for a running resource, or how many resources for an idle node."""
-NOTES = 6
-_CAUSES = {"resource definition change": "its parameters have changed since it started"}
-_TROUBLES = {
+MAX_NOTES = 6
+_CAUSE_TEXTS = {"resource definition change": "its parameters have changed since it started"}
+_NODE_STATE_TEXTS = {
     "fencing": "is about to be fenced",
     "unclean": "has to be fenced, but the cluster cannot do that",
     "maintenance": "is not managed",
 }
-Asked = Sequence[tuple[str, Goal]]
+ClaimsAndGoals = Sequence[tuple[str, Goal]]
 """Pairs of a claim and a goal. The reasons why the goal fails explain the claim."""
 
 
-def question_about_resource(search: Search, name: str, not_on: str = "") -> Answer:
+def explain_resource(search: Search, name: str, not_on: str = "") -> WhyAnswer:
     resource = search.cluster.pacemaker.resources[name]
     question = _ResourceQuestion(search, resource)
     return question.explain_on(not_on) if not_on else question.explain()
 
 
-def _answer(search: Search, head: Answer, goals: Asked = (), *, remedies: bool = True) -> Answer:
+def _complete_answer(
+    search: Search, head: WhyAnswer, goals: ClaimsAndGoals = (), *, remedies: bool = True
+) -> WhyAnswer:
     """Returns `head` with a topic for each goal that is not met, and with the details of the search."""
-    explained = (Topic(claim, search.explain(goal, remedies=remedies)) for claim, goal in goals)
+    explained = (
+        ExplainedClaim(claim, search.explain(goal, remedies=remedies)) for claim, goal in goals
+    )
     topics = tuple(topic for topic in explained if not topic.explanation.met)
     simulator = search.simulator
-    program = f"{NAME} {simulator.version}".strip()
+    program = f"{CRM_SIMULATE} {simulator.version}".strip()
     return head._replace(
         topics=topics, assumed=simulator.assumed, scheduler=program, runs=simulator.runs
     )
 
 
-def _planned(entry: Planned) -> str:
+def _format_planned(entry: SummaryEntry) -> str:
     resource = f"'{entry.resource}' " if entry.resource else ""
     place = f"from {entry.node} to {entry.destination}" if entry.destination else f"on {entry.node}"
     action = f"{entry.task} {resource}{place if resource else entry.node}"
-    cause = f": {_CAUSES.get(entry.cause, entry.cause)}" if entry.cause else ""
+    cause = f": {_CAUSE_TEXTS.get(entry.cause, entry.cause)}" if entry.cause else ""
     return f"the scheduler {'cannot' if entry.blocked else 'plans to'} {action}{cause}"
 
 
@@ -82,21 +86,23 @@ class _ResourceQuestion:
         self.pacemaker, self.outcome = search.cluster.pacemaker, search.cluster.outcome
         self.primitive_ids = set(primitive_ids(resource))
         self.promotable = any(primitive.promotable for primitive in resource.primitives())
-        self.state_text = f"{self.name} {where(resource, self.outcome.now)}"
+        self.state_text = f"{self.name} {describe_placement(resource, self.outcome.now)}"
 
     def goal(self, aim: Aim, node: str = "") -> Goal:
         return Goal(aim, self.resource.id, node)
 
     def holds_now(self, aim: Aim, node: str = "") -> bool:
         """Returns whether the resource has this role, and runs on this node, before the next transition."""
-        return placed(self.goal(aim, node), self.pacemaker, self.outcome.now)
+        return is_placed(self.goal(aim, node), self.pacemaker, self.outcome.now)
 
-    def answer(self, state: str, text: str, *goals: tuple[str, Goal], well: bool = False) -> Answer:
-        head = Answer(self.resource.id, "resource", state, text, well)
-        answer = _answer(self.search, head, goals, remedies=not (well and goals[1:]))
+    def answer(
+        self, state: str, text: str, *goals: tuple[str, Goal], well: bool = False
+    ) -> WhyAnswer:
+        head = WhyAnswer(self.resource.id, "resource", state, text, well)
+        answer = _complete_answer(self.search, head, goals, remedies=not (well and goals[1:]))
         explained = any(topic.explanation.reasons for topic in answer.topics)
         notes = () if well else tuple(dict.fromkeys(self._notes(explained=explained)))
-        return answer._replace(notes=notes[:NOTES])
+        return answer._replace(notes=notes[:MAX_NOTES])
 
     def _notes(self, *, explained: bool) -> Iterator[str]:
         """Yields the scheduler's own plans and the failures. If the search has found reasons, it yields
@@ -104,17 +110,21 @@ class _ResourceQuestion:
         planned, goal = self.outcome.planned, self.goal(Aim.RUNS)
         for entry in planned:
             if entry.task == "fence" and (not explained or entry.node in self._active_nodes()):
-                yield _planned(entry)
+                yield _format_planned(entry)
         if explained:
             return
-        for obstacle in history(self.search.cluster, goal):
-            if isinstance(obstacle, Failed) and self.primitive_ids.intersection(obstacle.resources):
+        for obstacle in history_obstacles(self.search.cluster, goal):
+            if isinstance(obstacle, ResourceFailure) and self.primitive_ids.intersection(
+                obstacle.resources
+            ):
                 fact = obstacle.fact()
                 yield "; ".join((fact.text, *fact.details))
-        yield from (_planned(entry) for entry in planned if entry.resource in self.primitive_ids)
-        related = distances(self.pacemaker, goal)
+        yield from (
+            _format_planned(entry) for entry in planned if entry.resource in self.primitive_ids
+        )
+        related = constraint_distances(self.pacemaker, goal)
         others = (entry for entry in planned if entry.resource in related and entry.task != "start")
-        yield from map(_planned, sorted(others, key=lambda entry: related[entry.resource]))
+        yield from map(_format_planned, sorted(others, key=lambda entry: related[entry.resource]))
 
     def _active_nodes(self, *, failed: bool = False) -> list[str]:
         """Returns the nodes where the resource is active; with `failed`, only where it has failed."""
@@ -127,7 +137,7 @@ class _ResourceQuestion:
             {node for state in states if state.failed or not failed for node in state.nodes}
         )
 
-    def explain_on(self, node: str) -> Answer:
+    def explain_on(self, node: str) -> WhyAnswer:
         """Returns why the resource does not run, or is not promoted, on a node."""
         aim = Aim.PROMOTED if self.promotable and self.holds_now(Aim.RUNS, node) else Aim.RUNS
         if self.holds_now(aim, node):
@@ -137,7 +147,7 @@ class _ResourceQuestion:
         answer = self.answer("elsewhere", self.state_text, (claim, self.goal(aim, node)))
         return answer if answer.topics else answer._replace(text=f"{claim} yet, but is about to be")
 
-    def explain(self, *, compare: bool = True) -> Answer:
+    def explain(self, *, compare: bool = True) -> WhyAnswer:
         """Returns the state of the resource with its reasons. With `compare`, it also explains other
         nodes."""
         if not self.holds_now(Aim.RUNS):
@@ -164,9 +174,9 @@ class _ResourceQuestion:
 
     def _holds_afterwards(self, aim: Aim, node: str = "") -> bool:
         """Returns whether the goal holds after the next transition."""
-        return reached(self.goal(aim, node), self.pacemaker, self.outcome)
+        return is_reached(self.goal(aim, node), self.pacemaker, self.outcome)
 
-    def _explain_stopped(self) -> Answer:
+    def _explain_stopped(self) -> WhyAnswer:
         state, text, claim = "stopped", f"{self.name} is stopped", ""
         states = [
             resource
@@ -196,7 +206,7 @@ class _ResourceQuestion:
         settled = self.search.simulator.outcome((), settled=True)
         text += f"; it is about to start on {listed(nodes_of(self.resource, settled.after))}"
         text += "".join(
-            f", if {assumption}" for assumption in self.search.simulator.relied_on(settled)
+            f", if {assumption}" for assumption in self.search.simulator.assumptions_for(settled)
         )
         return answer._replace(state="starting", text=text, notes=(*self._delays(), *answer.notes))
 
@@ -208,7 +218,7 @@ class _ResourceQuestion:
         if delay and values.interval(delay.value or "", self.pacemaker.target):
             yield f"the cluster waits for transition-delay={delay.value} before it acts"
 
-    def _explain_unpromoted(self) -> Answer:
+    def _explain_unpromoted(self) -> WhyAnswer:
         predicate = "is about to be demoted" if self.holds_now(Aim.PROMOTED) else "is not promoted"
         answer = self.answer(
             "unpromoted", self.state_text, (f"{self.name} {predicate}", self.goal(Aim.PROMOTED))
@@ -216,7 +226,7 @@ class _ResourceQuestion:
         text = f"{self.state_text}, and is about to be promoted"
         return answer if answer.topics else answer._replace(state="promoting", text=text)
 
-    def _explain_change(self) -> Answer | None:
+    def _explain_change(self) -> WhyAnswer | None:
         """Returns the answer for a resource that is about to move or restart, or None."""
         for aim in (Aim.RUNS, *[Aim.PROMOTED] * self.promotable):
             before, after = (
@@ -236,11 +246,13 @@ class _ResourceQuestion:
         answer = self.answer("restarting", self.state_text, (claim, self.goal(Aim.UNDISTURBED)))
         # The search cannot undo a changed parameter, but the scheduler names it.
         if any(topic.explanation.reasons for topic in answer.topics):
-            return answer._replace(notes=tuple(dict.fromkeys(self._notes(explained=False)))[:NOTES])
+            return answer._replace(
+                notes=tuple(dict.fromkeys(self._notes(explained=False)))[:MAX_NOTES]
+            )
         how = "an instance is about to stop or" if self.resource.clone else "is about to"
         return answer._replace(text=f"{self.state_text}, but {how} restart", topics=())
 
-    def _explain_running(self, *, compare: bool) -> Answer:
+    def _explain_running(self, *, compare: bool) -> WhyAnswer:
         needs_cluster_node = any(
             primitive.is_fencing or remote_name(primitive)
             for primitive in self.resource.primitives()
@@ -254,28 +266,28 @@ class _ResourceQuestion:
             elif self.promotable and not self.holds_now(Aim.PROMOTED, node):
                 goals.append((f"it is not promoted on {node}", self.goal(Aim.PROMOTED, node)))
         state = "promoted" if self.promotable else "running"
-        answer = self.answer(state, self.state_text, *goals[:COMPARED], well=True)
+        answer = self.answer(state, self.state_text, *goals[:MAX_COMPARED], well=True)
         command = sh("hadoctor why {} --not-on NODE", self.resource.id)
         return answer._replace(
             notes=(f"for one node, with commands: {command}",) * (len(goals) > 1)
         )
 
 
-def question_about_node(search: Search, name: str) -> Answer:
+def explain_node(search: Search, name: str) -> WhyAnswer:
     cluster = search.cluster
     node = next((node for node in cluster.outcome.state.nodes if node.name == name), None)
     if node is None:
         text = f"{name} is in the CIB, but the scheduler does not use it as a node"
-        return _answer(search, Answer(name, "node", "unknown", text, False))
+        return _complete_answer(search, WhyAnswer(name, "node", "unknown", text, False))
     notes = [
-        _planned(entry)
+        _format_planned(entry)
         for entry in cluster.outcome.planned
         if entry.node == name and not entry.resource
     ]
     goal = Goal(Aim.AVAILABLE, "", name)
-    if not reached(goal, cluster.pacemaker, cluster.outcome):
-        state = "fencing" if name in cluster.outcome.fenced else trouble(node)
-        text = f"{name} {_TROUBLES.get(state, 'cannot run resources')}"
+    if not is_reached(goal, cluster.pacemaker, cluster.outcome):
+        state = "fencing" if name in cluster.outcome.fenced else unavailable_state(node)
+        text = f"{name} {_NODE_STATE_TEXTS.get(state, 'cannot run resources')}"
         claim = text
         connection = next(
             (
@@ -288,9 +300,9 @@ def question_about_node(search: Search, name: str) -> Answer:
         if connection and not node.online:
             goal, claim = Goal(Aim.RUNS, connection.id), f"'{connection.id}' does not run"
             needed = cluster.describe_resource(connection.id)
-            text = f"the remote node {name} is {trouble(node)}; it needs {needed}"
-        return _answer(
-            search, Answer(name, "node", state, text, False, tuple(notes)), [(claim, goal)]
+            text = f"the remote node {name} is {unavailable_state(node)}; it needs {needed}"
+        return _complete_answer(
+            search, WhyAnswer(name, "node", state, text, False, tuple(notes)), [(claim, goal)]
         )
     tops = [
         top
@@ -299,24 +311,29 @@ def question_about_node(search: Search, name: str) -> Answer:
     ]
     if running := [top.id for top in tops if name in nodes_of(top, cluster.outcome.now)]:
         text = f"{name} is online and runs {quoted(running, 8)}"
-        return _answer(search, Answer(name, "node", "online", text, True, tuple(notes)))
+        return _complete_answer(search, WhyAnswer(name, "node", "online", text, True, tuple(notes)))
     others = [top for top in tops if node.type != "remote" or not any(map(remote_name, top.walk()))]
     others.sort(key=lambda top: not nodes_of(top, cluster.outcome.now))
     goals = [(f"'{top.id}' is not there", Goal(Aim.RUNS, top.id, name)) for top in others]
     notes += [
-        _planned(entry)
+        _format_planned(entry)
         for entry in cluster.outcome.planned
         if name in (entry.destination, entry.node)
     ]
     if goals[1:]:
         notes.append(sh("for one resource, with commands: hadoctor why RESOURCE --not-on {}", name))
-    head = Answer(
-        name, "node", "idle", f"{name} is online, but runs no service", True, tuple(notes[-NOTES:])
+    head = WhyAnswer(
+        name,
+        "node",
+        "idle",
+        f"{name} is online, but runs no service",
+        True,
+        tuple(notes[-MAX_NOTES:]),
     )
-    return _answer(search, head, goals[:COMPARED], remedies=not goals[1:])
+    return _complete_answer(search, head, goals[:MAX_COMPARED], remedies=not goals[1:])
 
 
-def trouble(node: NodeState) -> str:
+def unavailable_state(node: NodeState) -> str:
     """Returns one word for the state of a node that is not available."""
     states = {
         "unclean": node.unclean,
@@ -332,27 +349,29 @@ def trouble(node: NodeState) -> str:
 # Answers without the scheduler: only the state, and the reasons that are certain.
 
 
-def _notes(error: str) -> tuple[str, ...]:
+def _fallback_notes(error: str) -> tuple[str, ...]:
     return (f"the scheduler was not asked, so reasons may be missing: {error}",)
 
 
-def fallback_about_resource(
+def explain_resource_without_scheduler(
     pacemaker: Pacemaker, state: ClusterState, name: str, not_on: str, error: str
-) -> Answer:
-    resource, placement = pacemaker.resources[name], at_rest(state).now
-    text, word = f"'{name}' {where(resource, placement)}", "running"
+) -> WhyAnswer:
+    resource, placement = pacemaker.resources[name], idle_outcome(state).now
+    text, word = f"'{name}' {describe_placement(resource, placement)}", "running"
     down = [Question(id_) for id_ in primitive_ids(resource) if id_ not in placement]
     if down:
         word = "stopped"
-    elif not placed(Goal(Aim.RUNS, name, not_on), pacemaker, placement):
+    elif not is_placed(Goal(Aim.RUNS, name, not_on), pacemaker, placement):
         text, word = f"{text}; no reason found why it is not on {not_on}", "elsewhere"
     elif resource.promotable:
         word = (
-            "promoted" if placed(Goal(Aim.PROMOTED, name), pacemaker, placement) else "unpromoted"
+            "promoted"
+            if is_placed(Goal(Aim.PROMOTED, name), pacemaker, placement)
+            else "unpromoted"
         )
         down = [Question(primitive_ids(resource)[0], promoted=True)] * (word == "unpromoted")
     if down:
-        text += f": {Explanation(pacemaker, state, NOT_SEARCHED).why(down[0])}"
+        text += f": {DownExplainer(pacemaker, state, NOT_SEARCHED).why(down[0])}"
     failures = (
         f"the {failure.task} of '{failure.resource}' failed on {failure.node}"
         f" ({failure.meaning or failure.status})"
@@ -360,12 +379,19 @@ def fallback_about_resource(
         if plain(failure.resource) in primitive_ids(resource)
     )
     well = word in ("running", "promoted")
-    return Answer(name, "resource", word, text, well, (*failures, *_notes(error)))
+    return WhyAnswer(name, "resource", word, text, well, (*failures, *_fallback_notes(error)))
 
 
-def fallback_about_node(state: ClusterState, name: str, error: str) -> Answer:
+def explain_node_without_scheduler(state: ClusterState, name: str, error: str) -> WhyAnswer:
     node = next((node for node in state.nodes if node.name == name), None)
-    word = "unknown" if node is None else "online" if available(node) else trouble(node)
-    return Answer(
-        name, "node", word, f"the state of {name} is: {word}", word == "online", _notes(error)
+    word = (
+        "unknown" if node is None else "online" if is_available(node) else unavailable_state(node)
+    )
+    return WhyAnswer(
+        name,
+        "node",
+        word,
+        f"the state of {name} is: {word}",
+        word == "online",
+        _fallback_notes(error),
     )

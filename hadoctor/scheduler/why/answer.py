@@ -14,7 +14,7 @@ from hadoctor.model.pacemaker.node_names import is_connection, remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed, quoted
-from hadoctor.scheduler.graph import Outcome, Places
+from hadoctor.scheduler.graph import NodesByResource, TransitionOutcome
 from hadoctor.source import Span
 
 
@@ -39,7 +39,7 @@ class Goal(NamedTuple):
     """Empty for any node."""
 
 
-class Kind(IntEnum):
+class FactKind(IntEnum):
     """The kinds of facts. A remedy prefers to change the earlier kinds."""
 
     FAILURE = auto()
@@ -74,11 +74,11 @@ class Kind(IntEnum):
     def is_link(self) -> bool:
         """Returns whether the fact only ties a resource to something else. Such a fact is usually
         intended."""
-        return self >= Kind.NEEDS_TICKET
+        return self >= FactKind.NEEDS_TICKET
 
 
 class Fact(NamedTuple):
-    kind: Kind
+    kind: FactKind
     text: str
     """A whole clause: `beta is in standby`."""
     at: Span | None = None
@@ -90,7 +90,7 @@ class Fact(NamedTuple):
     details: tuple[str, ...] = ()
 
 
-class Reason(NamedTuple):
+class FactChain(NamedTuple):
     """Facts that defeat a goal together, whatever else is changed. The chain begins at the resource."""
 
     summary: str
@@ -98,7 +98,7 @@ class Reason(NamedTuple):
     facts: tuple[Fact, ...]
 
 
-class Step(NamedTuple):
+class RemedyStep(NamedTuple):
     text: str
     commands: tuple[Command, ...] = ()
     """Empty if no command can do it, e.g. repair a network."""
@@ -107,7 +107,7 @@ class Step(NamedTuple):
 class Remedy(NamedTuple):
     """Steps that together reach a goal in a simulation."""
 
-    steps: tuple[Step, ...]
+    steps: tuple[RemedyStep, ...]
     result: str
     """`'web' runs on alpha`"""
     effects: tuple[str, ...] = ()
@@ -115,11 +115,11 @@ class Remedy(NamedTuple):
     assumed: tuple[str, ...] = ()
 
 
-class Explanation(NamedTuple):
+class GoalExplanation(NamedTuple):
     goal: Goal
     met: bool
     """Whether the cluster reaches the goal by itself."""
-    reasons: tuple[Reason, ...] = ()
+    reasons: tuple[FactChain, ...] = ()
     """Each reason is enough to defeat the goal. Empty if none was found."""
     remedies: tuple[Remedy, ...] = ()
     """Each remedy is enough to reach the goal; the best comes first."""
@@ -127,13 +127,13 @@ class Explanation(NamedTuple):
     """Why the search ended early, so that there may be more reasons."""
 
 
-class Topic(NamedTuple):
+class ExplainedClaim(NamedTuple):
     claim: str
     """What is explained: `'web' is stopped`."""
-    explanation: Explanation
+    explanation: GoalExplanation
 
 
-class Answer(NamedTuple):
+class WhyAnswer(NamedTuple):
     """The answer of `hadoctor why` for one resource or node."""
 
     name: str
@@ -146,7 +146,7 @@ class Answer(NamedTuple):
     """Whether the resource or node is as it should be, or where the user expects it."""
     notes: tuple[str, ...] = ()
     """What the scheduler plans, and what was left out."""
-    topics: tuple[Topic, ...] = ()
+    topics: tuple[ExplainedClaim, ...] = ()
     assumed: tuple[str, ...] = ()
     scheduler: str = ""
     """`crm_simulate 2.1.5`; empty if the answer is not from the scheduler."""
@@ -155,12 +155,18 @@ class Answer(NamedTuple):
 
 # How resources are related, and how the facts of a reason lead from one to the next.
 
-FAR = 10**6
-_EVERYWHERE = (Kind.SETTING, Kind.PROPERTY, Kind.QUORUM, Kind.NO_FENCE_DEVICE, Kind.TICKET)
+UNRELATED_DISTANCE = 10**6
+_CLUSTER_WIDE_KINDS = (
+    FactKind.SETTING,
+    FactKind.PROPERTY,
+    FactKind.QUORUM,
+    FactKind.NO_FENCE_DEVICE,
+    FactKind.TICKET,
+)
 """The kinds of facts that apply to all nodes alike."""
 
 
-def distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
+def constraint_distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
     """Returns the number of constraints between the goal's resource and each related one, the closest
     first.
 
@@ -196,13 +202,16 @@ def distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
     return distance_by_id
 
 
-def reason(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Reason:
+def build_reason(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> FactChain:
     """Returns the reason that the facts make up. `facts` must have the closest fact first."""
     ordered = sorted(facts, key=lambda fact: (not fact.kind.is_link, not fact.resources))
-    return Reason(_summary(goal, facts), tuple(dict.fromkeys(_linked(pacemaker, goal, ordered))))
+    return FactChain(
+        _summarize_facts(goal, facts),
+        tuple(dict.fromkeys(_with_implicit_links(pacemaker, goal, ordered))),
+    )
 
 
-def _linked(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Iterator[Fact]:
+def _with_implicit_links(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Iterator[Fact]:
     """Yields the facts, and the links that no constraint states: the order in a group, and the resource of
     a remote node."""
     known = [resource for resource in [pacemaker.resources.get(goal.resource)] if resource]
@@ -214,12 +223,12 @@ def _linked(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Iterator
         if relatives and not any(
             earlier in later.lineage or later in earlier.lineage for earlier, later in relatives
         ):
-            yield _in_group(*relatives[0])
+            yield _group_fact(*relatives[0])
         for resource in () if relatives else named:
             if node := remote_name(resource):
                 what = "its connection" if is_connection(resource) else "its virtual machine"
                 text = f"the remote node {node} needs {what}, the resource '{resource.id}'"
-                yield Fact(Kind.CONNECTION, text, resource.span, (resource.id,), node)
+                yield Fact(FactKind.CONNECTION, text, resource.span, (resource.id,), node)
         known += (
             named
             if fact.kind.is_link
@@ -228,26 +237,26 @@ def _linked(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Iterator
         yield fact
 
 
-def _in_group(known: Resource, other: Resource) -> Fact:
+def _group_fact(known: Resource, other: Resource) -> Fact:
     group = other.parent or other
     members = [child.id for child in group.children]
     after = known.id in members and members.index(known.id) > members.index(other.id)
     text = (
         f"group '{group.id}': '{known.id}' {'starts after' if after else 'runs with'} '{other.id}'"
     )
-    return Fact(Kind.GROUP, text, group.span, (known.id, other.id), id=group.id)
+    return Fact(FactKind.GROUP, text, group.span, (known.id, other.id), id=group.id)
 
 
-def _summary(goal: Goal, facts: Sequence[Fact]) -> str:
+def _summarize_facts(goal: Goal, facts: Sequence[Fact]) -> str:
     causes = [fact for fact in facts if not fact.kind.is_link]
     if not causes:
         kind = "constraints" if facts[1:] else "constraint"
         return f"of the {kind} {quoted([fact.id for fact in facts])}"
-    if not causes[1:] or goal.node or any(cause.kind in _EVERYWHERE for cause in causes):
+    if not causes[1:] or goal.node or any(cause.kind in _CLUSTER_WIDE_KINDS for cause in causes):
         return listed((cause.text for cause in causes), 2)
     ids = {id_ for cause in causes for id_ in cause.resources}
     name = f"'{ids.pop()}'" if len(ids) == 1 and facts != causes else "it"
-    if goal.aim is Aim.PROMOTED or any(cause.kind is Kind.PROMOTION_SCORE for cause in causes):
+    if goal.aim is Aim.PROMOTED or any(cause.kind is FactKind.PROMOTION_SCORE for cause in causes):
         return f"no node is left on which {name} can be promoted"
     return f"no node is left for {name}"
 
@@ -260,7 +269,9 @@ def primitive_ids(resource: Resource) -> list[str]:
     return [primitive.id for primitive in resource.primitives()] or [resource.id]
 
 
-def nodes_of(resource: Resource, placement: Places, *, promoted: bool = False) -> list[str]:
+def nodes_of(
+    resource: Resource, placement: NodesByResource, *, promoted: bool = False
+) -> list[str]:
     """Returns the nodes on which any part of the resource runs, or is promoted."""
     instances = (placement.get(id_, {}).items() for id_ in primitive_ids(resource))
     return sorted(
@@ -268,7 +279,7 @@ def nodes_of(resource: Resource, placement: Places, *, promoted: bool = False) -
     )
 
 
-def where(resource: Resource, placement: Places) -> str:
+def describe_placement(resource: Resource, placement: NodesByResource) -> str:
     """Returns the state of a resource as a predicate, such as `runs on alpha` or `is stopped`."""
     nodes, promoted = nodes_of(resource, placement), nodes_of(resource, placement, promoted=True)
     others = [node for node in nodes if node not in promoted]
@@ -280,11 +291,11 @@ def where(resource: Resource, placement: Places) -> str:
     return f"{partly}runs {'unpromoted ' if resource.promotable else ''}on {listed(others)}"
 
 
-def available(node: NodeState) -> bool:
+def is_available(node: NodeState) -> bool:
     return node.steady and not (node.standby or node.maintenance or node.health == "red")
 
 
-def placed(goal: Goal, pacemaker: Pacemaker, placement: Places) -> bool:
+def is_placed(goal: Goal, pacemaker: Pacemaker, placement: NodesByResource) -> bool:
     """Returns whether the resource has the role and the node of the goal."""
     promoted = goal.aim is Aim.PROMOTED
     matches = (
@@ -297,10 +308,10 @@ def placed(goal: Goal, pacemaker: Pacemaker, placement: Places) -> bool:
     return any(matches) if promoted else all(matches)
 
 
-def reached(goal: Goal, pacemaker: Pacemaker, outcome: Outcome) -> bool:
+def is_reached(goal: Goal, pacemaker: Pacemaker, outcome: TransitionOutcome) -> bool:
     """Returns whether the goal holds after the transition."""
     if goal.aim is Aim.AVAILABLE:
-        usable = (node.name for node in outcome.state.nodes if available(node))
+        usable = (node.name for node in outcome.state.nodes if is_available(node))
         return goal.node in usable and goal.node not in outcome.fenced
     ids = set(primitive_ids(pacemaker.resources[goal.resource]))
     if goal.aim is Aim.MANAGED:
@@ -311,4 +322,4 @@ def reached(goal: Goal, pacemaker: Pacemaker, outcome: Outcome) -> bool:
         )
     if goal.aim is Aim.UNDISTURBED and not ids.isdisjoint(outcome.stopping):
         return False
-    return placed(goal, pacemaker, outcome.after)
+    return is_placed(goal, pacemaker, outcome.after)

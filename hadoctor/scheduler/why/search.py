@@ -13,34 +13,34 @@ from itertools import islice
 from xml.etree.ElementTree import ParseError, fromstring, tostring
 
 from hadoctor.facts.node.shell import Shell
-from hadoctor.model.cib.load import NAMES, first_with_schema, number
+from hadoctor.model.cib.load import SCHEMA_NAMES, first_release_with_schema, schema_version
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed, quoted
-from hadoctor.scheduler.graph import Outcome, at_rest, foresee
-from hadoctor.scheduler.preview import Situation, settle, smallest
-from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
+from hadoctor.scheduler.graph import TransitionOutcome, idle_outcome, predict_transition
+from hadoctor.scheduler.preview import Situation, minimal_subset, settle
+from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.start import FEATURE_SET
 from hadoctor.scheduler.why import answer
 from hadoctor.scheduler.why.answer import (
     Aim,
-    Explanation,
+    FactKind,
     Goal,
-    Kind,
+    GoalExplanation,
     Remedy,
+    describe_placement,
+    is_reached,
     nodes_of,
-    reached,
-    where,
 )
-from hadoctor.scheduler.why.obstacles import Draft, Edit, Obstacle, Scene, Way
-from hadoctor.scheduler.why.obstacles.history import assume_scores, history
-from hadoctor.scheduler.why.obstacles.locations import locations
-from hadoctor.scheduler.why.obstacles.nodes import nodes
-from hadoctor.scheduler.why.obstacles.settings import dependencies, settings
+from hadoctor.scheduler.why.obstacles import CibDraft, CibEdit, ClusterView, Obstacle, RemedyOption
+from hadoctor.scheduler.why.obstacles.history import assume_scores, history_obstacles
+from hadoctor.scheduler.why.obstacles.locations import location_obstacles
+from hadoctor.scheduler.why.obstacles.nodes import node_obstacles
+from hadoctor.scheduler.why.obstacles.settings import dependency_obstacles, setting_obstacles
 from hadoctor.target import leading_release
 
-RUNS = 200
-REMEDIES = 3
-VARIANTS = 6
+MAX_RUNS = 200
+MAX_REMEDIES = 3
+MAX_VARIANTS = 6
 """The maximum number of variants that are tried for one remedy, e.g. on different nodes."""
 
 
@@ -50,23 +50,27 @@ class Search:
     Raises SchedulerError if the scheduler cannot read the CIB."""
 
     def __init__(
-        self, scheduler: Scheduler, situation: Situation, shell: Shell = Shell.CRM, runs: int = RUNS
+        self,
+        scheduler: Scheduler,
+        situation: Situation,
+        shell: Shell = Shell.CRM,
+        runs: int = MAX_RUNS,
     ) -> None:
-        self.simulator = Trials(scheduler, situation, shell, runs)
+        self.simulator = CibSimulator(scheduler, situation, shell, runs)
         self.cluster = self.simulator.cluster
 
-    def explain(self, goal: Goal, *, remedies: bool = True) -> Explanation:
+    def explain(self, goal: Goal, *, remedies: bool = True) -> GoalExplanation:
         """Returns the reasons and remedies for a goal. At a limit, it returns what has been confirmed so
         far."""
-        case, limit = _Case(self.simulator, goal), ""
+        case, limit = _GoalSearch(self.simulator, goal), ""
         confirmed: list[Remedy] = []
         try:
             if case.is_met():
-                return Explanation(goal, met=True)
+                return GoalExplanation(goal, met=True)
             case.find_reasons()
             if remedies and case.reasons and not case.is_lasting():
                 case.find_reasons()
-            for remedy in islice(case.remedies(), REMEDIES if remedies else 0):
+            for remedy in islice(case.remedies(), MAX_REMEDIES if remedies else 0):
                 confirmed.append(remedy)  # noqa: PERF402 - kept if the next one hits the limit
         except SchedulerError as error:
             limit = str(error)
@@ -77,27 +81,28 @@ class Search:
         relevant = [
             facts
             for facts in all_facts
-            if any(fact.kind is not Kind.NO_PREFERENCE for fact in facts)
+            if any(fact.kind is not FactKind.NO_PREFERENCE for fact in facts)
         ]
         reasons = (
-            answer.reason(self.cluster.pacemaker, goal, facts) for facts in relevant or all_facts
+            answer.build_reason(self.cluster.pacemaker, goal, facts)
+            for facts in relevant or all_facts
         )
-        return Explanation(goal, False, tuple(reasons), tuple(confirmed), limit)
+        return GoalExplanation(goal, False, tuple(reasons), tuple(confirmed), limit)
 
 
-class _Case:
+class _GoalSearch:
     """The search for one goal."""
 
-    def __init__(self, simulator: Trials, goal: Goal) -> None:
+    def __init__(self, simulator: CibSimulator, goal: Goal) -> None:
         self.simulator, self.goal, self.pacemaker = simulator, goal, simulator.cluster.pacemaker
         self.settled = False
         self.reasons: dict[Obstacle, list[Obstacle]] = {}
         """Maps the obstacle of each reason that is best removed to all obstacles of that reason."""
 
-    def holds(self, edits: Sequence[Edit], *, settled: bool = False) -> bool:
+    def holds(self, edits: Sequence[CibEdit], *, settled: bool = False) -> bool:
         """Returns whether the goal is reached after the edits."""
         outcome = self.simulator.outcome(edits, settled=settled or self.settled)
-        return reached(self.goal, self.pacemaker, outcome)
+        return is_reached(self.goal, self.pacemaker, outcome)
 
     def holds_without(self, obstacles: Sequence[Obstacle]) -> bool:
         """Returns whether the goal is reached with these obstacles lifted."""
@@ -127,7 +132,7 @@ class _Case:
         remaining = self._suspects()
         self.reasons = {} if remaining else self.reasons
         # Among equal nodes, anything can tip the balance; that would not be a useful reason.
-        tie = [obstacle for obstacle in remaining if obstacle.kind is Kind.NO_PREFERENCE]
+        tie = [obstacle for obstacle in remaining if obstacle.kind is FactKind.NO_PREFERENCE]
         remaining = tie if tie and self.holds_without(tie) else remaining
         lifted: list[Obstacle] = []
 
@@ -138,7 +143,7 @@ class _Case:
             )
 
         while remaining and not self.holds_without(lifted):
-            minimal = smallest(remaining, defeat)
+            minimal = minimal_subset(remaining, defeat)
             chosen = min(minimal, key=lambda obstacle: obstacle.kind)
             self.reasons[chosen] = minimal
             lifted.append(chosen)
@@ -152,22 +157,31 @@ class _Case:
         """Returns obstacles without which the goal is reached, the closest first; empty if there is no such
         set."""
         cluster, goal = self.simulator.cluster, self.goal
-        distances = answer.distances(self.pacemaker, goal)
+        distances = answer.constraint_distances(self.pacemaker, goal)
 
         def distance(obstacle: Obstacle) -> float:
-            if obstacle.kind is Kind.FAILURE and obstacle.node == goal.node and not goal.resource:
+            if (
+                obstacle.kind is FactKind.FAILURE
+                and obstacle.node == goal.node
+                and not goal.resource
+            ):
                 return 0
-            return min((distances.get(id_, answer.FAR) for id_ in obstacle.resources), default=0.5)
+            return min(
+                (distances.get(id_, answer.UNRELATED_DISTANCE) for id_ in obstacle.resources),
+                default=0.5,
+            )
 
         obstacles = [
-            *history(cluster, goal),
-            *settings(cluster, goal),
-            *nodes(cluster, [*distances]),
-            *locations(cluster, goal),
-            *dependencies(cluster),
+            *history_obstacles(cluster, goal),
+            *setting_obstacles(cluster, goal),
+            *node_obstacles(cluster, [*distances]),
+            *location_obstacles(cluster, goal),
+            *dependency_obstacles(cluster),
         ]
         obstacles.sort(key=lambda obstacle: (distance(obstacle), obstacle.kind))
-        related = [obstacle for obstacle in obstacles if distance(obstacle) < answer.FAR]
+        related = [
+            obstacle for obstacle in obstacles if distance(obstacle) < answer.UNRELATED_DISTANCE
+        ]
         # A resource that is freed can take the place of another one.
         causes = [
             obstacle for obstacle in related if distance(obstacle) < 1 or obstacle.kind.is_link
@@ -185,7 +199,7 @@ class _Case:
 
     def remedies(self) -> Iterator[Remedy]:
         """Yields the best remedy, and then others that differ from it in one step."""
-        plan: dict[Obstacle, Way | None] = dict.fromkeys(self.reasons)
+        plan: dict[Obstacle, RemedyOption | None] = dict.fromkeys(self.reasons)
         for chosen in plan:
             plan[chosen] = next(self._working_options(chosen, plan), None)
         if not plan or not all(plan.values()):
@@ -210,8 +224,8 @@ class _Case:
         """Returns whether the goal must still hold once the cluster has settled."""
         return self.goal.aim in (Aim.RUNS, Aim.PROMOTED)
 
-    def _plans(self, best: dict[Obstacle, Way | None]) -> Iterator[list[Way]]:
-        def steps(plan: dict[Obstacle, Way | None]) -> list[Way]:
+    def _plans(self, best: dict[Obstacle, RemedyOption | None]) -> Iterator[list[RemedyOption]]:
+        def steps(plan: dict[Obstacle, RemedyOption | None]) -> list[RemedyOption]:
             return list({option.step: option for option in plan.values() if option}.values())
 
         yield steps(best)
@@ -222,7 +236,9 @@ class _Case:
                     for alternative in self._working_options(chosen, best)
                 )
 
-    def _working_options(self, chosen: Obstacle, plan: dict[Obstacle, Way | None]) -> Iterator[Way]:
+    def _working_options(
+        self, chosen: Obstacle, plan: dict[Obstacle, RemedyOption | None]
+    ) -> Iterator[RemedyOption]:
         """Yields the ways to remove one reason that work together with the rest of the plan."""
         other_edits = [
             option.edit if option else obstacle.lift
@@ -235,14 +251,14 @@ class _Case:
             if obstacle.kind.is_link and has_option and not chosen.kind.is_link:
                 return
             for variants in obstacle.remedy_options():
-                tried = (*variants[:-1][: VARIANTS - 1], *variants[-1:])
+                tried = (*variants[:-1][: MAX_VARIANTS - 1], *variants[-1:])
                 if option := next(
                     (variant for variant in tried if self.holds([*other_edits, variant.edit])), None
                 ):
                     has_option = True
                     yield option
 
-    def _remedy(self, options: Sequence[Way]) -> Remedy:
+    def _remedy(self, options: Sequence[RemedyOption]) -> Remedy:
         edits, goal = [option.edit for option in options], self.goal
         first, last = (
             self.simulator.outcome(edits, settled=settled) for settled in (False, self._must_last)
@@ -253,13 +269,15 @@ class _Case:
             result = f"the cluster manages '{goal.resource}'"
         else:
             result = listed(
-                f"'{resource.id}' {where(resource, last.after)}"
+                f"'{resource.id}' {describe_placement(resource, last.after)}"
                 for resource in self._started_resources(last)
             )
         steps = tuple(option.step for option in options)
-        return Remedy(steps, result, tuple(self._effects(first)), self.simulator.relied_on(last))
+        return Remedy(
+            steps, result, tuple(self._effects(first)), self.simulator.assumptions_for(last)
+        )
 
-    def _started_resources(self, outcome: Outcome) -> list[Resource]:
+    def _started_resources(self, outcome: TransitionOutcome) -> list[Resource]:
         """Returns up to two other resources of the reasons that now start, followed by the resource of the
         goal."""
         resources, current = self.pacemaker.resources, self.simulator.cluster.outcome.now
@@ -275,7 +293,7 @@ class _Case:
             goal_resource,
         ]
 
-    def _effects(self, outcome: Outcome) -> Iterator[str]:
+    def _effects(self, outcome: TransitionOutcome) -> Iterator[str]:
         """Describes what the remedy disturbs, beyond what the cluster does anyway."""
         resource = self.pacemaker.resources.get(self.goal.resource)
         goal_ids = {member.id for member in resource.walk()} if resource else set()
@@ -296,21 +314,21 @@ class _Case:
         return (f"{task}s {quoted([*names], 5)}" for task, names in by_task.items())
 
 
-TRANSITIONS = 4
-WORK_MAX = 8_000_000
+MAX_TRANSITIONS = 4
+MAX_WORK = 8_000_000
 """The limit for the number of actions times the bytes of the CIB, which crm_simulate searches to record
 each action. This much takes about half a second; a larger transition is judged by its graph alone."""
 
 
-class Trials:
+class CibSimulator:
     """Runs the scheduler on edited copies of one CIB, at most `runs` times, and caches the outcomes.
 
     Raises SchedulerError if the scheduler cannot read the CIB, and later when a limit is reached."""
 
     def __init__(self, scheduler: Scheduler, situation: Situation, shell: Shell, runs: int) -> None:
         self._scheduler, self._max_runs = scheduler, runs
-        self._outcomes: dict[tuple[frozenset[Edit], bool], Outcome] = {}
-        self._max_actions = WORK_MAX // len(situation.cib)
+        self._outcomes: dict[tuple[frozenset[CibEdit], bool], TransitionOutcome] = {}
+        self._max_actions = MAX_WORK // len(situation.cib)
         self.runs = 0
         self.version = scheduler.version()
         self.assumed = situation.assumed
@@ -321,9 +339,9 @@ class Trials:
         if situation.taken:
             self._root.attrib.setdefault("execution-date", str(int(situation.taken)))
         self._adapt_to_release()
-        self._base = Draft(deepcopy(self._root))
-        self.cluster = Scene(situation.pacemaker, self._base, self.outcome(()), shell)
-        self._scored = assume_scores(self.cluster, Draft(self._root, "assumed"))
+        self._base = CibDraft(deepcopy(self._root))
+        self.cluster = ClusterView(situation.pacemaker, self._base, self.outcome(()), shell)
+        self._scored = assume_scores(self.cluster, CibDraft(self._root, "assumed"))
         if self._scored:
             self._outcomes.clear()
 
@@ -334,21 +352,21 @@ class Trials:
         root, series = self._root, leading_release(self.version)
         schema = root.get("validate-with", "")
         root.set("crm_feature_set", FEATURE_SET)
-        if schema not in NAMES or not series:
+        if schema not in SCHEMA_NAMES or not series:
             return
-        if number(schema)[0] > series[0]:
+        if schema_version(schema)[0] > series[0]:
             root.set("validate-with", "none")
-        if first_with_schema(schema)[:2] > series[:2]:
+        if first_release_with_schema(schema)[:2] > series[:2]:
             self.assumed += (
-                f"{NAME} {self.version} decides like the later release of the cluster",
+                f"{CRM_SIMULATE} {self.version} decides like the later release of the cluster",
             )
 
-    def relied_on(self, outcome: Outcome) -> tuple[str, ...]:
+    def assumptions_for(self, outcome: TransitionOutcome) -> tuple[str, ...]:
         """Returns the assumptions without which an outcome would be different."""
         ids = sorted({id_ for id_, node in self._scored if outcome.after.get(id_, {}).get(node)})
         return (f"the agent of {quoted(ids)} allows a promotion after the start",) if ids else ()
 
-    def outcome(self, edits: Iterable[Edit], *, settled: bool = False) -> Outcome:
+    def outcome(self, edits: Iterable[CibEdit], *, settled: bool = False) -> TransitionOutcome:
         """Returns the outcome of the next transition after the edits.
 
         With `settled`, it is the outcome of all transitions, which takes longer."""
@@ -361,18 +379,18 @@ class Trials:
             self._outcomes[key] = self._run(edits, settled)
         return self._outcomes[key]
 
-    def _run(self, edits: Iterable[Edit], settled: bool) -> Outcome:
+    def _run(self, edits: Iterable[CibEdit], settled: bool) -> TransitionOutcome:
         if self.runs >= self._max_runs:
             raise SchedulerError(f"the limit of {self._max_runs} simulations was reached")
         self.runs += 1
-        draft = Draft(deepcopy(self._root))
+        draft = CibDraft(deepcopy(self._root))
         for edit in edits:
             edit(draft)
         cib = tostring(draft.root)
         if not settled:
-            return foresee(self._scheduler, cib)
-        final = settle(self._scheduler, cib, steps=TRANSITIONS)
+            return predict_transition(self._scheduler, cib)
+        final = settle(self._scheduler, cib, steps=MAX_TRANSITIONS)
         stopping = (
             action.resource for action in final.actions if action.task not in ("start", "promote")
         )
-        return at_rest(final.state)._replace(stopping=frozenset(stopping), fenced=final.fenced)
+        return idle_outcome(final.state)._replace(stopping=frozenset(stopping), fenced=final.fenced)

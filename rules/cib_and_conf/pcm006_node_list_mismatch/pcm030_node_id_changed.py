@@ -60,12 +60,11 @@ nodelist {
 from hadoctor import thing
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_names import nodeid
+from hadoctor.model.pacemaker.node_names import cib_nodeid
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.settings import Node
+from hadoctor.model.pacemaker.settings import CibNode
 from hadoctor.rule import Condition, Findings, rule
-
-from . import comparable
+from rules.cib_and_conf.pcm006_node_list_mismatch import comparable_node_lists
 
 WHY = "for Pacemaker these are two nodes, and one of them is lost forever"
 
@@ -77,7 +76,7 @@ WHY = "for Pacemaker these are two nodes, and one of them is lost forever"
     explains=("FEN009",),
 )
 def node_id_changed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
-    by_name: dict[str, Node] = {}
+    by_name: dict[str, CibNode] = {}
     for node in pacemaker.members:
         first = by_name.setdefault(node.name.lower(), node)
         if first is not node and node.name:
@@ -88,7 +87,7 @@ def node_id_changed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
                 why=WHY,
                 about=(thing.node(node.name),),
             )
-    node_lists = comparable(corosync, pacemaker)
+    node_lists = comparable_node_lists(corosync, pacemaker)
     if node_lists is None:
         return
     for name, node in node_lists.cib.items():
@@ -96,11 +95,11 @@ def node_id_changed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
         if (
             corosync_node is None
             or corosync_node.nodeid is None
-            or nodeid(node) in (None, corosync_node.nodeid)
+            or cib_nodeid(node) in (None, corosync_node.nodeid)
         ):
             continue
         yield Finding(
-            f"node '{node.name}' has ID {nodeid(node)} in the CIB, but {corosync_node.nodeid} in corosync.conf",
+            f"node '{node.name}' has ID {cib_nodeid(node)} in the CIB, but {corosync_node.nodeid} in corosync.conf",
             node.element.place("id"),
             notes=(Note(corosync_node.span, f"ID {corosync_node.nodeid}"),),
             why=WHY,

@@ -62,8 +62,7 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
-
-from . import comparable
+from rules.cib_and_conf.pcm006_node_list_mismatch import comparable_node_lists
 
 
 @rule(
@@ -73,7 +72,7 @@ from . import comparable
     explains=("FEN009",),
 )
 def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
-    node_lists = comparable(corosync, pacemaker)
+    node_lists = comparable_node_lists(corosync, pacemaker)
     if node_lists is None or not pacemaker.whole:
         return
     renamed = [node_lists.renamed(name) for name in node_lists.cib]

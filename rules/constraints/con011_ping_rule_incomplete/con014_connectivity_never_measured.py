@@ -42,7 +42,8 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import placed_by, readers, writers
+from hadoctor.model.pacemaker.placement import attribute_readers, members_placed_by
+from hadoctor.model.pacemaker.placement import ping_resources as writers
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
@@ -52,13 +53,13 @@ def connectivity_never_measured(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
     ping_resources = writers(pacemaker)
-    for name, places in readers(pacemaker).items():
+    for name, places in attribute_readers(pacemaker).items():
         if name in ping_resources or not (
             name == "pingd" or (name.startswith("ping") and not ping_resources)
         ):
             continue
         other_name = next(iter(ping_resources), None)
-        members = placed_by(pacemaker, places)
+        members = members_placed_by(pacemaker, places)
         stops = any((place.get("operation") or "") == "not_defined" for place in places)
         yield Finding(
             f"a rule uses the node attribute '{name}', but "

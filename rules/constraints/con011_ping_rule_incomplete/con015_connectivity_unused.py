@@ -40,14 +40,14 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import readers, writers
+from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
 from hadoctor.rule import Findings, rule
 
 
 @rule("CON015", severity=Severity.INFO)
 def connectivity_unused(pacemaker: Pacemaker) -> Findings:
-    uses = readers(pacemaker) if pacemaker.whole else {}
-    for name, resource in writers(pacemaker).items() if pacemaker.whole else ():
+    uses = attribute_readers(pacemaker) if pacemaker.whole else {}
+    for name, resource in ping_resources(pacemaker).items() if pacemaker.whole else ():
         if not uses.get(name):
             yield Finding(
                 f"'{resource.id}' sets the node attribute '{name}', but no rule uses it",

@@ -40,7 +40,7 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import placed_by, readers, writers
+from hadoctor.model.pacemaker.placement import attribute_readers, members_placed_by, ping_resources
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
@@ -49,8 +49,8 @@ from hadoctor.thing import resources
 def ping_not_cloned(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
-    uses = readers(pacemaker)
-    for name, resource in writers(pacemaker).items():
+    uses = attribute_readers(pacemaker)
+    for name, resource in ping_resources(pacemaker).items():
         places = uses.get(name)
         if places and resource.clone is None:
             yield Finding(
@@ -58,5 +58,5 @@ def ping_not_cloned(pacemaker: Pacemaker) -> Findings:
                 resource.id_at,
                 (Note(places[0].place("attribute"), "the rule"),),
                 why="the attribute is not defined on the other nodes",
-                about=resources(*(member.name for member in placed_by(pacemaker, places))),
+                about=resources(*(member.name for member in members_placed_by(pacemaker, places))),
             )

@@ -41,7 +41,7 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import readers, writers
+from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
 from hadoctor.rule import Findings, rule
 
 
@@ -49,8 +49,8 @@ from hadoctor.rule import Findings, rule
 def single_ping_host(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
-    uses = readers(pacemaker)
-    for name, resource in writers(pacemaker).items():
+    uses = attribute_readers(pacemaker)
+    for name, resource in ping_resources(pacemaker).items():
         places, hosts = uses.get(name), resource.param("host_list")
         if places and resource.clone and hosts and len((hosts.value or "").split()) == 1:
             yield Finding(

@@ -66,7 +66,9 @@ def link_set_twice(corosync: Corosync) -> Findings:
         earlier = first_entries.setdefault(entry.path, entry)
         if entry.section is earlier.section or entry.value == earlier.value:
             continue
-        if entry.section in reported or (key == "linknumber" and _has(entry.section, "ringnumber")):
+        if entry.section in reported or (
+            key == "linknumber" and _has_key(entry.section, "ringnumber")
+        ):
             continue  # Already reported, or COR012 reports the ringnumber.
         reported.add(entry.section)
         yield Finding(
@@ -78,5 +80,5 @@ def link_set_twice(corosync: Corosync) -> Findings:
         )
 
 
-def _has(section: Section, key: str) -> bool:
+def _has_key(section: Section, key: str) -> bool:
     return any(getattr(child, "key", "") == key for child in section.children)

@@ -46,16 +46,16 @@ from hadoctor.model.corosync import SUBSYS_MAX, Corosync, subsystems
 from hadoctor.phrase import REJECTED, too_long
 from hadoctor.rule import Findings, rule
 
-_MISSING = {FaultKind.NO_SUBSYS: "subsys", FaultKind.NO_NAME: "name"}
+_MISSING_KEYS = {FaultKind.NO_SUBSYS: "subsys", FaultKind.NO_NAME: "name"}
 
 
 @rule("COR042", severity=Severity.ERROR)
 def invalid_logger_section(corosync: Corosync) -> Findings:
     for fault in corosync.cmap.faults:
-        if fault.kind in _MISSING:
+        if fault.kind in _MISSING_KEYS:
             section = fault.path.rpartition(".")[2]
             yield Finding(
-                f"section {section} without {_MISSING[fault.kind]}",
+                f"section {section} without {_MISSING_KEYS[fault.kind]}",
                 at=fault.at,
                 why=REJECTED,
                 blocks=Blocks.LOAD,

@@ -37,20 +37,20 @@ logging {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
-from hadoctor.model.cmap_edits import with_value
-from hadoctor.model.corosync import Corosync, on, subsystems
+from hadoctor.model.cmap_edits import set_key
+from hadoctor.model.corosync import Corosync, logs_to, subsystems
 from hadoctor.rule import Findings, rule
 
-_TO = ("to_syslog", "to_stderr", "to_logfile")
+_DESTINATION_KEYS = ("to_syslog", "to_stderr", "to_logfile")
 
 
 @rule("COR043", severity=Severity.WARNING)
 def no_log_written(corosync: Corosync) -> Findings:
-    entries = [entry for key in _TO if (entry := corosync.entry(f"logging.{key}"))]
+    entries = [entry for key in _DESTINATION_KEYS if (entry := corosync.entry(f"logging.{key}"))]
     switches = [
         f"{subsys.path.removesuffix('.subsys')}.{key}"
         for subsys in subsystems(corosync)
-        for key in _TO
+        for key in _DESTINATION_KEYS
     ]
     if any(corosync.text(path) in ("yes", "on") for path in switches):
         return  # A subsystem has a destination of its own.
@@ -70,11 +70,11 @@ def no_log_written(corosync: Corosync) -> Findings:
             why="no log file is written",
             fix=Fix(
                 "set to_logfile: yes",
-                with_value(corosync, "logging.to_logfile", "yes"),
+                set_key(corosync, "logging.to_logfile", "yes"),
                 Applicability.UNSAFE,
             ),
         )
-    elif entries and not any(on(corosync, key) for key in _TO):
+    elif entries and not any(logs_to(corosync, key) for key in _DESTINATION_KEYS):
         yield Finding(
             "logging is off: no syslog, standard error or log file",
             at=entries[0].span,
@@ -82,7 +82,7 @@ def no_log_written(corosync: Corosync) -> Findings:
             why="after a failure there are no logs to find the cause",
             fix=Fix(
                 "set to_syslog: yes",
-                with_value(corosync, "logging.to_syslog", "yes"),
+                set_key(corosync, "logging.to_syslog", "yes"),
                 Applicability.UNSAFE,
             ),
         )

@@ -56,11 +56,11 @@ from . import sbd_devices
 def sbd_not_running(pacemaker: Pacemaker, services: Services | Unknown) -> Findings:
     devices = sbd_devices(pacemaker)
     if isinstance(services, Services):
-        yield from _not_enabled(services, pacemaker)
+        yield from _check_sbd_enabled(services, pacemaker)
         return
     # have-watchdog describes only the DC. On a node, the state of its services says more.
     have_watchdog = pacemaker.property("have-watchdog")
-    if devices and have_watchdog and fencing.runs(pacemaker) is False:
+    if devices and have_watchdog and fencing.is_sbd_running(pacemaker) is False:
         yield Finding(
             f"'{devices[0].id}' is an SBD device, but have-watchdog is '{have_watchdog.value}'",
             devices[0].resource.id_at,
@@ -70,7 +70,7 @@ def sbd_not_running(pacemaker: Pacemaker, services: Services | Unknown) -> Findi
         )
 
 
-def _not_enabled(services: Services, pacemaker: Pacemaker) -> Findings:
+def _check_sbd_enabled(services: Services, pacemaker: Pacemaker) -> Findings:
     """Reports that sbd is needed but not enabled on this node.
 
     A node without corosync is skipped: Pacemaker Remote has its own service for SBD."""

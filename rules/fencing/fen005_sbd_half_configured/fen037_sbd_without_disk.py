@@ -48,7 +48,7 @@ from hadoctor.rule import Findings, rule
 
 from . import sbd_devices
 
-DISKS = ("devices", "sbd_device", "sbd_devices")
+DISK_PARAMETERS = ("devices", "sbd_device", "sbd_devices")
 """The parameters of SBD fence devices that name disks."""
 
 
@@ -63,7 +63,7 @@ def sbd_without_disk(
             (
                 param
                 for device in devices
-                for name in DISKS
+                for name in DISK_PARAMETERS
                 if (param := device.param(name)) is not None
             ),
             None,

@@ -30,7 +30,7 @@ primitive fence stonith:fence_virsh params pcmk_host_list="a b" op monitor inter
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.agent_info import known
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
@@ -39,10 +39,10 @@ from hadoctor.rule import Findings, rule
 @rule("FEN044", severity=Severity.WARNING)
 def host_list_conflict(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
-        yield from _check(device)
+        yield from _check_device(device)
 
 
-def _check(device: FenceDevice) -> Findings:
+def _check_device(device: FenceDevice) -> Findings:
     check = device.param("pcmk_host_check")
     listed = device.param("pcmk_host_list") or device.param("pcmk_host_map")
     mode = device.check
@@ -60,7 +60,7 @@ def _check(device: FenceDevice) -> Findings:
             why="the fencer asks the agent for the list instead",
         )
     elif mode == "dynamic-list" and check is not None:
-        agent = known(device.resource)
+        agent = agent_metadata(device.resource)
         if agent is not None and all(action.name != "list" for action in agent.actions):
             yield Finding(
                 f"'{device.id}': pcmk_host_check={check.value} requires the action list, which"

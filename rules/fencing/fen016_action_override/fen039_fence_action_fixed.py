@@ -29,7 +29,7 @@ primitive fence stonith:fence_virsh params pcmk_host_map="a:vm-a;b:vm-b"
 """
 
 from hadoctor.finding import Applicability, Finding, Reach, Severity
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -46,10 +46,10 @@ def fence_action_fixed(pacemaker: Pacemaker) -> Findings:
         if action is not None and not device.type.startswith("external/"):
             actions.setdefault(action.value or "", []).append((device, action))
     for value, uses in actions.items():
-        yield _finding(value, uses)
+        yield _action_finding(value, uses)
 
 
-def _finding(value: str, uses: list[tuple[FenceDevice, Setting]]) -> Finding:
+def _action_finding(value: str, uses: list[tuple[FenceDevice, Setting]]) -> Finding:
     """Returns one finding for all devices whose parameter `action` has this value."""
     places = [action.at for _, action in uses]
     ignored = value in ("", "reboot")
@@ -65,7 +65,7 @@ def _finding(value: str, uses: list[tuple[FenceDevice, Setting]]) -> Finding:
     return Finding(
         f"{quoted([device.id for device, _ in uses])}: {'needless' if ignored else 'fixed'} action '{value}'",
         places[0],
-        also(places, "this one, too"),
+        repetition_notes(places, "this one, too"),
         why=why,
         severity=severity,
         fix=fix(

@@ -33,7 +33,7 @@ from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
-HARMLESS = ("status", "monitor", "list", "metadata", "on", "none")
+NON_FENCING_ACTIONS = ("status", "monitor", "list", "metadata", "on", "none")
 
 
 @rule("FEN040", severity=Severity.ERROR, reach=Reach.PLACES)
@@ -41,7 +41,7 @@ def fencing_replaced(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         for name in ("pcmk_off_action", "pcmk_reboot_action"):
             setting = device.param(name)
-            if setting is not None and (setting.value or "").lower() in HARMLESS:
+            if setting is not None and (setting.value or "").lower() in NON_FENCING_ACTIONS:
                 yield Finding(
                     f"{name} of '{device.id}' is '{setting.value}', which does not fence",
                     setting.at,

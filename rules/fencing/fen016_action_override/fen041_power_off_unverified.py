@@ -28,24 +28,24 @@ primitive board stonith:fence_ipmilan params ip=10.0.1.2 method=onoff pcmk_host_
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.agent_info import known
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
-WITHOUT_POWER = ("fence_sbd", "fence_heuristics_ping")
+AGENTS_WITHOUT_POWER = ("fence_sbd", "fence_heuristics_ping")
 """These agents do not switch power, so `onoff` would verify nothing either."""
 
 
 @rule("FEN041", severity=Severity.WARNING)
 def power_off_unverified(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
-        method, agent = device.param("method"), known(device.resource)
+        method, agent = device.param("method"), agent_metadata(device.resource)
         parameter = agent.parameters.get("method") if agent is not None else None
         if method is None or parameter is None or "cycle" not in parameter.words:
             continue
-        if (method.value or "").lower() == "cycle" and device.type not in WITHOUT_POWER:
+        if (method.value or "").lower() == "cycle" and device.type not in AGENTS_WITHOUT_POWER:
             yield Finding(
                 f"'{device.id}' uses method '{method.value}'",
                 method.at,

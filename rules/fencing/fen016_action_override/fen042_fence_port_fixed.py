@@ -28,7 +28,7 @@ primitive fence stonith:fence_apc params ip=10.0.1.1 pcmk_host_map="a:3;b:4"
 """
 
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.pacemaker.agent_info import known
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -38,7 +38,7 @@ from hadoctor.rule import Findings, rule
 @rule("FEN042", severity=Severity.ERROR, reach=Reach.PLACES)
 def fence_port_fixed(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
-        agent = known(device.resource)
+        agent = agent_metadata(device.resource)
         if agent is None or device.param("pcmk_host_argument") is not None:
             continue
         name = "port" if "port" in agent.parameters else "plug"

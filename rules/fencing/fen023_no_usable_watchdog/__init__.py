@@ -6,18 +6,18 @@ SBD should run on this node, but there is no watchdog that reliably resets it.
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.services import Services
-from hadoctor.model.pacemaker.fencing import NO_WATCHDOG, Variable
+from hadoctor.model.pacemaker.fencing import NO_WATCHDOG, SbdVariable
 
-FOLDER = "/sys/class/watchdog"
+WATCHDOG_FOLDER = "/sys/class/watchdog"
 
 
-def starts(services: Services) -> bool:
+def sbd_starts_at_boot(services: Services) -> bool:
     """Returns whether sbd starts at boot."""
     unit = services.get("sbd")
     return unit is not None and bool(unit.enabled)
 
 
-def disabled(settings: SbdFile | Unknown) -> Variable | None:
+def no_watchdog_setting(settings: SbdFile | Unknown) -> SbdVariable | None:
     """Returns the setting that tells sbd to run without a watchdog, if there is one."""
     if isinstance(settings, Unknown):
         return None

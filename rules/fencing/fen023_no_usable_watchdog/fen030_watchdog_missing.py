@@ -48,8 +48,11 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, rule
-
-from . import FOLDER, disabled, starts
+from rules.fencing.fen023_no_usable_watchdog import (
+    WATCHDOG_FOLDER,
+    no_watchdog_setting,
+    sbd_starts_at_boot,
+)
 
 
 @rule(
@@ -61,10 +64,14 @@ from . import FOLDER, disabled, starts
 def watchdog_missing(
     watchdogs: Watchdogs, services: Services, settings: SbdFile | Unknown
 ) -> Findings:
-    if starts(services) and not watchdogs.found and disabled(settings) is None:
+    if (
+        sbd_starts_at_boot(services)
+        and not watchdogs.found
+        and no_watchdog_setting(settings) is None
+    ):
         yield Finding(
             "sbd is enabled at boot, but this machine has no watchdog",
-            at=evidence(FOLDER, "empty"),
+            at=evidence(WATCHDOG_FOLDER, "empty"),
             why="sbd does not start, and Pacemaker does not start without it",
             data=watchdogs,
         )

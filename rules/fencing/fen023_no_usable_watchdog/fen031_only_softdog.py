@@ -48,8 +48,11 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-
-from . import FOLDER, disabled, starts
+from rules.fencing.fen023_no_usable_watchdog import (
+    WATCHDOG_FOLDER,
+    no_watchdog_setting,
+    sbd_starts_at_boot,
+)
 
 
 @rule(
@@ -59,11 +62,11 @@ from . import FOLDER, disabled, starts
 )
 def only_softdog(watchdogs: Watchdogs, services: Services, settings: SbdFile | Unknown) -> Findings:
     devices = watchdogs.found
-    if not starts(services) or disabled(settings) is not None or not devices:
+    if not sbd_starts_at_boot(services) or no_watchdog_setting(settings) is not None or not devices:
         return
     if all(device.soft for device in devices):
         yield Finding(
             "the only watchdog is softdog, part of the kernel",
-            at=evidence(f"{FOLDER}/{devices[0].name}/identity", devices[0].identity),
+            at=evidence(f"{WATCHDOG_FOLDER}/{devices[0].name}/identity", devices[0].identity),
             why="it cannot reset a node whose kernel hangs",
         )

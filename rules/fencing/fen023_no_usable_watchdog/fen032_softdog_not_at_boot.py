@@ -51,15 +51,18 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-
-from . import disabled, starts
+from rules.fencing.fen023_no_usable_watchdog import no_watchdog_setting, sbd_starts_at_boot
 
 
 @rule("FEN032", severity=Severity.WARNING, advice="echo softdog > /etc/modules-load.d/softdog.conf")
 def softdog_not_at_boot(
     watchdogs: Watchdogs, services: Services, softdog: Softdog, settings: SbdFile | Unknown
 ) -> Findings:
-    if not starts(services) or disabled(settings) is not None or not softdog.loaded:
+    if (
+        not sbd_starts_at_boot(services)
+        or no_watchdog_setting(settings) is not None
+        or not softdog.loaded
+    ):
         return
     if not watchdogs.found or not all(device.soft for device in watchdogs.found):
         return

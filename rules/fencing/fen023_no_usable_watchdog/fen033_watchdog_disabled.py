@@ -51,8 +51,7 @@ from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-
-from . import disabled, starts
+from rules.fencing.fen023_no_usable_watchdog import no_watchdog_setting, sbd_starts_at_boot
 
 
 @rule(
@@ -61,8 +60,8 @@ from . import disabled, starts
     advice="set SBD_WATCHDOG_DEV to a real watchdog, usually /dev/watchdog",
 )
 def watchdog_disabled(services: Services, settings: SbdFile) -> Findings:
-    device = disabled(settings)
-    if device is not None and starts(services):
+    device = no_watchdog_setting(settings)
+    if device is not None and sbd_starts_at_boot(services):
         yield Finding(
             f"SBD_WATCHDOG_DEV is '{device.value}'",
             at=device.at,

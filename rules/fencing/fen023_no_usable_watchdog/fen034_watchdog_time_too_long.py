@@ -55,8 +55,11 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, rule
-
-from . import FOLDER, disabled, starts
+from rules.fencing.fen023_no_usable_watchdog import (
+    WATCHDOG_FOLDER,
+    no_watchdog_setting,
+    sbd_starts_at_boot,
+)
 
 
 @rule(
@@ -71,7 +74,11 @@ def watchdog_time_too_long(
     settings: SbdFile | Unknown,
     disks: SbdDisks | Unknown,
 ) -> Findings:
-    if not starts(services) or disabled(settings) is not None or len(watchdogs.found) != 1:
+    if (
+        not sbd_starts_at_boot(services)
+        or no_watchdog_setting(settings) is not None
+        or len(watchdogs.found) != 1
+    ):
         return
     watchdog, disk = watchdogs.found[0], disks.first if isinstance(disks, SbdDisks) else None
     if disk is not None:
@@ -83,6 +90,6 @@ def watchdog_time_too_long(
     if watchdog.longest and wanted > watchdog.longest:
         yield Finding(
             f"{name} is {wanted} s, but {watchdog.name} ({watchdog.identity}) supports {watchdog.longest} s at most",
-            at=evidence(f"{FOLDER}/{watchdog.name}/max_timeout", str(watchdog.longest)),
+            at=evidence(f"{WATCHDOG_FOLDER}/{watchdog.name}/max_timeout", str(watchdog.longest)),
             why="sbd cannot set this time",
         )

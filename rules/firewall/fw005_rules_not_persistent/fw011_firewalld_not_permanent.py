@@ -45,14 +45,14 @@ from hadoctor.facts.node.firewall import FirewallUnits
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.managers import passing, ports_of
+from hadoctor.model.firewall.managers import link_ports, zone_differences
 from hadoctor.rule import Findings, rule
 
 
 @rule("FW011", severity=Severity.WARNING)
 def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknown) -> Findings:
-    ports = {5405} if isinstance(corosync, Unknown) else ports_of(corosync)
-    for entry in passing(firewall.runtime, firewall.permanent, ports):
+    ports = {5405} if isinstance(corosync, Unknown) else link_ports(corosync)
+    for entry in zone_differences(firewall.runtime, firewall.permanent, ports):
         state = "active, but not permanent" if entry.now else "permanent, but not active"
         yield Finding(
             f"firewalld, zone '{entry.zone}': {entry.what} is {state}",

@@ -62,10 +62,9 @@ from hadoctor.facts.node.firewall import BootFirewall, Crossing
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import worse
+from hadoctor.model.firewall.obstacles import obstacles_after_reboot
 from hadoctor.rule import Findings, rule
-
-from .._packets import message
+from rules.firewall._packets import obstacle_message
 
 
 @rule("FW012", severity=Severity.WARNING)
@@ -74,9 +73,11 @@ def blocked_after_reboot(
 ) -> Findings:
     if isinstance(boot, Unknown) or isinstance(crossing.host, Unknown):
         return  # Some tools have no such file. FW001 reports an unknown host.
-    for obstacle in worse(crossing.rules, boot.firewall.rules(), corosync, crossing.host):
+    for obstacle in obstacles_after_reboot(
+        crossing.rules, boot.firewall.rules(), corosync, crossing.host
+    ):
         yield Finding(
-            f"after a reboot {message(obstacle)}",
+            f"after a reboot {obstacle_message(obstacle)}",
             evidence(" and ".join(boot.files), obstacle.text),
             why=f"at boot {boot.unit} loads other rules than the active ones",
             fix=guided("add the missing rule to that file"),

@@ -11,13 +11,13 @@ from hadoctor.facts.node.fencing import SbdDisk
 from hadoctor.facts.node.wording import evidence
 from hadoctor.source import Span
 
-RUNS_TWICE = "a node may be considered off while it is still running: its services run twice"
+WHY_RUNS_TWICE = "a node may be considered off while it is still running: its services run twice"
 
 
-def differing(disk: SbdDisk, first: SbdDisk) -> list[str]:
+def differing_timeouts(disk: SbdDisk, first: SbdDisk) -> list[str]:
     """Returns the names of the timeouts that differ between the two disks."""
     return [name for name, time in disk.times.items() if time != first.times[name]]
 
 
-def place(disk: SbdDisk, name: str) -> Span:
+def timeout_evidence(disk: SbdDisk, name: str) -> Span:
     return evidence(sh("sbd -d {} dump", disk.path), f"Timeout ({name}) : {disk.times[name]}")

@@ -40,8 +40,7 @@ Never.
 from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, rule
-
-from . import RUNS_TWICE, differing, place
+from rules.host.fen018_sbd_msgwait import WHY_RUNS_TWICE, differing_timeouts, timeout_evidence
 
 
 @rule(
@@ -58,16 +57,16 @@ def sbd_headers_differ(disks: SbdDisks) -> Findings:
     waited = waits[min(len(disks.disks) // 2, len(waits) - 1)]
     may_run_twice = waited <= max(disk.watchdog for disk in disks.usable)
     for disk in disks.usable:
-        names = differing(disk, first)
+        names = differing_timeouts(disk, first)
         if names:
             times = ", ".join(
                 f"{name} {disk.times[name]} s and {first.times[name]} s" for name in names
             )
             yield Finding(
                 f"SBD disks '{disk.path}' and '{first.path}' have different timeouts: {times}",
-                at=place(disk, names[0]),
-                notes=(Note(place(first, names[0]), "the first disk"),),
-                why=RUNS_TWICE
+                at=timeout_evidence(disk, names[0]),
+                notes=(Note(timeout_evidence(first, names[0]), "the first disk"),),
+                why=WHY_RUNS_TWICE
                 if may_run_twice
                 else "a node uses the timeouts of the first disk that it can read",
                 severity=None if may_run_twice else Severity.WARNING,

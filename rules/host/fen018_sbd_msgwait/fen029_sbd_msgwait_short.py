@@ -32,8 +32,7 @@ Never.
 from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, rule
-
-from . import RUNS_TWICE, differing, place
+from rules.host.fen018_sbd_msgwait import WHY_RUNS_TWICE, differing_timeouts, timeout_evidence
 
 
 @rule(
@@ -43,16 +42,20 @@ from . import RUNS_TWICE, differing, place
 )
 def sbd_msgwait_short(disks: SbdDisks) -> Findings:
     for disk in disks.usable:
-        if disks.first is None or differing(disk, disks.first) or not disk.watchdog:
+        if disks.first is None or differing_timeouts(disk, disks.first) or not disk.watchdog:
             continue  # FEN028 reports different disks.
         if disk.msgwait < 2 * disk.watchdog:
             may_run_twice = disk.msgwait <= disk.watchdog
             yield Finding(
                 f"msgwait of SBD disk '{disk.path}' is {disk.msgwait} s, but the watchdog timeout is"
                 f" {disk.watchdog} s",
-                at=place(disk, "msgwait"),
-                notes=(Note(place(disk, "watchdog"), "the watchdog resets a node after this"),),
-                why=RUNS_TWICE
+                at=timeout_evidence(disk, "msgwait"),
+                notes=(
+                    Note(
+                        timeout_evidence(disk, "watchdog"), "the watchdog resets a node after this"
+                    ),
+                ),
+                why=WHY_RUNS_TWICE
                 if may_run_twice
                 else "too little margin: msgwait should be at least twice the watchdog timeout",
                 severity=None if may_run_twice else Severity.WARNING,

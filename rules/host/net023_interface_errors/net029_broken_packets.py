@@ -40,7 +40,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
-TOTALS = {"rx_errors": "received", "tx_errors": "sent"}
+ERROR_COUNTERS = {"rx_errors": "received", "tx_errors": "sent"}
 
 
 @rule(
@@ -52,18 +52,18 @@ TOTALS = {"rx_errors": "received", "tx_errors": "sent"}
 )
 def broken_packets(carriers: Carriers) -> Findings:
     for carrier in carriers.carriers:
-        for counter, verb in TOTALS.items():
+        for counter, verb in ERROR_COUNTERS.items():
             if carrier.new.get(counter):
                 path = f"/sys/class/net/{carrier.name}/statistics/{counter}"
                 yield Finding(
                     f"{carrier.name} {verb} {carrier.new[counter]} broken packets within"
-                    f" {carriers.seconds:.1f} s{_kinds(carrier, counter)}",
+                    f" {carriers.seconds:.1f} s{_describe_error_kinds(carrier, counter)}",
                     at=evidence(path, str(carrier.errors.get(counter, 0))),
                     why="check the cable, the speed and duplex mode of the port, and the driver",
                 )
 
 
-def _kinds(carrier: Carrier, counter: str) -> str:
+def _describe_error_kinds(carrier: Carrier, counter: str) -> str:
     kinds = [
         f"{name} {count}"
         for name, count in carrier.new.items()

@@ -9,6 +9,6 @@ from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 
-def remote_user(pacemaker: Pacemaker) -> str:
+def resource_needing_key(pacemaker: Pacemaker) -> str:
     """Returns the id of a resource that needs the key, or an empty string if there is none."""
     return next((primitive.id for primitive in pacemaker.primitives if remote_name(primitive)), "")

@@ -42,13 +42,12 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
-
-from . import remote_user
+from rules.host.sec017_remote_authkey import resource_needing_key
 
 
 @rule("SEC022", severity=Severity.ERROR, advice="copy the key from a node that has it")
 def remote_key_missing(pacemaker: Pacemaker, files: ClusterFiles) -> Findings:
-    path, resource_id = files.remote_key, remote_user(pacemaker)
+    path, resource_id = files.remote_key, resource_needing_key(pacemaker)
     if resource_id and path in files.absent:
         yield Finding(
             f"{path} is missing, but '{resource_id}' needs it",

@@ -44,17 +44,16 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
-
-from . import remote_user
+from rules.host.sec017_remote_authkey import resource_needing_key
 
 
 @rule("SEC023", severity=Severity.ERROR)
 def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Findings:
     state = files.get(files.remote_key)
-    if state is None or not remote_user(pacemaker):
+    if state is None or not resource_needing_key(pacemaker):
         return
     public = state.mode & 0o006
-    if public or not _readable(state):
+    if public or not _is_readable_by_hacluster(state):
         subject = "every user can" if public else "user hacluster cannot"
         yield Finding(
             f"{subject} {'change' if state.mode & 0o002 else 'read'} {state.path} ({state.permissions}"
@@ -67,7 +66,7 @@ def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Finding
         )
 
 
-def _readable(state: FileState) -> bool:
+def _is_readable_by_hacluster(state: FileState) -> bool:
     return bool(
         (state.owner == "hacluster" and state.mode & 0o400)
         or (state.group == "haclient" and state.mode & 0o040)

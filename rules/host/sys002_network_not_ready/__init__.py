@@ -12,11 +12,11 @@ these wait only for some interfaces.
 from hadoctor.facts.node.network import LinkSetup, NetworkSetup
 from hadoctor.facts.node.services import Service, Services
 
-TARGET = "network-online.target"
+ONLINE_TARGET = "network-online.target"
 WHY = "after a reboot corosync may fail to start, or the node may stay alone"
 
 
-def at_boot(services: Services) -> Service | None:
+def corosync_at_boot(services: Services) -> Service | None:
     """Returns the service of corosync if systemd starts it at boot, either directly or because Pacemaker's
     unit requires it."""
     corosync, pacemaker = services.get("corosync"), services.get("pacemaker")
@@ -25,12 +25,12 @@ def at_boot(services: Services) -> Service | None:
     return corosync if corosync.enabled or (pacemaker and pacemaker.enabled) else None
 
 
-def waits(corosync: Service | None) -> bool:
+def waits_for_network(corosync: Service | None) -> bool:
     """Returns whether corosync starts at boot, but only after the network is up."""
-    return corosync is not None and (not corosync.after or TARGET in corosync.after)
+    return corosync is not None and (not corosync.after or ONLINE_TARGET in corosync.after)
 
 
-def unawaited(network: NetworkSetup) -> list[LinkSetup]:
+def unawaited_links(network: NetworkSetup) -> list[LinkSetup]:
     """Returns the interfaces that the boot is configured not to wait for."""
     return (
         [link for link in network.links if link.hotplug or link.optional] if network.known else []

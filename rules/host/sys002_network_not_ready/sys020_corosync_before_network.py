@@ -33,18 +33,24 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
-
-from . import TARGET, WHY, at_boot, waits
+from rules.host.sys002_network_not_ready import (
+    ONLINE_TARGET,
+    WHY,
+    corosync_at_boot,
+    waits_for_network,
+)
 
 
 @rule("SYS020", severity=Severity.WARNING)
 def corosync_before_network(services: Services) -> Findings:
-    corosync = at_boot(services)
-    if corosync is not None and not waits(corosync):
+    corosync = corosync_at_boot(services)
+    if corosync is not None and not waits_for_network(corosync):
         yield Finding(
-            f"corosync.service does not wait for {TARGET}",
+            f"corosync.service does not wait for {ONLINE_TARGET}",
             at=evidence(corosync.origin, f"After={' '.join(corosync.after)}"),
             why=WHY,
-            fix=guided(f"add a drop-in for corosync.service: [Unit] Wants={TARGET} After={TARGET}"),
+            fix=guided(
+                f"add a drop-in for corosync.service: [Unit] Wants={ONLINE_TARGET} After={ONLINE_TARGET}"
+            ),
             about=(thing.unit("corosync.service"),),
         )

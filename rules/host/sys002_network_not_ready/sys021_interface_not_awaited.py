@@ -45,15 +45,19 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
-
-from . import WHY, at_boot, unawaited, waits
+from rules.host.sys002_network_not_ready import (
+    WHY,
+    corosync_at_boot,
+    unawaited_links,
+    waits_for_network,
+)
 
 
 @rule("SYS021", severity=Severity.WARNING)
 def interface_not_awaited(services: Services, network: NetworkSetup) -> Findings:
-    if not waits(at_boot(services)):
+    if not waits_for_network(corosync_at_boot(services)):
         return
-    for link in unawaited(network):
+    for link in unawaited_links(network):
         setting = "allow-hotplug" if link.hotplug else "optional"
         yield Finding(
             f"the boot does not wait for {link.interface}, which corosync uses ({setting})",

@@ -45,10 +45,14 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
+from rules.host.sys002_network_not_ready import (
+    WHY,
+    corosync_at_boot,
+    unawaited_links,
+    waits_for_network,
+)
 
-from . import WHY, at_boot, unawaited, waits
-
-UNITS = {
+WAIT_ONLINE_UNITS = {
     "networkd": "systemd-networkd-wait-online.service",
     "NetworkManager": "NetworkManager-wait-online.service",
 }
@@ -56,10 +60,10 @@ UNITS = {
 
 @rule("SYS022", severity=Severity.WARNING)
 def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
-    if not waits(at_boot(services)) or not network.known:
+    if not waits_for_network(corosync_at_boot(services)) or not network.known:
         return
-    late = unawaited(network)  # SYS021 reports them.
-    for manager, unit in UNITS.items():
+    late = unawaited_links(network)  # SYS021 reports them.
+    for manager, unit in WAIT_ONLINE_UNITS.items():
         names = [
             link.interface for link in network.links if link.manager == manager and link not in late
         ]

@@ -9,6 +9,6 @@ of them start at boot, or none.
 from hadoctor.facts.node.services import Services
 
 
-def command(services: Services) -> str:
+def is_enabled_command(services: Services) -> str:
     """Returns the command that shows which services start at boot."""
     return "systemctl is-enabled" if services.systemd else "ls /etc/rc?.d"

@@ -39,8 +39,7 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
-
-from . import command
+from rules.host.sys003_boot_enablement import is_enabled_command
 
 
 @rule("SYS023", severity=Severity.WARNING)
@@ -54,7 +53,7 @@ def corosync_masked(services: Services) -> Findings:
             "corosync is masked: once stopped, it cannot be started again"
             if running
             else "corosync is masked, but pacemaker starts at boot and needs it",
-            at=evidence(f"{command(services)} corosync", corosync.state),
+            at=evidence(f"{is_enabled_command(services)} corosync", corosync.state),
             why="after a reboot this node does not rejoin the cluster",
             fix=guided("systemctl unmask corosync"),
             about=(thing.unit("corosync"),),

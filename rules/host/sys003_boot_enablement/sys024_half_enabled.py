@@ -38,8 +38,7 @@ from hadoctor.facts.node.services import Services, Stack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
-
-from . import command
+from rules.host.sys003_boot_enablement import is_enabled_command
 
 
 @rule("SYS024", severity=Severity.WARNING)
@@ -53,7 +52,7 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
         state = "masked" if pacemaker.masked else "disabled"
         yield Finding(
             f"corosync starts at boot, but pacemaker is {state}",
-            at=evidence(f"{command(services)} corosync pacemaker", f"enabled {state}"),
+            at=evidence(f"{is_enabled_command(services)} corosync pacemaker", f"enabled {state}"),
             why="after a reboot this node is a member of the cluster, but cannot run resources",
             fix=guided("enable both or none of them: systemctl enable pacemaker"),
             about=(thing.unit("pacemaker"),),

@@ -59,8 +59,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-
-from . import command
+from rules.host.sys003_boot_enablement import is_enabled_command
 
 
 @rule("SYS025", severity=Severity.WARNING)
@@ -72,7 +71,7 @@ def qdevice_not_at_boot(services: Services, corosync: Corosync) -> Findings:
     if daemons[0] is not None and any(daemon is not None and daemon.enabled for daemon in daemons):
         yield Finding(
             "corosync.conf has a quorum device, but corosync-qdevice does not start at boot",
-            at=evidence(f"{command(services)} corosync-qdevice", "disabled"),
+            at=evidence(f"{is_enabled_command(services)} corosync-qdevice", "disabled"),
             why="after a reboot this node does not get the vote of the device",
             fix=guided("systemctl enable corosync-qdevice"),
             about=(thing.unit("corosync-qdevice"),),

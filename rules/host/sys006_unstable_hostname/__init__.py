@@ -12,7 +12,7 @@ from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 
 
-def effect(corosync: Corosync | Unknown) -> tuple[Severity, str]:
+def wrong_hostname_effect(corosync: Corosync | Unknown) -> tuple[Severity, str]:
     """Returns the severity of a wrong host name, and the reason for it."""
     if isinstance(corosync, Corosync) and corosync and all(node.name for node in corosync.nodes):
         return Severity.WARNING, "agents and tools that ask for the host name get the wrong one"

@@ -35,17 +35,16 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
+from rules.host.sys006_unstable_hostname import wrong_hostname_effect
 
-from . import effect
-
-COMMON = ("localhost", "localhost.localdomain", "(none)", "")
+DEFAULT_HOSTNAMES = ("localhost", "localhost.localdomain", "(none)", "")
 
 
 @rule("SYS026", severity=Severity.ERROR, layer="names")
 def hostname_not_unique(identity: Identity, corosync: Corosync | Unknown) -> Findings:
     name = identity.hostname
-    if name.lower() in COMMON:
-        severity, why = effect(corosync)
+    if name.lower() in DEFAULT_HOSTNAMES:
+        severity, why = wrong_hostname_effect(corosync)
         yield Finding(
             f"the host name is '{name}'",
             at=evidence("uname -n", name),

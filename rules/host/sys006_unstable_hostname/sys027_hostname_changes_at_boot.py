@@ -35,27 +35,31 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-
-from . import effect
-from .sys026_hostname_not_unique import COMMON
+from rules.host.sys006_unstable_hostname import wrong_hostname_effect
+from rules.host.sys006_unstable_hostname.sys026_hostname_not_unique import DEFAULT_HOSTNAMES
 
 
 @rule("SYS027", severity=Severity.ERROR, layer="names")
 def hostname_changes_at_boot(identity: Identity, corosync: Corosync | Unknown) -> Findings:
     current, stored = identity.hostname, identity.stored_hostname
     applied_at_boot = identity.systemd or not identity.container
-    if stored and stored != current and applied_at_boot and current.lower() not in COMMON:
-        severity, why = effect(corosync)
+    if (
+        stored
+        and stored != current
+        and applied_at_boot
+        and current.lower() not in DEFAULT_HOSTNAMES
+    ):
+        severity, why = wrong_hostname_effect(corosync)
         yield Finding(
             f"the host name changes from '{current}' to '{stored}' at the next reboot",
             at=evidence("/etc/hostname", stored),
             why=why,
             severity=severity,
-            fix=guided(_step(current, stored, corosync)),
+            fix=guided(_advice(current, stored, corosync)),
         )
 
 
-def _step(current: str, stored: str, corosync: Corosync | Unknown) -> str:
+def _advice(current: str, stored: str, corosync: Corosync | Unknown) -> str:
     """Returns the advice to keep one of the two names. The nodelist shows which one is right."""
     names = {node.label for node in corosync.nodes} if isinstance(corosync, Corosync) else set()
     if stored in names and current not in names:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from hadoctor.facts.node.services import Service, Services
 
-OWN = "/etc/systemd/"
+ADMIN_UNITS_FOLDER = "/etc/systemd/"
 """The folder for the administrator's units, which replace those of the packages."""
 
 
@@ -19,7 +19,7 @@ def cluster_units(services: Services) -> Iterator[Service]:
 def changed_units(services: Services) -> Iterator[tuple[Service, tuple[str, ...]]]:
     """Yields each unit that has settings of an administrator, with the files that hold those settings."""
     for unit in cluster_units(services):
-        files = (*unit.drop_ins, *([unit.path] if unit.path.startswith(OWN) else ()))
+        files = (*unit.drop_ins, *([unit.path] if unit.path.startswith(ADMIN_UNITS_FOLDER) else ()))
         # systemd shows no settings for a masked or rejected unit.
         if files and not unit.masked and not unit.refused:
             yield unit, files

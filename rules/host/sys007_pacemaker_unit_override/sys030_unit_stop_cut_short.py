@@ -46,7 +46,7 @@ from hadoctor.rule import Findings, rule
 
 from . import changed_units
 
-STOP_SECONDS = 600.0
+MIN_STOP_SECONDS = 600.0
 """A shorter TimeoutStopSec is reported. The packages allow half an hour."""
 
 
@@ -55,7 +55,7 @@ def unit_stop_cut_short(services: Services) -> Findings:
     for unit, files in changed_units(services):
         if unit.name not in ("pacemaker", "pacemaker_remote"):
             continue
-        for name, value, why, severity in _settings(unit):
+        for name, value, why, severity in _harmful_settings(unit):
             yield Finding(
                 f"{name}={value} for {unit.name}.service, set in {listed(files)}",
                 at=evidence(files[0], f"{name}={value}"),
@@ -66,7 +66,7 @@ def unit_stop_cut_short(services: Services) -> Findings:
             )
 
 
-def _settings(unit: Service) -> Iterator[tuple[str, str, str, Severity]]:
+def _harmful_settings(unit: Service) -> Iterator[tuple[str, str, str, Severity]]:
     """Yields the name, value, consequence and severity of each setting that cuts the stop short."""
     if unit.kill_mode not in ("process", "none", ""):
         why = "if the service is stopped, systemd also kills the processes of resources"
@@ -74,6 +74,6 @@ def _settings(unit: Service) -> Iterator[tuple[str, str, str, Severity]]:
     if unit.send_sigkill:
         why = "systemd may kill Pacemaker while it is stopping resources, which then keep running"
         yield "SendSIGKILL", "yes", why, Severity.ERROR
-    if unit.stop_seconds is not None and unit.stop_seconds < STOP_SECONDS:
+    if unit.stop_seconds is not None and unit.stop_seconds < MIN_STOP_SECONDS:
         why = "resources may take longer to stop"
         yield "TimeoutStopSec", f"{unit.stop_seconds:g}", why, Severity.WARNING

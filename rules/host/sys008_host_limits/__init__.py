@@ -10,12 +10,12 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.thing import file
 
 MIB = 1024 * 1024
-PACEMAKER = "/var/lib/pacemaker"
-NEEDED = ("/var/lib/", "/var/log", "/dev/shm", "/run")
+PACEMAKER_STATE_FOLDER = "/var/lib/pacemaker"
+NEEDED_FOLDERS = ("/var/lib/", "/var/log", "/dev/shm", "/run")
 """The daemons must be able to write here."""
 
 
-def refuses(
+def access_denied_finding(
     state: FileState, action: str, why: str, mode: str, owner: str, severity: Severity
 ) -> Finding:
     """Returns the finding that the user hacluster cannot do `action` with a file or folder.
@@ -31,7 +31,7 @@ def refuses(
     )
 
 
-def writes(state: FileState) -> bool:
+def hacluster_can_write(state: FileState) -> bool:
     """Returns whether the user hacluster, whose group is haclient, can create files in a folder."""
     if state.owner == "hacluster":
         return state.mode & 0o300 == 0o300
@@ -40,7 +40,7 @@ def writes(state: FileState) -> bool:
     ) or state.mode & 0o003 == 0o003
 
 
-def enters(state: FileState) -> bool:
+def hacluster_can_enter(state: FileState) -> bool:
     """Returns whether hacluster can enter a folder."""
     if state.owner == "hacluster":
         return bool(state.mode & 0o100)

@@ -38,8 +38,7 @@ from hadoctor.facts.node.wording import amount, evidence, percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
-
-from . import MIB, NEEDED
+from rules.host.sys008_host_limits import MIB, NEEDED_FOLDERS
 
 EFFECTS = (
     ("/var/lib/", "the cluster cannot store its configuration, and the daemons cannot write logs"),
@@ -70,7 +69,7 @@ def file_system_full(storage: Storage) -> Findings:
             continue
         mount = space.mount or space.path
         nearly_full = f"has only {amount(space.free)} left ({percent(space.free, space.total)})"
-        needed = space.path.startswith(NEEDED)
+        needed = space.path.startswith(NEEDED_FOLDERS)
         yield Finding(
             f"{mount} {'is full' if space.free < MIB else nearly_full}",
             at=evidence(

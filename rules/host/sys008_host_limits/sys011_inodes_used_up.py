@@ -40,8 +40,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
-
-from . import NEEDED
+from rules.host.sys008_host_limits import NEEDED_FOLDERS
 
 
 @rule(
@@ -58,7 +57,7 @@ def inodes_used_up(storage: Storage) -> Findings:
     for space in storage.rooms:
         if not space.inodes or space.inodes_free > space.inodes // 50:
             continue
-        mount, needed = space.mount or space.path, space.path.startswith(NEEDED)
+        mount, needed = space.mount or space.path, space.path.startswith(NEEDED_FOLDERS)
         yield Finding(
             f"{mount} has only {space.inodes_free} of {space.inodes} inodes left",
             at=evidence(sh("df -i -- {}", space.path), str(space.inodes_free)),

@@ -36,8 +36,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
-
-from . import NEEDED
+from rules.host.sys008_host_limits import NEEDED_FOLDERS
 
 
 @rule(
@@ -52,7 +51,7 @@ from . import NEEDED
 )
 def file_system_read_only(storage: Storage) -> Findings:
     for space in storage.rooms:
-        if space.read_only and space.path.startswith(NEEDED):
+        if space.read_only and space.path.startswith(NEEDED_FOLDERS):
             yield Finding(
                 f"{space.path} is read-only",
                 at=evidence("/proc/self/mountinfo", f"{space.mount} ro"),

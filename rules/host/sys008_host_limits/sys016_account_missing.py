@@ -36,8 +36,7 @@ from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import PACEMAKER
+from rules.host.sys008_host_limits import PACEMAKER_STATE_FOLDER
 
 
 @rule(
@@ -51,7 +50,9 @@ from . import PACEMAKER
 def account_missing(files: ClusterFiles) -> Findings:
     # The account may come from LDAP. If it was deleted, its files belong to a number, or to the user
     # who has that number now.
-    owners = {file.owner for file in files.files if file.path.startswith(PACEMAKER)} - {"root"}
+    owners = {
+        file.owner for file in files.files if file.path.startswith(PACEMAKER_STATE_FOLDER)
+    } - {"root"}
     orphaned = bool(owners) and "hacluster" not in owners
     missing = [
         account for account in ("user hacluster", "group haclient") if account not in files.users

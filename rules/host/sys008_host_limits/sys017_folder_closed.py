@@ -34,10 +34,14 @@ Never.
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.host.sys008_host_limits import (
+    PACEMAKER_STATE_FOLDER,
+    access_denied_finding,
+    hacluster_can_enter,
+    hacluster_can_write,
+)
 
-from . import PACEMAKER, enters, refuses, writes
-
-LOGS = "/var/log/pacemaker"
+LOG_FOLDER = "/var/log/pacemaker"
 
 
 @rule(
@@ -53,16 +57,16 @@ def folder_closed(files: ClusterFiles) -> Findings:
             state.owner.isdecimal() and "user hacluster" not in files.users
         ):
             continue
-        if state.path == PACEMAKER and not enters(state):
+        if state.path == PACEMAKER_STATE_FOLDER and not hacluster_can_enter(state):
             why = "Pacemaker's daemons run as hacluster, and cannot access their files"
-            yield refuses(state, "enter", why, "0750", owner, Severity.ERROR)
-        elif state.path.startswith(f"{PACEMAKER}/") and not writes(state):
+            yield access_denied_finding(state, "enter", why, "0750", owner, Severity.ERROR)
+        elif state.path.startswith(f"{PACEMAKER_STATE_FOLDER}/") and not hacluster_can_write(state):
             why = (
                 "Pacemaker's daemons run as hacluster: they do not start, or cannot store anything"
             )
-            holds_cib = state.path == f"{PACEMAKER}/cib"
+            holds_cib = state.path == f"{PACEMAKER_STATE_FOLDER}/cib"
             severity = Severity.ERROR if holds_cib else Severity.WARNING
-            yield refuses(state, "write to", why, "0750", owner, severity)
-        elif state.path == LOGS and not writes(state):
+            yield access_denied_finding(state, "write to", why, "0750", owner, severity)
+        elif state.path == LOG_FOLDER and not hacluster_can_write(state):
             why = "most of Pacemaker's daemons run as hacluster, and cannot write logs"
-            yield refuses(state, "write to", why, "0770", owner, Severity.WARNING)
+            yield access_denied_finding(state, "write to", why, "0770", owner, Severity.WARNING)

@@ -35,8 +35,7 @@ Never.
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import refuses, writes
+from rules.host.sys008_host_limits import access_denied_finding, hacluster_can_write
 
 
 @rule(
@@ -46,6 +45,8 @@ from . import refuses, writes
     causes=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING,
 )
 def shared_memory_closed(files: ClusterFiles) -> Findings:
-    if files.shared is not None and not writes(files.shared):
+    if files.shared is not None and not hacluster_can_write(files.shared):
         why = "Pacemaker's daemons run as hacluster, and no program can connect to those that start now"
-        yield refuses(files.shared, "write to", why, "1777", "root:root", Severity.ERROR)
+        yield access_denied_finding(
+            files.shared, "write to", why, "1777", "root:root", Severity.ERROR
+        )

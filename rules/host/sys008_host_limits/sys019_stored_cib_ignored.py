@@ -35,10 +35,9 @@ Never.
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.host.sys008_host_limits import PACEMAKER_STATE_FOLDER, access_denied_finding
 
-from . import PACEMAKER, refuses
-
-STORED = (f"{PACEMAKER}/cib/cib.xml", f"{PACEMAKER}/cib/cib.xml.sig")
+CIB_FILES = (f"{PACEMAKER_STATE_FOLDER}/cib/cib.xml", f"{PACEMAKER_STATE_FOLDER}/cib/cib.xml.sig")
 
 
 @rule(
@@ -51,16 +50,18 @@ def stored_cib_ignored(files: ClusterFiles) -> Findings:
     for state in files.files:
         owner_deleted = state.owner.isdecimal() and "user hacluster" not in files.users
         if (
-            state.path in STORED
+            state.path in CIB_FILES
             and state.kind == "file"
             and not owner_deleted
-            and not _accepted(state)
+            and not _is_accepted(state)
         ):
             why = "Pacemaker starts without its configuration, or does not start"
-            yield refuses(state, "use", why, "0600", "hacluster:haclient", Severity.ERROR)
+            yield access_denied_finding(
+                state, "use", why, "0600", "hacluster:haclient", Severity.ERROR
+            )
 
 
-def _accepted(state: FileState) -> bool:
+def _is_accepted(state: FileState) -> bool:
     """Returns whether pacemaker-based accepts a stored file. Like its library, this checks the owner and
     the group."""
     return (state.owner == "hacluster" and bool(state.mode & 0o600)) or (

@@ -50,7 +50,7 @@ totem {
 
 from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.clusters import Cluster, groups
+from hadoctor.model.clusters import Cluster, multicast_groups
 from hadoctor.rule import Findings, rule
 
 
@@ -64,7 +64,8 @@ def cluster_name_shared(fleet: Fleet) -> Findings:
         file, other_file = cluster.files[0], other.files[0]
         both_use_qnetd = (file.votes.device, other_file.votes.device) == ("net", "net")
         derived, other_derived = (
-            [group for group in groups(conf) if group.derived] for conf in (file, other_file)
+            [group for group in multicast_groups(conf) if group.derived]
+            for conf in (file, other_file)
         )
         endpoints = {(group.what, port) for group in derived for port in group.ports}
         if (

@@ -69,7 +69,7 @@ totem {
 
 from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.clusters import clashes, groups
+from hadoctor.model.clusters import find_clashes, multicast_groups
 from hadoctor.rule import Findings, rule
 
 
@@ -79,10 +79,10 @@ def multicast_address_shared(fleet: Fleet) -> Findings:
         (cluster, claim)
         for cluster in fleet.clusters
         for file in cluster.files
-        for claim in groups(file)
+        for claim in multicast_groups(file)
     )
     seen = set()
-    for claim, cluster, other, owner in clashes(claims, by_port=True):
+    for claim, cluster, other, owner in find_clashes(claims, by_port=True):
         if (cluster, owner) not in seen:
             seen.add((cluster, owner))
             derived = ", derived from the name" if claim.derived else ""

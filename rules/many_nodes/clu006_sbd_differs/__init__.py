@@ -10,7 +10,7 @@ from hadoctor.model.distributions import DEBIAN
 from hadoctor.source import Span
 
 
-def disks(peers: Peers) -> dict[Peer, frozenset[str]]:
+def disks_by_node(peers: Peers) -> dict[Peer, frozenset[str]]:
     """Returns the names of the disks on each node whose settings are known."""
     configured = {peer: frozenset(file.sbd.devices) for peer, file in peers.each(SbdFile)}
     # Without a file there are no disks; a file that was not readable may name some.
@@ -19,7 +19,7 @@ def disks(peers: Peers) -> dict[Peer, frozenset[str]]:
     }
 
 
-def place(peer: Peer, file: SbdFile | None, name: str) -> Span:
+def setting_span(peer: Peer, file: SbdFile | None, name: str) -> Span:
     """Returns where a node sets an SBD variable. If it does not, the span is the start of the file, or says
     that there is no file."""
     if file is None:

@@ -38,8 +38,7 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-
-from .._sides import places, sides, table
+from rules.many_nodes._sides import format_groups, group_by_value, group_locations
 
 
 @rule(
@@ -54,11 +53,13 @@ def sbd_not_on_all_nodes(peers: Peers) -> Findings:
         for peer, unit in units
         if unit is None or unit.enabled is not None
     ]
-    groups = sides((peer, "enabled" if at_boot else "not") for peer, at_boot in known)
+    groups = group_by_value((peer, "enabled" if at_boot else "not") for peer, at_boot in known)
     if groups:
-        at, notes = places(groups, lambda peer: peer.evidence("systemctl show sbd", "sbd.service"))
+        at, notes = group_locations(
+            groups, lambda peer: peer.evidence("systemctl show sbd", "sbd.service")
+        )
         yield Finding(
-            f"sbd is not enabled on all nodes: {table(groups)}",
+            f"sbd is not enabled on all nodes: {format_groups(groups)}",
             at,
             notes,
             why="a node without SBD does not reset itself, but the others assume that it did",

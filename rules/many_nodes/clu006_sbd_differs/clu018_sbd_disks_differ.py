@@ -46,34 +46,35 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
+from rules.many_nodes._sides import format_groups, group_by_value, group_locations
+from rules.many_nodes.clu006_sbd_differs import disks_by_node, setting_span
 
-from .._sides import places, sides, table
-from . import disks, place
-
-UNIQUE = re.compile(r"/dev/disk/by-id/(wwn-0x|scsi-3|dm-uuid-mpath-3|nvme-eui\.)[0-9a-f]+")
+UNIQUE_DISK_NAME = re.compile(
+    r"/dev/disk/by-id/(wwn-0x|scsi-3|dm-uuid-mpath-3|nvme-eui\.)[0-9a-f]+"
+)
 """A disk has only one name of each of these kinds, and that name is the same on all hosts."""
 WHY = "a node that reads another disk does not receive the message that fences it"
 
 
 @rule("CLU018", severity=Severity.ERROR, advice="set the same SBD_DEVICE on all nodes")
 def sbd_disks_differ(peers: Peers) -> Findings:
-    names = disks(peers)
+    names = disks_by_node(peers)
     if not any(names.values()):
         return
     files, headers = dict(peers.each(SbdFile)), dict(peers.each(SbdDisks))
-    spans = {peer: place(peer, files.get(peer), "SBD_DEVICE") for peer in names}
+    spans = {peer: setting_span(peer, files.get(peer), "SBD_DEVICE") for peer in names}
     uuids = {
         peer: peer_uuids
         for peer, peer_disks in headers.items()
-        if (peer_uuids := _uuids(peer_disks, names.get(peer)))
+        if (peer_uuids := _disk_uuids(peer_disks, names.get(peer)))
     }
     if uuids.keys() == names.keys():
-        yield from _by_uuid(uuids, spans)
+        yield from _compare_uuids(uuids, spans)
     else:
-        yield from _by_name(names, spans)
+        yield from _compare_names(names, spans)
 
 
-def _uuids(headers: SbdDisks, names: frozenset[str] | None) -> frozenset[str]:
+def _disk_uuids(headers: SbdDisks, names: frozenset[str] | None) -> frozenset[str]:
     """Returns the UUIDs of all disks of a node, or an empty set if one of the disks cannot be read."""
     uuids = frozenset(disk.uuid for disk in headers.disks if disk.uuid and not disk.trouble)
     return (
@@ -83,27 +84,29 @@ def _uuids(headers: SbdDisks, names: frozenset[str] | None) -> frozenset[str]:
     )
 
 
-def _by_uuid(uuids: dict[Peer, frozenset[str]], spans: dict[Peer, Span]) -> Findings:
+def _compare_uuids(uuids: dict[Peer, frozenset[str]], spans: dict[Peer, Span]) -> Findings:
     shown = {
         peer: ", ".join(sorted(uuid[:8] for uuid in peer_uuids))
         for peer, peer_uuids in uuids.items()
     }
-    if groups := sides(shown.items()):
-        at, notes = places(groups, spans.__getitem__)
-        text = f"the nodes use different SBD disks, according to their UUIDs: {table(groups)}"
+    if groups := group_by_value(shown.items()):
+        at, notes = group_locations(groups, spans.__getitem__)
+        text = (
+            f"the nodes use different SBD disks, according to their UUIDs: {format_groups(groups)}"
+        )
         yield Finding(text, at, notes, why=WHY)
 
 
-def _by_name(names: dict[Peer, frozenset[str]], spans: dict[Peer, Span]) -> Findings:
-    by_count = sides((peer, len(disks)) for peer, disks in names.items())
-    groups = sides(names.items())
+def _compare_names(names: dict[Peer, frozenset[str]], spans: dict[Peer, Span]) -> Findings:
+    by_count = group_by_value((peer, len(disks)) for peer, disks in names.items())
+    groups = group_by_value(names.items())
     if by_count:
-        at, notes = places(by_count, spans.__getitem__)
-        text = f"SBD_DEVICE has a different number of disks: {table(by_count)}"
+        at, notes = group_locations(by_count, spans.__getitem__)
+        text = f"SBD_DEVICE has a different number of disks: {format_groups(by_count)}"
         yield Finding(text, at, notes, why=WHY)
     elif groups:
-        at, notes = places(groups, spans.__getitem__)
-        matches = [UNIQUE.fullmatch(name) for disks in names.values() for name in disks]
+        at, notes = group_locations(groups, spans.__getitem__)
+        matches = [UNIQUE_DISK_NAME.fullmatch(name) for disks in names.values() for name in disks]
         kinds = {match[1] if match is not None else "" for match in matches}
         if len(kinds) == 1 and "" not in kinds:
             text = f"SBD_DEVICE on {groups[-1].names} names other disks than on {groups[0].names}"

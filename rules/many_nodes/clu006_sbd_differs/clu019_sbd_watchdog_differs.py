@@ -38,23 +38,24 @@ from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-
-from .._sides import places, sides, table
-from . import disks, place
+from rules.many_nodes._sides import format_groups, group_by_value, group_locations
+from rules.many_nodes.clu006_sbd_differs import disks_by_node, setting_span
 
 
 @rule("CLU019", severity=Severity.WARNING, advice="set the same SBD_WATCHDOG_TIMEOUT on all nodes")
 def sbd_watchdog_differs(peers: Peers) -> Findings:
-    if any(disks(peers).values()):
+    if any(disks_by_node(peers).values()):
         return  # The headers of the disks contain the timeout.
     files = dict(peers.each(SbdFile))
-    groups = sides(
+    groups = group_by_value(
         (peer, f"{file.sbd.watchdog_timeout / 1000:g} s") for peer, file in files.items()
     )
     if groups:
-        at, notes = places(groups, lambda peer: place(peer, files[peer], "SBD_WATCHDOG_TIMEOUT"))
+        at, notes = group_locations(
+            groups, lambda peer: setting_span(peer, files[peer], "SBD_WATCHDOG_TIMEOUT")
+        )
         yield Finding(
-            f"SBD_WATCHDOG_TIMEOUT differs: {table(groups)}",
+            f"SBD_WATCHDOG_TIMEOUT differs: {format_groups(groups)}",
             at,
             notes,
             why="a node may be reset later than the others expect",

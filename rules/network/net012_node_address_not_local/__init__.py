@@ -6,18 +6,20 @@ A link does not work because of this host: it does not have the address, or the 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Here
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
+from hadoctor.model.links import NodelistNode
 
 
-def this_node(corosync: Corosync, host: Here) -> Node | None:
+def this_node(corosync: Corosync, host: Here) -> NodelistNode | None:
     """Returns the node of the nodelist that this host is."""
-    node: Node | Unknown | None = host.node(corosync) if corosync.target.since("3.0") else None
+    node: NodelistNode | Unknown | None = (
+        host.node(corosync) if corosync.target.since("3.0") else None
+    )
     if node is None:
         candidates = host.interfaces.nodes_here(corosync)
         node = candidates[0] if len(candidates) == 1 else None
-    return node if isinstance(node, Node) else None
+    return node if isinstance(node, NodelistNode) else None
 
 
-def shown(text: str, literal: object) -> str:
+def format_address(text: str, literal: object) -> str:
     """Returns an address as it is written in the file, followed by the IP address if it is a name."""
     return f"'{text}'" + ("" if text == str(literal) else f" ({literal})")

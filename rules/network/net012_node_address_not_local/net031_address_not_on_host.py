@@ -57,14 +57,13 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
-from hadoctor.model.outline import also
+from hadoctor.model.links import NodelistNode
+from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
+from rules.network.net012_node_address_not_local import format_address, this_node
 
-from . import shown, this_node
-
-NO_IPV6 = "net.ipv6.conf.all.disable_ipv6"
+DISABLE_IPV6_SYSCTL = "net.ipv6.conf.all.disable_ipv6"
 
 
 @rule(
@@ -82,11 +81,11 @@ def address_not_on_host(
     sysctls: Sysctls | Unknown,
 ) -> Findings:
     if isinstance(identity, Identity) and isinstance(names, Names):
-        no_ipv6 = not isinstance(sysctls, Unknown) and sysctls.get(NO_IPV6) == "1"
-        yield from _on_the_node(corosync, Here(interfaces, identity, names), no_ipv6)
+        no_ipv6 = not isinstance(sysctls, Unknown) and sysctls.get(DISABLE_IPV6_SYSCTL) == "1"
+        yield from _check_on_host(corosync, Here(interfaces, identity, names), no_ipv6)
         return
     candidates = interfaces.nodes_here(corosync)
-    parts = [_parts(node, interfaces) for node in candidates]
+    parts = [_split_addresses(node, interfaces) for node in candidates]
     if not parts or not all(foreign for _, foreign in parts):
         return
     local, foreign = parts[0]
@@ -95,7 +94,7 @@ def address_not_on_host(
         at=foreign[0].span,
         notes=(
             Note(local[0].span, "this one is"),
-            *also([entry.span for entry in foreign], "here too"),
+            *repetition_notes([entry.span for entry in foreign], "here too"),
         ),
         why="the link never comes up",
         fix=guided("use the address of this node on that link"),
@@ -103,7 +102,7 @@ def address_not_on_host(
     )
 
 
-def _on_the_node(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
+def _check_on_host(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
     """Checks the addresses with the facts of the host itself, which show which node it is and what names
     resolve to."""
     node = this_node(corosync, host)
@@ -122,10 +121,10 @@ def _on_the_node(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
             continue
         if no_ipv6 and literal.family == 6:
             yield Finding(
-                f"IPv6 is switched off, so this host lacks {entry.pair.key} {shown(entry.text, literal)}",
+                f"IPv6 is switched off, so this host lacks {entry.pair.key} {format_address(entry.text, literal)}",
                 at=entry.span,
                 why="the link never comes up",
-                fix=guided(f"set {NO_IPV6}=0 with sysctl, then restart the interface"),
+                fix=guided(f"set {DISABLE_IPV6_SYSCTL}=0 with sysctl, then restart the interface"),
                 about=links(link),
             )
         else:
@@ -135,7 +134,7 @@ def _on_the_node(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
             # interface.
             substitutes = same_network if corosync.transport != "knet" else []
             yield Finding(
-                f"{entry.pair.key} {shown(entry.text, literal)} is not an address of this host"
+                f"{entry.pair.key} {format_address(entry.text, literal)} is not an address of this host"
                 f" (node '{node.label}'{matched})"
                 + "".join(f"; {local.interface} has {local.literal}" for local in same_network[:1]),
                 at=entry.span,
@@ -149,14 +148,14 @@ def _on_the_node(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
                     else f"this host has the address of '{owners[0].label}': correct its host name"
                     f" '{host.identity.hostname}', or the nodelist on all nodes"
                     if mistaken
-                    else _either(literal, same_network)
+                    else _advise_host_or_file(literal, same_network)
                 ),
                 about=links(link),
                 data=WrongHosts((entry.text,)) if isinstance(parse(entry.text), Name) else None,
             )
 
 
-def _either(listed: Literal, same_network: list[Local]) -> str:
+def _advise_host_or_file(listed: Literal, same_network: list[Local]) -> str:
     """Returns advice for both cases: the host may have lost its address, or the file may be wrong."""
     if not same_network:
         return f"give this host the address {listed}, or correct it in the file on all nodes"
@@ -164,7 +163,7 @@ def _either(listed: Literal, same_network: list[Local]) -> str:
     return f"if {other} is right, correct the file on all nodes; if not, give this host {listed}"
 
 
-def _parts(node: Node, interfaces: Interfaces) -> tuple[list[Entry], list[Entry]]:
+def _split_addresses(node: NodelistNode, interfaces: Interfaces) -> tuple[list[Entry], list[Entry]]:
     """Returns the addresses of a node that belong to this host, and those that do not."""
     local, foreign = [], []
     for entry in node.addresses.values():

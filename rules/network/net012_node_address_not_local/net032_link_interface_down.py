@@ -44,9 +44,8 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
-from hadoctor.thing import Kind, Thing, links
-
-from . import shown, this_node
+from hadoctor.thing import Thing, ThingKind, links
+from rules.network.net012_node_address_not_local import format_address, this_node
 
 
 @rule(
@@ -80,10 +79,10 @@ def link_interface_down(
             else sh("ip link set {} up", interface.name)
         )
         yield Finding(
-            f"{interface.name} {state}; it has {entry.pair.key} {shown(entry.text, literal)}",
+            f"{interface.name} {state}; it has {entry.pair.key} {format_address(entry.text, literal)}",
             at=entry.span,
             why="this link cannot send or receive",
             fix=guided(advice),
-            about=(*links(link), Thing(Kind.INTERFACE, interface.name)),
+            about=(*links(link), Thing(ThingKind.INTERFACE, interface.name)),
             data=interface,
         )

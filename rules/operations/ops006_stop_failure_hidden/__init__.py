@@ -9,13 +9,15 @@ from hadoctor.finding import Edit
 from hadoctor.model.pacemaker.edits import remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import Operation
+from hadoctor.model.pacemaker.settings import ConfiguredOperation
 from hadoctor.source import Span
 
-IGNORE = ("ignore", "nothing")
+IGNORE_VALUES = ("ignore", "nothing")
 
 
-def with_on_fail(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Operation, str]]:
+def operations_with_on_fail(
+    pacemaker: Pacemaker,
+) -> Iterator[tuple[Resource, ConfiguredOperation, str]]:
     """Yields each operation that sets `on-fail` itself, with its resource and that value. An operation that
     several resources share is yielded once."""
     seen: set[int] = set()
@@ -28,7 +30,7 @@ def with_on_fail(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Operation, st
             yield resource, operation, text
 
 
-def remove_on_fail(operation: Operation) -> Edit | None:
+def remove_on_fail(operation: ConfiguredOperation) -> Edit | None:
     """Returns the edit that removes `on-fail` from an operation, or None if that is not possible."""
     setting = operation.meta.get("on-fail")
     value = operation.element.attributes.get("on-fail")

@@ -34,28 +34,33 @@ from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option, resources
+from rules.operations.ops006_stop_failure_hidden import (
+    IGNORE_VALUES,
+    operations_with_on_fail,
+    remove_on_fail,
+)
 
-from . import IGNORE, remove_on_fail, with_on_fail
-
-HARMLESS = frozenset(
+HARMLESS_AGENTS = frozenset(
     "ping pingd Dummy Stateful ClusterMon SysInfo MailTo ethmonitor HealthCPU HealthSMART diskd".split()
 )
 """Agents whose resource may run twice without harm."""
-HIDDEN = "a failed stop counts as done: the resource starts elsewhere while it still runs here"
+WHY_HIDDEN_STOP = (
+    "a failed stop counts as done: the resource starts elsewhere while it still runs here"
+)
 
 
 @rule("OPS013", severity=Severity.ERROR, covers=("OPS013",), reach=Reach.PLACES)
 def failure_ignored(pacemaker: EachResource) -> Findings:
     default = pacemaker.op_defaults.get("on-fail")
-    if default is not None and (default.value or "").lower() in IGNORE:
+    if default is not None and (default.value or "").lower() in IGNORE_VALUES:
         message = f"op_defaults: on-fail '{default.value}' hides every failure, also of stop"
-        yield Finding(message, default.at, why=HIDDEN)
-    for resource, operation, text in with_on_fail(pacemaker):
-        name, severity, why = operation.name, Severity.WARNING, HIDDEN
-        if text.lower() not in IGNORE:
+        yield Finding(message, default.at, why=WHY_HIDDEN_STOP)
+    for resource, operation, text in operations_with_on_fail(pacemaker):
+        name, severity, why = operation.name, Severity.WARNING, WHY_HIDDEN_STOP
+        if text.lower() not in IGNORE_VALUES:
             continue
         if name == "stop":
-            if resource.agent is not None and resource.agent.type not in HARMLESS:
+            if resource.agent is not None and resource.agent.type not in HARMLESS_AGENTS:
                 severity = Severity.ERROR
         elif name in ("start", "monitor") and has_data(resource):
             why = "the cluster continues as if it had worked"

@@ -32,21 +32,20 @@ property stonith-enabled=true
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
-from hadoctor.model.pacemaker.resources import PROMOTED
-from hadoctor.model.pacemaker.settings import Operation
-from hadoctor.model.pacemaker.timing import interval
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
+from hadoctor.model.pacemaker.settings import ConfiguredOperation
+from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.rule import Findings, rule
+from rules.operations.ops006_stop_failure_hidden import operations_with_on_fail, remove_on_fail
 
-from . import remove_on_fail, with_on_fail
-
-NOT_FOR_STOP = ("standby", "demote", "stop")
+INVALID_FOR_STOP = ("standby", "demote", "stop")
 
 
 @rule("OPS014", severity=Severity.WARNING)
 def on_fail_impossible(pacemaker: EachResource) -> Findings:
-    for resource, operation, text in with_on_fail(pacemaker):
+    for resource, operation, text in operations_with_on_fail(pacemaker):
         value, name = text.lower(), operation.name
-        if name == "stop" and value in NOT_FOR_STOP:
+        if name == "stop" and value in INVALID_FOR_STOP:
             problem = "is not possible for stop"
             why = "Pacemaker uses the default instead: fence, or block without fencing"
         elif value == "demote" and not _may_demote(pacemaker, operation):
@@ -67,9 +66,9 @@ def on_fail_impossible(pacemaker: EachResource) -> Findings:
         )
 
 
-def _may_demote(pacemaker: Pacemaker, operation: Operation) -> bool:
+def _may_demote(pacemaker: Pacemaker, operation: ConfiguredOperation) -> bool:
     role = (operation.element.get("role") or "").lower()
-    recurs = interval(operation.interval, pacemaker.target)
+    recurs = cached_interval(operation.interval, pacemaker.target)
     return operation.name == "promote" or (
-        operation.name == "monitor" and role in PROMOTED and bool(recurs)
+        operation.name == "monitor" and role in PROMOTED_ROLES and bool(recurs)
     )

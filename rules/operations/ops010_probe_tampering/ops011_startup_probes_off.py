@@ -29,23 +29,23 @@ property enable-startup-probes=true
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.rule import Findings, rule
 
-NAME = "enable-startup-probes"
+PROPERTY = "enable-startup-probes"
 
 
 @rule("OPS011", severity=Severity.WARNING)
 def startup_probes_off(pacemaker: EachResource) -> Findings:
-    setting = pacemaker.property(NAME)
-    if setting is None or values.boolean(plain(setting)) is not False:
+    setting = pacemaker.property(PROPERTY)
+    if setting is None or values.boolean(setting_text(setting)) is not False:
         return
-    if not pacemaker.properties.depends(NAME):
+    if not pacemaker.properties.depends(PROPERTY):
         yield Finding(
-            f"{NAME} is '{setting.value}': the cluster does not check what already runs on a node",
+            f"{PROPERTY} is '{setting.value}': the cluster does not check what already runs on a node",
             setting.at,
             why="a service that was started by hand can be started again on another node",
-            fix=fix(f"remove {NAME}", remove_pair(setting)),
+            fix=fix(f"remove {PROPERTY}", remove_pair(setting)),
         )

@@ -9,12 +9,12 @@ from typing import NamedTuple
 
 from hadoctor.finding import Applicability, Fix, Note
 from hadoctor.model.cmap import Entry
-from hadoctor.model.cmap_edits import with_value
-from hadoctor.model.corosync import ALGORITHM, Corosync
+from hadoctor.model.cmap_edits import set_key
+from hadoctor.model.corosync import DEFAULT_QDEVICE_ALGORITHM, Corosync
 from hadoctor.model.votes import Votes
 
 
-class Device(NamedTuple):
+class QuorumDeviceVotes(NamedTuple):
     """A quorum device, with the settings that its votes depend on."""
 
     votes: Votes
@@ -36,7 +36,7 @@ class Device(NamedTuple):
     @property
     def starves_nodes(self) -> bool:
         """Returns whether expected_votes leaves too few votes for the nodes after those of the device."""
-        return not self.incalculable and self.votes.nodes_starved and self.expected is not None
+        return not self.incalculable and self.votes.too_few_node_votes and self.expected is not None
 
     @property
     def allows_start(self) -> bool:
@@ -53,7 +53,7 @@ class Device(NamedTuple):
         return self.votes_entry or self.model
 
 
-def device(corosync: Corosync) -> Device | None:
+def read_qdevice(corosync: Corosync) -> QuorumDeviceVotes | None:
     """Returns the quorum device, or None if there is none or its votes are unknown."""
     votes, model = corosync.votes, corosync.entry("quorum.device.model")
     votes_entry = corosync.entry("quorum.device.votes")
@@ -62,19 +62,21 @@ def device(corosync: Corosync) -> Device | None:
     if votes_entry is None and not corosync.absent("quorum.device.votes"):
         return None
     expected = corosync.entry("quorum.expected_votes") if votes.expected_votes else None
-    algorithm = corosync.text("quorum.device.net.algorithm") or ALGORITHM
-    return Device(votes, model, votes_entry, expected, algorithm if votes.device == "net" else "")
+    algorithm = corosync.text("quorum.device.net.algorithm") or DEFAULT_QDEVICE_ALGORITHM
+    return QuorumDeviceVotes(
+        votes, model, votes_entry, expected, algorithm if votes.device == "net" else ""
+    )
 
 
-def one_vote(corosync: Corosync, applicability: Applicability) -> Fix | None:
+def one_vote_fix(corosync: Corosync, applicability: Applicability) -> Fix | None:
     """Returns a fix that gives the device one vote, or None if that leaves too few for the nodes."""
-    if corosync.votes._replace(device_votes=1).nodes_starved:
+    if corosync.votes._replace(device_votes=1).too_few_node_votes:
         return None
-    edits = with_value(corosync, "quorum.device.votes", "1")
+    edits = set_key(corosync, "quorum.device.votes", "1")
     return Fix("set votes: 1", edits, applicability) if edits else None
 
 
-def uneven(corosync: Corosync) -> tuple[Note, ...]:
+def uneven_vote_notes(corosync: Corosync) -> tuple[Note, ...]:
     """Returns notes for up to three nodes that do not have exactly one vote."""
     entries = [node.keys["quorum_votes"] for node in corosync.nodes if node.votes != 1]
     return tuple(Note(entry.span, f"votes: {entry.text}") for entry in entries[:3])

@@ -50,13 +50,12 @@ quorum {
 from hadoctor.finding import Applicability, Blocks, Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-
-from . import device, one_vote, uneven
+from rules.quorum.quo014_qdevice_votes import one_vote_fix, read_qdevice, uneven_vote_notes
 
 
 @rule("QUO021", severity=Severity.ERROR)
 def qdevice_votes_incalculable(corosync: Corosync) -> Findings:
-    qdevice = device(corosync)
+    qdevice = read_qdevice(corosync)
     if qdevice is None or not qdevice.incalculable:
         return
     expected = qdevice.expected
@@ -64,9 +63,9 @@ def qdevice_votes_incalculable(corosync: Corosync) -> Findings:
     yield Finding(
         f"the quorum device has no votes, but {reason}",
         at=qdevice.place.span,
-        notes=(Note(expected.span, "expected_votes"),) if expected else uneven(corosync),
+        notes=(Note(expected.span, "expected_votes"),) if expected else uneven_vote_notes(corosync),
         why="corosync cannot calculate the votes of the device and doesn't start",
         blocks=Blocks.START,
         # ffsplit accepts only one vote. For lms, an administrator has to work out the number.
-        fix=one_vote(corosync, Applicability.SAFE) if qdevice.algorithm == "ffsplit" else None,
+        fix=one_vote_fix(corosync, Applicability.SAFE) if qdevice.algorithm == "ffsplit" else None,
     )

@@ -52,13 +52,12 @@ quorum {
 from hadoctor.finding import Blocks, Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-
-from . import device
+from rules.quorum.quo014_qdevice_votes import read_qdevice
 
 
 @rule("QUO022", severity=Severity.ERROR)
 def qdevice_starves_nodes(corosync: Corosync) -> Findings:
-    qdevice = device(corosync)
+    qdevice = read_qdevice(corosync)
     if qdevice is None or not qdevice.starves_nodes or qdevice.expected is None:
         return
     yield Finding(

@@ -51,13 +51,12 @@ quorum {
 from hadoctor.finding import Applicability, Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
-
-from . import device, one_vote
+from rules.quorum.quo014_qdevice_votes import one_vote_fix, read_qdevice
 
 
 @rule("QUO023", severity=Severity.ERROR, causes=Condition.QDEVICE_LOST, explains=("RUN021",))
 def ffsplit_device_votes(corosync: Corosync) -> Findings:
-    qdevice = device(corosync)
+    qdevice = read_qdevice(corosync)
     if qdevice is None or not qdevice.allows_start or qdevice.algorithm != "ffsplit":
         return
     if qdevice.votes.device_votes != 1:
@@ -70,5 +69,5 @@ def ffsplit_device_votes(corosync: Corosync) -> Findings:
             f"{current}, but ffsplit requires votes: 1",
             at=qdevice.place.span,
             why="corosync starts, but corosync-qdevice doesn't",
-            fix=one_vote(corosync, Applicability.UNSAFE),
+            fix=one_vote_fix(corosync, Applicability.UNSAFE),
         )

@@ -71,19 +71,18 @@ quorum {
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-
-from . import device, uneven
+from rules.quorum.quo014_qdevice_votes import read_qdevice, uneven_vote_notes
 
 
 @rule("QUO024", severity=Severity.ERROR)
 def ffsplit_uneven_nodes(corosync: Corosync) -> Findings:
-    qdevice = device(corosync)
+    qdevice = read_qdevice(corosync)
     if qdevice is None or qdevice.algorithm != "ffsplit":
         return
     if any(node.votes != 1 for node in corosync.nodes):
         yield Finding(
             "ffsplit requires one vote per node",
             at=qdevice.model.span,
-            notes=uneven(corosync),
+            notes=uneven_vote_notes(corosync),
             why="corosync starts, but corosync-qdevice doesn't",
         )

@@ -49,16 +49,15 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.cmap_edits import without
+from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-
-from . import device
+from rules.quorum.quo014_qdevice_votes import read_qdevice
 
 
 @rule("QUO025", severity=Severity.WARNING)
 def lms_device_votes(corosync: Corosync) -> Findings:
-    qdevice = device(corosync)
+    qdevice = read_qdevice(corosync)
     if (
         qdevice is None
         or not qdevice.allows_start
@@ -70,7 +69,7 @@ def lms_device_votes(corosync: Corosync) -> Findings:
     if (votes.device_votes or 0) == needed:
         return
     calculable = not votes.expected_votes and votes.nodes == votes.node_votes
-    edits = without(corosync, "quorum.device.votes")
+    edits = remove_keys(corosync, "quorum.device.votes")
     yield Finding(
         f"the quorum device has {votes.device_votes or 0} votes, but {qdevice.algorithm} requires {needed}"
         " (one less than all nodes together)",

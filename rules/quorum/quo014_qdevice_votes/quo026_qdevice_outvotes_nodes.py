@@ -48,13 +48,12 @@ quorum {
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-
-from . import device
+from rules.quorum.quo014_qdevice_votes import read_qdevice
 
 
 @rule("QUO026", severity=Severity.WARNING)
 def qdevice_outvotes_nodes(corosync: Corosync) -> Findings:
-    qdevice = device(corosync)
+    qdevice = read_qdevice(corosync)
     if qdevice is None or not qdevice.allows_start or qdevice.votes_entry is None:
         return
     device_votes, node_votes = qdevice.votes.device_votes or 0, qdevice.votes.node_votes

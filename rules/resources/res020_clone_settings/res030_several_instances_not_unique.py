@@ -32,7 +32,7 @@ clone c web meta clone-node-max=1
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
@@ -44,7 +44,7 @@ from . import clones, is_unique
 def several_instances_not_unique(pacemaker: Pacemaker) -> Findings:
     for clone in clones(pacemaker):
         per_node, unique = clone.meta("clone-node-max"), is_unique(clone)
-        count = values.integer(plain(per_node) or "1", pacemaker.target)
+        count = values.integer(setting_text(per_node) or "1", pacemaker.target)
         if per_node is None or count is None or count < 2 or unique:
             continue
         if unique is not None:

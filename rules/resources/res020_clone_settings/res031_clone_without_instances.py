@@ -30,7 +30,7 @@ clone c web meta clone-max=2
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
@@ -41,7 +41,7 @@ from . import clones
 def clone_without_instances(pacemaker: Pacemaker) -> Findings:
     for clone in clones(pacemaker):
         clone_max = clone.meta("clone-max")
-        number = values.integer(plain(clone_max) or "1", pacemaker.target)
+        number = values.integer(setting_text(clone_max) or "1", pacemaker.target)
         if clone_max is None or number is None or number > 0 or clone.meta_depends("clone-max"):
             continue
         yield Finding(

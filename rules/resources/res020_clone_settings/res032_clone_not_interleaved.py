@@ -39,7 +39,7 @@ from itertools import islice
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.edits import add_pair, fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -60,21 +60,25 @@ def clone_not_interleaved(pacemaker: Pacemaker) -> Findings:
         for first_member, then_member in islice(order.pairs(), MAX_PAIRS):
             for earlier in (resource.top for resource in pacemaker.named(first_member.name)):
                 for later in (resource.top for resource in pacemaker.named(then_member.name)):
-                    if later.id not in seen and earlier.id != later.id and _waits(earlier, later):
+                    if (
+                        later.id not in seen
+                        and earlier.id != later.id
+                        and _waits_for_all_instances(earlier, later)
+                    ):
                         seen.add(later.id)
-                        yield _finding(earlier, later, order)
+                        yield _interleave_finding(earlier, later, order)
 
 
-def _waits(earlier: Resource, later: Resource) -> bool:
+def _waits_for_all_instances(earlier: Resource, later: Resource) -> bool:
     return (
         {earlier.kind, later.kind} <= {"clone", "master"}
         and not later.meta_depends("interleave")
-        and values.boolean(plain(later.meta("interleave")) or "false") is not True
-        and values.integer(plain(later.meta("clone-max"))) != 1
+        and values.boolean(setting_text(later.meta("interleave")) or "false") is not True
+        and values.integer(setting_text(later.meta("clone-max"))) != 1
     )
 
 
-def _finding(earlier: Resource, later: Resource, order: Order) -> Finding:
+def _interleave_finding(earlier: Resource, later: Resource, order: Order) -> Finding:
     sets, setting = later.own_meta.sets, later.own_meta.get("interleave")
     edit = add_pair(sets[0], "interleave", "true") if sets else None
     if setting is not None:

@@ -5,7 +5,7 @@ Two nodes can mount a file system at once that does not support it, or a node ca
 
 from collections.abc import Iterator
 
-from hadoctor.model.pacemaker.agent_info import is_agent, plain
+from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 
@@ -19,9 +19,9 @@ def file_systems(pacemaker: Pacemaker) -> Iterator[Resource]:
             yield service
 
 
-def kind(resource: Resource) -> str:
-    return plain(resource.param("fstype")).lower()
+def fstype_of(resource: Resource) -> str:
+    return setting_text(resource.param("fstype")).lower()
 
 
-def options(resource: Resource) -> set[str]:
-    return set(plain(resource.param("options")).split(","))
+def mount_options(resource: Resource) -> set[str]:
+    return set(setting_text(resource.param("options")).split(","))

@@ -31,13 +31,12 @@ clone fs-clone fs meta interleave=true
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import LOCAL
+from hadoctor.model.pacemaker.services import LOCAL_FILE_SYSTEMS
 from hadoctor.rule import Findings, rule
-
-from . import file_systems, kind, options
+from rules.resources.res025_filesystem_shared_unsafely import file_systems, fstype_of, mount_options
 
 NOT_IN_CLONES = frozenset("ext3 ext4 ext4dev xfs jfs reiserfs reiser4".split())
 """File systems that the agent rejects in a clone even if they are mounted read-only."""
@@ -51,14 +50,14 @@ def local_file_system_cloned(pacemaker: Pacemaker) -> Findings:
             clone is None
             or clone.kind == "bundle"
             or setting is None
-            or kind(resource) not in LOCAL
+            or fstype_of(resource) not in LOCAL_FILE_SYSTEMS
         ):
             continue
-        if values.boolean(plain(resource.param("force_clones"))) is True:
+        if values.boolean(setting_text(resource.param("force_clones"))) is True:
             continue
-        if values.integer(plain(clone.meta("clone-max")) or "2") == 1:
+        if values.integer(setting_text(clone.meta("clone-max")) or "2") == 1:
             continue
-        if "ro" in options(resource) and kind(resource) not in NOT_IN_CLONES:
+        if "ro" in mount_options(resource) and fstype_of(resource) not in NOT_IN_CLONES:
             continue
         yield Finding(
             f"'{resource.id}' mounts {setting.value} on several nodes (clone '{clone.id}')",

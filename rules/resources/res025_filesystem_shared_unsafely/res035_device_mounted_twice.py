@@ -30,13 +30,12 @@ primitive fs2 Filesystem params device=/dev/vg/b directory=/srv/b fstype=ext4
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import passive, plain
+from hadoctor.model.pacemaker.agent_info import is_passive, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import LOCAL
+from hadoctor.model.pacemaker.services import LOCAL_FILE_SYSTEMS
 from hadoctor.rule import Findings, rule
-
-from . import file_systems, kind, options
+from rules.resources.res025_filesystem_shared_unsafely import file_systems, fstype_of, mount_options
 
 
 @rule("RES035", severity=Severity.ERROR)
@@ -44,16 +43,16 @@ def device_mounted_twice(pacemaker: Pacemaker) -> Findings:
     by_device: dict[str, Resource] = {}
     for resource in file_systems(pacemaker):
         device = resource.param("device")
-        name = plain(device)
+        name = setting_text(device)
         if (
             not name.startswith("/dev/")
-            or kind(resource) not in LOCAL
+            or fstype_of(resource) not in LOCAL_FILE_SYSTEMS
             or resource.clone
-            or passive(resource)
+            or is_passive(resource)
         ):
             continue
-        if options(resource) & {"bind", "ro"} or any(
-            "subvol" in word for word in options(resource)
+        if mount_options(resource) & {"bind", "ro"} or any(
+            "subvol" in word for word in mount_options(resource)
         ):
             continue
         other = by_device.setdefault(name, resource)

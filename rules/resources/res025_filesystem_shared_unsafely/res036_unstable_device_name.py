@@ -31,13 +31,13 @@ primitive fs Filesystem params device=/dev/disk/by-uuid/0b1c-77 directory=/srv f
 import re
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 from . import file_systems
 
-DISK = re.compile(r"/dev/sd[a-z]+[0-9]*", re.ASCII)
+UNSTABLE_DISK = re.compile(r"/dev/sd[a-z]+[0-9]*", re.ASCII)
 
 
 @rule("RES036", severity=Severity.WARNING)
@@ -45,8 +45,12 @@ def unstable_device_name(pacemaker: Pacemaker) -> Findings:
     seen: set[str] = set()
     for resource in file_systems(pacemaker):
         device = resource.param("device")
-        if device is not None and DISK.fullmatch(plain(device)) and plain(device) not in seen:
-            seen.add(plain(device))
+        if (
+            device is not None
+            and UNSTABLE_DISK.fullmatch(setting_text(device))
+            and setting_text(device) not in seen
+        ):
+            seen.add(setting_text(device))
             yield Finding(
                 f"'{resource.id}': '{device.value}' can be another disk after a reboot",
                 device.at,

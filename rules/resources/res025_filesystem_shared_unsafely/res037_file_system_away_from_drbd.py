@@ -36,15 +36,14 @@ property stonith-enabled=true
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import is_agent, passive, plain
+from hadoctor.model.pacemaker.agent_info import is_agent, is_passive, setting_text
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import named
-from hadoctor.model.pacemaker.services import LOCAL
+from hadoctor.model.pacemaker.placement import constrained_resources
+from hadoctor.model.pacemaker.services import LOCAL_FILE_SYSTEMS
 from hadoctor.rule import Findings, rule
-
-from . import file_systems, kind
+from rules.resources.res025_filesystem_shared_unsafely import file_systems, fstype_of
 
 
 @rule("RES037", severity=Severity.ERROR)
@@ -52,17 +51,17 @@ def file_system_away_from_drbd(pacemaker: Pacemaker) -> Findings:
     replicas = [service for service in pacemaker.services if is_agent(service, "ocf:linbit:drbd")]
     if not replicas or not pacemaker.whole:
         return
-    tied = named(pacemaker, Colocation)
+    tied = constrained_resources(pacemaker, Colocation)
     for resource in file_systems(pacemaker):
         device = resource.param("device")
         if (
             device is None
-            or not plain(device).startswith("/dev/drbd")
+            or not setting_text(device).startswith("/dev/drbd")
             or resource.clone
-            or passive(resource)
+            or is_passive(resource)
         ):
             continue
-        if resource.top.id not in tied and kind(resource) in LOCAL:
+        if resource.top.id not in tied and fstype_of(resource) in LOCAL_FILE_SYSTEMS:
             yield Finding(
                 f"'{resource.id}' is on '{device.value}' but has no colocation with the promoted DRBD",
                 device.at,

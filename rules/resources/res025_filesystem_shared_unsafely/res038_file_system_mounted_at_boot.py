@@ -48,13 +48,13 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.host_files import FSTAB
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import twice
+from hadoctor.model.pacemaker.services import double_mounts
 from hadoctor.rule import Findings, rule
 
 
 @rule("RES038", severity=Severity.ERROR)
 def file_system_mounted_at_boot(pacemaker: Pacemaker, boot: BootMounts) -> Findings:
-    for conflict in twice(pacemaker, boot.mounts):
+    for conflict in double_mounts(pacemaker, boot.mounts):
         unit = conflict.mount.unit
         remedy = (
             sh("systemctl disable -- {} (without --now)", unit)

@@ -8,17 +8,17 @@ Whether a daemon runs is asked of the kernel: systemd knows only the processes t
 from collections.abc import Iterator
 
 from hadoctor.command import sh
-from hadoctor.defect import STOPS
+from hadoctor.defect import STOP_INTENTS
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import explained
-from hadoctor.facts.logs.events import bare, complaints_in, gist
+from hadoctor.facts.logs.catalogue import explain_message
+from hadoctor.facts.logs.events import error_lines, quote_best_line, strip_log_prefix
 from hadoctor.facts.node.services import Daemons, Service, Services, Stack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, guided
-from hadoctor.model.corosync import Corosync, off
+from hadoctor.model.corosync import Corosync, is_qdevice_switch_off
 from hadoctor.thing import daemon
 
-STATUS = {
+SYSTEMD_EXIT_CODES = {
     200: ", 200: its working directory does not exist",
     203: ", 203: systemd cannot execute its program",
     217: ", 217: its user does not exist",
@@ -26,7 +26,7 @@ STATUS = {
 """The exit codes that systemd itself assigns, from systemd.exec(5)."""
 
 
-def not_running(
+def not_running_finding(
     name: str,
     services: Services | Unknown,
     why: str,
@@ -49,11 +49,11 @@ def not_running(
         at = evidence(
             unit.origin or sh("systemctl show -- {}", name), f"ActiveState={unit.active}{result}"
         )
-        known_lines = tuple(line for line in unit.last_lines if explained(line))
-        logged = logged or known_lines or tuple(complaints_in(unit.last_lines))
-        state = _state(unit, cause_logged=bool(gist(logged)))
-        notes = (*(notes or _last_lines(unit)), *_drop_ins(unit))
-    if summary := gist(logged):
+        known_lines = tuple(line for line in unit.last_lines if explain_message(line))
+        logged = logged or known_lines or tuple(error_lines(unit.last_lines))
+        state = _describe_state(unit, cause_logged=bool(quote_best_line(logged)))
+        notes = (*(notes or _log_notes(unit)), *_drop_in_notes(unit))
+    if summary := quote_best_line(logged):
         more += f"; it logged {summary}"
     return Finding(
         f"{name} is not running{state}{more}",
@@ -62,14 +62,14 @@ def not_running(
         notes=notes,
         fix=guided(remedy or _remedy(name, unit, start or name)),
         about=(daemon(name),),
-        intents=(STOPS[name],) if name in STOPS else (),
+        intents=(STOP_INTENTS[name],) if name in STOP_INTENTS else (),
     )
 
 
-def reported_down(name: str, daemons: Daemons, why: str, more: str = "") -> Finding:
+def reported_down_finding(name: str, daemons: Daemons, why: str, more: str = "") -> Finding:
     """Returns the finding for a daemon that only systemd or a tool reports as down, because the processes
     are unknown."""
-    finding = not_running(name, daemons.services, why, more=more)
+    finding = not_running_finding(name, daemons.services, why, more=more)
     tool = daemons.complaint(name)
     if tool is None or daemons.services.get(name):
         return finding
@@ -85,21 +85,21 @@ def stopped_by_pacemaker(services: Services | Unknown) -> bool:
     return bool(pacemaker and pacemaker.gave_up and corosync and corosync.status == 0)
 
 
-def _last_lines(unit: Service) -> Iterator[Note]:
+def _log_notes(unit: Service) -> Iterator[Note]:
     for line in dict.fromkeys(unit.last_lines):
-        yield last_words(sh("journalctl -u {}", unit.name), line)
+        yield log_note(sh("journalctl -u {}", unit.name), line)
 
 
-def last_words(origin: str, line: str) -> Note:
+def log_note(origin: str, line: str) -> Note:
     """Returns a note with a log line of a daemon that is down, and its meaning if that is known."""
-    meaning = explained(line)
+    meaning = explain_message(line)
     return Note(
-        evidence(origin, bare(line)),
+        evidence(origin, strip_log_prefix(line)),
         f"{meaning.says}; {meaning.do}" if meaning else "before it exited",
     )
 
 
-def _drop_ins(unit: Service) -> Iterator[Note]:
+def _drop_in_notes(unit: Service) -> Iterator[Note]:
     """Yields a note for each drop-in that changes the unit. Drop-ins only matter if the unit has tried to
     start."""
     tried = (
@@ -130,7 +130,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
         )
     if unit is not None and unit.failed_requirements:
         name = unit.failed_requirements[0]
-    elif unit is not None and complaints_in(unit.last_lines):
+    elif unit is not None and error_lines(unit.last_lines):
         return sh(
             "correct what it logged (more: journalctl -u {} -n 20); then: systemctl start -- {}",
             name,
@@ -143,11 +143,11 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
     )
 
 
-def _state(unit: Service, *, cause_logged: bool) -> str:
+def _describe_state(unit: Service, *, cause_logged: bool) -> str:
     """Returns the state of the unit as text to follow "is not running". `cause_logged` says whether the
     daemon logged why it exited."""
     drop_ins = f", with {', '.join(unit.drop_ins)}" if unit.drop_ins else ""
-    result = f"{unit.result or 'failed'}{STATUS.get(unit.status, '')}"
+    result = f"{unit.result or 'failed'}{SYSTEMD_EXIT_CODES.get(unit.status, '')}"
     if unit.refused:
         return f": systemd rejects its unit file{drop_ins}"
     if unit.masked:
@@ -175,5 +175,5 @@ def _state(unit: Service, *, cause_logged: bool) -> str:
 
 def lacks_certificates(stack: Stack, corosync: Corosync) -> bool:
     """Returns whether corosync-qdevice needs TLS certificates but has none."""
-    encrypted = not off(corosync.text("quorum.device.net.tls") or "")
+    encrypted = not is_qdevice_switch_off(corosync.text("quorum.device.net.tls") or "")
     return encrypted and not stack.device_certified

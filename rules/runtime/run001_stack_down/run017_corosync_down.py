@@ -44,18 +44,17 @@ done with sudo. For a day after such a stop, a repair starts the daemon only if 
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import known
-from hadoctor.facts.logs.events import bare
+from hadoctor.facts.logs.catalogue import kind_of_symptom
+from hadoctor.facts.logs.events import strip_log_prefix
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.services import CONF, Daemons, Services
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Note, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
+from rules.runtime.run001_stack_down import log_note, not_running_finding, reported_down_finding
 
-from . import last_words, not_running, reported_down
-
-EXITS = {
+EXIT_CODES = {
     7: "; exit code 7 means that it rejects its logging section",
     8: "; exit code 8 means that it rejects corosync.conf, or cannot read that or its key",
     16: "; exit code 16 means that it cannot use /var/lib/corosync",
@@ -77,35 +76,39 @@ def corosync_down(daemons: Daemons, services: Services | Unknown, log: Log | Unk
     if stack is None:
         if daemons.stopped("corosync"):
             unit = daemons.services.get("corosync")
-            finding = reported_down(
-                "corosync", daemons, why, EXITS.get(unit.status if unit else 0, "")
+            finding = reported_down_finding(
+                "corosync", daemons, why, EXIT_CODES.get(unit.status if unit else 0, "")
             )
-            yield finding._replace(about=about, notes=tuple(_refused(log)) or finding.notes)
+            yield finding._replace(
+                about=about, notes=tuple(_start_failure_notes(log)) or finding.notes
+            )
     elif stack.corosync is None and stack.configured:
-        yield not_running(
+        yield not_running_finding(
             "corosync",
             services,
             why,
             more=", but pacemakerd still runs" if stack.pacemaker else "",
-            notes=tuple(_refused(log)),
+            notes=tuple(_start_failure_notes(log)),
             logged=log.failed_exit.lines if isinstance(log, Log) and log.failed_exit else (),
             start="pacemaker" if stack.pacemaker_installed and stack.pacemaker_used else "corosync",
         )._replace(about=about)
 
 
-def _refused(log: Log | Unknown) -> Iterator[Note]:
+def _start_failure_notes(log: Log | Unknown) -> Iterator[Note]:
     """Yields notes with what corosync itself logged about its last start."""
     if isinstance(log, Unknown):
         return
     has_notes = False
     for symptom in log.symptoms:
-        kind = known(symptom.kind)
+        kind = kind_of_symptom(symptom.kind)
         if kind is not None and kind.stopped:
             has_notes = True
             when = f", {ago(log.now - symptom.last)}" if symptom.last is not None else ""
             if log.conf_changed_after(symptom):
                 when += "; corosync.conf has been changed since, so this may be fixed"
-            yield Note(evidence(symptom.origin, bare(symptom.line)), f"{kind.meaning}{when}")
+            yield Note(
+                evidence(symptom.origin, strip_log_prefix(symptom.line)), f"{kind.meaning}{when}"
+            )
     if log.failed_exit and not has_notes:
         for line in log.failed_exit.lines:
-            yield last_words(log.failed_exit.origin, line)
+            yield log_note(log.failed_exit.origin, line)

@@ -36,8 +36,11 @@ from hadoctor.facts.node.services import DAEMONS, Daemons, Services
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
-
-from . import not_running, reported_down, stopped_by_pacemaker
+from rules.runtime.run001_stack_down import (
+    not_running_finding,
+    reported_down_finding,
+    stopped_by_pacemaker,
+)
 
 
 @rule(
@@ -51,7 +54,9 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
     stack = daemons.stack
     if stack is None:
         if daemons.stopped("pacemaker") and not daemons.stopped("corosync"):
-            yield reported_down("pacemaker", daemons, "the node runs and monitors no resources")
+            yield reported_down_finding(
+                "pacemaker", daemons, "the node runs and monitors no resources"
+            )
         return
     units = Services() if isinstance(services, Unknown) else services
     pacemaker, sbd = units.get("pacemaker"), units.get("sbd")
@@ -64,7 +69,7 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
         return
     if stack.corosync is None:
         if stopped_by_pacemaker(services):
-            finding = not_running("pacemaker", services, "it then stops corosync too")
+            finding = not_running_finding("pacemaker", services, "it then stops corosync too")
             yield finding._replace(about=(*finding.about, daemon("corosync")))
         return
     if installed and stack.pacemaker_used:
@@ -75,4 +80,4 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
         if any(process.name in DAEMONS for process in stack.processes):
             detail += ", but its subdaemons still run"
         why = "the node is a member, but runs and monitors no resources"
-        yield not_running("pacemaker", services, why, more=detail)
+        yield not_running_finding("pacemaker", services, why, more=detail)

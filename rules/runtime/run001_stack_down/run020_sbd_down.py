@@ -44,8 +44,7 @@ from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.services import Daemons
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import not_running
+from rules.runtime.run001_stack_down import not_running_finding
 
 
 @rule("RUN020", severity=Severity.ERROR, layer="fencing", when=When.NOW, shows=Condition.SBD_DOWN)
@@ -59,7 +58,7 @@ def sbd_down(daemons: Daemons, disks: SbdDisks | Unknown) -> Findings:
     if not down or unit is None:
         return
     if unit.enabled or daemons.failed("sbd") or (not isinstance(disks, Unknown) and disks.disks):
-        yield not_running(
+        yield not_running_finding(
             "sbd",
             services,
             "this node neither receives fencing requests from its devices nor feeds a watchdog",

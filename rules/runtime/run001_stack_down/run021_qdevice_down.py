@@ -71,8 +71,11 @@ from hadoctor.facts.node.services import Daemons, Services
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import lacks_certificates, not_running, reported_down
+from rules.runtime.run001_stack_down import (
+    lacks_certificates,
+    not_running_finding,
+    reported_down_finding,
+)
 
 
 @rule(
@@ -88,9 +91,9 @@ def qdevice_down(
     stack, why = daemons.stack, "the quorum device gives this node no vote"
     if stack is None or isinstance(corosync, Unknown):
         if daemons.failed("corosync-qdevice") and not daemons.stopped("corosync"):
-            yield reported_down("corosync-qdevice", daemons, why)
+            yield reported_down_finding("corosync-qdevice", daemons, why)
         return
     if not stack.configured or stack.corosync is None or corosync.votes.device != "net":
         return
     if not stack.process("corosync-qdevic") and not lacks_certificates(stack, corosync):
-        yield not_running("corosync-qdevice", services, why)
+        yield not_running_finding("corosync-qdevice", services, why)

@@ -71,8 +71,7 @@ from hadoctor.facts.node.services import NSSDB, Services, Stack
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import lacks_certificates, not_running
+from rules.runtime.run001_stack_down import lacks_certificates, not_running_finding
 
 
 @rule(
@@ -88,7 +87,7 @@ def qdevice_without_certificates(
     if not stack.configured or stack.corosync is None or corosync.votes.device != "net":
         return
     if not stack.process("corosync-qdevic") and lacks_certificates(stack, corosync):
-        yield not_running(
+        yield not_running_finding(
             "corosync-qdevice",
             services,
             "the quorum device gives this node no vote",

@@ -36,7 +36,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
-LAYER = {"sbd": "fencing", "corosync-qdevice": "quorum", "corosync-qnetd": "quorum"}
+LAYERS = {"sbd": "fencing", "corosync-qdevice": "quorum", "corosync-qnetd": "quorum"}
 EFFECTS = {
     "corosync": Condition.COROSYNC_HANGS,
     "corosync-qdevice": Condition.QDEVICE_LOST | Condition.NO_QUORUM,
@@ -61,6 +61,6 @@ def daemon_suspended(stack: Stack) -> Findings:
                 )
             ),
             about=(daemon(name),),
-            layer="pacemaker" if name.startswith("pacemaker") else LAYER.get(name, ""),
+            layer="pacemaker" if name.startswith("pacemaker") else LAYERS.get(name, ""),
             causes=EFFECTS.get(name, Condition.PACEMAKER_HANGS),
         )

@@ -45,7 +45,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
-ISOLATED = re.compile(r"PrivateNetwork=(yes|true|on|1)")
+PRIVATE_NETWORK = re.compile(r"PrivateNetwork=(yes|true|on|1)")
 
 
 @rule(
@@ -65,7 +65,9 @@ def corosync_silent(
         return
     unit = None if isinstance(services, Unknown) else services.get("corosync")
     isolating = (
-        [override for override in unit.overrides if ISOLATED.match(override.line)] if unit else []
+        [override for override in unit.overrides if PRIVATE_NETWORK.match(override.line)]
+        if unit
+        else []
     )
     if isolating and running.kind is not Missing.NO_PERMISSION:
         yield Finding(

@@ -9,9 +9,9 @@ and in the middle of a failure.
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.model.corosync import Corosync
 
-MAP = "corosync-cmapctl"
+CMAPCTL = "corosync-cmapctl"
 
 
-def alone(corosync: Corosync, running: RunningMap) -> bool:
+def is_alone(corosync: Corosync, running: RunningMap) -> bool:
     """Returns whether this node is the only member, although the nodelist has more nodes."""
     return len(running.joined) == 1 < len(corosync.nodes)

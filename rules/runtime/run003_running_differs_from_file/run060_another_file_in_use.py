@@ -39,8 +39,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import alone
+from rules.runtime.run003_running_differs_from_file import is_alone
 
 
 @rule(
@@ -56,7 +55,7 @@ def another_file_in_use(corosync: Corosync, running: RunningMap, stack: Stack) -
     process = stack.corosync
     if process and process.configuration not in ("", CONF):
         line = f"{process.pid}: corosync reads {process.configuration}"
-        is_isolated = alone(corosync, running) and differences(corosync, running)
+        is_isolated = is_alone(corosync, running) and differences(corosync, running)
         yield Finding(
             f"corosync uses {process.configuration} instead of this file",
             at=corosync.source.whole if not corosync.source.data else corosync.place("totem"),

@@ -46,7 +46,7 @@ totem {
 
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.files import CONF as SHARED
+from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.files import PAUSE_HA, Proxmox
 from hadoctor.facts.node.network import Sockets
 from hadoctor.facts.node.running import Difference, RunningMap, differences
@@ -59,10 +59,9 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.source import Span
 from hadoctor.thing import node
+from rules.runtime.run003_running_differs_from_file import CMAPCTL, is_alone
 
-from . import MAP, alone
-
-MOST = 20
+MAX_DIFFERENCES = 20
 
 
 @rule(
@@ -87,11 +86,11 @@ def settings_not_applied(
     )
     if changes:
         # If the other nodes run with what the file says, they cannot work with this one.
-        is_isolated = alone(corosync, running) and any(
+        is_isolated = is_alone(corosync, running) and any(
             change.needs is Needs.FULL_STOP for change in changes
         )
         # Corosync drops the packets of a node that it does not know.
-        added = () if is_isolated else _added(corosync, running)
+        added = () if is_isolated else _added_nodes(corosync, running)
         causes = Condition.CUT_OFF | Condition.PACKETS_REJECTED if is_isolated else Condition.NONE
         why = "the cluster will behave differently after the next restart"
         if is_isolated:
@@ -99,13 +98,13 @@ def settings_not_applied(
         elif added:
             why = f"the running corosync does not know {listed(added)}, which therefore cannot join"
             causes = Condition.NODE_ABSENT
-        places = [_place(change, running) for change in changes]
+        places = [_place_of(change, running) for change in changes]
         more = f" (and {len(changes) - 1} more)" if len(changes) > 1 else ""
         yield Finding(
             f"corosync does not run with the settings in this file: {changes[0]}{more}",
             at=places[0],
             notes=tuple(Note(at, str(change)) for change, at in zip(changes, places, strict=True))[
-                1:MOST
+                1:MAX_DIFFERENCES
             ],
             why=why,
             fix=Fix(
@@ -119,7 +118,7 @@ def settings_not_applied(
         )
 
 
-def _added(corosync: Corosync, running: RunningMap) -> tuple[str, ...]:
+def _added_nodes(corosync: Corosync, running: RunningMap) -> tuple[str, ...]:
     """Returns the names of the nodes that are in the file but unknown to the running corosync."""
     if corosync.transport == "udp" or not running.nodes:
         return ()
@@ -128,17 +127,17 @@ def _added(corosync: Corosync, running: RunningMap) -> tuple[str, ...]:
     return tuple(added.name.text for added in new if added.name and added.name.text not in names)
 
 
-def _place(difference: Difference, running: RunningMap) -> Span:
+def _place_of(difference: Difference, running: RunningMap) -> Span:
     if difference.entry:
         return difference.entry.span
     if running.keys.get(difference.key) == difference.running:
-        return evidence(MAP, running.line(difference.key))
+        return evidence(CMAPCTL, running.line(difference.key))
     return evidence("ss -a -u -n -p", f"corosync: port {difference.running}")
 
 
 def _remedy(reloadable: bool, proxmox: Proxmox) -> str:
     distribute = (
-        f"save it as {SHARED} with a higher config_version"
+        f"save it as {PROXMOX_CONF} with a higher config_version"
         if proxmox.present
         else "copy it to all nodes"
     )

@@ -34,10 +34,9 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.runtime.run003_running_differs_from_file import CMAPCTL
 
-from . import MAP
-
-READING = "config.totemconfig_reload_in_progress"
+RELOAD_KEY = "config.totemconfig_reload_in_progress"
 
 
 @rule(
@@ -51,13 +50,13 @@ def reload_rejected(running: RunningMap) -> Findings:
     # Corosync 3.1.7 leaves this key set if it cannot read the file. A successful reload sets it for some
     # milliseconds only.
     if (
-        running.keys.get(READING) != "1"
+        running.keys.get(RELOAD_KEY) != "1"
         or running.keys.get("config.reload_in_progress", "0") != "0"
     ):
         return
     yield Finding(
         "corosync rejected its file at the last reload (corosync-cfgtool -R)",
-        at=evidence(MAP, running.line(READING)),
+        at=evidence(CMAPCTL, running.line(RELOAD_KEY)),
         why="it keeps the old settings, but cannot start with this file",
         fix=guided("see what corosync -t reports, correct it, and reload again"),
         data=RefusedReload(),

@@ -37,8 +37,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import MAP
+from rules.runtime.run003_running_differs_from_file import CMAPCTL
 
 
 @rule(
@@ -56,7 +55,7 @@ def config_versions_differ(running: RunningMap) -> Findings:
         )
         yield Finding(
             f"the nodes have read files with different config_version: {versions}",
-            at=evidence(MAP, "runtime.members.*.config_version"),
+            at=evidence(CMAPCTL, "runtime.members.*.config_version"),
             why="a node with a lower version than the others stops at its next start",
             fix=guided(
                 "copy the right corosync.conf to all nodes, then run corosync-cfgtool -R once"

@@ -15,20 +15,30 @@ from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Note
 from hadoctor.phrase import listed
+from rules.runtime.run004_membership_incomplete._evidence import (
+    PeerEvidence,
+    check_hosts_file,
+    find_same_mac_node,
+    gather_evidence,
+)
+from rules.runtime.run004_membership_incomplete._suspects import (
+    DIAGNOSE_ALL,
+    SUPPORTED_WEIGHT,
+    MissingNodeCause,
+    RankedCauses,
+    rank_causes,
+)
 
-from ._evidence import Evidence, doubted, gathered, twin
-from ._suspects import COMPARE, SUPPORTED, Suspect, Verdict, eliminate
-
-NOTICED = 30.0
+LINK_DOWN_SECONDS = 30.0
 """The links to a fenced node go down within this many seconds."""
-WIDTH = 108
+NOTE_WIDTH = 108
 """The maximum width of a note, including its origin."""
-SPELLED = 2
+MAX_ALTERNATIVES = 2
 """The number of causes that are named after the likeliest one."""
-PROBE = "to rule out more: hadoctor diagnose --probe"
+PROBE_HINT = "to rule out more: hadoctor diagnose --probe"
 
 
-class Reason(NamedTuple):
+class AbsenceReason(NamedTuple):
     """Why nodes are missing, and the next step to take."""
 
     why: str
@@ -41,7 +51,7 @@ class Reason(NamedTuple):
     """The nodes whose details would repeat those of another node."""
 
 
-def forming(running: RunningMap, log: Log | Unknown) -> Reason | None:
+def still_forming_reason(running: RunningMap, log: Log | Unknown) -> AbsenceReason | None:
     """Returns a reason if corosync has only just started, otherwise None.
 
     Right after its start, corosync is alone until its links are up and the others agree."""
@@ -52,13 +62,15 @@ def forming(running: RunningMap, log: Log | Unknown) -> Reason | None:
         or not 0 < log.now - log.since <= 2 + sum(map(number, timers)) / 1000
     ):
         return None
-    return Reason(
+    return AbsenceReason(
         "corosync has only just started here, and its ring may still be forming",
         "wait a few seconds, and diagnose again",
     )
 
 
-def fenced(absent: Absent, history: FenceHistory | Unknown, log: Log | Unknown) -> Reason | None:
+def fencing_reason(
+    absent: Absent, history: FenceHistory | Unknown, log: Log | Unknown
+) -> AbsenceReason | None:
     """Returns a reason if the node was fenced and has not been back since, otherwise None.
 
     Only fencing within the period of the log counts, because the log shows whether the node was back."""
@@ -67,15 +79,15 @@ def fenced(absent: Absent, history: FenceHistory | Unknown, log: Log | Unknown) 
     last = next((event for event in history.events if event.target == absent.name), None)
     if last is None or not last.took_down or last.time is None or last.time < log.since:
         return None
-    if any((down.last or 0) > last.time + NOTICED for down in log.downs):
+    if any((down.last or 0) > last.time + LINK_DOWN_SECONDS for down in log.downs):
         return None
-    return Reason(
+    return AbsenceReason(
         f"the cluster has fenced {absent.name} ({last.action}, {last.completed})",
-        f"see whether {absent.name} has started corosync since; then look for the reason: {COMPARE}",
+        f"see whether {absent.name} has started corosync since; then look for the reason: {DIAGNOSE_ALL}",
     )
 
 
-class Case(NamedTuple):
+class MissingNodeFacts(NamedTuple):
     """The facts from which the cause of a missing node is worked out."""
 
     running: RunningMap
@@ -85,18 +97,18 @@ class Case(NamedTuple):
     key: Authkey | Unknown
     interfaces: Interfaces | Unknown
 
-    def evidence_for(self, absent: Absent) -> Evidence:
+    def evidence_for(self, absent: Absent) -> PeerEvidence:
         """Returns all the evidence about one missing node."""
         running = self.running
         paths = Trails() if isinstance(self.paths, Unknown) else self.paths
         unencrypted = running.keys and running.transport == "knet" and not running.encrypts
-        return gathered(absent, paths, self.pings, running.group)._replace(
-            other_address=doubted(absent, self.hosts)[0],
-            same_mac_node=twin(absent, paths, self.interfaces),
+        return gather_evidence(absent, paths, self.pings, running.group)._replace(
+            other_address=check_hosts_file(absent, self.hosts)[0],
+            same_mac_node=find_same_mac_node(absent, paths, self.interfaces),
             unused_key="yes" if unencrypted and isinstance(self.key, Authkey) else "",
         )
 
-    def _combined_evidence(self, absent: Sequence[Absent]) -> list[tuple[Absent, Evidence]]:
+    def _combined_evidence(self, absent: Sequence[Absent]) -> list[tuple[Absent, PeerEvidence]]:
         """Returns the evidence for each missing node, combined with what the other nodes show.
 
         A node that is only missing because of another one is left out."""
@@ -132,59 +144,60 @@ class Case(NamedTuple):
         others = members[0] if len(members) == 1 else "another member" if members else ""
         return [(peer, signs._replace(members=others)) for peer, signs in pairs]
 
-    def reason(self, absent: Sequence[Absent]) -> Reason:
+    def reason(self, absent: Sequence[Absent]) -> AbsenceReason:
         """Returns why these nodes are missing.
 
         The first node and those that fail like it are explained in full. The others get only their
         likeliest cause."""
-        by_cause: dict[Suspect, list[tuple[Absent, Evidence]]] = {}
+        by_cause: dict[MissingNodeCause, list[tuple[Absent, PeerEvidence]]] = {}
         for peer, signs in self._combined_evidence(absent):
-            by_cause.setdefault(eliminate(signs).remaining[0], []).append((peer, signs))
+            by_cause.setdefault(rank_causes(signs).remaining[0], []).append((peer, signs))
         (best, group), *others = by_cause.items()
         (first, signs), names = group[0], [peer.name for peer, _ in group]
-        result = eliminate(signs)
-        notes = _notes(result, signs, names)
+        result = rank_causes(signs)
+        notes = _evidence_notes(result, signs, names)
         if signs.host_unreachable:
-            notes += doubted(first, self.hosts)[1]
+            notes += check_hosts_file(first, self.hosts)[1]
         for cause, nodes in others:
             other_names = [peer.name for peer, _ in nodes]
-            text = _text(cause, nodes[0][1], other_names)
+            text = _describe_cause(cause, nodes[0][1], other_names)
             notes.append(Note(evidence(listed(other_names)), f"most likely {text}"))
         likeliest, *alternatives = (
-            _text(cause, signs, names) for cause in result.remaining[: SPELLED + 1]
+            _describe_cause(cause, signs, names)
+            for cause in result.remaining[: MAX_ALTERNATIVES + 1]
         )
         alive = tuple(peer.name for peer in absent if self.evidence_for(peer).alive)
         step = best.step.format(node=listed(names))
-        return Reason(
+        return AbsenceReason(
             f"most likely {likeliest}"
             + (f". Otherwise: {'; '.join(alternatives)}" if alternatives else ""),
-            f"{step}; {PROBE}" if self._probe_helps(result, signs) else step,
+            f"{step}; {PROBE_HINT}" if self._probe_helps(result, signs) else step,
             tuple(notes),
             Alive(alive) if len(alive) == len(absent) else None,
-            likeliest if best.weight(signs) >= SUPPORTED else "",
+            likeliest if best.weight(signs) >= SUPPORTED_WEIGHT else "",
             frozenset(peer.name for peer in absent)
             - {nodes[0][0].name for nodes in by_cause.values()},
         )
 
-    def _probe_helps(self, result: Verdict, signs: Evidence) -> bool:
+    def _probe_helps(self, result: RankedCauses, signs: PeerEvidence) -> bool:
         """Returns whether --probe was not used and could confirm or rule out a remaining cause."""
-        live = not _not_given(self.paths)
+        live = not _is_not_given(self.paths)
         measurable = any(cause.measurable for cause in result.remaining) and not signs.peer_down
-        return live and measurable and _not_given(self.pings)
+        return live and measurable and _is_not_given(self.pings)
 
 
-def _not_given(fact: object) -> bool:
+def _is_not_given(fact: object) -> bool:
     return isinstance(fact, Unknown) and fact.kind is Missing.NOT_GIVEN
 
 
-def _text(cause: Suspect, signs: Evidence, names: Sequence[str]) -> str:
+def _describe_cause(cause: MissingNodeCause, signs: PeerEvidence, names: Sequence[str]) -> str:
     if "{same_mac_node}" in cause.text:
         names = names[:1]
     are = "are" if names[1:] else "is"
     return cause.text.format(node=listed(names), are=are, **signs._asdict())
 
 
-def _notes(result: Verdict, signs: Evidence, names: Sequence[str]) -> list[Note]:
+def _evidence_notes(result: RankedCauses, signs: PeerEvidence, names: Sequence[str]) -> list[Note]:
     """Returns notes that say what was observed, and which causes that rules out."""
     observations = [
         signs.answers_late or signs.answers,
@@ -195,17 +208,17 @@ def _notes(result: Verdict, signs: Evidence, names: Sequence[str]) -> list[Note]
         text for text in observations if text and not (signs.answers_late and text == signs.answers)
     )
     subject = f"each of {listed(names)}" if names[1:] else names[0]
-    notes = [*_lines(subject, dict.fromkeys(relevant), "; ")]
+    notes = [*_wrap_notes(subject, dict.fromkeys(relevant), "; ")]
     if signs.connected_outsiders:
         notes.append(Note(evidence(signs.connected_outsiders), "connected, but in another ring"))
-    return [*notes, *_lines("ruled out", result.ruled_out, ", ")]
+    return [*notes, *_wrap_notes("ruled out", result.ruled_out, ", ")]
 
 
-def _lines(origin: str, parts: Iterable[str], separator: str) -> Iterator[Note]:
+def _wrap_notes(origin: str, parts: Iterable[str], separator: str) -> Iterator[Note]:
     """Joins `parts` into as few notes as fit the width."""
     lines: list[str] = []
     for part in parts:
-        if lines and len(f"{origin}: {lines[-1]}{separator}{part}") <= WIDTH:
+        if lines and len(f"{origin}: {lines[-1]}{separator}{part}") <= NOTE_WIDTH:
             lines[-1] += separator + part
         else:
             lines.append(part)

@@ -14,13 +14,13 @@ from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.traffic import CLOSED, UNREACHABLE
 from hadoctor.finding import Note
 
-FAST = 50.0
+SLOW_MS = 50.0
 """A round trip from this many milliseconds on counts as slow. No usual timeout is that short."""
-AZURE = "12:34:56:78:9a:bc"
+AZURE_MAC = "12:34:56:78:9a:bc"
 """The hardware address that all neighbours have on Azure."""
 
 
-class Evidence(NamedTuple):
+class PeerEvidence(NamedTuple):
     """The observations about one missing peer.
 
     Each text field describes what was observed, for the report, and is empty if it was not observed."""
@@ -130,11 +130,13 @@ def _first(texts: Iterable[str]) -> str:
     return next(iter(texts), "")
 
 
-def _if(condition: object, text: str) -> str:
+def _text_if(condition: object, text: str) -> str:
     return text if condition else ""
 
 
-def gathered(absent: Absent, all_paths: Trails, pings: Pings | Unknown, group: str) -> Evidence:
+def gather_evidence(
+    absent: Absent, all_paths: Trails, pings: Pings | Unknown, group: str
+) -> PeerEvidence:
     """Returns the evidence from the packet capture, the routes and the pings. `group` is our multicast
     address."""
     paths = all_paths.to(absent.name)
@@ -150,17 +152,21 @@ def gathered(absent: Absent, all_paths: Trails, pings: Pings | Unknown, group: s
         for refusal in refusals
         if refusal.kind == CLOSED and refusal.sender == refusal.target
     )
-    return Evidence(
-        answers=_if(
+    return PeerEvidence(
+        answers=_text_if(
             absent.connected or any(path.answered for path in paths), "its corosync answers"
         ),
-        accepted=_if(
+        accepted=_text_if(
             absent.one_way or any(path.accepted for path in paths), "knet accepts its packets"
         ),
-        packets_arrive=_if(any(path.arrived for path in paths), "its packets arrive here"),
+        packets_arrive=_text_if(any(path.arrived for path in paths), "its packets arrive here"),
         rejected=any(path.rejected for path in paths),
-        misdirected=_if(any(path.astray or path.alias for path in paths), "its corosync sends"),
-        silent=_if(paths and all(path.silent for path in paths), "nothing comes from its address"),
+        misdirected=_text_if(
+            any(path.astray or path.alias for path in paths), "its corosync sends"
+        ),
+        silent=_text_if(
+            paths and all(path.silent for path in paths), "nothing comes from its address"
+        ),
         port_closed=_first(f"it says that port {refusal.port} is closed" for refusal in closed),
         no_route=_first(
             f"the router {refusal.sender} cannot reach it"
@@ -173,45 +179,47 @@ def gathered(absent: Absent, all_paths: Trails, pings: Pings | Unknown, group: s
             if ping.answered or ping.macs
         ),
         host_answered_recently=_first(reachable),
-        arp_unanswered=_if(
+        arp_unanswered=_text_if(
             absent.routes
             and all(route.unanswered or route.peer in no_arp_reply for route in absent.routes),
             "nobody answers for its address",
         ),
-        not_dropped_here=_if(
-            paths and all(map(_unhindered, paths)), "this node drops none of the packets"
+        not_dropped_here=_text_if(
+            paths and all(map(_is_not_dropped, paths)), "this node drops none of the packets"
         ),
-        dropped_here=_if(
+        dropped_here=_text_if(
             any(path.dropped > 1 or path.left == 0 for path in paths), "this node drops packets"
         ),
-        pings_clean=_if(
-            results and all(map(_clean, results)), "pings of all sizes come back at once"
+        pings_clean=_text_if(
+            results and all(map(_is_clean, results)), "pings of all sizes come back at once"
         ),
-        pings_degraded=_if(any(map(_disturbed, results)), "pings suffer too"),
-        single_mac=_if(
+        pings_degraded=_text_if(any(map(_is_degraded, results)), "pings suffer too"),
+        single_mac=_text_if(
             results and all(len(ping.macs or ()) == 1 for ping in results), "only one host answers"
         ),
-        several_macs=_if(any(ping.contested for ping in results), "several hosts answer"),
+        several_macs=_text_if(any(ping.contested for ping in results), "several hosts answer"),
         multicast_group=group,
-        multicast_arrives=_if(any(path.multicast for path in paths), "its multicast arrives here"),
+        multicast_arrives=_text_if(
+            any(path.multicast for path in paths), "its multicast arrives here"
+        ),
         router=_first(path.route.gateway for path in paths if path.route.gateway),
         unlisted_sender=_first(flow.source for flow in all_paths.strangers),
-        answers_late=_if(
+        answers_late=_text_if(
             not absent.connected and any(path.answered for path in paths),
             "its corosync answers, but knet keeps the link down",
         ),
-        ignores_probes=_if(
+        ignores_probes=_text_if(
             results and all(ping.macs == () for ping in results), "it answers neither pings nor ARP"
         ),
     )
 
 
-def twin(absent: Absent, paths: Trails, interfaces: Interfaces | Unknown) -> str:
+def find_same_mac_node(absent: Absent, paths: Trails, interfaces: Interfaces | Unknown) -> str:
     """Returns the name of another node with the peer's hardware address, or an empty string.
 
     If more nodes share the address, a router answers for them."""
     own_interfaces = () if isinstance(interfaces, Unknown) else interfaces.interfaces
-    for route in (route for route in absent.routes if route.mac and route.mac != AZURE):
+    for route in (route for route in absent.routes if route.mac and route.mac != AZURE_MAC):
         same = {
             path.name
             for path in paths.trails
@@ -227,19 +235,19 @@ def twin(absent: Absent, paths: Trails, interfaces: Interfaces | Unknown) -> str
     return ""
 
 
-def _unhindered(path: Trail) -> bool:
+def _is_not_dropped(path: Trail) -> bool:
     return bool(path.left) and not path.rewritten and path.passed is not None and not path.dropped
 
 
-def _clean(ping: Ping) -> bool:
-    return 0 < ping.sent == ping.received and not (ping.limited or _disturbed(ping))
+def _is_clean(ping: Ping) -> bool:
+    return 0 < ping.sent == ping.received and not (ping.limited or _is_degraded(ping))
 
 
-def _disturbed(ping: Ping) -> bool:
-    return ping.lossy or ping.large_lost or ping.round_trip >= FAST
+def _is_degraded(ping: Ping) -> bool:
+    return ping.lossy or ping.large_lost or ping.round_trip >= SLOW_MS
 
 
-def doubted(absent: Absent, hosts: Hosts | Unknown) -> tuple[str, tuple[Note, ...]]:
+def check_hosts_file(absent: Absent, hosts: Hosts | Unknown) -> tuple[str, tuple[Note, ...]]:
     """Returns what the hosts file says against the address that corosync uses, and a note with that
     line."""
     if isinstance(hosts, Unknown):
@@ -251,13 +259,15 @@ def doubted(absent: Absent, hosts: Hosts | Unknown) -> tuple[str, tuple[Note, ..
                 return "its address in the hosts file is out of date", (note,)
     for line, route in product(hosts.mappings(absent.name), absent.routes):
         other = str(line.literal)
-        if _beside(other, route) and all(other != route.peer for route in absent.routes):
+        if _is_in_same_network(other, route) and all(
+            other != route.peer for route in absent.routes
+        ):
             text = f"it is {route.peer} in corosync.conf, but {other} in the hosts file"
             return text, (Note(line.address, "the other address"),)
     return "", ()
 
 
-def _beside(address: str, route: Route) -> bool:
+def _is_in_same_network(address: str, route: Route) -> bool:
     """Returns whether the address differs from the peer's only in its last part.
 
     An address in another network proves nothing, as many clusters have a separate network."""

@@ -4,14 +4,14 @@ ranking."""
 from collections.abc import Callable
 from typing import NamedTuple
 
-from ._evidence import Evidence
+from rules.runtime.run004_membership_incomplete._evidence import PeerEvidence
 
-COMPARE = "hadoctor diagnose --all"
-SUPPORTED = 50
+DIAGNOSE_ALL = "hadoctor diagnose --all"
+SUPPORTED_WEIGHT = 50
 """The weight from which a cause counts as supported by evidence."""
 
 
-class Suspect(NamedTuple):
+class MissingNodeCause(NamedTuple):
     """A possible reason why a peer is missing."""
 
     label: str
@@ -20,16 +20,16 @@ class Suspect(NamedTuple):
     text: str
     """The description. `{node}`, `{are}` and the fields of `PeerEvidence` are filled in."""
     step: str
-    ruled_out_by: Callable[[Evidence], str]
+    ruled_out_by: Callable[[PeerEvidence], str]
     """Returns the evidence that rules the cause out, or an empty string."""
-    weight: Callable[[Evidence], int]
+    weight: Callable[[PeerEvidence], int]
     """Returns how likely the cause is: about 10 without evidence, depending on how common it is; at least
     SUPPORTED_WEIGHT with evidence; 0 if it does not apply."""
     measurable: bool = False
     """Whether --probe can confirm the cause or rule it out."""
 
 
-def _power(signs: Evidence) -> int:
+def _power_weight(signs: PeerEvidence) -> int:
     if signs.all_fail_alike or signs.connected_outsiders:
         return 13
     if signs.host_unreachable or (signs.silent and signs.ignores_probes):
@@ -37,7 +37,7 @@ def _power(signs: Evidence) -> int:
     return 45 if signs.silent else 14 if signs.host_answered_recently else 17
 
 
-def _cut_off(signs: Evidence) -> int:
+def _cut_off_weight(signs: PeerEvidence) -> int:
     if not signs.all_fail_alike:
         return (
             10 if signs.host_unreachable and not (signs.members or signs.connected_outsiders) else 0
@@ -45,7 +45,7 @@ def _cut_off(signs: Evidence) -> int:
     return 76 if signs.host_unreachable or signs.ignores_probes else 48 if signs.silent else 18
 
 
-def _path(signs: Evidence) -> int:
+def _remote_filter_weight(signs: PeerEvidence) -> int:
     if signs.accepted:
         return 60
     if signs.packets_arrive and not signs.rejected:
@@ -53,7 +53,7 @@ def _path(signs: Evidence) -> int:
     return 50 if signs.silent and (signs.host_answers or signs.host_answered_recently) else 15
 
 
-def _multicast(signs: Evidence) -> int:
+def _multicast_weight(signs: PeerEvidence) -> int:
     """Returns the weight of a multicast filter. If the peer's multicast arrives, ours may still be
     filtered."""
     if not signs.multicast_group:
@@ -61,42 +61,42 @@ def _multicast(signs: Evidence) -> int:
     return 48 if signs.multicast_arrives else 60 if signs.packets_arrive else 18
 
 
-def _loss(signs: Evidence) -> int:
+def _loss_weight(signs: PeerEvidence) -> int:
     if signs.pings_clean and signs.corosync_runs:
         # The peer's corosync sends, so pings may pass although some of its packets do not.
         return 0
     return 85 if signs.pings_degraded else 49 if signs.answers else 6
 
 
-SUSPECTS = (
-    Suspect(
+CAUSES = (
+    MissingNodeCause(
         "",
         "this node is cut off by its cable, switch port, VLAN or the network",
         "check this node's cable and switch port (VLAN, port security, isolation), and its address",
         lambda signs: signs.alive,
-        _cut_off,
+        _cut_off_weight,
         measurable=True,
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "only the path between this node and {node} is broken",
-        "test the paths between all nodes: " + COMPARE,
+        "test the paths between all nodes: " + DIAGNOSE_ALL,
         lambda signs: "",
         # If the peer were off, the nodes that we are connected to would form a ring with us.
         lambda signs: 77 if signs.connected_outsiders else 0,
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "{node} and {same_mac_node} have the same MAC address",
         "unless a router answers for both, give each its own; compare 'ip link' on them",
         lambda signs: signs.port_closed,
         lambda signs: 89 if signs.same_mac_node else 0,
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "the network filters UDP to this node, or the others do not have it in their nodelist",
         "check security groups and the other nodes' firewalls; compare the running nodelists: "
-        + COMPARE,
+        + DIAGNOSE_ALL,
         lambda signs: signs.peer_down,
         lambda signs: (
             65
@@ -106,15 +106,16 @@ SUSPECTS = (
             else 0
         ),
     ),
-    Suspect(
+    MissingNodeCause(
         "power or cable",
         "{node} {are} off or cut off from this node",
-        "check the power and network of {node}; if it is up, compare the addresses: " + COMPARE,
+        "check the power and network of {node}; if it is up, compare the addresses: "
+        + DIAGNOSE_ALL,
         lambda signs: signs.alive,
-        _power,
+        _power_weight,
         measurable=True,
     ),
-    Suspect(
+    MissingNodeCause(
         "a wrong address",
         "the nodelist has a wrong address for {node}",
         "compare its address in the nodelist with the output of 'ip address' on {node}",
@@ -127,7 +128,7 @@ SUSPECTS = (
             else 3
         ),
     ),
-    Suspect(
+    MissingNodeCause(
         "a wrong address",
         "{node} has the address {unlisted_sender}, which sends to this corosync but is not in the nodelist",
         "if that is so, correct the nodelist or the hosts file",
@@ -140,29 +141,29 @@ SUSPECTS = (
             else 40
         ),
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "the router {router} replaces the source address of packets from {node} (NAT)",
         "exempt the cluster's addresses from NAT on that router",
         lambda signs: signs.answers or signs.accepted or signs.packets_arrive or signs.peer_down,
         lambda signs: 70 if signs.behind_nat else 0,
     ),
-    Suspect(
+    MissingNodeCause(
         "a wrong address",
         "{other_address}",
         "compare that address with the output of 'ip address' on {node}",
         lambda signs: signs.answers or signs.accepted or signs.packets_arrive,
         lambda signs: 0 if not signs.other_address else 75 if signs.host_unreachable else 4,
     ),
-    Suspect(
+    MissingNodeCause(
         "a stopped corosync",
         "corosync is not running on {node}",
-        "find out why, on {node}: hadoctor diagnose; or from here: " + COMPARE,
+        "find out why, on {node}: hadoctor diagnose; or from here: " + DIAGNOSE_ALL,
         lambda signs: signs.corosync_runs or signs.host_unreachable,
         # The peer's host would report a closed port, unless a firewall prevents that.
         lambda signs: 80 if signs.port_closed else 12 if signs.silent else 20,
     ),
-    Suspect(
+    MissingNodeCause(
         "a filter here",
         "a firewall or filter on this node drops the packets",
         "check the firewall of this node; as root, hadoctor diagnose sees where they are dropped",
@@ -171,22 +172,24 @@ SUSPECTS = (
         ),
         lambda signs: 90 if signs.dropped_here else 8,
     ),
-    Suspect(
+    MissingNodeCause(
         "a filter elsewhere",
         "a firewall on {node} or the network drops corosync's packets",
-        "compare the firewalls of the nodes: " + COMPARE,
+        "compare the firewalls of the nodes: " + DIAGNOSE_ALL,
         lambda signs: signs.answers or signs.host_unreachable,
         # A filter that lets some packets pass is a separate cause below, and is not ruled out.
-        lambda signs: 0 if signs.answers else 5 if signs.peer_down else _path(signs),
+        lambda signs: (
+            0 if signs.answers else 5 if signs.peer_down else _remote_filter_weight(signs)
+        ),
     ),
-    Suspect(
+    MissingNodeCause(
         "a multicast filter",
         "a firewall or a switch may filter the multicast address {multicast_group} (IGMP snooping without a querier)",
-        "compare the daemons, multicast addresses and firewalls of the nodes: " + COMPARE,
+        "compare the daemons, multicast addresses and firewalls of the nodes: " + DIAGNOSE_ALL,
         lambda signs: signs.peer_down,
-        _multicast,
+        _multicast_weight,
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "the router {router} does not forward the multicast address {multicast_group}",
         "use a transport without multicast (knet or udpu) on all nodes",
@@ -199,24 +202,24 @@ SUSPECTS = (
             else 62
         ),
     ),
-    Suspect(
+    MissingNodeCause(
         "different keys",
         "the nodes have different keys, crypto settings or transports",
-        "compare the keys and files of the nodes: " + COMPARE,
+        "compare the keys and files of the nodes: " + DIAGNOSE_ALL,
         lambda signs: signs.answers or signs.accepted or signs.peer_down or signs.silent,
         lambda signs: 55 if signs.rejected else 40 if signs.packets_arrive else 11,
     ),
-    Suspect(
+    MissingNodeCause(
         "different keys",
         "this node has an authkey but does not use it, while {node} does",
-        "compare the crypto settings of the nodes: " + COMPARE,
+        "compare the crypto settings of the nodes: " + DIAGNOSE_ALL,
         lambda signs: signs.answers or signs.accepted or signs.peer_down or signs.silent,
         lambda signs: 56 if signs.unused_key else 0,
     ),
-    Suspect(
+    MissingNodeCause(
         "different ports",
         "the nodes use different ports or multicast addresses",
-        "compare corosync.conf on the nodes: " + COMPARE,
+        "compare corosync.conf on the nodes: " + DIAGNOSE_ALL,
         lambda signs: (
             signs.answers
             or signs.accepted
@@ -226,26 +229,26 @@ SUSPECTS = (
         ),
         lambda signs: 90 if signs.misdirected else 7,
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "the nodelist on {node} differs",
-        "compare corosync.conf on the nodes: " + COMPARE,
+        "compare corosync.conf on the nodes: " + DIAGNOSE_ALL,
         # A corosync that is bound to another address leaves the port closed on this one.
         lambda signs: signs.host_unreachable,
         lambda signs: 30 if signs.accepted or signs.silent else 9,
     ),
-    Suspect(
+    MissingNodeCause(
         "general loss or delay",
         "the network delays or loses packets, or drops large ones",
-        "test the paths between all nodes: " + COMPARE,
+        "test the paths between all nodes: " + DIAGNOSE_ALL,
         lambda signs: signs.pings_clean or signs.peer_down,
-        _loss,
+        _loss_weight,
         measurable=True,
     ),
-    Suspect(
+    MissingNodeCause(
         "general loss or delay",
         "the path to {node} is congested or too slow: knet's pings are answered too late",
-        "look for bulk traffic, a rate limit or a detour; test all paths: " + COMPARE,
+        "look for bulk traffic, a rate limit or a detour; test all paths: " + DIAGNOSE_ALL,
         lambda signs: signs.pings_clean or signs.peer_down,
         lambda signs: (
             86
@@ -254,29 +257,29 @@ SUSPECTS = (
         ),
         measurable=True,
     ),
-    Suspect(
+    MissingNodeCause(
         "general loss or delay",
         "this node's connection is congested or too slow: knet's pings are answered too late",
-        "look for bulk traffic, a rate limit or a detour; test all paths: " + COMPARE,
+        "look for bulk traffic, a rate limit or a detour; test all paths: " + DIAGNOSE_ALL,
         lambda signs: signs.pings_clean or signs.peer_down,
         lambda signs: (
             86 if signs.answers_late and signs.all_fail_alike and not signs.only_udp_affected else 0
         ),
         measurable=True,
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "packets are lost between {node} and {members}, while this node reaches both",
-        "test the paths between all nodes: " + COMPARE,
+        "test the paths between all nodes: " + DIAGNOSE_ALL,
         lambda signs: "",
         lambda signs: (
             0 if not (signs.answers and signs.members) else 20 if signs.answers_late else 60
         ),
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "a filter or rate limit drops some of corosync's packets",
-        "test the paths between all nodes: " + COMPARE,
+        "test the paths between all nodes: " + DIAGNOSE_ALL,
         lambda signs: "",
         lambda signs: (
             86
@@ -288,14 +291,14 @@ SUSPECTS = (
             else 0
         ),
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "corosync on {node} hangs or is overloaded",
         "on {node}: hadoctor diagnose",
         lambda signs: signs.peer_down,
         lambda signs: 46 if signs.answers else 20 if signs.silent else 2,
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "another host has the address of {node}",
         "find that host by its hardware address: ip neigh",
@@ -305,7 +308,7 @@ SUSPECTS = (
         ),
         measurable=True,
     ),
-    Suspect(
+    MissingNodeCause(
         "",
         "another host has the address of this node",
         "on {node}: hadoctor diagnose --probe",
@@ -321,17 +324,17 @@ SUSPECTS = (
 )
 
 
-class Verdict(NamedTuple):
+class RankedCauses(NamedTuple):
     """The causes that remain possible, and those that the evidence rules out."""
 
-    remaining: tuple[Suspect, ...]
+    remaining: tuple[MissingNodeCause, ...]
     """The possible causes, the likeliest first; never empty."""
     ruled_out: dict[str, str]
     """The label of each cause that is ruled out, with the evidence against it."""
 
 
-def eliminate(signs: Evidence) -> Verdict:
-    possible = [cause for cause in SUSPECTS if cause.weight(signs)]
+def rank_causes(signs: PeerEvidence) -> RankedCauses:
+    possible = [cause for cause in CAUSES if cause.weight(signs)]
     remaining = sorted(
         (cause for cause in possible if not cause.ruled_out_by(signs)),
         key=lambda cause: -cause.weight(signs),
@@ -339,4 +342,4 @@ def eliminate(signs: Evidence) -> Verdict:
     ruled_out = {
         cause.label: why for cause in possible if cause.label and (why := cause.ruled_out_by(signs))
     }
-    return Verdict(tuple(remaining), ruled_out)
+    return RankedCauses(tuple(remaining), ruled_out)

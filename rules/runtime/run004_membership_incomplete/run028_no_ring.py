@@ -39,7 +39,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.membership import others
+from hadoctor.facts.node.membership import other_nodes
 from hadoctor.facts.node.network import Routes
 from hadoctor.facts.node.packet_paths import Trails
 from hadoctor.facts.node.pings import Pings
@@ -76,10 +76,10 @@ def no_ring(
         line = f"stats.srp.time_since_token_last_received = {ring.token_age}"
     else:
         return
-    from ._elimination import Case
+    from rules.runtime.run004_membership_incomplete._elimination import MissingNodeFacts
 
-    facts = Case(running, paths, pings, hosts, key, interfaces)
-    nodes = others(
+    facts = MissingNodeFacts(running, paths, pings, hosts, key, interfaces)
+    nodes = other_nodes(
         running,
         None if isinstance(knet, Unknown) else knet,
         None if isinstance(routes, Unknown) else routes,

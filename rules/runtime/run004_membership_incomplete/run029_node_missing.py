@@ -79,14 +79,20 @@ def node_missing(
     absent = membership.absent
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
     if absent:
-        from ._elimination import Case, fenced, forming
+        from rules.runtime.run004_membership_incomplete._elimination import (
+            MissingNodeFacts,
+            fencing_reason,
+            still_forming_reason,
+        )
 
         names = ", ".join(peer.name for peer in absent)
         are = "is" if len(absent) == 1 else "are"
-        just_started = forming(running, log)
-        facts = Case(running, paths, pings, hosts, key, interfaces)
+        just_started = still_forming_reason(running, log)
+        facts = MissingNodeFacts(running, paths, pings, hosts, key, interfaces)
         was_fenced = (
-            None if facts.evidence_for(absent[0]).corosync_runs else fenced(absent[0], history, log)
+            None
+            if facts.evidence_for(absent[0]).corosync_runs
+            else fencing_reason(absent[0], history, log)
         )
         reason = just_started or was_fenced or facts.reason(absent)
         detailed = [peer for peer in absent if peer.name not in reason.repeated]

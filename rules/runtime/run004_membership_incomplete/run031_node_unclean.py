@@ -43,8 +43,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
-
-from .._trouble import shown
+from rules.runtime._trouble import crm_mon_evidence
 
 
 @rule(
@@ -60,7 +59,7 @@ def node_unclean(cluster: ClusterState) -> Findings:
         if member.unclean:
             yield Finding(
                 f"node '{member.name}' is unclean: it has to be fenced",
-                at=shown(f'name="{member.name}" unclean="true"'),
+                at=crm_mon_evidence(f'name="{member.name}" unclean="true"'),
                 why="its resources are not recovered until it is certain that it is off",
                 about=(node(member.name),),
             )

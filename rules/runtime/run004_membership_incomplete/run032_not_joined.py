@@ -49,8 +49,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Fix, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
-
-from .._trouble import shown
+from rules.runtime._trouble import crm_mon_evidence
 
 
 @rule("RUN032", severity=Severity.ERROR, when=When.NOW, shows=Condition.NOT_JOINED)
@@ -62,22 +61,22 @@ def not_joined(running: RunningMap | Unknown, cluster: ClusterState) -> Findings
         if member.pending:
             yield Finding(
                 f"node '{member.name}' is pending: it has not joined Pacemaker's cluster yet",
-                at=shown(f'name="{member.name}" pending="true"'),
+                at=crm_mon_evidence(f'name="{member.name}" pending="true"'),
                 why="Pacemaker is starting there, or not running: the node runs no resources",
-                fix=_look_there(member.name),
+                fix=_diagnose_on_node(member.name),
                 severity=Severity.WARNING,
                 about=(node(member.name),),
             )
         elif not member.online and member.id in ring_ids:
             yield Finding(
                 f"node '{member.name}' is in corosync's ring, but its Pacemaker is not in the cluster",
-                at=shown(f'name="{member.name}" online="false"'),
+                at=crm_mon_evidence(f'name="{member.name}" online="false"'),
                 why="Pacemaker is not running there or cannot join: the node runs no resources",
-                fix=_look_there(member.name),
+                fix=_diagnose_on_node(member.name),
                 about=(node(member.name),),
             )
 
 
-def _look_there(name: str) -> Fix:
+def _diagnose_on_node(name: str) -> Fix:
     """Returns the advice to run a diagnosis on the node itself, as only that can tell more."""
     return guided(f"on {name}: hadoctor diagnose")

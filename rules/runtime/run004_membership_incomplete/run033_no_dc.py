@@ -32,10 +32,9 @@ elects one. That is only a warning.
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.runtime._trouble import crm_mon_evidence
 
-from .._trouble import shown
-
-LINE = '<current_dc present="false"/>'
+NO_DC_LINE = '<current_dc present="false"/>'
 
 
 @rule(
@@ -49,7 +48,7 @@ def no_dc(cluster: ClusterState) -> Findings:
     if cluster.starting:
         yield Finding(
             "Pacemaker was started just now and has no designated controller (DC) yet",
-            at=shown(LINE),
+            at=crm_mon_evidence(NO_DC_LINE),
             why="until there is one, which takes up to dc-deadtime, nothing runs and no node counts as"
             " online",
             severity=Severity.WARNING,
@@ -57,6 +56,6 @@ def no_dc(cluster: ClusterState) -> Findings:
     elif not cluster.dc and "dc" not in cluster.unshown:
         yield Finding(
             "Pacemaker has no designated controller (DC)",
-            at=shown(LINE),
+            at=crm_mon_evidence(NO_DC_LINE),
             why="nothing is started, moved or recovered",
         )

@@ -37,8 +37,7 @@ During an upgrade.
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
-
-from .._trouble import shown
+from rules.runtime._trouble import crm_mon_evidence
 
 
 @rule(
@@ -67,6 +66,6 @@ def mixed_releases(cluster: ClusterState) -> Findings:
         detail = f" (feature sets {', '.join(feature_sets)})" if len(feature_sets) > 1 else ""
         yield Finding(
             f"the nodes run different releases of Pacemaker{detail}",
-            at=shown('mixed_version="true"'),
+            at=crm_mon_evidence('mixed_version="true"'),
             why="a node that leaves may not be able to join again",
         )

@@ -36,8 +36,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
-
-from .._trouble import shown
+from rules.runtime._trouble import crm_mon_evidence
 
 
 @rule("RUN283", severity=Severity.ERROR, when=When.NOW, shows=Condition.NODE_ABSENT)
@@ -51,7 +50,7 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
         if member.name in online:
             yield Finding(
                 f"Pacemaker has two entries for '{member.name}', and one of them is offline",
-                at=shown(f'name="{member.name}" online="false"'),
+                at=crm_mon_evidence(f'name="{member.name}" online="false"'),
                 why="that entry is left from another node ID",
                 fix=guided(
                     sh("remove it by its ID: crm_node --force --remove {}", member.id or "ID")
@@ -66,7 +65,7 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
             f"node {quoted(absent)} is offline"
             if len(absent) == 1
             else f"nodes {quoted(absent, 8)} are offline",
-            at=shown(f'name="{absent[0]}" online="false"'),
+            at=crm_mon_evidence(f'name="{absent[0]}" online="false"'),
             why="the status does not show whether it is off, stopped or cut off",
             fix=guided(
                 f"on {absent[0]}: systemctl status corosync pacemaker; corosync-quorumtool -s"

@@ -12,7 +12,7 @@ from hadoctor.facts.node.links import RingAddresses
 STATS = "corosync-cmapctl -m stats"
 
 
-def own(rings: RingAddresses | Unknown, link: int) -> str:
+def address_suffix(rings: RingAddresses | Unknown, link: int) -> str:
     """Returns this node's address on a link as " (address)", to follow the link number in a message."""
     addresses = () if isinstance(rings, Unknown) else rings.links
     address = next((ring.address for ring in addresses if ring.link == link), "")

@@ -42,13 +42,12 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.facts.node.running import FAULTY, RunningMap
+from hadoctor.facts.node.running import FAULTY_RING_KEY, RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
-
-from . import STATS, own
+from rules.runtime.run005_link_degraded import STATS, address_suffix
 
 
 @rule(
@@ -98,14 +97,18 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
             )
     for ring in rings.links:
         if ring.faulty:
-            yield _faulty(ring.link, health, _silent(ring.link, running, pings))
+            yield _faulty_ring_finding(
+                ring.link, health, _unanswered_pings(ring.link, running, pings)
+            )
         elif running.transport != "knet" and _arp_works(pings):
             # A firewall may drop the pings on one network, but hardly ARP.
-            unreachable = [ping for ping in _silent(ring.link, running, pings) if ping.macs == ()]
-            yield from (_not_marked_yet(ping) for ping in unreachable)
+            unreachable = [
+                ping for ping in _unanswered_pings(ring.link, running, pings) if ping.macs == ()
+            ]
+            yield from (_unmarked_ring_finding(ping) for ping in unreachable)
 
 
-def _silent(ring: int, running: RunningMap, pings: Pings | Unknown) -> list[Ping]:
+def _unanswered_pings(ring: int, running: RunningMap, pings: Pings | Unknown) -> list[Ping]:
     """Returns the pings on this ring of the members that answer only on the other ring.
 
     Corosync 2 does not say which node it misses on a ring."""
@@ -124,7 +127,7 @@ def _arp_works(pings: Pings | Unknown) -> bool:
     return not isinstance(pings, Unknown) and any(ping.macs for ping in pings.pings)
 
 
-def _not_marked_yet(ping: Ping) -> Finding:
+def _unmarked_ring_finding(ping: Ping) -> Finding:
     return Finding(
         f"ring {ping.link} to {ping.name} is down",
         at=evidence(sh("ping -- {}", ping.peer), "no answer, not even to ARP"),
@@ -134,14 +137,14 @@ def _not_marked_yet(ping: Ping) -> Finding:
     )
 
 
-def _faulty(ring: int, health: LinkHealth, silent: list[Ping]) -> Finding:
+def _faulty_ring_finding(ring: int, health: LinkHealth, silent: list[Ping]) -> Finding:
     rings, names = health.rings, [ping.name for ping in silent]
     return Finding(
         f"ring {ring} is marked as faulty"
         + (f": no answer from {', '.join(names)}" if names else ""),
-        at=evidence("corosync-cfgtool -s", f"ring {ring}{own(rings, ring)}: FAULTY")
-        if own(rings, ring)
-        else evidence("corosync-cmapctl", f"{FAULTY.format(ring)} = 1"),
+        at=evidence("corosync-cfgtool -s", f"ring {ring}{address_suffix(rings, ring)}: FAULTY")
+        if address_suffix(rings, ring)
+        else evidence("corosync-cmapctl", f"{FAULTY_RING_KEY.format(ring)} = 1"),
         notes=tuple(
             Note(
                 evidence(sh("ping -- {}", ping.peer)), f"{ping.name} answers only on the other ring"

@@ -48,8 +48,7 @@ from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
-
-from . import own
+from rules.runtime.run005_link_degraded import address_suffix
 
 
 @rule(
@@ -75,7 +74,7 @@ def link_flapping(
             carrier = carriers.get(interface.name) if interface is not None else None
             carrier_losses = carrier.losses if carrier is not None else 0
         yield Finding(
-            f"link {link}{own(rings, link)} to {flap.name} went down {flap.times} times, last {ago(flap.ago)},"
+            f"link {link}{address_suffix(rings, link)} to {flap.name} went down {flap.times} times, last {ago(flap.ago)},"
             f" while {flap.name} stayed a member",
             at=evidence(flap.log.origin, flap.log.line),
             why=f"the interface lost its carrier {carrier_losses} times: check the cable and the switch port"

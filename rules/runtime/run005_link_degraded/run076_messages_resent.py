@@ -36,7 +36,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 
 from . import STATS
 
-LEAST = 2
+MIN_RETRANSMITS = 2
 """A healthy network has no retransmission for hours, but a node that has just joined may cause one."""
 
 
@@ -49,7 +49,7 @@ LEAST = 2
     advice="look for dropped packets on all nodes: ip -s link",
 )
 def messages_resent(ring: Ring) -> Findings:
-    if ring.again >= LEAST:
+    if ring.again >= MIN_RETRANSMITS:
         yield Finding(
             f"corosync repeated {ring.again} messages within {ring.seconds:.1f} s",
             at=evidence(STATS, f"stats.srp.mcast_retx = {ring.retransmitted}"),

@@ -32,7 +32,7 @@ While somebody works on the network, and for ten minutes afterwards.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.links import LEAST, RECENT, LinkHealth, RingAddress
+from hadoctor.facts.node.links import MIN_FLAPS, RECENT_SECONDS, LinkHealth, RingAddress
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import ago, evidence
@@ -40,8 +40,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.address import Literal, parse
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
-
-from . import own
+from rules.runtime.run005_link_degraded import address_suffix
 
 
 @rule(
@@ -57,14 +56,14 @@ def ring_unreliable(health: LinkHealth, log: Log | Unknown) -> Findings:
     log = Log() if isinstance(log, Unknown) or log.pasted else log
     for ring in health.rings.links:
         if not ring.faulty:
-            yield from _unreliable(ring, health, log)
+            yield from _check_ring(ring, health, log)
 
 
-def _unreliable(ring: RingAddress, health: LinkHealth, log: Log) -> Findings:
-    name = f"ring {ring.link}{own(health.rings, ring.link)}"
-    marked = log.latest(RECENT, "link-faulty", link=str(ring.link))
-    missed = log.latest(RECENT, "ring-misses-token", address=ring.address)
-    if len(marked) >= LEAST:
+def _check_ring(ring: RingAddress, health: LinkHealth, log: Log) -> Findings:
+    name = f"ring {ring.link}{address_suffix(health.rings, ring.link)}"
+    marked = log.latest(RECENT_SECONDS, "link-faulty", link=str(ring.link))
+    missed = log.latest(RECENT_SECONDS, "ring-misses-token", address=ring.address)
+    if len(marked) >= MIN_FLAPS:
         last = marked[-1]
         yield Finding(
             f"{name} was marked as faulty {len(marked)} times,"
@@ -73,7 +72,7 @@ def _unreliable(ring: RingAddress, health: LinkHealth, log: Log) -> Findings:
             why="it loses packets, and corosync uses it again whenever a test gets through",
             about=links(ring.link),
         )
-    elif len(missed) >= LEAST or ring.problems >= LEAST:
+    elif len(missed) >= MIN_FLAPS or ring.problems >= MIN_FLAPS:
         senders = _predecessor(health.running)
         yield Finding(
             f"tokens{''.join(f' from {sender}' for sender in senders)} get lost on {name}",

@@ -14,19 +14,19 @@ from hadoctor.facts.node.cluster import (
     ClusterState,
     Instances,
     by_resource,
-    down,
-    free_to_start,
+    can_start_resources,
     plain,
+    stopped_resources,
 )
-from hadoctor.facts.reasons import Question, Reasons, Waiting
+from hadoctor.facts.reasons import Question, Reasons, WaitFinder
 from hadoctor.finding import Fix, Severity, guided
 from hadoctor.model.pacemaker.constraints import Constraint, Location, Ticket
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-DECIDED = ("target-role", "is-managed", "maintenance")
+STATE_ATTRIBUTES = ("target-role", "is-managed", "maintenance")
 
 
-class Still(NamedTuple):
+class StoppedResource(NamedTuple):
     """A resource that is not running or not promoted, and how severe that is."""
 
     instances: Instances
@@ -35,7 +35,7 @@ class Still(NamedTuple):
     """Why the stop may be intended: the resource runs only at some hours, or at one of several sites."""
 
 
-def explicable(cluster: ClusterState, pacemaker: Pacemaker) -> bool:
+def is_explainable(cluster: ClusterState, pacemaker: Pacemaker) -> bool:
     """Returns whether enough is known to say why a resource does not run. Pasted text may be an excerpt."""
     if not cluster.unshown:
         return True
@@ -44,51 +44,55 @@ def explicable(cluster: ClusterState, pacemaker: Pacemaker) -> bool:
     return complete and "nodes" not in cluster.unshown
 
 
-def standing_still(
+def find_not_started(
     cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons
-) -> Iterator[Still]:
+) -> Iterator[StoppedResource]:
     """Yields the resources that are active on no node and have not failed."""
-    stopped = down(cluster)
-    roots = Waiting(pacemaker, cluster).firsts(stopped)
+    stopped = stopped_resources(cluster)
+    roots = WaitFinder(pacemaker, cluster).firsts(stopped)
     reported = {
-        id_ for id_, instances in stopped.items() if instances.stopped or _failed(instances)
+        id_
+        for id_, instances in stopped.items()
+        if instances.stopped or _is_down_after_failure(instances)
     }
     candidates = [
         instances
         for id_, instances in stopped.items()
         if instances.wanted and not {id_, roots[id_]} & reported
     ]
-    return weighed(cluster, pacemaker, reasons, candidates)
+    return rate_stopped(cluster, pacemaker, reasons, candidates)
 
 
-def _failed(instances: Instances) -> bool:
+def _is_down_after_failure(instances: Instances) -> bool:
     return instances.wanted and not instances.nodes and bool(instances.failures or instances.banned)
 
 
-def weighed(
+def rate_stopped(
     cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons, candidates: list[Instances]
-) -> Iterator[Still]:
+) -> Iterator[StoppedResource]:
     """Yields those `candidates` that the cluster is not about to start or promote, each with its
     severity."""
-    if not (candidates and explicable(cluster, pacemaker) and free_to_start(cluster)):
+    if not (candidates and is_explainable(cluster, pacemaker) and can_start_resources(cluster)):
         return
-    set_of, pending = _related(pacemaker), {plain(name) for name in cluster.pending}
+    set_of, pending = _related_resources(pacemaker), {plain(name) for name in cluster.pending}
     rule_based = (
         resource.id
         for resource in pacemaker.resources.values()
-        if any(map(resource.meta_depends, DECIDED))
+        if any(map(resource.meta_depends, STATE_ATTRIBUTES))
     )
     unsettled = {set_of.get(name) for name in (*pending, *rule_based)}
     out_of_service = (
         instances
         for instances in by_resource(cluster)
-        if _failed(instances) or not instances.wanted
+        if _is_down_after_failure(instances) or not instances.wanted
     )
     partly_out = {
         set_of.get(instances.id) for instances in out_of_service if not instances.first.orphaned
     }
-    purposes = {set_of[name]: purpose for name, purpose in _doubts(pacemaker)}
-    intended = {constraint.id for constraint in pacemaker.constraints if _purpose(constraint)}
+    purposes = {set_of[name]: purpose for name, purpose in _conditional_resources(pacemaker)}
+    intended = {
+        constraint.id for constraint in pacemaker.constraints if _intended_reason(constraint)
+    }
     by_capacity = bool(pacemaker.properties.get("placement-strategy"))
     for instances in candidates:
         resource = pacemaker.resources.get(instances.id)
@@ -107,23 +111,23 @@ def weighed(
         if purpose and (
             not answer.reasons or any(reason.ids & intended for reason in answer.reasons)
         ):
-            yield Still(instances, Severity.INFO, purpose)
+            yield StoppedResource(instances, Severity.INFO, purpose)
         elif is_uncertain or (
             not purpose and not instances.nodes and (related_set in purposes or by_capacity)
         ):
-            yield Still(instances, Severity.WARNING)
+            yield StoppedResource(instances, Severity.WARNING)
         else:
-            yield Still(instances, Severity.ERROR)
+            yield StoppedResource(instances, Severity.ERROR)
 
 
-def next_step(reasons: Reasons, name: str) -> Fix | None:
+def why_command_fix(reasons: Reasons, name: str) -> Fix | None:
     """Returns the advice to run `hadoctor why`, or None if the scheduler could not be asked."""
     if not reasons.answers:
         return None
     return guided(sh("see which commands would help: hadoctor why {}", (name, *reasons.source)))
 
 
-def _related(pacemaker: Pacemaker) -> dict[str, str]:
+def _related_resources(pacemaker: Pacemaker) -> dict[str, str]:
     """Maps each resource id to a name for its set of related resources: those that depend on each other in
     any way. The name is the id of one of them."""
     sets = {id_: [id_] for id_ in pacemaker.resources}
@@ -140,7 +144,7 @@ def _related(pacemaker: Pacemaker) -> dict[str, str]:
     return {id_: members[0] for id_, members in sets.items()}
 
 
-def _doubts(pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
+def _conditional_resources(pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
     """Yields the resources that have tickets, rules or patterns, each with the reason why a stop may be
     intended."""
     for constraint in pacemaker.constraints:
@@ -153,10 +157,10 @@ def _doubts(pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
                 for member in constraint.members()
                 for resource in pacemaker.named(member.name)
             ]
-            yield from ((id_, _purpose(constraint)) for id_ in ids or pacemaker.resources)
+            yield from ((id_, _intended_reason(constraint)) for id_ in ids or pacemaker.resources)
 
 
-def _purpose(constraint: Constraint) -> str:
+def _intended_reason(constraint: Constraint) -> str:
     """Returns why a constraint may stop a resource on purpose, or an empty string."""
     if isinstance(constraint, Ticket):
         return f"ticket '{constraint.ticket}' decides whether it runs in this cluster: crm_ticket --info"

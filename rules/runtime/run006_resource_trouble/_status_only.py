@@ -10,11 +10,10 @@ from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.thing import Thing, resources
+from rules.runtime.run006_resource_trouble._standing_still import is_explainable
 
-from ._standing_still import explicable
 
-
-class Idle(NamedTuple):
+class IdleResource(NamedTuple):
     """A resource that is stopped or not promoted for no visible reason."""
 
     instances: Instances
@@ -37,12 +36,14 @@ class Idle(NamedTuple):
         return resources(self.instances.id, *self.waiting, *self.instances.first.parents)
 
 
-def idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[Idle]:
+def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[IdleResource]:
     """Yields the resources that are stopped or not promoted, although they have not failed and nobody has
     stopped them."""
     if cluster.maintenance or cluster.stopped or cluster.pending or cluster.at_work:
         return
-    if cluster.starting or (isinstance(pacemaker, Pacemaker) and explicable(cluster, pacemaker)):
+    if cluster.starting or (
+        isinstance(pacemaker, Pacemaker) and is_explainable(cluster, pacemaker)
+    ):
         return
     statuses = by_resource(cluster)
     active_bundles = {
@@ -50,7 +51,7 @@ def idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[Idle
         for resource in statuses
         if resource.nodes and resource.first.around == "bundle"
     }
-    by_parent: dict[tuple[str, ...], Idle] = {}
+    by_parent: dict[tuple[str, ...], IdleResource] = {}
     for resource in statuses:
         if (
             (resource.nodes and not resource.unpromoted)
@@ -58,7 +59,9 @@ def idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[Idle
             or resource.first.parents in active_bundles
         ):
             continue
-        entry = by_parent.setdefault(resource.first.parents or (resource.id,), Idle(resource, []))
+        entry = by_parent.setdefault(
+            resource.first.parents or (resource.id,), IdleResource(resource, [])
+        )
         if entry.instances is not resource:
             entry.waiting.append(resource.id)
     for entry in by_parent.values():
@@ -75,7 +78,7 @@ def idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[Idle
             yield entry
 
 
-def obstacle(cluster: ClusterState) -> str:
+def cluster_obstacle(cluster: ClusterState) -> str:
     """Returns what keeps the cluster from starting any resource, or an empty string if the status shows
     nothing."""
     online = [node for node in cluster.nodes if node.online]

@@ -41,8 +41,7 @@ from hadoctor.facts.node.cluster import ClusterState, meaning
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from .._trouble import State, troubles, with_agent_error
+from rules.runtime._trouble import TroubleKind, find_troubles, with_agent_error
 
 
 @rule(
@@ -53,7 +52,7 @@ from .._trouble import State, troubles, with_agent_error
     shows=Condition.RESOURCE_FAULTY,
 )
 def resource_blocked(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for trouble in troubles(cluster, State.BLOCKED):
+    for trouble in find_troubles(cluster, TroubleKind.BLOCKED):
         cause = meaning(trouble.failures[0]) if trouble.failures else ""
         finding = trouble.finding(
             f"resource '{trouble.instances.id}' is blocked",

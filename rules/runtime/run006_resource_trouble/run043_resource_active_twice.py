@@ -36,8 +36,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from .._trouble import State, troubles
+from rules.runtime._trouble import TroubleKind, find_troubles
 
 
 @rule(
@@ -49,7 +48,7 @@ from .._trouble import State, troubles
     advice="stop the copy that the cluster did not start, and disable its start at boot; then: crm_resource --refresh",
 )
 def resource_active_twice(cluster: ClusterState) -> Findings:
-    for trouble in troubles(cluster, State.TWICE):
+    for trouble in find_troubles(cluster, TroubleKind.TWICE):
         why = "it may run only once: data that both copies write can be damaged"
         kind, _, script = trouble.instances.first.agent.partition(":")
         if kind == "lsb":

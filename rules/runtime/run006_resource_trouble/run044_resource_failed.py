@@ -36,14 +36,19 @@ Never. After correcting the cause, clean up the failure of this one resource.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, down
+from hadoctor.facts.node.cluster import ClusterState, stopped_resources
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.reasons import Explanation, Question, Reasons
+from hadoctor.facts.reasons import DownExplainer, Question, Reasons
 from hadoctor.finding import Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-
-from .._trouble import State, shown, troubles, waits, with_agent_error
+from rules.runtime._trouble import (
+    TroubleKind,
+    crm_mon_evidence,
+    find_troubles,
+    waiting_note,
+    with_agent_error,
+)
 
 
 @rule(
@@ -58,13 +63,17 @@ def resource_failed(
 ) -> Findings:
     primitives = () if isinstance(pacemaker, Unknown) else pacemaker.primitives
     agents = {primitive.id: primitive.agent.name for primitive in primitives if primitive.agent}
-    notes = {} if isinstance(pacemaker, Unknown) else _notes(cluster, pacemaker, reasons)
-    for reported in troubles(cluster, State.FAILED, State.STOPPED, State.UNLISTED):
+    notes = (
+        {} if isinstance(pacemaker, Unknown) else _notes_by_resource(cluster, pacemaker, reasons)
+    )
+    for reported in find_troubles(
+        cluster, TroubleKind.FAILED, TroubleKind.STOPPED, TroubleKind.UNLISTED
+    ):
         trouble = reported._replace(agent=agents.get(reported.instances.id, ""))
         banned = ", ".join(count.node for count in trouble.instances.banned)
-        if trouble.state is State.FAILED:
+        if trouble.state is TroubleKind.FAILED:
             finding = trouble.finding(f"resource '{trouble.instances.id}' has failed")
-        elif trouble.state is State.UNLISTED:
+        elif trouble.state is TroubleKind.UNLISTED:
             lasting = banned or any(not failure.interval for failure in trouble.failures)
             finding = trouble.finding(
                 f"resource '{trouble.instances.id}' failed"
@@ -80,18 +89,20 @@ def resource_failed(
         yield with_agent_error(finding, trouble.failures, log)
 
 
-def _notes(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons) -> dict[str, list[Note]]:
+def _notes_by_resource(
+    cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons
+) -> dict[str, list[Note]]:
     """Returns notes by failed resource: why it starts on no other node, and which resources are down with
     it."""
-    stopped, notes = down(cluster), dict[str, list[Note]]()
+    stopped, notes = stopped_resources(cluster), dict[str, list[Note]]()
     if not any(instances.failures or instances.banned for instances in stopped.values()):
         return notes
-    explanation = Explanation(pacemaker, cluster, reasons)
+    explanation = DownExplainer(pacemaker, cluster, reasons)
     for name in stopped:
         if any(reason.ids for reason in reasons.of(Question(name)).reasons):
             text = f"it starts nowhere: {explanation.why(Question(name))}"
-            notes[name] = [Note(shown(f'id="{name}" role="Stopped"'), text)]
+            notes[name] = [Note(crm_mon_evidence(f'id="{name}" role="Stopped"'), text)]
     for name, root in explanation.waiting.firsts(stopped).items():
         if name != root and stopped[name].wanted:
-            notes.setdefault(root, []).append(waits(explanation.waiting, name))
+            notes.setdefault(root, []).append(waiting_note(explanation.waiting, name))
     return notes

@@ -39,8 +39,7 @@ from hadoctor.facts.node.cluster import INFINITY, ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from .._trouble import State, troubles, with_agent_error
+from rules.runtime._trouble import TroubleKind, find_troubles, with_agent_error
 
 
 @rule(
@@ -51,7 +50,7 @@ from .._trouble import State, troubles, with_agent_error
     shows=Condition.RESOURCE_FAULTY,
 )
 def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for trouble in troubles(cluster, State.BANNED):
+    for trouble in find_troubles(cluster, TroubleKind.BANNED):
         banned = trouble.instances.banned
         times = max(count.failures for count in banned)
         after = f" after {times} failures" if 1 < times < INFINITY else ""

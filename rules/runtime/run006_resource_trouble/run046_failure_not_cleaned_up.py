@@ -36,8 +36,7 @@ If the failure expires by itself (`failure-timeout`).
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from .._trouble import State, troubles
+from rules.runtime._trouble import TroubleKind, find_troubles
 
 
 @rule(
@@ -48,7 +47,7 @@ from .._trouble import State, troubles
     shows=Condition.RESOURCE_FAULTY,
 )
 def failure_not_cleaned_up(cluster: ClusterState) -> Findings:
-    for trouble in troubles(cluster, State.RECOVERED):
+    for trouble in find_troubles(cluster, TroubleKind.RECOVERED):
         yield trouble.finding(
             f"resource '{trouble.instances.id}' failed earlier", "the cluster has recovered it"
         )

@@ -37,8 +37,7 @@ from itertools import chain
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from .._trouble import State, troubles
+from rules.runtime._trouble import TroubleKind, find_troubles
 
 
 @rule(
@@ -52,7 +51,9 @@ from .._trouble import State, troubles
 def resource_orphaned(cluster: ClusterState) -> Findings:
     if cluster.at_work:
         return
-    orphans = (troubles(cluster, State.ORPHANED, fencing=fencing) for fencing in (False, True))
+    orphans = (
+        find_troubles(cluster, TroubleKind.ORPHANED, fencing=fencing) for fencing in (False, True)
+    )
     for trouble in chain.from_iterable(orphans):
         yield trouble.finding(
             f"resource '{trouble.instances.id}' runs on {', '.join(trouble.instances.nodes)} but is no longer configured",

@@ -50,14 +50,17 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, meaning, plain
 from hadoctor.facts.node.cluster import said as told
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.reasons import Explanation, Question, Reasons
+from hadoctor.facts.reasons import DownExplainer, Question, Reasons
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-
-from .._trouble import shown, waits, with_agent_error
-from ._standing_still import Still, next_step, standing_still
+from rules.runtime._trouble import crm_mon_evidence, waiting_note, with_agent_error
+from rules.runtime.run006_resource_trouble._standing_still import (
+    StoppedResource,
+    find_not_started,
+    why_command_fix,
+)
 
 INTENDED = "this may be on purpose"
 
@@ -76,23 +79,24 @@ def resource_not_started(
 ) -> Findings:
     # Resources that wait for the same resource share one finding.
     stopped = {
-        resource.instances.id: resource for resource in standing_still(cluster, pacemaker, reasons)
+        resource.instances.id: resource
+        for resource in find_not_started(cluster, pacemaker, reasons)
     }
-    by_root: dict[str, list[Still]] = {}
-    explanation = Explanation(pacemaker, cluster, reasons)
+    by_root: dict[str, list[StoppedResource]] = {}
+    explanation = DownExplainer(pacemaker, cluster, reasons)
     for name, root in explanation.waiting.firsts(stopped).items():
         by_root.setdefault(root, []).append(stopped[name])
     for root, waiting in by_root.items():
         others = [resource for resource in waiting if resource.instances.id != root]
-        yield _stopped(cluster, explanation, reasons, stopped[root], others, log)
+        yield _stopped_finding(cluster, explanation, reasons, stopped[root], others, log)
 
 
-def _stopped(
+def _stopped_finding(
     cluster: ClusterState,
-    explanation: Explanation,
+    explanation: DownExplainer,
     reasons: Reasons,
-    stopped: Still,
-    others: list[Still],
+    stopped: StoppedResource,
+    others: list[StoppedResource],
     log: Log | Unknown,
 ) -> Finding:
     instances = stopped.instances
@@ -112,22 +116,22 @@ def _stopped(
         why = explanation.why(query)
     finding = Finding(
         f"resource '{instances.id}' is stopped on all nodes{detail}",
-        at=shown(f'id="{instances.id}" role="Stopped"'),
+        at=crm_mon_evidence(f'id="{instances.id}" role="Stopped"'),
         notes=(
-            *(waits(explanation.waiting, other.instances.id) for other in others),
+            *(waiting_note(explanation.waiting, other.instances.id) for other in others),
             *(
-                Note(shown(f'id="{name}"'), f"it is in '{name}'")
+                Note(crm_mon_evidence(f'id="{name}"'), f"it is in '{name}'")
                 for name in instances.first.parents
             ),
             *(
-                Note(shown(f'node name="{failure.node}"'), told(failure))
+                Note(crm_mon_evidence(f'node name="{failure.node}"'), told(failure))
                 for failure in failed_probes[1:]
             ),
         ),
         why=why,
         fix=guided(sh("correct that; then: crm_resource --refresh --resource={}", instances.id))
         if failed_probes
-        else next_step(reasons, instances.id),
+        else why_command_fix(reasons, instances.id),
         severity=Severity.ERROR if failed_probes else stopped.severity,
         about=resources(
             instances.id, *(other.instances.id for other in others), *instances.first.parents

@@ -55,11 +55,10 @@ from hadoctor.facts.node.cluster import said as told
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import kept_from
+from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-
-from .._trouble import shown, with_agent_error
+from rules.runtime._trouble import crm_mon_evidence, with_agent_error
 
 
 @rule(
@@ -82,10 +81,12 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
             or failure.node in instances.nodes
         ):
             continue
-        if instances.wanted and not kept_from(pacemaker, {failure.node.lower()})(resource):
+        if instances.wanted and not make_exclusion_test(pacemaker, {failure.node.lower()})(
+            resource
+        ):
             finding = Finding(
                 f"resource '{name}' cannot run on {failure.node}: {told(failure)}",
-                at=shown(f'node name="{failure.node}" resource_history id="{name}"'),
+                at=crm_mon_evidence(f'node name="{failure.node}" resource_history id="{name}"'),
                 why=meaning(failure) or "a failover to that node does not work",
                 about=resources(name),
             )

@@ -66,9 +66,9 @@ from hadoctor.facts.node.cluster import ClusterState, by_resource, plain
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.pacemaker.agent_info import addresses
+from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.timing import recurring
+from hadoctor.model.pacemaker.timing import recurring_monitors
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
@@ -89,9 +89,9 @@ def floating_address_missing(
         return
     by_id = {instances.id: instances for instances in by_resource(cluster)}
     busy = {plain(name) for name in cluster.pending}
-    for vip in addresses(pacemaker):
+    for vip in floating_addresses(pacemaker):
         instances = by_id.get(vip.resource.id)
-        if vip.literal is None or vip.lvs or vip.resource.clone or instances is None:
+        if vip.literal is None or vip.is_lvs_real_server or vip.resource.clone or instances is None:
             continue
         has_address = vip.literal.loopback or interfaces.own(vip.literal) is not None
         started_here = instances.nodes == (own_name,) and instances.first.role.lower() == "started"
@@ -99,7 +99,7 @@ def floating_address_missing(
         if has_address or cluster_knows or not started_here:
             continue
         managed = instances.first.managed and not cluster.maintenance
-        monitors = recurring(pacemaker, vip.resource)
+        monitors = recurring_monitors(pacemaker, vip.resource)
         restart = sh("crm_resource --restart --resource={}", instances.id)
         yield Finding(
             f"address {vip.literal} of resource '{instances.id}' is missing on this node, where the resource runs",

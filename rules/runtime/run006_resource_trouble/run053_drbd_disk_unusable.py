@@ -38,7 +38,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
-BAD = {
+BAD_STATES = {
     "Inconsistent": "its data is incomplete",
     "Failed": "the disk reports errors",
     "Diskless": "its disk is detached",
@@ -59,10 +59,10 @@ def drbd_disk_unusable(drbd: Drbd) -> Findings:
     for resource in drbd.resources:
         syncing = any(peer.connection.startswith("Sync") for peer in resource.peers)
         for volume, state in enumerate(resource.disks):
-            if state in BAD and not (state == "Inconsistent" and syncing):
+            if state in BAD_STATES and not (state == "Inconsistent" and syncing):
                 yield Finding(
                     f"volume {volume} of DRBD resource '{resource.name}' is {state}",
                     at=evidence("drbdsetup status --json", state),
-                    why=f"{BAD[state]}: only the peer has the data",
+                    why=f"{BAD_STATES[state]}: only the peer has the data",
                     severity=Severity.ERROR if state == "Failed" else None,
                 )

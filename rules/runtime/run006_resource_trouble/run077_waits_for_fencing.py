@@ -44,8 +44,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node, resources
-
-from .._trouble import shown
+from rules.runtime._trouble import crm_mon_evidence
 
 
 @rule(
@@ -70,7 +69,7 @@ def waits_for_fencing(cluster: ClusterState) -> Findings:
             are = "is" if len(waiting) == 1 else "are"
             yield Finding(
                 f"{listed(waiting)} {are} down until '{lost.name}' is fenced",
-                at=shown(f'node name="{lost.name}" unclean="true"'),
+                at=crm_mon_evidence(f'node name="{lost.name}" unclean="true"'),
                 why=f"'{lost.name}' may still be running them: the cluster must not start them elsewhere",
                 about=(node(lost.name), *resources(*waiting)),
             )

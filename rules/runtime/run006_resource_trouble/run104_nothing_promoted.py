@@ -44,15 +44,14 @@ clone dbs db meta promotable=true
 
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource
-from hadoctor.facts.reasons import Explanation, Question, Reasons
+from hadoctor.facts.reasons import DownExplainer, Question, Reasons
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resources import UNPROMOTED
+from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-
-from .._trouble import shown
-from ._standing_still import next_step, weighed
+from rules.runtime._trouble import crm_mon_evidence
+from rules.runtime.run006_resource_trouble._standing_still import rate_stopped, why_command_fix
 
 
 @rule(
@@ -70,10 +69,10 @@ def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reaso
     demoted = [
         instances
         for instances in all_instances
-        if instances.unpromoted and _should_be(instances, pacemaker)
+        if instances.unpromoted and _should_be_promoted(instances, pacemaker)
     ]
-    explanation = Explanation(pacemaker, cluster, reasons)
-    for instances, severity, purpose in weighed(cluster, pacemaker, reasons, demoted):
+    explanation = DownExplainer(pacemaker, cluster, reasons)
+    for instances, severity, purpose in rate_stopped(cluster, pacemaker, reasons, demoted):
         query = Question(instances.id, promoted=True)
         explained = bool(reasons.of(query).reasons)
         roots = explanation.waiting.firsts(
@@ -82,20 +81,20 @@ def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reaso
         waiting = (name for name in roots if roots[name] == instances.id)
         yield Finding(
             f"no instance of '{instances.id}' is promoted",
-            at=shown(f'id="{instances.id}" role="{instances.first.role}"'),
+            at=crm_mon_evidence(f'id="{instances.id}" role="{instances.first.role}"'),
             why=purpose if purpose and not explained else explanation.why(query),
-            fix=next_step(reasons, instances.id),
+            fix=why_command_fix(reasons, instances.id),
             severity=None if severity is Severity.ERROR else severity,
             about=resources(instances.id, *instances.first.parents, *waiting),
             data=KeptFromRunning(explained),
         )
 
 
-def _should_be(instances: Instances, pacemaker: Pacemaker) -> bool:
+def _should_be_promoted(instances: Instances, pacemaker: Pacemaker) -> bool:
     resource = pacemaker.resources.get(instances.id)
     if resource is None or not instances.wanted:
         return False
     settings = map(resource.meta, ("target-role", "promoted-max", "master-max"))
     return not any(
-        (setting.value or "").lower() in ("0", *UNPROMOTED) for setting in settings if setting
+        (setting.value or "").lower() in ("0", *UNPROMOTED_ROLES) for setting in settings if setting
     )

@@ -45,14 +45,13 @@ order data-first Optional: data web
 """
 
 from hadoctor.facts.node.cluster import ClusterState, by_resource
-from hadoctor.facts.reasons import Explanation, Question, Reasons
+from hadoctor.facts.reasons import DownExplainer, Question, Reasons
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-
-from .._trouble import shown
+from rules.runtime._trouble import crm_mon_evidence
 
 
 @rule(
@@ -69,14 +68,14 @@ def waits_for_stopped_resource(
     if cluster.at_work or not any(instances.stopped for instances in down.values()):
         return
     waiting: dict[str, list[str]] = {}
-    explanation = Explanation(pacemaker, cluster, reasons)
+    explanation = DownExplainer(pacemaker, cluster, reasons)
     for name, root in explanation.waiting.firsts(down).items():
         if down[name].wanted and down[root].stopped:
             waiting.setdefault(root, []).append(name)
     for root, names in waiting.items():
         yield Finding(
             f"{quoted(names)} cannot run while '{root}' is stopped",
-            at=shown(f'id="{names[0]}" role="Stopped"'),
+            at=crm_mon_evidence(f'id="{names[0]}" role="Stopped"'),
             why="; ".join(f"{name}: {explanation.why(Question(name))}" for name in names[:3]),
             fix=guided(f"start '{root}' by removing its target-role"),
             about=resources(root, *down[root].first.parents),

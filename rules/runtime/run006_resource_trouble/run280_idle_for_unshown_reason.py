@@ -36,9 +36,8 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
-
-from .._trouble import shown
-from ._status_only import idle, obstacle
+from rules.runtime._trouble import crm_mon_evidence
+from rules.runtime.run006_resource_trouble._status_only import cluster_obstacle, find_idle
 
 
 @rule(
@@ -51,7 +50,7 @@ from ._status_only import idle, obstacle
     advice="on any node: cibadmin --query > cib.xml; then: hadoctor diagnose cib.xml",
 )
 def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
-    if obstacle(cluster):
+    if cluster_obstacle(cluster):
         return
     if cluster.inactive > 0 and not (cluster.failures or cluster.maintenance or cluster.stopped):
         yield Finding(
@@ -62,11 +61,11 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
     troubled = [
         instances.id
         for instances in by_resource(cluster)
-        if not instances.is_fencing and _holds_up(instances)
+        if not instances.is_fencing and _is_unavailable(instances)
     ]
     cut_off = [attribute for attribute in cluster.attributes if attribute.value == "0"][:8]
     failed_probes = {plain(probe.resource): probe for probe in reversed(cluster.unfit)}
-    for resource in idle(cluster, pacemaker):
+    for resource in find_idle(cluster, pacemaker):
         failed_promotes = (
             failure for failure in resource.instances.failures if failure.task == "promote"
         )
@@ -76,14 +75,21 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
             fix = guided(f"correct that; then: {cleanup}")
             message = f"{resource.description}: {said(failure)}"
             yield Finding(
-                message, shown(resource.line), why=meaning(failure), fix=fix, about=resource.about
+                message,
+                crm_mon_evidence(resource.line),
+                why=meaning(failure),
+                fix=fix,
+                about=resource.about,
             )
             continue
         yield Finding(
             f"{resource.description}; the status does not show why",
-            at=shown(resource.line),
+            at=crm_mon_evidence(resource.line),
             notes=tuple(
-                Note(shown(f'name="{ping.name}" value="0"'), f"{ping.node} reaches no ping target")
+                Note(
+                    crm_mon_evidence(f'name="{ping.name}" value="0"'),
+                    f"{ping.node} reaches no ping target",
+                )
                 for ping in cut_off
             ),
             why=f"the configuration would show whether it needs {quoted(down[:4])}"
@@ -94,7 +100,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
         )
 
 
-def _holds_up(resource: Instances) -> bool:
+def _is_unavailable(resource: Instances) -> bool:
     """Returns whether a resource is unavailable to the resources that need it."""
     if resource.nodes:
         return resource.unpromoted or any(instance.failed for instance in resource.instances)

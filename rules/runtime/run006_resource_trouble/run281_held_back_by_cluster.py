@@ -33,9 +33,8 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-
-from .._trouble import shown
-from ._status_only import idle, obstacle
+from rules.runtime._trouble import crm_mon_evidence
+from rules.runtime.run006_resource_trouble._status_only import cluster_obstacle, find_idle
 
 
 @rule(
@@ -47,8 +46,10 @@ from ._status_only import idle, obstacle
     advice="correct that, and see whether it starts: crm_mon -1 -r",
 )
 def held_back_by_cluster(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
-    why = obstacle(cluster)
-    for resource in idle(cluster, pacemaker) if why else ():
+    why = cluster_obstacle(cluster)
+    for resource in find_idle(cluster, pacemaker) if why else ():
         yield Finding(
-            f"{resource.description}: {why}", at=shown(resource.line), about=resource.about
+            f"{resource.description}: {why}",
+            at=crm_mon_evidence(resource.line),
+            about=resource.about,
         )

@@ -36,8 +36,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-
-from .._trouble import shown
+from rules.runtime._trouble import crm_mon_evidence
 
 
 @rule(
@@ -56,13 +55,13 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
             "the cluster is in maintenance mode: nothing is started, stopped or recovered"
             if cluster.maintenance
             else "stop-all-resources is set: all resources stay stopped",
-            at=shown(f'{name}="true"'),
+            at=crm_mon_evidence(f'{name}="true"'),
             fix=guided(f"when the work is done: {Shell.NONE.delete_property(name)}"),
         )
         return
     configured = [resource for resource in by_resource(cluster) if not resource.first.orphaned]
     if disabled := [resource.id for resource in configured if resource.stopped]:
-        yield _finding(disabled, "disabled", 'target_role="Stopped"', "target-role")
+        yield _switched_off_finding(disabled, "disabled", 'target_role="Stopped"', "target-role")
     in_maintenance = {node.name for node in cluster.nodes if node.maintenance}
     unmanaged = [
         resource.id
@@ -77,14 +76,14 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
     ]
     if unmanaged:
         state = "unmanaged or in maintenance"
-        yield _finding(unmanaged, state, 'managed="false"', "is-managed")
+        yield _switched_off_finding(unmanaged, state, 'managed="false"', "is-managed")
 
 
-def _finding(names: list[str], state: str, line: str, setting: str) -> Finding:
+def _switched_off_finding(names: list[str], state: str, line: str, setting: str) -> Finding:
     command = Shell.NONE.delete_meta(names[0], setting)
     return Finding(
         f"{quoted(names, 8)} {'is' if len(names) == 1 else 'are'} {state}",
-        at=shown(f'id="{names[0]}" {line}'),
+        at=crm_mon_evidence(f'id="{names[0]}" {line}'),
         why="the cluster does not start or recover such a resource",
         fix=guided(f"unless that is intended, undo it where it was set, for example: {command}"),
         about=resources(*names),

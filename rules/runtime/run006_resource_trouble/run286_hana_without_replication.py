@@ -33,8 +33,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-
-from .._trouble import shown
+from rules.runtime._trouble import crm_mon_evidence
 
 
 @rule(
@@ -69,7 +68,7 @@ def hana_without_replication(cluster: ClusterState) -> Findings:
     )
     yield Finding(
         f"HANA's system replication is off on {quoted([*dict.fromkeys(role.node for role in unreplicated)], 8)}",
-        at=shown(f'name="{unreplicated[0].name}" value="{unreplicated[0].value}"'),
+        at=crm_mon_evidence(f'name="{unreplicated[0].name}" value="{unreplicated[0].value}"'),
         why=f"the N in {unreplicated[0].name} means neither primary nor secondary, and the agent does not"
         " start such a database",
         fix=guided(

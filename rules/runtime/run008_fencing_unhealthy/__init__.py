@@ -9,20 +9,20 @@ fencing does not work, those resources stay down until somebody helps.
 from collections.abc import Iterable
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.events import Event, bare, complaints_in, gist
+from hadoctor.facts.logs.events import Event, error_lines, quote_best_line, strip_log_prefix
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note
 from hadoctor.source import Span
 
-MOST = 3
-LOGGED = "fence-agent"
+MAX_LINES = 3
+AGENT_MESSAGE = "fence-agent"
 """The kind of log line, in `facts/logs/messages.txt`, that fence agents print. The fencer passes their
 output only to the log."""
 
 
-def with_reason(finding: Finding, log: Log | Unknown, agents: Iterable[str]) -> Finding:
+def with_agent_message(finding: Finding, log: Log | Unknown, agents: Iterable[str]) -> Finding:
     """Returns the finding with a note that quotes what one of these agents, such as stonith:fence_ipmilan,
     logged."""
     names = {agent.rpartition(":")[2] for agent in agents}
@@ -30,20 +30,26 @@ def with_reason(finding: Finding, log: Log | Unknown, agents: Iterable[str]) -> 
         return finding
     entries: list[Event | Symptom] = [*log.symptoms, *log.between(log.since)]
     messages = [
-        entry for entry in entries if entry.kind == LOGGED and entry.values.get("agent") in names
+        entry
+        for entry in entries
+        if entry.kind == AGENT_MESSAGE and entry.values.get("agent") in names
     ]
     if not messages:
         return finding
     last = messages[-1]
     # All lines of a run have the agent's process ID before "stderr".
     process = last.line.partition(" stderr: ")[0].split()[-1]
-    lines = dict.fromkeys(bare(message.line) for message in messages if process in message.line)
-    text = " | ".join(complaints_in(lines)[-MOST:]) or bare(last.line)
+    lines = dict.fromkeys(
+        strip_log_prefix(message.line) for message in messages if process in message.line
+    )
+    text = " | ".join(error_lines(lines)[-MAX_LINES:]) or strip_log_prefix(last.line)
     note = Note(evidence(last.origin, text), "the message of the fence agent")
-    return finding.quoting(last.values["agent"], gist(lines))._replace(notes=(*finding.notes, note))
+    return finding.quoting(last.values["agent"], quote_best_line(lines))._replace(
+        notes=(*finding.notes, note)
+    )
 
 
-def by_target(history: FenceHistory) -> dict[str, list[FenceEvent]]:
+def events_by_target(history: FenceHistory) -> dict[str, list[FenceEvent]]:
     """Returns the events of each node that was to be fenced, the newest first."""
     events: dict[str, list[FenceEvent]] = {}
     for event in history.events:
@@ -51,7 +57,7 @@ def by_target(history: FenceHistory) -> dict[str, list[FenceEvent]]:
     return events
 
 
-def shown(event: FenceEvent) -> Span:
+def history_evidence(event: FenceEvent) -> Span:
     """Returns what stonith_admin prints for an event, as evidence."""
     line = f'action="{event.action}" target="{event.target}" status="{event.status}"'
     return evidence("stonith_admin --history '*' --verbose", line)

@@ -39,11 +39,16 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.runtime._trouble import TroubleKind, find_troubles
+from rules.runtime.run008_fencing_unhealthy import with_agent_message
 
-from .._trouble import State, troubles
-from . import with_reason
-
-FAILED = (State.BLOCKED, State.FAILED, State.STOPPED, State.BANNED, State.RECOVERED)
+FAILED_STATES = (
+    TroubleKind.BLOCKED,
+    TroubleKind.FAILED,
+    TroubleKind.STOPPED,
+    TroubleKind.BANNED,
+    TroubleKind.RECOVERED,
+)
 
 
 @rule(
@@ -54,8 +59,8 @@ FAILED = (State.BLOCKED, State.FAILED, State.STOPPED, State.BANNED, State.RECOVE
     shows=Condition.FENCE_DEVICE_FAILED | Condition.RESOURCE_FAULTY,
 )
 def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for trouble in troubles(cluster, *FAILED, fencing=True):
-        works = trouble.state in (State.BANNED, State.RECOVERED)
+    for trouble in find_troubles(cluster, *FAILED_STATES, fencing=True):
+        works = trouble.state in (TroubleKind.BANNED, TroubleKind.RECOVERED)
         banned = ", ".join(count.node for count in trouble.instances.banned)
         finding = trouble.finding(
             f"fence device '{trouble.instances.id}' "
@@ -66,4 +71,4 @@ def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
             else "it will probably fail when a node must be fenced",
             Severity.WARNING if works else None,
         )
-        yield with_reason(finding, log, (trouble.instances.first.agent,))
+        yield with_agent_message(finding, log, (trouble.instances.first.agent,))

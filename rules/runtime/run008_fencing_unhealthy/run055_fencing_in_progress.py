@@ -34,8 +34,7 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
-
-from . import by_target, shown
+from rules.runtime.run008_fencing_unhealthy import events_by_target, history_evidence
 
 
 @rule(
@@ -47,13 +46,13 @@ from . import by_target, shown
     advice="wait until it has finished: stonith_admin --history '*'",
 )
 def fencing_in_progress(history: FenceHistory) -> Findings:
-    for target, events in by_target(history).items():
+    for target, events in events_by_target(history).items():
         event = next((event for event in events if event.status == "pending"), None)
         if event is not None:
             by = f", requested by {event.client}" if event.client else ""
             yield Finding(
                 f"node '{target}' is being fenced ({event.action}{by})",
-                at=shown(event),
+                at=history_evidence(event),
                 why="its resources are not started elsewhere before that has succeeded",
                 about=(node(target),),
             )

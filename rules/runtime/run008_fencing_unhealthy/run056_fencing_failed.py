@@ -45,8 +45,11 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
-
-from . import by_target, shown, with_reason
+from rules.runtime.run008_fencing_unhealthy import (
+    events_by_target,
+    history_evidence,
+    with_agent_message,
+)
 
 
 @rule(
@@ -71,7 +74,7 @@ def fencing_failed(
         else {resource.id: resource.agent for resource in cluster.resources}
     )
     coverage = () if isinstance(devices, Unknown) else devices.coverage
-    for target, events in by_target(history).items():
+    for target, events in events_by_target(history).items():
         last = next((event for event in events if event.status != "pending"), None)
         if last is None or last.status != "failed":
             continue
@@ -90,7 +93,7 @@ def fencing_failed(
         test_hint = f" (test: {test})" if device_names else ""
         finding = Finding(
             f"the last fencing of '{target}'{with_devices} failed ({last.action}{by}, {last.completed}){reason}",
-            at=shown(last),
+            at=history_evidence(last),
             why="its resources stay down until it is certain that the node is off"
             if lost
             else "it is not a node of this cluster"
@@ -110,4 +113,6 @@ def fencing_failed(
             about=(node(target), *(() if isinstance(running, Unknown) else links(*running.links))),
             data=FailedFencing(target),
         )
-        yield with_reason(finding, log, (agents[name] for name in device_names if name in agents))
+        yield with_agent_message(
+            finding, log, (agents[name] for name in device_names if name in agents)
+        )

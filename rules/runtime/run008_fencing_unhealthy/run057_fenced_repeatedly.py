@@ -47,13 +47,12 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
+from rules.runtime.run008_fencing_unhealthy import events_by_target, history_evidence
 
-from . import by_target, shown
-
-TIMES = 3
-REASONS = ("fenced-because", "failed-stop")
+MIN_FENCINGS = 3
+REASON_MESSAGES = ("fenced-because", "failed-stop")
 """The kinds of log line, in `facts/logs/messages.txt`, that say why a node is fenced."""
-WITHIN = 3600
+WINDOW_SECONDS = 3600
 
 
 @rule("RUN057", severity=Severity.WARNING, layer="fencing", when=When.NOW, shows=Condition.FENCED)
@@ -61,26 +60,26 @@ def fenced_repeatedly(
     history: FenceHistory, cluster: ClusterState | Unknown, log: Log | Unknown
 ) -> Findings:
     nodes = {} if isinstance(cluster, Unknown) else {node.name: node for node in cluster.nodes}
-    for target, events in by_target(history).items():
+    for target, events in events_by_target(history).items():
         fencings = [event for event in events if event.took_down]
         times = sorted(filter(None, (event.time for event in fencings)))
-        if len(times) < TIMES or times[-1] - times[-TIMES] > WITHIN:
+        if len(times) < MIN_FENCINGS or times[-1] - times[-MIN_FENCINGS] > WINDOW_SECONDS:
             continue
         age = 0.0 if isinstance(log, Unknown) else log.now - times[-1]
         # At its earlier rate, the node would have been fenced again by now, unless the loop has ended.
-        is_ongoing = not isinstance(log, Unknown) and age <= times[-1] - times[-TIMES]
+        is_ongoing = not isinstance(log, Unknown) and age <= times[-1] - times[-MIN_FENCINGS]
         state = nodes.get(target)
         is_absent = state is not None and (state.pending or state.unclean or not state.online)
         in_maintenance = state is not None and state.maintenance
         yield Finding(
-            f"node '{target}' was fenced {TIMES} times or more within an hour",
-            at=shown(fencings[0]),
-            notes=tuple(_logged(log, target)),
+            f"node '{target}' was fenced {MIN_FENCINGS} times or more within an hour",
+            at=history_evidence(fencings[0]),
+            notes=tuple(_reason_notes(log, target)),
             why="each time it came back with the fault that it was fenced for",
             severity=Severity.ERROR
             if is_ongoing and is_absent
             else Severity.INFO
-            if age > WITHIN
+            if age > WINDOW_SECONDS
             else None,
             fix=guided(
                 sh(
@@ -94,9 +93,9 @@ def fenced_repeatedly(
         )
 
 
-def _logged(log: Log | Unknown, target: str) -> Iterator[Note]:
+def _reason_notes(log: Log | Unknown, target: str) -> Iterator[Note]:
     """Yields notes on why Pacemaker decided to fence the node. Only the log of the node that decided it has
     them."""
     for symptom in () if isinstance(log, Unknown) else log.symptoms:
-        if symptom.kind in REASONS and symptom.values.get("target") == target:
+        if symptom.kind in REASON_MESSAGES and symptom.values.get("target") == target:
             yield Note(evidence(symptom.origin, symptom.line), "the reason")

@@ -10,29 +10,30 @@ also reported from before the restart, as an info finding, for three days. In pa
 
 from collections.abc import Iterator
 
-from hadoctor.facts.logs.catalogue import known
+from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.services import CONF
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.thing import file
-from hadoctor.thing import log as line
+from hadoctor.thing import log as log_entity
+from rules.runtime._complaints import complaint_finding, known_complaints
 
-from .._complaints import finding, understood
-
-RECENT = 600.0
+RECENT_SECONDS = 600.0
 """Trouble that ended more than this many seconds ago is over, or was fixed."""
 
 
-def logged(log: Log, *kinds: str, layer: str = "", earlier: bool = False) -> Iterator[Finding]:
+def log_findings(
+    log: Log, *kinds: str, layer: str = "", earlier: bool = False
+) -> Iterator[Finding]:
     """Yields a finding for each of these kinds of log line (`facts/logs/messages.txt`) that occurs more
     often than in a healthy cluster.
 
     With `earlier`, lines from before the current period count if that period has none."""
     if log.pasted:
-        for complaint, meaning in understood(log):
+        for complaint, meaning in known_complaints(log):
             if meaning.name in kinds:
-                reported = finding(complaint, meaning, log)
+                reported = complaint_finding(complaint, meaning, log)
                 yield reported._replace(layer=layer or reported.layer)
         return
     current = {symptom.kind for symptom in log.symptoms}
@@ -42,22 +43,22 @@ def logged(log: Log, *kinds: str, layer: str = "", earlier: bool = False) -> Ite
         else []
     )
     for symptom in (*log.symptoms, *past):
-        kind = known(symptom.kind)
+        kind = kind_of_symptom(symptom.kind)
         if symptom.kind not in kinds or kind is None or symptom.times < kind.least:
             continue
-        recent = symptom.last is not None and log.now - symptom.last <= RECENT
+        recent = symptom.last is not None and log.now - symptom.last <= RECENT_SECONDS
         recent &= symptom.kind in current
         yield Finding(
-            f"{kind.meaning}: {_when(symptom, log)}",
+            f"{kind.meaning}: {_describe_times(symptom, log)}",
             at=evidence(symptom.origin, symptom.line),
             why=kind.look if kind.stopped else f"check {kind.look}",
             severity=Severity.WARNING if recent else Severity.INFO,
             layer=layer,
-            about=(line(symptom.kind), *((file(CONF),) if kind.stopped else ())),
+            about=(log_entity(symptom.kind), *((file(CONF),) if kind.stopped else ())),
         )
 
 
-def _when(symptom: Symptom, log: Log) -> str:
+def _describe_times(symptom: Symptom, log: Log) -> str:
     times = "once" if symptom.times == 1 else f"logged {symptom.times} times"
     if symptom.last is None:
         return times

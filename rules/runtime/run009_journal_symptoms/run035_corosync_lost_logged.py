@@ -33,8 +33,7 @@ When corosync was stopped on purpose.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import logged
+from rules.runtime.run009_journal_symptoms import log_findings
 
 
 @rule(
@@ -46,4 +45,4 @@ from . import logged
     advice="find out why corosync ended: journalctl -u corosync -n 50",
 )
 def corosync_lost_logged(log: Log) -> Findings:
-    yield from logged(log, "corosync-lost")
+    yield from log_findings(log, "corosync-lost")

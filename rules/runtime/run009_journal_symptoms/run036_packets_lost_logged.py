@@ -34,8 +34,7 @@ When the cause is known and gone.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import logged
+from rules.runtime.run009_journal_symptoms import log_findings
 
 
 @rule(
@@ -47,7 +46,7 @@ from . import logged
     advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
 )
 def packets_lost_logged(log: Log) -> Findings:
-    yield from logged(
+    yield from log_findings(
         log,
         "no-ring",
         "not-scheduled",

@@ -36,10 +36,9 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.runtime.run009_journal_symptoms import log_findings
 
-from . import logged
-
-QUIET = 10.0
+QUIET_SECONDS = 10.0
 """The packets of a daemon with another key are rejected several times within this many seconds."""
 
 
@@ -56,7 +55,9 @@ def packets_rejected_logged(log: Log, running: RunningMap | Unknown) -> Findings
     all_joined = isinstance(running, RunningMap) and bool(nodeids) and nodeids <= running.joined
     times = [symptom.last for symptom in log.symptoms if symptom.kind == "key-differs"]
     has_ended = (
-        all_joined and not log.pasted and all(time and log.now - time > QUIET for time in times)
+        all_joined
+        and not log.pasted
+        and all(time and log.now - time > QUIET_SECONDS for time in times)
     )
-    for finding in logged(log, "key-differs"):
+    for finding in log_findings(log, "key-differs"):
         yield finding._replace(severity=Severity.INFO) if has_ended else finding

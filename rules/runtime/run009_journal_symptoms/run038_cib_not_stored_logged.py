@@ -33,8 +33,7 @@ When the cause is known and gone.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import logged
+from rules.runtime.run009_journal_symptoms import log_findings
 
 
 @rule(
@@ -46,4 +45,4 @@ from . import logged
     advice="check space and permissions: df /var/lib/pacemaker/cib; ls -la /var/lib/pacemaker/cib",
 )
 def cib_not_stored_logged(log: Log) -> Findings:
-    yield from logged(log, "cib-not-stored", layer="pacemaker")
+    yield from log_findings(log, "cib-not-stored", layer="pacemaker")

@@ -33,8 +33,7 @@ When it happened at boot, before the cluster was started.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
-
-from . import logged
+from rules.runtime.run009_journal_symptoms import log_findings
 
 
 @rule(
@@ -45,4 +44,4 @@ from . import logged
     advice="let the time service step the clock only at boot (chrony: makestep 1 3)",
 )
 def clock_stepped_logged(log: Log) -> Findings:
-    yield from logged(log, "clock-stepped", layer="time")
+    yield from log_findings(log, "clock-stepped", layer="time")

@@ -35,8 +35,7 @@ When the cause is known and gone.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import logged
+from rules.runtime.run009_journal_symptoms import log_findings
 
 
 @rule(
@@ -48,4 +47,4 @@ from . import logged
     advice="find out what used the memory: journalctl -k | grep -i -A 40 oom-killer",
 )
 def daemon_killed_logged(log: Log) -> Findings:
-    yield from logged(log, "out-of-memory", layer="host", earlier=True)
+    yield from log_findings(log, "out-of-memory", layer="host", earlier=True)

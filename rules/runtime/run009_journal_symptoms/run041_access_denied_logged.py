@@ -33,8 +33,7 @@ When the denied access is not needed.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
-
-from . import logged
+from rules.runtime.run009_journal_symptoms import log_findings
 
 
 @rule(
@@ -45,4 +44,4 @@ from . import logged
     advice="see what was denied: journalctl -b | grep -i denied (SELinux: ausearch -m avc)",
 )
 def access_denied_logged(log: Log) -> Findings:
-    yield from logged(log, "denied", layer="host")
+    yield from log_findings(log, "denied", layer="host")

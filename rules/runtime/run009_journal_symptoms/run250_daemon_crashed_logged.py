@@ -33,12 +33,12 @@ If somebody killed it to test the cluster.
 * the messages of systemd 252, after `systemctl kill -s KILL corosync`
 """
 
-from hadoctor.facts.node.log import ECHO, Log
+from hadoctor.facts.node.log import SAME_EVENT_SECONDS, Log
 from hadoctor.facts.node.services import Stack
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
-from hadoctor.thing import log as line
+from hadoctor.thing import log as log_entity
 
 PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
 """The name of the main process of each unit."""
@@ -59,7 +59,7 @@ def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
         for event in log.events
         if event.kind == "killed"
         and event.time
-        and all(abs(event.time - at) > ECHO for at in oom_times)
+        and all(abs(event.time - at) > SAME_EVENT_SECONDS for at in oom_times)
     }
     for unit, process in PROCESSES.items():
         if (kill := last_kills.get(unit)) and stack.process(process):
@@ -69,5 +69,5 @@ def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
                 at=evidence(kill.origin, kill.line),
                 why="it crashed or was killed, which may happen again",
                 layer="pacemaker" if unit == "pacemaker" else "",
-                about=(line(kill.kind),),
+                about=(log_entity(kill.kind),),
             )

@@ -16,19 +16,19 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.source import Span
 
 
-def own_name(settings: SbdFile | Unknown, identity: Identity) -> str:
+def own_slot_name(settings: SbdFile | Unknown, identity: Identity) -> str:
     """Returns the name of this node's slot."""
     if isinstance(settings, Unknown):
         return identity.hostname.lower()
     return settings.sbd.slot(identity.hostname)
 
 
-def watches(stack: Stack) -> bool:
+def is_sbd_watching(stack: Stack) -> bool:
     """Returns whether sbd runs and has had time to read its disks. Pacemaker only starts after that."""
     return stack.sbd is not None and stack.pacemaker is not None
 
 
-def listed(disk: SbdDisk, slot: SbdSlot | None = None) -> Span:
+def sbd_list_evidence(disk: SbdDisk, slot: SbdSlot | None = None) -> Span:
     """Returns what sbd lists for a disk or a slot, as evidence."""
     line = f"{slot.node} {slot.message} {slot.sender}" if slot else ""
     return evidence(sh("sbd -d {} list", disk.path), line)

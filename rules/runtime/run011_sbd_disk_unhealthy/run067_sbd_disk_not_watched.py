@@ -52,8 +52,11 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import listed, own_name, watches
+from rules.runtime.run011_sbd_disk_unhealthy import (
+    is_sbd_watching,
+    own_slot_name,
+    sbd_list_evidence,
+)
 
 
 @rule(
@@ -71,10 +74,10 @@ def sbd_disk_not_watched(
     cluster: ClusterState | Unknown,
     pacemaker: Pacemaker | Unknown,
 ) -> Findings:
-    if not watches(stack):
+    if not is_sbd_watching(stack):
         return
-    own_slot = own_name(settings, identity)
-    others = tuple(name for name in _targets(cluster, pacemaker) if name.lower() != own_slot)
+    own_slot = own_slot_name(settings, identity)
+    others = tuple(name for name in _sbd_targets(cluster, pacemaker) if name.lower() != own_slot)
     for disk in disks.usable:
         if disk.slots is None:
             continue
@@ -83,7 +86,7 @@ def sbd_disk_not_watched(
             names = " and ".join(f"'{name}'" for name in missing)
             yield Finding(
                 f"'{disk.path}' has no slot for {names}",
-                at=listed(disk),
+                at=sbd_list_evidence(disk),
                 why="sbd does not watch the disk there: it cannot be used to fence the node",
                 fix=guided(
                     "compare SBD_DEVICE on all nodes; then restart the cluster on that node"
@@ -92,7 +95,7 @@ def sbd_disk_not_watched(
             )
 
 
-def _targets(cluster: ClusterState | Unknown, pacemaker: Pacemaker | Unknown) -> Iterator[str]:
+def _sbd_targets(cluster: ClusterState | Unknown, pacemaker: Pacemaker | Unknown) -> Iterator[str]:
     """Yields the members that a fence device fences through the disks.
 
     Devices with a host map are skipped, because the map may give the slots other names."""

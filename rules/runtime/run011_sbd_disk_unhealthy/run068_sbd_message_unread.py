@@ -45,8 +45,11 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import listed, own_name, watches
+from rules.runtime.run011_sbd_disk_unhealthy import (
+    is_sbd_watching,
+    own_slot_name,
+    sbd_list_evidence,
+)
 
 
 @rule(
@@ -60,11 +63,11 @@ from . import listed, own_name, watches
 def sbd_message_unread(
     disks: SbdDisks, stack: Stack, identity: Identity, settings: SbdFile | Unknown
 ) -> Findings:
-    for disk in disks.usable if watches(stack) else ():
-        slot = disk.slot(own_name(settings, identity))
+    for disk in disks.usable if is_sbd_watching(stack) else ():
+        slot = disk.slot(own_slot_name(settings, identity))
         if slot is not None and slot.message in TO_FENCE:
             yield Finding(
                 f"'{disk.path}' has the request '{slot.message}' for this node, but sbd does not react",
-                at=listed(disk, slot),
+                at=sbd_list_evidence(disk, slot),
                 why=f"'{slot.sender}' cannot fence this node over that disk: sbd does not read it",
             )

@@ -65,8 +65,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import listed, own_name
+from rules.runtime.run011_sbd_disk_unhealthy import own_slot_name, sbd_list_evidence
 
 
 @rule(
@@ -84,13 +83,13 @@ def sbd_waits_for_clear(
 ) -> Findings:
     if isinstance(stack, Unknown):
         if isinstance(settings, Unknown) or settings.sbd.clean_start:
-            yield from _any_node(slots)
+            yield from _check_all_slots(slots)
         return
     if isinstance(identity, Unknown) or isinstance(settings, Unknown):
         return
     if stack.sbd is not None or not settings.sbd.clean_start:
         return
-    own_slot = own_name(settings, identity)
+    own_slot = own_slot_name(settings, identity)
     for disk in slots.disks:
         slot = disk.slot(own_slot)
         if slot is not None and slot.message not in LEFT:
@@ -98,13 +97,13 @@ def sbd_waits_for_clear(
             yield Finding(
                 f"sbd does not start: '{disk.path}' still has the request '{slot.message}' for this node,"
                 f" from '{slot.sender}'",
-                at=listed(disk, slot),
+                at=sbd_list_evidence(disk, slot),
                 why="SBD_STARTMODE is 'clean': an administrator has to clear it",
                 fix=guided(f"find out why the node was fenced, then: {clear}"),
             )
 
 
-def _any_node(slots: SbdSlots) -> Findings:
+def _check_all_slots(slots: SbdSlots) -> Findings:
     """Yields a finding for each slot that still has a fencing request. This is used if it is unknown
     whether sbd runs."""
     for disk in slots.disks:
@@ -112,7 +111,7 @@ def _any_node(slots: SbdSlots) -> Findings:
             clear = sh("sbd -d {} -- message {} clear", disk.path, slot.node)
             yield Finding(
                 f"{slot.node} was fenced, and its slot still has the request '{slot.message}'",
-                at=listed(disk, slot),
+                at=sbd_list_evidence(disk, slot),
                 why="with SBD_STARTMODE=clean, sbd and Pacemaker do not start there until it is cleared",
                 fix=guided(f"find out why the node was fenced, then: {clear}"),
                 severity=Severity.WARNING,

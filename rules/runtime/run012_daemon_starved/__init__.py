@@ -9,14 +9,14 @@ with it.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
 
-RECENT = 600.0
+RECENT_SECONDS = 600.0
 
 
-def paused(log: Log | Unknown) -> bool:
+def was_paused(log: Log | Unknown) -> bool:
     """Returns whether corosync has recently logged that it was not scheduled."""
     return not isinstance(log, Unknown) and any(
         symptom.kind == "not-scheduled"
         and symptom.last is not None
-        and log.now - symptom.last <= RECENT
+        and log.now - symptom.last <= RECENT_SECONDS
         for symptom in log.symptoms
     )

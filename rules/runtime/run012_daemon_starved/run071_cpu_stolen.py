@@ -40,10 +40,9 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from rules.runtime.run012_daemon_starved import was_paused
 
-from . import paused
-
-STOLEN = 0.1
+MIN_STOLEN_SHARE = 0.1
 """The share of stolen CPU time that is reported. With less, corosync hardly waits, because it has priority
 over other processes."""
 
@@ -56,7 +55,7 @@ over other processes."""
     may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
 )
 def cpu_stolen(cpu: CpuTime, log: Log) -> Findings:
-    if cpu.stolen >= STOLEN and paused(log):
+    if cpu.stolen >= MIN_STOLEN_SHARE and was_paused(log):
         yield Finding(
             f"the hypervisor withholds {percent(cpu.stolen, 1)} of the CPU time, and corosync was paused",
             at=evidence("/proc/stat", f"steal {cpu.stolen:.2f}"),

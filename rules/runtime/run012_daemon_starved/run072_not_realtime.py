@@ -42,8 +42,7 @@ from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import paused
+from rules.runtime.run012_daemon_starved import was_paused
 
 REALTIME = ("SCHED_RR", "SCHED_FIFO")
 
@@ -59,7 +58,7 @@ REALTIME = ("SCHED_RR", "SCHED_FIFO")
 def not_realtime(cpu: CpuTime, log: Log, corosync: Corosync | Unknown) -> Findings:
     entry = None if isinstance(corosync, Unknown) else corosync.entry("system.sched_rr")
     disabled = entry is not None and entry.text == "no"
-    if not cpu.policy or cpu.policy in REALTIME or disabled or not paused(log):
+    if not cpu.policy or cpu.policy in REALTIME or disabled or not was_paused(log):
         return
     memory = "" if cpu.locked else ", its memory may be swapped out,"
     waited = (

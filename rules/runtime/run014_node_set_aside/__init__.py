@@ -9,7 +9,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
-FORBID = {
+BANNING_COLOURS = {
     "migrate-on-red": ("red",),
     "only-green": ("red", "yellow"),
     "progressive": ("red",),
@@ -19,7 +19,7 @@ FORBID = {
 node-health-red may set another score."""
 
 
-def strategy(pacemaker: Pacemaker | Unknown) -> str:
+def health_strategy(pacemaker: Pacemaker | Unknown) -> str:
     """Returns the value of node-health-strategy, or an empty string if its effect is unknown."""
     if isinstance(pacemaker, Unknown):
         return ""
@@ -29,15 +29,15 @@ def strategy(pacemaker: Pacemaker | Unknown) -> str:
     return "" if has_red_score and value in ("progressive", "custom") else value
 
 
-def unhealthy(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> frozenset[str]:
+def unhealthy_nodes(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> frozenset[str]:
     """Returns the nodes that run no resources because of their health."""
-    colours = FORBID.get(strategy(pacemaker), ())
+    colours = BANNING_COLOURS.get(health_strategy(pacemaker), ())
     return frozenset(node.name for node in cluster.nodes if node.health in colours)
 
 
-def remaining(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> tuple[int, str]:
+def count_usable_nodes(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> tuple[int, str]:
     """Returns how many nodes can run resources, as a number and as text."""
-    excluded = unhealthy(cluster, pacemaker)
+    excluded = unhealthy_nodes(cluster, pacemaker)
     count = sum(
         node.online and not (node.standby or node.maintenance or node.name in excluded)
         for node in cluster.nodes

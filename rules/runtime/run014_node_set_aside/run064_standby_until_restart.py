@@ -41,7 +41,7 @@ repair.
 
 from hadoctor import thing
 from hadoctor.command import sh
-from hadoctor.defect import Intent, SetAside
+from hadoctor.defect import Intent, TransientNodeState
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.identity import Identity
@@ -51,8 +51,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import remaining
+from rules.runtime.run014_node_set_aside import count_usable_nodes
 
 
 @rule(
@@ -63,13 +62,13 @@ def standby_until_restart(
 ) -> Findings:
     if cluster.changed:
         return  # The standby may just have been removed from the configuration.
-    usable, usable_text = remaining(cluster, pacemaker)
+    usable, usable_text = count_usable_nodes(cluster, pacemaker)
     # Only the configuration shows whether it is permanent.
     has_config = isinstance(pacemaker, Pacemaker) and (pacemaker.whole or not cluster.unshown)
     until = " until its Pacemaker restarts" if has_config else ""
     for node in cluster.nodes:
         for state in ("standby", "maintenance"):
-            if not _is(node, state, cluster) or _configured(node, state, pacemaker):
+            if not _is_in_state(node, state, cluster) or _is_configured(node, state, pacemaker):
                 continue
             yield Finding(
                 f"node '{node.name}' is in {state}{until}: {usable_text}",
@@ -88,7 +87,7 @@ def standby_until_restart(
                     )
                 ),
                 about=(thing.node(node.name),),
-                data=SetAside(node.name, state),
+                data=TransientNodeState(node.name, state),
                 intents=(
                     Intent(
                         f"{state}[{node.name}]", f"'{node.name}' in {state}", state == "maintenance"
@@ -97,7 +96,7 @@ def standby_until_restart(
             )
 
 
-def _is(node: NodeState, state: str, cluster: ClusterState) -> bool:
+def _is_in_state(node: NodeState, state: str, cluster: ClusterState) -> bool:
     if not node.steady or node.type not in ("member", "remote"):
         return False
     if state == "maintenance":
@@ -105,7 +104,7 @@ def _is(node: NodeState, state: str, cluster: ClusterState) -> bool:
     return node.standby and not node.on_fail
 
 
-def _configured(node: NodeState, state: str, pacemaker: Pacemaker | Unknown) -> bool:
+def _is_configured(node: NodeState, state: str, pacemaker: Pacemaker | Unknown) -> bool:
     """Returns whether the configuration may put the node in this state. PCM004 and PCM005 report that."""
     if isinstance(pacemaker, Unknown):
         return False

@@ -52,16 +52,15 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-
-from . import remaining, strategy, unhealthy
+from rules.runtime.run014_node_set_aside import count_usable_nodes, health_strategy, unhealthy_nodes
 
 
 @rule(
     "RUN065", severity=Severity.WARNING, layer="resources", when=When.NOW, shows=Condition.STANDBY
 )
 def node_unhealthy(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
-    excluded = unhealthy(cluster, pacemaker)
-    usable, usable_text = remaining(cluster, pacemaker)
+    excluded = unhealthy_nodes(cluster, pacemaker)
+    usable, usable_text = count_usable_nodes(cluster, pacemaker)
     for node in cluster.nodes:
         if node.steady and node.name in excluded:
             yield Finding(
@@ -69,7 +68,7 @@ def node_unhealthy(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
                 at=evidence(
                     "crm_mon -1 -r --output-as=xml", f'name="{node.name}" health="{node.health}"'
                 ),
-                why=f"node-health-strategy is '{strategy(pacemaker)}'",
+                why=f"node-health-strategy is '{health_strategy(pacemaker)}'",
                 severity=None if usable else Severity.ERROR,
                 fix=guided(
                     "see which attribute #health… is set (crm_mon -1 -A), and correct the cause"

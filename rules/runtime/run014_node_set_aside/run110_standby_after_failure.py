@@ -42,25 +42,25 @@ from hadoctor.facts.node.cluster import said as told
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-
-from .._trouble import shown
-from . import remaining
+from rules.runtime._trouble import crm_mon_evidence
+from rules.runtime.run014_node_set_aside import count_usable_nodes
 
 
 @rule(
     "RUN110", severity=Severity.WARNING, layer="resources", when=When.NOW, shows=Condition.STANDBY
 )
 def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
-    usable, usable_text = remaining(cluster, pacemaker)
+    usable, usable_text = count_usable_nodes(cluster, pacemaker)
     for node in cluster.nodes:
         if node.steady and node.on_fail:
             failures = [failure for failure in cluster.failures if failure.node == node.name]
             cleanup = sh("crm_resource --cleanup --node={}", node.name)
             yield Finding(
                 f"node '{node.name}' is in standby after a failure (on-fail=standby): {usable_text}",
-                at=shown(f'name="{node.name}" standby_onfail="true"'),
+                at=crm_mon_evidence(f'name="{node.name}" standby_onfail="true"'),
                 notes=tuple(
-                    Note(shown(f'id="{failure.resource}"'), told(failure)) for failure in failures
+                    Note(crm_mon_evidence(f'id="{failure.resource}"'), told(failure))
+                    for failure in failures
                 ),
                 why="the cluster runs no resources there until the failure is cleaned up",
                 severity=None if usable else Severity.ERROR,

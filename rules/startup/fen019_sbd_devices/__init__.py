@@ -8,6 +8,6 @@ import re
 from hadoctor.model.pacemaker.fencing import Sbd
 
 
-def joined(sbd: Sbd) -> bool:
+def has_wrong_separator(sbd: Sbd) -> bool:
     """Returns whether SBD reads several disks as one name, because only `;` separates disks."""
     return any(re.search(r"[,\s]\s*/dev/", device) for device in sbd.devices)

@@ -30,14 +30,13 @@ SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-
-from . import joined
+from rules.startup.fen019_sbd_devices import has_wrong_separator
 
 
 @rule("FEN050", severity=Severity.ERROR, advice="separate the disks with ';'")
 def sbd_disk_separator(file: SbdFile) -> Findings:
     setting = file.sbd.get("SBD_DEVICE")
-    if setting is not None and joined(file.sbd):
+    if setting is not None and has_wrong_separator(file.sbd):
         yield Finding(
             f"the disks in SBD_DEVICE must be separated by ';': '{setting.value}'",
             setting.at,

@@ -32,16 +32,15 @@ SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
+from rules.startup.fen019_sbd_devices import has_wrong_separator
 
-from . import joined
-
-MOST = 3
+MAX_DISKS = 3
 
 
 @rule("FEN051", severity=Severity.ERROR)
 def sbd_disk_count(file: SbdFile) -> Findings:
     setting, devices = file.sbd.get("SBD_DEVICE"), file.sbd.devices
-    if setting is None or joined(file.sbd):
+    if setting is None or has_wrong_separator(file.sbd):
         return
     repeated = (
         next((device for device in devices if devices.count(device) > 1), None)
@@ -55,9 +54,9 @@ def sbd_disk_count(file: SbdFile) -> Findings:
             why="it is still only one disk, and fails as one",
             fix=guided("list each disk once"),
         )
-    elif len(devices) > MOST:
+    elif len(devices) > MAX_DISKS:
         yield Finding(
-            f"SBD_DEVICE has {len(devices)} disks; the maximum is {MOST}",
+            f"SBD_DEVICE has {len(devices)} disks; the maximum is {MAX_DISKS}",
             setting.at,
             why="SBD does not start",
             fix=guided("keep three of them"),

@@ -34,14 +34,14 @@ from hadoctor.facts.kinds import SbdFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
 
-UNSTABLE = r"/dev/(?:[sv]d[a-z]+|xvd[a-z]+|dm-|nvme)\w*|/dev/mapper/mpath[a-z]+\w*"
+UNSTABLE_NAME = r"/dev/(?:[sv]d[a-z]+|xvd[a-z]+|dm-|nvme)\w*|/dev/mapper/mpath[a-z]+\w*"
 
 
 @rule("FEN052", severity=Severity.WARNING, advice="use the name of the disk in /dev/disk/by-id")
 def sbd_disk_name_unstable(file: SbdFile) -> Findings:
     setting = file.sbd.get("SBD_DEVICE")
     for device in file.sbd.devices[:3] if setting is not None else ():
-        if setting is not None and re.fullmatch(UNSTABLE, device):
+        if setting is not None and re.fullmatch(UNSTABLE_NAME, device):
             yield Finding(
                 f"'{device}' in SBD_DEVICE can be another disk after a reboot",
                 setting.at,

@@ -53,7 +53,7 @@ def time_service_down(clock: Clock) -> Findings:
         # timesyncd comes with the image, and systemd never starts it in a container.
         yield Unchecked("whether the host of this container sets the clock", evidence("/proc"))
     elif clock.daemons:
-        yield _stopped(clock.daemons)
+        yield _stopped_finding(clock.daemons)
     else:
         yield Finding(
             "no time service is installed (chronyd, ntpd or systemd-timesyncd)",
@@ -63,7 +63,7 @@ def time_service_down(clock: Clock) -> Findings:
         )
 
 
-def _stopped(daemons: tuple[TimeDaemon, ...]) -> Finding:
+def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
     first, names = daemons[0], [daemon.label for daemon in daemons]
     config_error = next((daemon.refuses for daemon in daemons if daemon.refuses), "")
     start = sh("systemctl enable --now -- {}", names[0])

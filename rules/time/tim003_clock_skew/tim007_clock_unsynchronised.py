@@ -47,9 +47,9 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import Thing, interface
 
-SETTLES = 20.0
+SETTLE_SECONDS = 20.0
 """The time that a daemon needs after its start to evaluate its sources."""
-ANSWERS = 10.0
+ANSWER_SECONDS = 10.0
 """The time within which at least one source answers. At the start, they are polled every 2 s."""
 
 
@@ -65,7 +65,7 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
     silent = bool(state.sources) and state.reachable == 0
     if state.follows and not silent and state.sources != 0:
         return
-    grace_period = ANSWERS if silent else SETTLES
+    grace_period = ANSWER_SECONDS if silent else SETTLE_SECONDS
     if (
         not state.follows
         and state.sources != 0
@@ -88,11 +88,11 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
         at=at,
         why="the clock drifts away from those of the other nodes",
         fix=guided("configure time sources that this node can reach (UDP port 123)"),
-        about=() if isinstance(interfaces, Unknown) else _ways(state.servers, interfaces),
+        about=() if isinstance(interfaces, Unknown) else _interfaces_to(state.servers, interfaces),
     )
 
 
-def _ways(servers: tuple[str, ...], interfaces: Interfaces) -> tuple[Thing, ...]:
+def _interfaces_to(servers: tuple[str, ...], interfaces: Interfaces) -> tuple[Thing, ...]:
     """Returns the interfaces in the networks of the servers, or all working interfaces if the servers are
     behind a router."""
     literals = [address for address in map(parse, servers) if isinstance(address, Literal)]

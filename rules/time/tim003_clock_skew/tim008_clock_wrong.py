@@ -39,9 +39,9 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
-TOLERATED = 0.5
+TOLERATED_OFFSET = 0.5
 """The largest offset that is not reported, in seconds."""
-FAR = 5.0
+ERROR_OFFSET = 5.0
 """Above this offset in seconds, times from different nodes cannot be compared."""
 
 
@@ -55,7 +55,7 @@ def clock_wrong(clock: Clock) -> Findings:
     state = clock.state
     if not clock.running or state is None or not state.follows or state.offset is None:
         return
-    if abs(state.offset) > TOLERATED:
+    if abs(state.offset) > TOLERATED_OFFSET:
         direction = "ahead of" if state.offset > 0 else "behind"
         seconds = f"{abs(state.offset):{'.3g' if abs(state.offset) < 100 else '.0f'}}"
         source = f"its source {state.source}" if state.source else "its source"
@@ -64,6 +64,6 @@ def clock_wrong(clock: Clock) -> Findings:
             # The output line is machine-readable and says no more than the message, so it is not quoted.
             at=evidence(state.command),
             why="times from this node and from the others don't match, in logs and for Pacemaker",
-            severity=Severity.ERROR if abs(state.offset) > FAR else Severity.WARNING,
+            severity=Severity.ERROR if abs(state.offset) > ERROR_OFFSET else Severity.WARNING,
             data=state,
         )

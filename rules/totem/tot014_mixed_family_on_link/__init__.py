@@ -8,6 +8,6 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 
 
-def excluded(corosync: Corosync, entry: Entry) -> bool:
+def is_excluded_family(corosync: Corosync, entry: Entry) -> bool:
     """Returns whether corosync cannot use the IP version of an address."""
     return isinstance(parse(entry.text), Literal) and corosync.usable(entry.text) is False

@@ -52,19 +52,20 @@ nodelist {
 """
 
 from hadoctor.finding import Blocks, Finding, Severity, guided
-from hadoctor.model.addresses import Use, uses
+from hadoctor.model.addresses import AddressUse, address_uses
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import also
+from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
-
-from . import excluded
+from rules.totem.tot014_mixed_family_on_link import is_excluded_family
 
 
 @rule("TOT027", severity=Severity.ERROR)
 def excluded_ip_version(corosync: Corosync) -> Findings:
     unusable = [
-        use for use in uses(corosync) if use.key != "mcastaddr" and excluded(corosync, use.entry)
+        use
+        for use in address_uses(corosync)
+        if use.key != "mcastaddr" and is_excluded_family(corosync, use.entry)
     ]
     setting = corosync.entry("totem.ip_version")
     valid_setting = (
@@ -74,7 +75,7 @@ def excluded_ip_version(corosync: Corosync) -> Findings:
         return  # COR018
     unusable.sort(key=lambda use: use.blocks is None)
     first = unusable[0]
-    blocks = first.blocks or _no_votes(corosync, unusable)
+    blocks = first.blocks or _blocks_without_votes(corosync, unusable)
     family = 6 if corosync.families == (4,) else 4
     limit = (
         f"ip_version is {setting.text}" if setting else "corosync uses only IPv4 without ip_version"
@@ -85,14 +86,14 @@ def excluded_ip_version(corosync: Corosync) -> Findings:
     yield Finding(
         f"{first.key} '{first.entry.text}' is IPv{family}, but {limit}",
         at=first.entry.span,
-        notes=also([use.entry.span for use in unusable], "here too"),
+        notes=repetition_notes([use.entry.span for use in unusable], "here too"),
         why=why,
         blocks=blocks,
         fix=guided("set ip_version, or use other addresses"),
     )
 
 
-def _no_votes(corosync: Corosync, unusable: list[Use]) -> Blocks | None:
+def _blocks_without_votes(corosync: Corosync, unusable: list[AddressUse]) -> Blocks | None:
     """Returns Blocks.START if corosync fails for lack of votes.
 
     Corosync 2 with bindnetaddr starts without finding itself in the nodelist, but then no node can vote."""

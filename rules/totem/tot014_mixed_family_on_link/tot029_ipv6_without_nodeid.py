@@ -50,8 +50,7 @@ from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-
-from . import excluded
+from rules.totem.tot014_mixed_family_on_link import is_excluded_family
 
 
 @rule("TOT029", severity=Severity.ERROR)
@@ -69,7 +68,7 @@ def ipv6_without_nodeid(corosync: Corosync) -> Findings:
             continue
         if is_v2 and (6 not in corosync.families or corosync.number("totem.nodeid")):
             continue
-        if not is_v2 and (not corosync.nodelist_read or excluded(corosync, entry)):
+        if not is_v2 and (not corosync.reads_nodelist or is_excluded_family(corosync, entry)):
             continue
         # Corosync 2 requires the ID because of the multicast address. Without such an address, it only
         # aborts when it starts.

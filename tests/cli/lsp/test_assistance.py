@@ -5,7 +5,7 @@ import random
 import pytest
 
 from hadoctor.cli.lsp import completions, hover
-from hadoctor.cli.lsp.document import Document
+from hadoctor.cli.lsp.document import OpenDocument
 from tests.cli.lsp.client import edited
 from tests.extent import rounds
 
@@ -57,7 +57,7 @@ OFFERS = [
 
 
 def at_cursor(name, text, folder="untitled:"):
-    return Document(f"{folder}/{name}", 1, text.replace("|", "")), text.encode().index(b"|")
+    return OpenDocument(f"{folder}/{name}", 1, text.replace("|", "")), text.encode().index(b"|")
 
 
 def offered(*where):

@@ -15,8 +15,8 @@ from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.collect.bundle import layouts
 from hadoctor.collect.bundle.load import load
-from hadoctor.collect.bundle.tree import File, Tree, events
-from hadoctor.diagnosis.bundles import read, snapshot
+from hadoctor.collect.bundle.tree import File, Tree, logged_events
+from hadoctor.diagnosis.bundles import read_bundle, snapshot_of_bundle
 from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.running import QdeviceState
@@ -189,8 +189,10 @@ def test_damaged_files_break_nothing(name):
         return file._replace(data=b" ".join(words))
 
     for _ in range(rounds(3, with_all=12)):
-        for node in layouts.collected(Tree({p: damaged(f) for p, f in files.items()}), name):
-            assert "the probe failed" not in repr(snapshot(node, events(node)).facts)
+        for node in layouts.find_nodes(Tree({p: damaged(f) for p, f in files.items()}), name):
+            assert "the probe failed" not in repr(
+                snapshot_of_bundle(node, logged_events(node)).facts
+            )
 
 
 def test_sbd_quorum_device_and_rpm(tmp_path):
@@ -204,7 +206,7 @@ def test_sbd_quorum_device_and_rpm(tmp_path):
     (tmp_path / "n1").mkdir()
     for name, text in files.items():
         (tmp_path / "n1" / name).write_text(text)
-    (found,) = read(str(tmp_path))
+    (found,) = read_bundle(str(tmp_path))
     first, second = found.node.facts[SbdDisks].disks
     assert first.msgwait == 10
     assert "it cannot be opened" in second

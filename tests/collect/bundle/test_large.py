@@ -5,8 +5,8 @@ import sys
 
 import pytest
 
-from hadoctor.collect.bundle.layouts import shortened
-from hadoctor.diagnosis.bundles import read
+from hadoctor.collect.bundle.layouts import condense_topic_file
+from hadoctor.diagnosis.bundles import read_bundle
 from hadoctor.facts.node.log import Log
 from tests.collect.bundle.test_diagnose import bundle, unpacked
 
@@ -17,7 +17,10 @@ def test_a_long_log_in_a_topic_of_supportconfig(tmp_path):
     before, after = topic.read_bytes().split(title)
     line = b"Dec 18 17:00:00.606 node2 pacemaker-based [100] (cib_perform_op) info: Diff: 0.18.3\n"
     topic.write_bytes(before + title + line * (70_000_000 // len(line)) + after)
-    (long,), (short,) = read(str(tmp_path)), read(str(bundle("fenced-supportconfig2")))
+    (long,), (short,) = (
+        read_bundle(str(tmp_path)),
+        read_bundle(str(bundle("fenced-supportconfig2"))),
+    )
     assert long.node.texts == short.node.texts
     assert {**long.node.facts, Log: None} == {**short.node.facts, Log: None}
 
@@ -26,7 +29,7 @@ def test_sections_do_not_depend_on_how_the_file_is_read():
     text = b"\n#==[ Command ]=#\n# a\nb\n\n#==[ Log File ]=#\n# /log\nc\n#==[ Log File ]=#\n# cut"
     for size in range(1, len(text)):
         chunks = (text[at : at + size] for at in range(0, len(text), size))
-        assert b"".join(shortened(chunks)) == text
+        assert b"".join(condense_topic_file(chunks)) == text
 
 
 @pytest.mark.parametrize("mib", [27, 36, 60, 400])

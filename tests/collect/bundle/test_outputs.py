@@ -10,17 +10,17 @@ import time
 import pytest
 
 from hadoctor.collect.bundle import outputs
-from hadoctor.collect.bundle.firewall import firewall
+from hadoctor.collect.bundle.firewall import recorded_firewall
 from hadoctor.collect.bundle.load import load
-from hadoctor.collect.bundle.tree import Collected, Tree, events
-from hadoctor.collect.probe.pacemaker import COMMAND, read_cluster
-from hadoctor.collect.probe.query import reply
+from hadoctor.collect.bundle.tree import CollectedNode, Tree, logged_events
+from hadoctor.collect.probe.pacemaker import CRM_MON, read_cluster
+from hadoctor.collect.probe.query import parse_xml_output
 from hadoctor.collect.probe.routes import read_table_entry
-from hadoctor.diagnosis.bundles import snapshot
+from hadoctor.diagnosis.bundles import snapshot_of_bundle
 from hadoctor.facts import interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.firewall import Firewall
-from hadoctor.model.firewall.ruleset import Condition
+from hadoctor.model.firewall.ruleset import FieldCondition
 from hadoctor.source import Source
 from tests.collect.bundle.test_diagnose import FOLDER, bundle
 from tests.required import require
@@ -29,7 +29,7 @@ RULES = FOLDER.parent / "firewall"
 
 
 def node(outputs):
-    return Collected("n1", "sos report", 1797614902, 3600, Tree({}), outputs)
+    return CollectedNode("n1", "sos report", 1797614902, 3600, Tree({}), outputs)
 
 
 def isolated(setup, *commands):
@@ -47,7 +47,7 @@ def meaning(found):
         (table.label, name): (
             chain[2:],
             [
-                ({repr(t) if isinstance(t, Condition) else None for t in r.tests}, r.action)
+                ({repr(t) if isinstance(t, FieldCondition) else None for t in r.tests}, r.action)
                 for r in chain.rules
             ],
         )
@@ -62,7 +62,11 @@ def meaning(found):
 )
 def test_nft(name):
     text, real = isolated(f"nft -j -f {RULES / name}", "nft -a list ruleset", "nft -j list ruleset")
-    assert meaning(firewall(node({"nft_-a_list_ruleset": text}))) == meaning(Firewall(real)) != {}
+    assert (
+        meaning(recorded_firewall(node({"nft_-a_list_ruleset": text})))
+        == meaning(Firewall(real))
+        != {}
+    )
 
 
 @pytest.mark.real
@@ -74,7 +78,9 @@ def test_iptables(tool, name):
         f"{tool}-restore {RULES / name}.txt", f"{tool} -vnxL", f"{tool}-save -t filter"
     )
     assert (
-        meaning(firewall(node({f"{tool}_-vnxL": text}))) == meaning(Firewall(**{tool: real})) != {}
+        meaning(recorded_firewall(node({f"{tool}_-vnxL": text})))
+        == meaning(Firewall(**{tool: real}))
+        != {}
     )
 
 
@@ -90,13 +96,14 @@ def test_ip():
     )
     one = node({"ip_-d_address": addresses, "ip_route_show_table_all": routes, "ip_rule": rules})
     ours, theirs = (
-        interfaces.read(Source("", text.encode())) for text in (outputs.addresses(one), real)
+        interfaces.read_interfaces(Source("", text.encode()))
+        for text in (outputs.addresses_json(one), real)
     )
     assert ours.interfaces == theirs.interfaces
     for peer, (answer,) in zip(peers, map(json.loads, answers), strict=True):
-        entry = read_table_entry(outputs.route(one, peer).out)
+        entry = read_table_entry(outputs.answer_route_get(one, peer).out)
         assert (entry.interface, entry.gateway) == (answer["dev"], answer.get("gateway", ""))
-    assert not outputs.route(one, "10.3.0.1").ok
+    assert not outputs.answer_route_get(one, "10.3.0.1").ok
 
 
 @pytest.mark.parametrize(
@@ -121,11 +128,11 @@ def test_status(change, tmp_path):
     subprocess.run(
         ["crm_simulate", "-p", *change.split(), save, file], input=cib, text=True, check=True
     )
-    said = subprocess.check_output(COMMAND, env={**os.environ, "CIB_file": str(file)}, text=True)
-    real = read_cluster(reply("crm_mon", said))
+    said = subprocess.check_output(CRM_MON, env={**os.environ, "CIB_file": str(file)}, text=True)
+    real = read_cluster(parse_xml_output("crm_mon", said))
     now = time.mktime(time.strptime(re.search('last_update time="(.*?)"', said)[1]))
     collected = node({"cibadmin_-Q": file.read_text()})._replace(taken=now)
-    ours = snapshot(collected, ()).facts[ClusterState]
+    ours = snapshot_of_bundle(collected, ()).facts[ClusterState]
     assert [one[:6] for one in ours.nodes] == [one[:6] for one in real.nodes]
     assert (ours.dc, ours.resources, ours.fail_counts) == (
         real.dc,
@@ -151,5 +158,5 @@ def test_status(change, tmp_path):
 def test_events(line, expected):
     text = "Dec 18 18:28:21 n1 crmd[1]: A processor failed, forming new configuration\n"
     text += f"Dec 18 18:28:22 n1 crmd[1]: notice: {line}"
-    _, *found = events(node({})._replace(journal=text))
+    _, *found = logged_events(node({})._replace(journal=text))
     assert [(one.time, one.kind) for one in found] == [(1797614902, kind) for kind in expected]

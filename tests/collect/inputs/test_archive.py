@@ -13,8 +13,8 @@ import pytest
 
 from hadoctor.collect.inputs.archive import (
     MIB,
-    Budget,
     TruncatedError,
+    UnpackBudget,
     UnpackError,
     decompress,
     entries,
@@ -42,7 +42,7 @@ def zipped(content, method=zipfile.ZIP_DEFLATED):
 
 
 def everything(data):
-    found = entries(io.BytesIO(data), Budget(len(data)))
+    found = entries(io.BytesIO(data), UnpackBudget(len(data)))
     return {one.name: b"".join(one.content) for one in found if one.kind == "file"}
 
 

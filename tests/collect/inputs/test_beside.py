@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.files import from_bytes, given, subjects
-from hadoctor.engine.registry import chosen
+from hadoctor.collect.inputs.files import from_bytes, subjects, subjects_in_text
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts, Interfaces
@@ -94,7 +94,9 @@ def test_a_node_is_known_not_to_have_a_file(there: bool) -> None:
         "facts": {"Authkey": gone},
     }
     data = json.dumps(node).encode() if there else text.encode()
-    report = run(given("n1.json" if there else "corosync.conf", data, DEFAULTS), chosen())
+    report = run(
+        subjects_in_text("n1.json" if there else "corosync.conf", data, DEFAULTS), select_rules()
+    )
     assert {s.code for s in report.skipped} & {"SEC002", "SYS001"} == (
         set() if there else {"SEC002", "SYS001"}
     )

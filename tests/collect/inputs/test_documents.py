@@ -203,7 +203,7 @@ def _branches(configurations):
 
 @pytest.mark.parametrize(("name", "written"), [("a.md", _examples), ("a.sh", _branches)])
 def test_a_file_is_checked_to_its_end_or_refused(name, written, monkeypatch):
-    monkeypatch.setattr(embedded, "MOST_PARTS", 40)
+    monkeypatch.setattr(embedded, "MAX_PARTS", 40)
     right = [f"primitive r{n} Dummy params state=/run/r{n}" for n in range(40)]
     assert marked(name, written([*right[1:], PRIMITIVE])) == ["cidr_netmaks"]
     (refused,) = hadoctor.check(text=written([*right, PRIMITIVE]), name=name).inputs

@@ -15,8 +15,8 @@ import pytest
 
 import hadoctor
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, Text, dump
-from hadoctor.engine.fix import checker, fix
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.fix import fix, make_checker
+from hadoctor.engine.registry import select_rules
 from hadoctor.finding import Applicability
 from hadoctor.target import DEFAULTS
 from tests.extent import rounds
@@ -95,7 +95,9 @@ def said(data, name="<text>", above=0):
 
 
 def fixed(data, name="<text>"):
-    return fix(data, checker(name, chosen((), ()), DEFAULTS), frozenset(Applicability)).data
+    return fix(
+        data, make_checker(name, select_rules((), ()), DEFAULTS), frozenset(Applicability)
+    ).data
 
 
 @pytest.mark.parametrize("form", FORMS)

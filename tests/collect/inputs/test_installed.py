@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.inputs.files import from_bytes
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed_targets
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.subject import Subject
@@ -15,7 +15,7 @@ from hadoctor.target import DEFAULTS, Target
 def target(program: str, version: str) -> Target:
     identity = Identity("n1")._replace(**{program: version})
     node = NodeSnapshot("n1", 0.0, {}, {Identity: identity})
-    found: Target = getattr(installed(node), program)
+    found: Target = getattr(installed_targets(node), program)
     return found
 
 

@@ -9,7 +9,7 @@ import pytest
 import hadoctor
 from bench.resources import dump
 from hadoctor.syntax import element
-from hadoctor.syntax.diff import unified
+from hadoctor.syntax.diff import unified_hunks
 from tests.collect.inputs.test_forms import TEXTS, said
 
 
@@ -34,12 +34,12 @@ def test_refused(name, start, piece, times, word):
 
 @pytest.mark.parametrize("kind", ["crm", "cib"])
 def test_parts_are_counted(kind, monkeypatch):
-    monkeypatch.setattr(element, "PARTS", 20)
+    monkeypatch.setattr(element, "MAX_PARTS", 20)
     assert "20 parts" in hadoctor.check(text=TEXTS[kind]).inputs[0].error
 
 
 def test_the_history_of_operations_does_not_count(monkeypatch):
-    monkeypatch.setattr(element, "PARTS", 100)
+    monkeypatch.setattr(element, "MAX_PARTS", 100)
     history = '<lrm_resource id="a"><lrm_rsc_op id="b"/></lrm_resource>' * 100
     text = TEXTS["cib"].replace("</cib>", f"<status>{history}</status></cib>")
     assert said(text) == said(TEXTS["cib"])
@@ -58,11 +58,11 @@ def test_diffs_are_those_of_difflib(lines):
         "end"
     ]
     assert (
-        list(unified(before, after, 3))
+        list(unified_hunks(before, after, 3))
         == list(difflib.unified_diff(before, after, lineterm=""))[2:]
     )
 
 
 def test_the_limit_has_room_for_20_000_resources(monkeypatch):
-    monkeypatch.setattr(element, "PARTS", element.PARTS // 100)
+    monkeypatch.setattr(element, "MAX_PARTS", element.MAX_PARTS // 100)
     assert said(dump(200))

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from hadoctor.collect.inputs.corosync import exposed
+from hadoctor.collect.inputs.corosync import would_git_add
 from hadoctor.collect.inputs.files import subjects
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SecretsFile
@@ -56,30 +56,30 @@ def tree(root: Path, ignore: str, *, git: bool = True) -> Path:
 
 @pytest.mark.parametrize("pattern", PATTERNS)
 def test_patterns(pattern: str, tmp_path: Path) -> None:
-    assert exposed(str(tree(tmp_path, pattern))) is PATTERNS[pattern]
+    assert would_git_add(str(tree(tmp_path, pattern))) is PATTERNS[pattern]
 
 
 def test_no_work_tree(tmp_path: Path) -> None:
-    assert exposed(str(tree(tmp_path, "", git=False))) is False
+    assert would_git_add(str(tree(tmp_path, "", git=False))) is False
 
 
 def test_a_deeper_file_is_stronger(tmp_path: Path) -> None:
     file = tree(tmp_path, "authkey")
     (file.parent / ".gitignore").write_text("!authkey\n")
-    assert exposed(str(file)) is True
+    assert would_git_add(str(file)) is True
 
 
 def test_the_repository_has_patterns_of_its_own(tmp_path: Path) -> None:
     file = tree(tmp_path, "")
     (tmp_path / ".git" / "info").mkdir()
     (tmp_path / ".git" / "info" / "exclude").write_text("authkey\n")
-    assert exposed(str(file)) is False
+    assert would_git_add(str(file)) is False
 
 
 def test_a_filter_may_encrypt(tmp_path: Path) -> None:
     file = tree(tmp_path, "")
     (tmp_path / ".gitattributes").write_text("authkey filter=git-crypt diff=git-crypt\n")
-    assert exposed(str(file)) is None
+    assert would_git_add(str(file)) is None
 
 
 WORD = st.sampled_from(["etc", "corosync", "authkey", "*", "**", "a*", "auth?ey", "x", "[a-e]*"])
@@ -101,7 +101,7 @@ def test_agrees_with_git(lines: list[str], tmp_path: Path) -> None:
     if not (tmp_path / ".git").exists():
         subprocess.run(["git", "init", "-q", str(tmp_path)], check=True)
     file = tree(tmp_path, "\n".join(lines))
-    ours = exposed(str(file))
+    ours = would_git_add(str(file))
     theirs = subprocess.run(["git", "-C", str(tmp_path), "check-ignore", "-q", str(NAME)])
     assert ours is None or ours is (theirs.returncode == 1), lines
 

@@ -15,18 +15,18 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.cli.exit import Exit
-from hadoctor.collect.inputs.files import given as read_given
+from hadoctor.collect.inputs.files import subjects_in_text
 from hadoctor.collect.inputs.snapshot import (
     CIB,
     CONF,
     NodeSnapshot,
     Text,
-    _fact,
+    _load_fact,
     dump,
     load,
     subjects,
 )
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
@@ -63,13 +63,13 @@ def test_no_secret_is_in_it() -> None:
 
 
 def test_it_is_known_and_checked() -> None:
-    found = list(read_given("n1.json", dump(NODE).encode(), DEFAULTS))
+    found = list(subjects_in_text("n1.json", dump(NODE).encode(), DEFAULTS))
     assert [one.input.kind for one in found if isinstance(one, Subject)] == [
         "corosync.conf",
         "cib",
         "node",
     ]
-    report = run(found, chosen())
+    report = run(found, select_rules())
     assert not report.broken
     assert {r.finding.at.source.name.partition(":")[0] for r in report.findings} == {"n1.json"}
 
@@ -96,7 +96,7 @@ def test_what_does_not_fit_is_refused(change: dict[str, object]) -> None:
     data = {**json.loads(dump(NODE)), **change}
     with pytest.raises(LoadError):
         load(json.dumps(data).encode())
-    first, *more = read_given(
+    first, *more = subjects_in_text(
         "x.json", json.dumps({"format": "hadoctor-facts-1", **data}).encode(), DEFAULTS
     )
     assert isinstance(first, (Input, Subject))
@@ -134,7 +134,7 @@ def test_deep_facts_are_rejected() -> None:
     for _ in range(5000):
         data = [data]
     with pytest.raises(LoadError, match=r"facts.Identity is nested too deeply"):
-        _fact(Identity, data)
+        _load_fact(Identity, data)
 
 
 @pytest.mark.parametrize("name", HOSTILE)
@@ -160,7 +160,7 @@ def test_no_bytes_raise_anything_else(data: bytes) -> None:
 
 
 def test_a_file_that_is_not_saved_facts_stays_what_it_is(tmp_path: Path) -> None:
-    (one,) = read_given("corosync.conf", b"totem {\n}\n", DEFAULTS)
+    (one,) = subjects_in_text("corosync.conf", b"totem {\n}\n", DEFAULTS)
     assert isinstance(one, Subject)
     assert one.input.kind == "corosync.conf"
 
@@ -177,6 +177,6 @@ def test_masking_hides_tokens_and_changes_no_finding(name) -> None:
     assert key[:20].decode() not in saved
 
     def findings(one):
-        return [str(found) for found in run(subjects(one, DEFAULTS), chosen()).findings]
+        return [str(found) for found in run(subjects(one, DEFAULTS), select_rules()).findings]
 
     assert findings(load(saved.encode())) == findings(node) != []

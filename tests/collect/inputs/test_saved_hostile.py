@@ -14,10 +14,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from hadoctor.collect.inputs.files import given as read_given
+from hadoctor.collect.inputs.files import subjects_in_text
 from hadoctor.collect.inputs.snapshot import dump
 from hadoctor.collect.probe import node
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.report import human
 from hadoctor.target import DEFAULTS
@@ -72,9 +72,11 @@ def test_anything_may_be_anything(name: str, number: int, nasty: Any) -> None:
     others = [other for other in NODES if other != name]
     texts = [("changed.json", changed), *((f"{other}.json", saved(other)) for other in others)]
     found = [
-        one for file, data in texts for one in read_given(file, json.dumps(data).encode(), DEFAULTS)
+        one
+        for file, data in texts
+        for one in subjects_in_text(file, json.dumps(data).encode(), DEFAULTS)
     ]
-    report = run(found, chosen())
+    report = run(found, select_rules())
     assert not report.broken
     stream = io.TextIOWrapper(io.BytesIO(), encoding="utf-8", errors="backslashreplace")
     human.render(report, stream, verbose=True)

@@ -10,7 +10,7 @@ from hadoctor.collect.inputs import embedded
 from hadoctor.collect.inputs.embedded import script
 from hadoctor.source import Source
 from hadoctor.syntax.derived import origin
-from hadoctor.syntax.pcs import commands
+from hadoctor.syntax.pcs import parse_commands
 from tests.extent import rounds
 
 A = "pcs resource create a Dummy"
@@ -75,7 +75,7 @@ def test_a_quote_ends_with_its_block():
     first = f'{A} x="1\n'
     source = Source("x", f'{first}{B} "y=2"\n'.encode())
     (part,) = script.parts(source, [(0, len(first)), (len(first), len(source.data))])
-    assert [one.words[-1].text for one in commands(part.source)] == ['x="1', "y=2"]
+    assert [one.words[-1].text for one in parse_commands(part.source)] == ['x="1', "y=2"]
 
 
 def test_comments_in_a_configuration_are_no_commands():
@@ -131,7 +131,7 @@ def test_the_words_are_those_that_bash_passes(tmp_path):
         check=True,
     )
     (part,) = script.parts(Source("x.sh", text.encode()))
-    ours = [[word.text for word in one.words] for one in commands(part.source)]
+    ours = [[word.text for word in one.words] for one in parse_commands(part.source)]
     assert ours == [call.split("\0")[:-1] for call in real.stdout.split("\1")[:-1]]
 
 

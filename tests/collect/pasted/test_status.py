@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.pasted.crm_mon import failure
+from hadoctor.collect.pasted.crm_mon import parse_failure
 from hadoctor.collect.pasted.part import Part
 from hadoctor.collect.pasted.readers import host, pacemaker
 from hadoctor.facts.node.cluster import ClusterState, NoCluster, by_resource, plain, result
@@ -133,7 +133,7 @@ def test_wrapped_lines_say_the_same():
     ],
 )
 def test_wordings_of_a_failure(line, code, reason):
-    found = failure(line)
+    found = parse_failure(line)
     assert (found.resource, found.node, result(found), found.reason) == ("a_b", "n", code, reason)
 
 

@@ -13,7 +13,7 @@ import pytest
 from hadoctor.cli.check import run_check
 from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.options import Options
-from hadoctor.diagnosis.pasted_nodes import parts_of
+from hadoctor.diagnosis.pasted_nodes import split_into_parts
 
 FOLDER = Path(__file__).parents[3] / "fixtures/pasted"
 MAIL = FOLDER / "mail-with-log-and-excerpt/mail.txt"
@@ -50,7 +50,7 @@ def run(capsys):
     ],
 )
 def test_prompts_tell_the_command_and_the_node(prompt, node):
-    (found,) = parts_of("", f"Hello\n{prompt}cat /etc/hosts\n192.0.2.1 oak1\n".encode())
+    (found,) = split_into_parts("", f"Hello\n{prompt}cat /etc/hosts\n192.0.2.1 oak1\n".encode())
     assert found.part == ("192.0.2.1 oak1\n", node, "cat /etc/hosts", 3)
 
 

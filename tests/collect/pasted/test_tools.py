@@ -59,7 +59,7 @@ def test_real_output_gives_the_facts_of_the_probes():
                 QdeviceState,
                 corosync.read_qdevice,
             ),
-            ("corosync-cfgtool -s", links.LINKS_READERS[0], RingAddresses, corosync.read_addresses),
+            ("corosync-cfgtool -s", links.LINK_READERS[0], RingAddresses, corosync.read_addresses),
             ("corosync-cmapctl", cmap.CMAP_READERS[0], None, corosync.read_map),
         ):
             answer = ran.get(command.replace(" ", "\0"))

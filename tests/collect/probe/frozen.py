@@ -12,13 +12,13 @@ from collections.abc import Collection, Iterator
 from typing import Any, TypeVar
 
 from hadoctor.collect.probe.world import (
-    LIMIT,
+    COMMAND_TIMEOUT,
     NAME_MAX,
     SIZE_MAX,
-    Direct,
+    CommandResult,
+    DirectWorld,
     FileStat,
     ProcessInfo,
-    Ran,
     Space,
     World,
 )
@@ -30,7 +30,7 @@ T = TypeVar("T")
 NEVER = Unknown("not recorded", Missing.NOT_GIVEN)
 
 
-class Recorder(Direct):
+class Recorder(DirectWorld):
     """Passes questions to another world, and records its answers."""
 
     def __init__(self, world: World) -> None:
@@ -73,7 +73,7 @@ class Recorder(Direct):
         found = self._world.space(path)
         return self._keep("space", path, found, found)
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
         found = self._world.run(*command, limit=limit)
         return self._keep("run", "\0".join(command), found, found)
 
@@ -101,7 +101,7 @@ class Recorder(Direct):
         return json.dumps(self.answers, indent=1, sort_keys=True)
 
 
-class Frozen(Direct):
+class Frozen(DirectWorld):
     """Returns recorded answers; `answers` is the parsed output of `Recorder.dumped`."""
 
     def __init__(self, answers: dict[str, Any]) -> None:
@@ -142,9 +142,9 @@ class Frozen(Direct):
         found = self._answer("space", path)
         return found if isinstance(found, Unknown) else Space(*found)
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
         found = self._answer("run", "\0".join(command))
-        return found if isinstance(found, Unknown) else Ran(*found)
+        return found if isinstance(found, Unknown) else CommandResult(*found)
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
         found = self._answer("resolve", name)

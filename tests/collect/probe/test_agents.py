@@ -2,22 +2,22 @@
 
 import pytest
 
-from hadoctor.collect.probe.applications import FENCE, OCF, agents
+from hadoctor.collect.probe.applications import FENCE_AGENT_FOLDER, OCF_FOLDER, installed_agents
 from hadoctor.collect.probe.configuration import CIB_PATH
 
 from .worlds import world
 
-PATH = f"{OCF}/site/shop"
+PATH = f"{OCF_FOLDER}/site/shop"
 
 
 def broken(script, mode, used="shop"):
     cib = f'<primitive id="a" class="ocf" provider="site" type="{used}"/>'
     node = world(
         {CIB_PATH: cib, PATH: script, "/bin/sh": ""},
-        folders={OCF: ("site",), f"{OCF}/site": ("shop",), FENCE: ()},
+        folders={OCF_FOLDER: ("site",), f"{OCF_FOLDER}/site": ("shop",), FENCE_AGENT_FOLDER: ()},
         stats={PATH: ("file", mode, "root", "root", 9, 0.0)},
     )
-    return [(one.mode, one.interpreter) for one in agents(node).broken]
+    return [(one.mode, one.interpreter) for one in installed_agents(node).broken]
 
 
 @pytest.mark.parametrize(

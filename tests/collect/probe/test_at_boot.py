@@ -8,8 +8,8 @@ import pytest
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.files import boot_mounts
 from hadoctor.collect.probe.firewall import boot_firewall
-from hadoctor.collect.probe.identity import AZURE, cloud
-from hadoctor.collect.probe.systemd import _unread, restarts
+from hadoctor.collect.probe.identity import AZURE_ASSET_TAG, cloud
+from hadoctor.collect.probe.systemd import _has_unread_drop_in, restarts
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import BootFirewall
 from hadoctor.facts.node.host import BootMounts
@@ -110,8 +110,8 @@ def test_drop_ins_that_systemd_has_not_read(
     folder = f"{UNIT}/corosync.service.d"
     there = world({f"{folder}/{n}": "[Unit]\n" for n in names}, folders={folder: names})
     service = Service("corosync", drop_ins=tuple(f"{folder}/{name}" for name in known))
-    assert _unread(there, service) is unread
-    assert not _unread(there, service._replace(state="masked"))
+    assert _has_unread_drop_in(there, service) is unread
+    assert not _has_unread_drop_in(there, service._replace(state="masked"))
 
 
 def test_a_drop_in_that_is_taken_away() -> None:
@@ -121,7 +121,7 @@ def test_a_drop_in_that_is_taken_away() -> None:
         folders={mine: ("a.conf",), theirs: ("a.conf",)},
         stats={f"{mine}/a.conf": ("link", 0o777, "root", "root", 9, 0.0)},
     )
-    assert not _unread(there, Service("corosync"))
+    assert not _has_unread_drop_in(there, Service("corosync"))
 
 
 @pytest.mark.parametrize(
@@ -130,7 +130,7 @@ def test_a_drop_in_that_is_taken_away() -> None:
         ({"sys_vendor": "Amazon EC2"}, "aws"),
         ({"sys_vendor": "Xen", "bios_version": "4.11.amazon"}, "aws"),
         ({"sys_vendor": "Google", "product_name": "Google Compute Engine"}, "gcp"),
-        ({"sys_vendor": "Microsoft Corporation", "chassis_asset_tag": AZURE}, "azure"),
+        ({"sys_vendor": "Microsoft Corporation", "chassis_asset_tag": AZURE_ASSET_TAG}, "azure"),
         ({"sys_vendor": "Microsoft Corporation", "chassis_asset_tag": "7783-1"}, ""),
         ({"sys_vendor": "QEMU"}, ""),
         ({}, ""),

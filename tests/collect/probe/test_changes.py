@@ -12,21 +12,21 @@ import pytest
 from hadoctor import thing
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.probe import changes, node
-from hadoctor.collect.probe.changes import cib, files, logged, onsets
-from hadoctor.collect.probe.changes.files import Uses
-from hadoctor.collect.probe.file_history import difference, discreet
+from hadoctor.collect.probe.changes import cib, files, find_onsets, logged
+from hadoctor.collect.probe.changes.files import ResourceDependencies
+from hadoctor.collect.probe.file_history import diff_with_copy, redact_line
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs import catalogue
 from hadoctor.facts.logs.events import Event
-from hadoctor.facts.logs.records import Record, having
-from hadoctor.facts.node.changes import Changes, Topic, topic
+from hadoctor.facts.logs.records import Record, find_clue_lines
+from hadoctor.facts.node.changes import Changes, ChangeTopic, topic_of
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.services import Stack
 from tests.collect.probe.frozen import Frozen
 
 SOUND = Path(__file__).parents[3] / "fixtures" / "worlds" / "healthy-with-firewalld.json"
-NOTHING = Uses(Frozen({}), None)
+NOTHING = ResourceDependencies(Frozen({}), None)
 EMPTY = NodeSnapshot("n1", 9000.0, {}, {})
 
 
@@ -37,14 +37,14 @@ def test_a_healthy_node_is_not_asked():
     assert isinstance(node.ask(Frozen(stopped)).node.facts[Changes], Changes)
 
 
-@pytest.mark.parametrize("kind", catalogue.changes(), ids=lambda one: one.event)
+@pytest.mark.parametrize("kind", catalogue.change_kinds(), ids=lambda one: one.event)
 def test_samples(kind):
     for wording in kind.wordings:
         assert len(wording.clue) > 5
         assert wording.samples
         for line, expected in wording.samples:
-            assert having(logged.clues(), [line]) == [0]
-            (event,) = logged.events([Record(1, line)], EMPTY)
+            assert find_clue_lines(logged.change_clues(), [line]) == [0]
+            (event,) = logged.extract_events([Record(1, line)], EMPTY)
             values = dict(one.split("=", 1) for one in expected.split("; ") if one)
             assert (event.kind, event.values) == (kind.event, values)
 
@@ -52,16 +52,16 @@ def test_samples(kind):
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
-        ("/etc/default/corosync", Topic.COROSYNC),
-        ("libknet1", Topic.COROSYNC),
-        ("/etc/hosts", Topic.NETWORK),
-        ("/etc/ufw/user.rules", Topic.FIREWALL),
-        ("/etc/sysctl.d/99-tuning.conf", Topic.HOST),
-        ("/etc/shop/vhosts", Topic.OTHER),
+        ("/etc/default/corosync", ChangeTopic.COROSYNC),
+        ("libknet1", ChangeTopic.COROSYNC),
+        ("/etc/hosts", ChangeTopic.NETWORK),
+        ("/etc/ufw/user.rules", ChangeTopic.FIREWALL),
+        ("/etc/sysctl.d/99-tuning.conf", ChangeTopic.HOST),
+        ("/etc/shop/vhosts", ChangeTopic.OTHER),
     ],
 )
 def test_topics(name, expected):
-    assert topic(name) is expected
+    assert topic_of(name) is expected
 
 
 @pytest.fixture
@@ -71,7 +71,7 @@ def etc(tmp_path_factory):
 
 
 def changed(folder):
-    found = files.changes(Machine(), [str(folder)], NOTHING, time.time() - 600, ())
+    found = files.file_changes(Machine(), [str(folder)], NOTHING, time.time() - 600, ())
     return {
         one.text.removeprefix(f"{folder}/"): one.details for one in found if str(folder) in one.name
     }
@@ -86,7 +86,7 @@ def test_an_edit_is_compared_with_its_backup(etc, suffix):
 
 
 def test_an_edit_is_compared_with_the_copy_of_a_repair(etc, tmp_path, monkeypatch):
-    monkeypatch.setattr(files, "REPAIRS", str(tmp_path))
+    monkeypatch.setattr(files, "REPAIRS_FOLDER", str(tmp_path))
     (tmp_path / "1").mkdir()
     (tmp_path / "1" / "0").write_text("same\nold\n")
     records = [{"path": f"{etc}/a.conf", "before": {"copy": "0"}}]
@@ -109,7 +109,7 @@ def test_a_new_mode_and_a_new_name(etc):
 
 
 def test_the_files_of_a_package_are_left_out(etc):
-    for number in range(files.MANY + 1):
+    for number in range(files.MANY_FILES + 1):
         (etc / f"agent{number}").touch()
         os.utime(etc / f"agent{number}", (1e9, 1e9))
     (etc / "a.conf").touch()
@@ -133,7 +133,7 @@ def test_no_difference_of_what_may_be_a_key(etc, name, mode, text):
     (etc / "old").write_text("y")
     (etc / name).write_text(text)
     (etc / name).chmod(mode)
-    assert difference(Machine(), f"{etc}/{name}", f"{etc}/old") == ()
+    assert diff_with_copy(Machine(), f"{etc}/{name}", f"{etc}/old") == ()
 
 
 @pytest.mark.parametrize(
@@ -149,22 +149,22 @@ def test_no_difference_of_what_may_be_a_key(etc, name, mode, text):
     ],
 )
 def test_secrets_in_unknown_formats(line):
-    assert "hunter2" not in discreet(line)
+    assert "hunter2" not in redact_line(line)
 
 
 @pytest.mark.parametrize(
     "line", ["token: 3000", "token_coefficient: 650", "ring0_addr: fd00:10::1"]
 )
 def test_settings_stay_readable(line):
-    assert discreet(line) == line
+    assert redact_line(line) == line
 
 
 def events(*lines):
-    return logged.events((Record(1000.0 + at, line) for at, line in lines), EMPTY)
+    return logged.extract_events((Record(1000.0 + at, line) for at, line in lines), EMPTY)
 
 
 def said(*lines):
-    return [one.text for one in logged.changes(events(*lines), NOTHING)]
+    return [one.text for one in logged.logged_changes(events(*lines), NOTHING)]
 
 
 def test_a_restart_without_the_units_that_follow_it():
@@ -181,14 +181,14 @@ def test_a_restart_without_the_units_that_follow_it():
 
 
 def test_a_stop_of_a_resource_counts_only_if_pacemaker_did_not_expect_it():
-    class Shop(Uses):
+    class Shop(ResourceDependencies):
         def users_of_unit(self, name):
             return thing.resources(name)
 
     def after_a_stop(kind, **values):
         stop = events((0, "systemd: Stopping shop.service - Cluster Controlled shop..."))
         then = Event(kind, 1005, "", "", {"resource": "shop", **values})
-        return [one.text for one in logged.changes([*stop, then], Shop(Frozen({}), None))]
+        return [one.text for one in logged.logged_changes([*stop, then], Shop(Frozen({}), None))]
 
     assert after_a_stop("failed", task="monitor") == ["shop was stopped"]
     assert after_a_stop("started") == []
@@ -214,7 +214,9 @@ def missing_since(*steps):
         for at, what in steps
     ]
     running = RunningMap({"nodelist.node.1.nodeid": "2", "nodelist.node.1.name": "n2"})
-    return [one.time for one in onsets(EMPTY._replace(facts={RunningMap: running}), b"", every)]
+    return [
+        one.time for one in find_onsets(EMPTY._replace(facts={RunningMap: running}), b"", every)
+    ]
 
 
 def test_when_a_node_went_missing():
@@ -235,14 +237,14 @@ def test_a_daemon_is_down_since_its_first_failure():
     every = events(
         (0, failed), (50, "corosync: [QUORUM] Members[1]: 1"), (90, failed), (99, failed)
     )
-    found = onsets(EMPTY._replace(facts={Stack: Stack()}), b"", every)
+    found = find_onsets(EMPTY._replace(facts={Stack: Stack()}), b"", every)
     assert [(one.time, one.text) for one in found] == [(1090, "corosync failed")]
 
 
 def test_a_test_of_the_file_does_not_move_the_stop():
     ended = (Event("stopped", time, "", "", {}) for time in (1090, 1200))
     every = [*events((50, "corosync: [QUORUM] Members[1]: 1")), *ended]
-    found = onsets(EMPTY._replace(facts={Stack: Stack()}), b"", every)
+    found = find_onsets(EMPTY._replace(facts={Stack: Stack()}), b"", every)
     assert [(one.time, one.text) for one in found] == [(1090, "corosync stopped")]
 
 
@@ -264,7 +266,7 @@ def test_versions_of_the_cib(tmp_path, monkeypatch):
             "</resources></configuration></cib>"
         )
         os.utime(tmp_path / name, (1000 + epoch, 1000 + epoch))
-    (one,) = cib.changes(cib.versions(Machine(), 0), None)
+    (one,) = cib.cib_changes(cib.read_versions(Machine(), 0), None)
     assert (one.time, one.text) == (1001, "the CIB was changed by alice with crm_resource on n2")
     assert one.details == ("'db': passwd changes",)
     assert set(thing.resources("db")) < set(one.about)
@@ -276,6 +278,6 @@ def test_versions_of_the_cib(tmp_path, monkeypatch):
 def test_files_that_cannot_be_searched(etc, monkeypatch, question, why):
     (etc / "a.conf").touch()
     monkeypatch.setattr(Machine, question, lambda *_: Unknown("late"))
-    found = changes.changes(Machine(), EMPTY._replace(taken=time.time()), (), [str(etc)])
+    found = changes.find_changes(Machine(), EMPTY._replace(taken=time.time()), (), [str(etc)])
     assert found.unread["files"] == Unknown(why)
     assert "a.conf" not in str(found.changes)

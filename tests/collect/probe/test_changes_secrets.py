@@ -6,10 +6,10 @@ import pytest
 
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text
 from hadoctor.collect.probe.changes import files
-from hadoctor.collect.probe.file_history import difference, discreet
+from hadoctor.collect.probe.file_history import diff_with_copy, redact_line
 from hadoctor.collect.probe.inventory import with_inventory
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.collect.probe.node import without_passwords
+from hadoctor.collect.probe.node import mask_logged_passwords
 from hadoctor.collect.probe.world import Mounts
 from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.facts.node.host import Inventory
@@ -52,7 +52,7 @@ def hidden(tmp_path_factory):
 )
 def test_a_secret_in_a_difference(etc, text):
     (etc / "new").write_text(f"{text}\nport 81\n")
-    found = difference(Machine(), f"{etc}/new", f"{etc}/a.conf")
+    found = diff_with_copy(Machine(), f"{etc}/new", f"{etc}/a.conf")
     assert "+ port 81" in found
     assert "hunter2" not in str(found)
 
@@ -61,7 +61,7 @@ def test_a_secret_in_a_difference(etc, text):
     "line", ["fd00:10:0:0:0:0:0:1", "ring0_addr: fd00:10:1:2::1", "systemctl stop getty@tty1"]
 )
 def test_what_only_resembles_a_secret(line):
-    assert discreet(line) == line
+    assert redact_line(line) == line
 
 
 @pytest.mark.parametrize(
@@ -85,7 +85,7 @@ def test_a_backup_that_is_something_else(etc, hidden, make):
 
 
 def test_another_file_of_the_same_name(etc, hidden, monkeypatch):
-    monkeypatch.setattr(files, "COPIES", (str(hidden.parent),))
+    monkeypatch.setattr(files, "BACKUP_FOLDERS", (str(hidden.parent),))
     assert changed(etc) == {"a.conf was edited": ()}
     hidden.write_text("port 80\nhost a\n")
     assert changed(etc)["a.conf was edited"][0] == "- host a"
@@ -94,7 +94,7 @@ def test_another_file_of_the_same_name(etc, hidden, monkeypatch):
 def test_a_folder_that_is_a_link(etc, hidden):
     (hidden.parent / "a.conf.bak").write_text("x\n")
     (etc / "d").symlink_to(hidden.parent)
-    assert difference(Machine(), f"{etc}/d/a.conf", f"{etc}/d/a.conf.bak") == ()
+    assert diff_with_copy(Machine(), f"{etc}/d/a.conf", f"{etc}/d/a.conf.bak") == ()
 
 
 def test_a_file_that_becomes_a_link_while_it_is_read(etc, hidden):
@@ -106,7 +106,7 @@ def test_a_file_that_becomes_a_link_while_it_is_read(etc, hidden):
             return super().read(path, size)
 
     (etc / "a.conf.bak").write_text("port 79\n")
-    assert difference(Raced(), f"{etc}/a.conf", f"{etc}/a.conf.bak") == ()
+    assert diff_with_copy(Raced(), f"{etc}/a.conf", f"{etc}/a.conf.bak") == ()
 
 
 @pytest.mark.parametrize(("name", "mode"), [(b"config", 0o600), (b"passwd_script", 0o755)])
@@ -132,5 +132,5 @@ def test_secrets_in_the_inventory():
 def test_a_password_of_the_cib_in_the_lines_of_an_agent():
     cib = RESOURCES.replace(b'"binary" value="/nfs/mysqld"', b'"test_passwd" value="hunter22"')
     failure = Failure("db", "start", "n1", 1, logged=("mysql -phunter22 failed",))
-    found = without_passwords(ClusterState("n1", failures=(failure,)), Text(CIB, cib))
+    found = mask_logged_passwords(ClusterState("n1", failures=(failure,)), Text(CIB, cib))
     assert found.failures[0].logged == ("mysql -p******** failed",)

@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.probe.clock import (
+    chrony_config_error,
     clock,
-    read_peers,
+    read_ntp_peers,
+    read_ntp_variables,
     read_sources,
     read_tracking,
-    read_variables,
-    refusal,
 )
 from hadoctor.collect.probe.world import ProcessInfo
 from hadoctor.facts import Unknown
@@ -43,11 +43,11 @@ def test_tracking() -> None:
 
 def test_ntp() -> None:
     said = "associd=0 status=0615 leap_none, sync_ntp,\nleap=00, stratum=2, offset=-3.5,\nrefid=192.0.2.1\n"
-    found = read_variables(said)
+    found = read_ntp_variables(said)
     assert isinstance(found, Synchronization)
     assert (found.synchronized, found.stratum, found.source) == (True, 2, "192.0.2.1")
     assert found.offset == pytest.approx(0.0035)
-    lost = read_variables("leap=11, stratum=16, offset=0.0, refid=INIT")
+    lost = read_ntp_variables("leap=11, stratum=16, offset=0.0, refid=INIT")
     assert isinstance(lost, Synchronization)
     assert not lost.synchronized
     peers = (
@@ -57,7 +57,7 @@ def test_ntp() -> None:
         "*192.0.2.1       192.0.2.200      2 u   33   64  377    0.226   -0.101   0.041\n"
         " 192.0.2.9       .INIT.          16 u    -   64    0    0.000    0.000   0.000\n"
     )
-    assert read_peers(peers) == [("192.0.2.1", True), ("192.0.2.9", False)]
+    assert read_ntp_peers(peers) == [("192.0.2.1", True), ("192.0.2.9", False)]
 
 
 def test_clock_of_a_host_with_chrony() -> None:
@@ -88,7 +88,10 @@ def test_clock_of_a_host_without_any() -> None:
 
 def test_why_chrony_has_failed() -> None:
     said = "2026-01-01T00:00:00Z Fatal error : Invalid directive at line 6 in file /etc/chrony/chrony.conf"
-    assert refusal(world({}, {"chronyd -p": (1, "server 192.0.2.1\n", said)})).endswith(
+    assert chrony_config_error(world({}, {"chronyd -p": (1, "server 192.0.2.1\n", said)})).endswith(
         "chrony.conf"
     )
-    assert refusal(world({}, {"chronyd -p": (1, "", "chronyd: invalid option -- 'p'")})) == ""
+    assert (
+        chrony_config_error(world({}, {"chronyd -p": (1, "", "chronyd: invalid option -- 'p'")}))
+        == ""
+    )

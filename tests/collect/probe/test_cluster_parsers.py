@@ -18,9 +18,16 @@ from hadoctor.collect.probe import (
     systemd,
 )
 from hadoctor.collect.probe.configuration import CIB_PATH, Texts
-from hadoctor.collect.probe.gather import allowed
-from hadoctor.collect.probe.query import reply, text
-from hadoctor.collect.probe.world import LIMIT, SIZE_MAX, FileStat, ProcessInfo, Ran, Space
+from hadoctor.collect.probe.gather import is_declared_command
+from hadoctor.collect.probe.query import element_text, parse_xml_output
+from hadoctor.collect.probe.world import (
+    COMMAND_TIMEOUT,
+    SIZE_MAX,
+    CommandResult,
+    FileStat,
+    ProcessInfo,
+    Space,
+)
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.all import KINDS
 from hadoctor.facts.node.applications import DrbdPeer, DrbdResource
@@ -113,7 +120,7 @@ def test_rings_of_corosync_2() -> None:
 
 
 def test_names_of_failed_actions() -> None:
-    root = reply(
+    root = parse_xml_output(
         "crm_mon",
         "<pacemaker-result><nodes/><failures>"
         '<failure op_key="a_b_monitor_10000" task="monitor" interval="10000" exitcode="7" node="n"/>'
@@ -127,7 +134,7 @@ def test_names_of_failed_actions() -> None:
 
 
 def test_what_resources_are_in() -> None:
-    root = reply(
+    root = parse_xml_output(
         "crm_mon",
         '<pacemaker-result><nodes/><resources><clone id="c"><group id="g"><resource id="r:0"'
         ' role="Started"><node name="n1"/></resource></group></clone><bundle id="b"><replica id="0">'
@@ -147,21 +154,23 @@ def test_what_resources_are_in() -> None:
 
 
 def test_a_cluster_that_cannot_be_asked() -> None:
-    root = reply("crm_mon", '<pacemaker-result><status code="0" message="OK"/></pacemaker-result>')
+    root = parse_xml_output(
+        "crm_mon", '<pacemaker-result><status code="0" message="OK"/></pacemaker-result>'
+    )
     assert root is not None
     assert pacemaker.read_cluster(root) is None
-    assert reply("crm_mon", "Error: cluster is not available\n") is None
-    assert reply("crm_mon", "<a><b></a>") is None
+    assert parse_xml_output("crm_mon", "Error: cluster is not available\n") is None
+    assert parse_xml_output("crm_mon", "<a><b></a>") is None
 
 
 def test_text_of_an_item() -> None:
-    root = reply("stonith_admin", '<list><item name="device">a&amp;b</item></list>')
+    root = parse_xml_output("stonith_admin", '<list><item name="device">a&amp;b</item></list>')
     assert root is not None
-    assert [text(item) for item in root.children] == ["a&b"]
+    assert [element_text(item) for item in root.children] == ["a&b"]
 
 
 def test_history_has_the_newest_first() -> None:
-    root = reply(
+    root = parse_xml_output(
         "stonith_admin",
         '<r><list><fence_event target="b" status="failed" completed="2026-11-25 04:33:23Z"/>'
         '<fence_event target="b" status="success" completed="2026-11-25 04:35:23Z"/>'
@@ -178,19 +187,21 @@ def test_drbd() -> None:
         ' [{"name": "bob", "connection-state": "StandAlone", "peer-role": "Unknown",'
         ' "peer_devices": [{"peer-disk-state": "DUnknown"}]}]}]'
     )
-    found = applications.read_status(said)
+    found = applications.read_drbd_status(said)
     assert found is not None
     peer = DrbdPeer("bob", "StandAlone", "Unknown", ("DUnknown",))
     assert found.resources == (DrbdResource("r0", "Primary", ("UpToDate",), (peer,)),)
-    client = applications.read_status('[{"devices": [{"disk-state": "Diskless", "client": true}]}]')
+    client = applications.read_drbd_status(
+        '[{"devices": [{"disk-state": "Diskless", "client": true}]}]'
+    )
     assert client is not None
     assert client.resources[0].disks == ("Client",)
-    old = applications.read_minors(
+    old = applications.read_proc_drbd(
         "version: 8.4.11\n 1: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r-----\n"
     )
     assert old.resources[0].name == "drbd1"
     assert old.resources[0].peers[0].connection == "WFConnection"
-    assert applications.read_status("no") is None
+    assert applications.read_drbd_status("no") is None
 
 
 def test_units() -> None:
@@ -209,7 +220,7 @@ def test_only_the_units_of_resources_are_asked_for() -> None:
         b'<primitive class="ocf" provider="heartbeat" id="c" type="Dummy"/>'
         b'<primitive class="systemd" id="d" type="*"/>'
     )
-    assert list(systemd.of_cib(cib)) == ["getty@tty1.service", "own"]
+    assert list(systemd.units_in_cib(cib)) == ["getty@tty1.service", "own"]
     node = Systemd({CIB_PATH: cib})
     assert systemd.unit_files(node) == UnitFiles({})
     assert node.asked[:2] == ("systemctl", "list-unit-files")
@@ -224,9 +235,9 @@ class Systemd(Frozen):
         super().__init__(world(files, stats=there)._answers)
         self.asked: tuple[str, ...] = ()
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
         self.asked = command
-        return Ran(1, "", "")
+        return CommandResult(1, "", "")
 
 
 class Curious:
@@ -259,11 +270,14 @@ class Curious:
     def processes(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
         return tuple(ProcessInfo(name, 7, (self.answer.decode("latin-1"),)) for name in names)
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
         self.commands.append(" ".join(command))
-        return Ran(0, self.answer.decode("utf-8", "replace"), "")
+        return CommandResult(0, self.answer.decode("utf-8", "replace"), "")
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
+        return Unknown("no")
+
+    def on_node(self, *_: object) -> Unknown:
         return Unknown("no")
 
 
@@ -282,7 +296,7 @@ def test_only_questions_are_asked(answer: bytes) -> None:
             probe.ask(world)
     assert world.commands
     for command in world.commands:
-        assert allowed(command), command
+        assert is_declared_command(command), command
 
 
 def test_nonsense_breaks_no_probe() -> None:
@@ -296,7 +310,7 @@ def test_nonsense_breaks_no_probe() -> None:
 
 
 def test_every_probe_has_a_kind_of_its_own() -> None:
-    kinds = [probe.kind for probe in node.probes()]
+    kinds = [probe.kind for probe in node.all_probes()]
     assert len(kinds) == len(set(kinds))
     assert set(kinds) - set(KINDS) == {Texts}
     assert len({kind.__name__ for kind in KINDS}) == len(KINDS)

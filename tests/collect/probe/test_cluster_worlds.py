@@ -10,12 +10,12 @@ import pytest
 
 from hadoctor.collect.inputs.snapshot import subjects
 from hadoctor.collect.probe import node
-from hadoctor.collect.probe.pacemaker import COMMAND
+from hadoctor.collect.probe.pacemaker import CRM_MON
 from hadoctor.engine import Report
-from hadoctor.engine.registry import chosen
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts.node.all import KINDS
-from hadoctor.facts.node.gaps import AT_WORK
+from hadoctor.facts.node.gaps import IN_TRANSITION
 from hadoctor.facts.serialize import dump, load
 from hadoctor.target import DEFAULTS
 from tests.collect.probe.frozen import Frozen
@@ -50,7 +50,7 @@ def world(name: str) -> Frozen:
 
 def report(name: str) -> Report:
     asked = node.ask(world(name))
-    return run(subjects(asked.node, DEFAULTS), chosen(), DEFAULTS)
+    return run(subjects(asked.node, DEFAULTS), select_rules(), DEFAULTS)
 
 
 @pytest.mark.parametrize("name", FOUND)
@@ -97,10 +97,10 @@ def test_an_address_that_is_moving_is_not_a_duplicate(moment: int, monkeypatch) 
     recorded = moving.run
 
     def answer(*command, **limit):
-        differs = command == COMMAND and next(calls) == moment
+        differs = command == CRM_MON and next(calls) == moment
         return (world("sound").run if differs else recorded)(*command, **limit)
 
     monkeypatch.setattr(moving, "run", answer)
-    found = run(subjects(node.ask(moving).node, DEFAULTS), chosen(), DEFAULTS)
+    found = run(subjects(node.ask(moving).node, DEFAULTS), select_rules(), DEFAULTS)
     assert "RUN007" not in {one.code for one in found.findings}
-    assert AT_WORK in [one.why for one in found.unseen]
+    assert IN_TRANSITION in [one.why for one in found.unseen]

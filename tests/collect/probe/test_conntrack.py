@@ -10,7 +10,7 @@ import pytest
 from hadoctor.collect.bundle import layouts
 from hadoctor.collect.bundle.load import load
 from hadoctor.collect.bundle.world import BundleWorld
-from hadoctor.collect.probe.network import CONNTRACK_READS, conntrack
+from hadoctor.collect.probe.network import CONNTRACK_FILES, conntrack
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.network import Conntrack
 from tests.collect.probe.worlds import world
@@ -25,13 +25,13 @@ def test_without_the_kernel_module_nothing_is_tracked():
 @pytest.mark.parametrize("count", ["", "-1\n", "many\n"])
 def test_what_is_no_number_is_unknown(count):
     assert isinstance(
-        conntrack(world(dict(zip(CONNTRACK_READS, (count, "8\n"), strict=True)))), Unknown
+        conntrack(world(dict(zip(CONNTRACK_FILES, (count, "8\n"), strict=True)))), Unknown
     )
 
 
 def test_in_a_sos_report(tmp_path):
     def found():
-        (node,) = layouts.collected(load(str(tmp_path))[0], "report")
+        (node,) = layouts.find_nodes(load(str(tmp_path))[0], "report")
         return conntrack(BundleWorld(node, ()))
 
     with tarfile.open(SOS) as archive:
@@ -39,6 +39,6 @@ def test_in_a_sos_report(tmp_path):
     assert found() == Unknown("not in the bundle")
     (top,) = tmp_path.iterdir()
     (top / "proc/sys/net/netfilter").mkdir()
-    for path, text in zip(CONNTRACK_READS, ("65530\n", "65536\n"), strict=True):
+    for path, text in zip(CONNTRACK_FILES, ("65530\n", "65536\n"), strict=True):
         (top / path[1:]).write_text(text)
     assert found() == Conntrack(65530, 65536)

@@ -7,7 +7,7 @@ from typing import Any
 
 from hadoctor.collect.probe.host import cpu_time, read_pressure
 from hadoctor.collect.probe.network import carriers, read_bond
-from hadoctor.collect.probe.query import grown
+from hadoctor.collect.probe.query import counter_increases
 from hadoctor.collect.probe.world import ProcessInfo, ProcessorTimes
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.host import CpuTime
@@ -102,7 +102,7 @@ def test_a_bond_without_interfaces() -> None:
 
 
 def test_a_counter_that_was_set_back_counts_from_nothing() -> None:
-    assert grown({"a": 5, "b": 9, "c": 1}, {"a": 7, "b": 2, "d": 1}) == {"a": 2, "b": 2}
+    assert counter_increases({"a": 5, "b": 9, "c": 1}, {"a": 7, "b": 2, "d": 1}) == {"a": 2, "b": 2}
 
 
 BEFORE = ProcessorTimes(100, 0, 100, 800, 0, 0, 0, 100)

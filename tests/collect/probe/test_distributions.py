@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.inputs.snapshot import SNAPSHOT_DEFAULTS, Text
-from hadoctor.collect.probe.configuration import texts
-from hadoctor.collect.probe.corosync import ring
+from hadoctor.collect.probe.configuration import read_texts
+from hadoctor.collect.probe.corosync import ring_counters
 from hadoctor.facts.node.links import Ring
 
 from .worlds import world
@@ -15,7 +15,7 @@ from .worlds import world
 @pytest.mark.parametrize("folder", ["default", "sysconfig"])
 def test_settings_of_the_service(folder: str) -> None:
     path = f"/etc/{folder}/corosync"
-    found = texts(world({path: "OPTIONS=-x\n"})).by_name[SNAPSHOT_DEFAULTS]
+    found = read_texts(world({path: "OPTIONS=-x\n"})).by_name[SNAPSHOT_DEFAULTS]
     assert found == Text(path, b"OPTIONS=-x\n")
 
 
@@ -30,6 +30,6 @@ def test_counters_of_corosync_2() -> None:
         "corosync-cmapctl -m stats stats.knet.node stats.srp.": (1, "", usage),
         "corosync-cmapctl runtime.totem.pg.mrp.srp.": (0, old, ""),
     }
-    found = ring(world({}, commands))
+    found = ring_counters(world({}, commands))
     assert isinstance(found, Ring)
     assert (found.gather_in_a_row, found.firewall_suspected) == (7, True)

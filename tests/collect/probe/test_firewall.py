@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.probe.firewall import firewall
-from hadoctor.collect.probe.world import LIMIT, ProcessInfo, Ran
+from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult, ProcessInfo
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.firewall import Firewall
 from tests.collect.probe.frozen import Frozen
@@ -16,10 +16,10 @@ from .worlds import world
 class Without(Frozen):
     """A node without nft."""
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
         if command[0] == "nft":
             return Unknown("nft is not installed", Missing.NOT_INSTALLED)
-        return Ran(0, "", "")
+        return CommandResult(0, "", "")
 
 
 @pytest.mark.parametrize(("runs", "seen"), [("firewalld", False), ("sshd", True)])

@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.collect.probe.network import PROGRAMS, ROUTES, guest_agent
+from hadoctor.collect.probe.network import GUEST_AGENT_PROGRAMS, GUEST_AGENT_ROUTES, guest_agent
 from hadoctor.facts.node.network import GuestAgent
 from hadoctor.model.distributions import GUEST_AGENT_FILE
 from tests.collect.probe.worlds import world
@@ -11,7 +11,7 @@ GOOGLE = {
     "/sys/class/dmi/id/sys_vendor": "Google\n",
     "/sys/class/dmi/id/product_name": "Google Compute Engine\n",
 }
-AGENT = {PROGRAMS[0]: ""}
+AGENT = {GUEST_AGENT_PROGRAMS[0]: ""}
 
 
 @pytest.mark.parametrize(
@@ -30,11 +30,13 @@ AGENT = {PROGRAMS[0]: ""}
 )
 def test_the_settings(end, text, forwards):
     files = GOOGLE | AGENT | {GUEST_AGENT_FILE + end: text}
-    assert guest_agent(world(files, {ROUTES: ""})) == GuestAgent(forwards)
+    assert guest_agent(world(files, {GUEST_AGENT_ROUTES: ""})) == GuestAgent(forwards)
 
 
 def test_routes_stay_without_the_agent():
-    found = guest_agent(world(GOOGLE, {ROUTES: "local 10.0.0.100 dev eth0 scope host \n"}))
+    found = guest_agent(
+        world(GOOGLE, {GUEST_AGENT_ROUTES: "local 10.0.0.100 dev eth0 scope host \n"})
+    )
     assert found == GuestAgent(forwards=False, routes=(("10.0.0.100", "eth0"),))
 
 

@@ -7,9 +7,9 @@ import pytest
 from hadoctor.rules.sap.sap007_hana_hook_denied import hana_hook_denied
 
 from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
-from hadoctor.collect.probe.applications import hana
-from hadoctor.collect.probe.gather import Watched
-from hadoctor.collect.probe.world import LIMIT, Ran
+from hadoctor.collect.probe.applications import hana_databases
+from hadoctor.collect.probe.gather import WatchedWorld
+from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult
 from hadoctor.facts.node.applications import HanaDatabases, HanaHook
 from hadoctor.facts.serialize import dump, load
 from hadoctor.target import DEFAULTS
@@ -72,14 +72,14 @@ class Node(Frozen):
         super().__init__({})
         self.host, self.text, self.ran = host, text, {}
 
-    def run(self, *command, limit=LIMIT):
+    def run(self, *command, limit=COMMAND_TIMEOUT):
         if command[0] == "cibadmin":
-            return Ran(0, self.text, "")
+            return CommandResult(0, self.text, "")
         # Into a file, as on a node: sudo then wraps its lines.
         script = '"$@" > /run/out; code=$?; cat /run/out; exit $code'
         done = self.host.run("sh", "-c", script, "sh", *command)
         self.ran[command[0]] = done.stdout
-        return Ran(done.returncode, done.stdout, done.stderr)
+        return CommandResult(done.returncode, done.stdout, done.stderr)
 
 
 @pytest.fixture
@@ -101,7 +101,7 @@ def node(tmp_path):
 
 
 def asked(one):
-    found = Watched(one).fact(hana, one)
+    found = WatchedWorld(one).fact(hana_databases, one)
     assert load(HanaDatabases, dump(found)) == found
     (database,) = found.databases
     return database
@@ -187,4 +187,4 @@ def test_a_user_that_does_not_exist(node, tmp_path):
 
 @pytest.mark.parametrize("options", [{"agent": "Dummy"}, {"sid": "../"}, {"sid": "-rf"}])
 def test_nothing_is_asked_without_a_database(options):
-    assert hana(world({}, {"cibadmin --query": cib(**options)})) == HanaDatabases()
+    assert hana_databases(world({}, {"cibadmin --query": cib(**options)})) == HanaDatabases()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.collect.probe.identity import identity, read_packages
 from hadoctor.collect.probe.network import read_ss, sockets
-from hadoctor.collect.probe.routes import names, routes
+from hadoctor.collect.probe.routes import resolve_names, routes
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.network import Names, Routes, Sockets, UdpSocket
@@ -50,7 +50,7 @@ def test_packages_of_dpkg_and_rpm() -> None:
 
 
 def test_names_are_those_of_the_nodelist_and_the_own() -> None:
-    found = names(world(HOST, names={"alpha": ("10.0.0.1",)}))
+    found = resolve_names(world(HOST, names={"alpha": ("10.0.0.1",)}))
     assert isinstance(found, Names)
     assert {a.name for a in found.answers} == {"alpha", "beta"}
     alpha, beta = found.of("Alpha"), found.of("beta")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.probe.pacemaker import dc_state, unready
+from hadoctor.collect.probe.pacemaker import dc_state, reasons_not_ready
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 
 from .worlds import world
@@ -28,17 +28,19 @@ def test_state_of_the_controller(out: str, err: str, state: str) -> None:
 
 
 def test_an_idle_cluster() -> None:
-    assert not list(unready(CLUSTER, "S_IDLE"))
-    assert not list(unready(CLUSTER, ""))
+    assert not list(reasons_not_ready(CLUSTER, "S_IDLE"))
+    assert not list(reasons_not_ready(CLUSTER, ""))
 
 
 def test_reasons_to_wait() -> None:
     pending = CLUSTER._replace(
         quorate=False, nodes=(*CLUSTER.nodes, NodeState("n3", online=True, pending=True))
     )
-    assert list(unready(pending, "S_ELECTION")) == [
+    assert list(reasons_not_ready(pending, "S_ELECTION")) == [
         "the cluster is not quorate",
         "node 'n3' is pending",
         "the cluster is busy (S_ELECTION)",
     ]
-    assert list(unready(pending._replace(dc=""), "")) == ["there is no designated controller"]
+    assert list(reasons_not_ready(pending._replace(dc=""), "")) == [
+        "there is no designated controller"
+    ]

@@ -1,6 +1,6 @@
 """Reads IPsec policies, and keeps those whose counter is growing."""
 
-from hadoctor.collect.probe.network import STATISTICS, ipsec
+from hadoctor.collect.probe.network import XFRM_STATISTICS, ipsec
 from hadoctor.facts import Unknown
 from tests.collect.probe.worlds import world
 
@@ -27,4 +27,4 @@ def test_only_policies_that_drop_packets_now_are_kept(monkeypatch):
 def test_without_counters_nothing_is_known():
     found = ipsec(world(commands={"ip -o xfrm policy": SHOWN}))
     assert isinstance(found, Unknown)
-    assert STATISTICS in found.why
+    assert XFRM_STATISTICS in found.why

@@ -3,8 +3,8 @@
 import json
 import time
 
-from hadoctor.collect.probe.log import KEPT, PACEMAKER_LOG, log
-from hadoctor.collect.probe.world import ProcessInfo, Ran
+from hadoctor.collect.probe.log import EVENTS_PER_KIND_MAX, PACEMAKER_LOG, read_log
+from hadoctor.collect.probe.world import CommandResult, ProcessInfo
 from hadoctor.facts.serialize import dump, load
 from tests.collect.probe.worlds import CONF, world
 
@@ -35,10 +35,10 @@ def logged(*lines, started=None, journal=None):
             for age, line in reversed(journal)
             if (age > started) == earlier
         ]
-        return Ran(0, "\n".join(map(json.dumps, entries)), "")
+        return CommandResult(0, "\n".join(map(json.dumps, entries)), "")
 
     node.run = journalctl
-    return log(node)
+    return read_log(node)
 
 
 def test_symptoms_are_of_the_last_hour_and_events_of_three_days():
@@ -66,7 +66,7 @@ def test_two_logs_are_not_added_up():
 
 def test_a_flood_is_counted_but_not_kept():
     found = logged(START, *[REJECTED] * 500)
-    assert (found.symptoms[0].times, len(found.events)) == (500, 1 + KEPT)
+    assert (found.symptoms[0].times, len(found.events)) == (500, 1 + EVENTS_PER_KIND_MAX)
 
 
 def test_a_refusal_counts_only_while_corosync_does_not_run():

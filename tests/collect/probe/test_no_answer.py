@@ -11,14 +11,14 @@ import pytest
 from hadoctor.collect.inputs import snapshot as saved
 from hadoctor.collect.inputs.snapshot import subjects
 from hadoctor.collect.probe import node
-from hadoctor.collect.probe.gather import Watched
-from hadoctor.engine.registry import chosen
+from hadoctor.collect.probe.gather import WatchedWorld
+from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import run
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.wire import dump_unknown
 from hadoctor.report import board
-from hadoctor.report.gaps import sentences
+from hadoctor.report.gaps import unchecked_sentences
 from hadoctor.target import DEFAULTS
 from tests.collect.probe.frozen import Frozen
 
@@ -48,7 +48,7 @@ class Spy(Frozen):
 
 
 def judged(snapshot):
-    return run(subjects(snapshot, DEFAULTS), chosen(), DEFAULTS)
+    return run(subjects(snapshot, DEFAULTS), select_rules(), DEFAULTS)
 
 
 def said(report):
@@ -56,13 +56,13 @@ def said(report):
 
 
 @pytest.mark.parametrize("failure", [LATE, DENIED], ids=["late", "denied"])
-@pytest.mark.parametrize("probe", tuple(node.probes()), ids=lambda one: one.name)
+@pytest.mark.parametrize("probe", tuple(node.all_probes()), ids=lambda one: one.name)
 def test_a_fact_is_the_same_or_says_what_is_missing(probe, failure):
     spy = Spy()
     whole = probe.ask(spy)
     for question, about in sorted(spy.asked):
         world = with_answer(question, about, dump_unknown(failure))
-        watched = Watched(world)
+        watched = WatchedWorld(world)
         fact = watched.fact(probe.ask, world)
         # The resolver's silence is a finding of its own.
         if question != "resolve":
@@ -105,9 +105,11 @@ def test_a_slow_firewall_cmd_gets_no_tick():
     snapshot = saved.load(saved.dump(node.ask(world).node).encode())
     assert snapshot.facts[Gaps] == Gaps({"FirewallUnits": LATE})
     report = judged(snapshot)
-    assert board.unknown(report, "firewall") == f"not certain: {LATE.why}"
-    assert board.unknown(report, "time") == ""
-    assert list(sentences(report.unseen)) == [f"not checked: parts of the host ({LATE.why})"]
+    assert board.why_unverified(report, "firewall") == f"not certain: {LATE.why}"
+    assert board.why_unverified(report, "time") == ""
+    assert list(unchecked_sentences(report.unseen)) == [
+        f"not checked: parts of the host ({LATE.why})"
+    ]
 
 
 def test_a_command_runs_once_unless_a_probe_repeats_it():

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.probe import node
-from hadoctor.collect.probe.gather import Watched
-from hadoctor.collect.probe.world import LIMIT, ProcessInfo, Ran
+from hadoctor.collect.probe.gather import WatchedWorld
+from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult, ProcessInfo
 from hadoctor.facts import Unknown
 from tests.collect.probe.frozen import Frozen
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
@@ -51,7 +51,7 @@ class Spy(Frozen):
         super().__init__(answers)
         self.asked: list[str] = []
 
-    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+    def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> CommandResult | Unknown:
         self.asked.append(" ".join(command))
         return super().run(*command, limit=limit)
 
@@ -89,13 +89,13 @@ def test_what_is_run_is_declared(name: str) -> None:
 def test_a_probe_cannot_run_what_writes(line: str) -> None:
     spy = made()
     with pytest.raises(ValueError, match="no READS declares"):
-        Watched(spy).run(*line.split())
+        WatchedWorld(spy).run(*line.split())
     assert not spy.asked
 
 
 def test_only_a_probe_that_declares_it_can_send() -> None:
     with pytest.raises(ValueError, match="does not declare"):
-        Watched(made()).send([], [])
+        WatchedWorld(made()).send([], [])
 
 
 def test_probes_reach_the_machine_through_the_world_only() -> None:

@@ -4,14 +4,20 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.probe.fencing import ASK, CONF, power_key, read_actions, softdog
+from hadoctor.collect.probe.fencing import (
+    LOGIND_CONF,
+    POWER_KEY_QUERY,
+    power_key,
+    read_power_key_actions,
+    softdog,
+)
 from hadoctor.facts.node.fencing import PowerKey, Softdog
 
 from .test_clock import SYSTEMD
 from .test_only_reads import ACTIVE, LOGIND
 from .worlds import world
 
-MAIN = f"/etc/{CONF}"
+MAIN = f"/etc/{LOGIND_CONF}"
 TOPS = ("/etc", "/run", "/usr/lib")
 
 
@@ -29,17 +35,17 @@ TOPS = ("/etc", "/run", "/usr/lib")
 )
 def test_lines(text: str, actions: list[str]) -> None:
     """Results of systemd-logind 252 over D-Bus for each of these lines."""
-    assert [action for _, action in read_actions(text)] == actions
+    assert [action for _, action in read_power_key_actions(text)] == actions
 
 
 def asked(files: dict[str, str], running: str = "") -> PowerKey:
     folders = {
-        f"{top}/{CONF}.d": tuple(
-            sorted(p.rpartition("/")[2] for p in files if p.startswith(f"{top}/{CONF}.d/"))
+        f"{top}/{LOGIND_CONF}.d": tuple(
+            sorted(p.rpartition("/")[2] for p in files if p.startswith(f"{top}/{LOGIND_CONF}.d/"))
         )
         for top in TOPS
     }
-    said = {" ".join(ASK): f's "{running}"\n'} if running else {}
+    said = {" ".join(POWER_KEY_QUERY): f's "{running}"\n'} if running else {}
     found = power_key(world(files, {LOGIND: ACTIVE, **said}, folders, SYSTEMD))
     assert isinstance(found, PowerKey)
     return found
@@ -51,11 +57,11 @@ def test_the_last_file_counts_and_the_first_folder() -> None:
     assert asked({MAIN: ignore}, "ignore") == PowerKey(
         "ignore", MAIN, "HandlePowerKey=ignore", running="ignore"
     )
-    late, early = f"/usr/lib/{CONF}.d/60.conf", f"/etc/{CONF}.d/50.conf"
+    late, early = f"/usr/lib/{LOGIND_CONF}.d/60.conf", f"/etc/{LOGIND_CONF}.d/50.conf"
     assert asked({MAIN: halt, late: ignore, early: halt}).origin == late
-    masked = f"/etc/{CONF}.d/60.conf"
+    masked = f"/etc/{LOGIND_CONF}.d/60.conf"
     assert asked({MAIN: halt, late: ignore, masked: "", early: halt}).origin == early
-    assert asked({MAIN: halt, f"/etc/{CONF}.d/60.conf.bak": ignore}).action == "halt"
+    assert asked({MAIN: halt, f"/etc/{LOGIND_CONF}.d/60.conf.bak": ignore}).action == "halt"
 
 
 @pytest.mark.parametrize(

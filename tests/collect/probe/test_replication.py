@@ -17,12 +17,12 @@ import pytest
 
 from hadoctor.collect.inputs.pacemaker import from_crm
 from hadoctor.collect.probe import applications, tasks
-from hadoctor.collect.probe.applications import stays_down, unfit_replicas
+from hadoctor.collect.probe.applications import unfit_replicas, why_not_rejoining
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.program import PROGRAM
-from hadoctor.collect.remote.route import Route
+from hadoctor.collect.remote.program import PROBE_AGENT
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.world import Remote
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -206,7 +206,7 @@ def test_over_ssh(
     replica = servers.start(primary)
     monkeypatch.setattr(route, "PYTHONS", old_python.needed() if old else sys.executable)
     StandIn(tmp_path, monkeypatch).script("n1")
-    with connect(Route("n1"), PROGRAM) as connection:
+    with connect(SshRoute("n1"), PROBE_AGENT) as connection:
         far = Remote(connection)
         answers = [
             far.on_node(tasks.redis_replication, f"{folder}/redis.sock", str(replica.config))
@@ -244,7 +244,7 @@ def test_the_old_names_of_the_roles() -> None:
     ],
 )
 def test_a_former_primary_that_stays_down(primitive: str, named: str) -> None:
-    why = stays_down(configured(primitive).resources["db"])
+    why = why_not_rejoining(configured(primitive).resources["db"])
     assert named in why
     assert bool(why) == bool(named)
-    assert stays_down(configured(primitive, clone="").resources["db"]) == ""
+    assert why_not_rejoining(configured(primitive, clone="").resources["db"]) == ""

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from hadoctor.collect.probe.fencing import read_list, sbd_disks
+from hadoctor.collect.probe.fencing import read_sbd_slots, sbd_disks
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.world import FileStat
 from hadoctor.facts import Unknown
@@ -127,4 +127,4 @@ def test_one_that_hangs_is_in_trouble_and_no_sbd_is_no_fact() -> None:
 
 def test_lines_that_are_none() -> None:
     said = "0\tn1\tclear\t\nno slot\n1\tn2\treset\tn1\textra\n2\tn\x1b[2J\ttest\tn1\n"
-    assert read_list(said) == (SbdSlot("n1", "clear", ""), SbdSlot("n\x1b[2J", "test", "n1"))
+    assert read_sbd_slots(said) == (SbdSlot("n1", "clear", ""), SbdSlot("n\x1b[2J", "test", "n1"))

@@ -12,8 +12,8 @@ from hadoctor.collect.probe import file_history
 from hadoctor.collect.probe.changes import cib
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.remote.agent.questions import Node
-from hadoctor.diagnosis.bundles import read
-from hadoctor.facts.node.changes import Changes, Sort
+from hadoctor.diagnosis.bundles import read_bundle
+from hadoctor.facts.node.changes import Changes, NodeChangeKind
 from tests.collect.bundle.test_diagnose import unpacked
 
 T = 1_700_000_000
@@ -56,7 +56,7 @@ def test_inputs_continue_where_the_backups_end(store):
     store("cib.xml", version(6, 83), 200)
     assert [
         (change.time - T, change.text, *change.details)
-        for change in cib.changes(cib.versions(Machine(), 0), None)
+        for change in cib.cib_changes(cib.read_versions(Machine(), 0), None)
     ] == [
         (2, "the CIB was changed by alice", "'db': port changes from '80' to '81'"),
         (5, "the CIB was changed, last by alice", "'db': port changes from '81' to '82'"),
@@ -95,8 +95,8 @@ def test_a_bundle_with_only_inputs(tmp_path):
     )
     (folder / "pengine").mkdir()
     (folder / "pengine/pe-input-7.bz2").write_bytes(bz2.compress(before.encode()))
-    (node,) = (one.node for one in read(str(tmp_path)) if one.name == "node1")
-    (change,) = (one for one in node.facts[Changes].changes if one.sort is Sort.CIB)
+    (node,) = (one.node for one in read_bundle(str(tmp_path)) if one.name == "node1")
+    (change,) = (one for one in node.facts[Changes].changes if one.sort is NodeChangeKind.CIB)
     assert "'erp'" in change.details[0]
     assert 0 < node.taken - change.time < 900
 

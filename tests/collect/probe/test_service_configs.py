@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.collect.probe.applications import service_configs
 from hadoctor.collect.probe.routes import read_networks
-from hadoctor.collect.probe.tasks import digest
+from hadoctor.collect.probe.tasks import content_digest
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.network import NetworkRoute
 from tests.collect.probe.worlds import ADDRESSES, world
@@ -15,22 +15,26 @@ OWN = (b"alpha.example", b"10.0.0.1", b"alpha")
 
 def test_what_is_the_hosts_own_does_not_count() -> None:
     other = TEXT.replace(b"10.0.0.1", b"10.0.0.2").replace(b"alpha", b"beta")
-    assert digest(TEXT, OWN) == digest(other, (b"beta.example", b"10.0.0.2", b"beta"))
-    assert digest(TEXT, OWN) != digest(TEXT.replace(b":80", b":81"), OWN)
+    assert content_digest(TEXT, OWN) == content_digest(
+        other, (b"beta.example", b"10.0.0.2", b"beta")
+    )
+    assert content_digest(TEXT, OWN) != content_digest(TEXT.replace(b":80", b":81"), OWN)
 
 
 def test_an_address_that_begins_like_the_own_one_does() -> None:
-    assert digest(b"server 10.0.0.11", OWN) != digest(b"server 10.0.0.12", OWN)
-    assert digest(b"server alpha-db", OWN) != digest(b"server beta-db", (b"beta",))
+    assert content_digest(b"server 10.0.0.11", OWN) != content_digest(b"server 10.0.0.12", OWN)
+    assert content_digest(b"server alpha-db", OWN) != content_digest(b"server beta-db", (b"beta",))
 
 
 def test_a_secret_is_not_in_the_hash() -> None:
-    assert digest(b"a 1\nshared-secret x;\n", ()) == digest(b"a 1\nshared-secret y;\n", ())
-    assert digest(b"a 1\nstats auth admin:x\n", ()) == digest(b"a 1\n", ())
+    assert content_digest(b"a 1\nshared-secret x;\n", ()) == content_digest(
+        b"a 1\nshared-secret y;\n", ()
+    )
+    assert content_digest(b"a 1\nstats auth admin:x\n", ()) == content_digest(b"a 1\n", ())
 
 
 def test_comments_and_blanks_do_not_count() -> None:
-    assert digest(b"a  1 # x\n\n\n# y\nb\n", ()) == digest(b"a 1\nb", ())
+    assert content_digest(b"a  1 # x\n\n\n# y\nb\n", ()) == content_digest(b"a 1\nb", ())
 
 
 def test_the_files_that_are_there() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.collect.probe.host import read_apt
 from hadoctor.collect.probe.routes import network_setup
-from hadoctor.collect.probe.systemd import NAMES, PROPERTIES, read_span, services
+from hadoctor.collect.probe.systemd import CLUSTER_SERVICES, PROPERTIES, read_time_span, services
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.host import Upgrades
 from hadoctor.facts.node.network import NetworkSetup
@@ -13,7 +13,7 @@ from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 SHOW = f"systemctl show --no-pager --property={','.join(('LoadState', *PROPERTIES))} " + " ".join(
-    f"{name}.service" for name in NAMES
+    f"{name}.service" for name in CLUSTER_SERVICES
 )
 
 
@@ -22,8 +22,8 @@ def block(**properties: str) -> str:
 
 
 def test_services_of_systemd() -> None:
-    blocks = [block(LoadState="not-found", Id=name) for name in NAMES]
-    blocks[NAMES.index("pacemaker")] = block(
+    blocks = [block(LoadState="not-found", Id=name) for name in CLUSTER_SERVICES]
+    blocks[CLUSTER_SERVICES.index("pacemaker")] = block(
         LoadState="loaded",
         UnitFileState="disabled",
         ActiveState="failed",
@@ -51,8 +51,10 @@ def test_services_of_systemd() -> None:
 
 def test_a_refused_unit_is_not_one_that_was_not_read() -> None:
     """systemd reports both for it."""
-    blocks = [block(LoadState="not-found", Id=name) for name in NAMES]
-    blocks[NAMES.index("corosync")] = block(LoadState="bad-setting", NeedDaemonReload="yes")
+    blocks = [block(LoadState="not-found", Id=name) for name in CLUSTER_SERVICES]
+    blocks[CLUSTER_SERVICES.index("corosync")] = block(
+        LoadState="bad-setting", NeedDaemonReload="yes"
+    )
     found = services(world({}, {SHOW: "\n".join(blocks)}, stats=SYSTEMD))
     assert isinstance(found, Services)
     assert (found.services[0].refused, found.services[0].stale) == (True, False)
@@ -70,10 +72,10 @@ def test_services_of_init_scripts() -> None:
 
 
 def test_time_spans() -> None:
-    assert read_span("1min 30s") == 90
-    assert read_span("30min") == 1800
-    assert read_span("infinity") is None
-    assert read_span("500ms") == 0.5
+    assert read_time_span("1min 30s") == 90
+    assert read_time_span("30min") == 1800
+    assert read_time_span("infinity") is None
+    assert read_time_span("500ms") == 0.5
 
 
 def test_network_at_boot() -> None:

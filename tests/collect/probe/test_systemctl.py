@@ -1,15 +1,15 @@
 """systemd is only asked about units that may be installed."""
 
-from hadoctor.collect.probe.systemd import show
+from hadoctor.collect.probe.systemd import show_units
 from hadoctor.collect.probe.tasks import possible_units
-from hadoctor.collect.probe.world import Direct
+from hadoctor.collect.probe.world import DirectWorld
 from hadoctor.facts import Missing, Unknown
 from tests.collect.probe.test_clock import SYSTEMD
 
 UNITS = ["sbd.service", "ntp.service", "os-update.timer", "getty@tty1.service", "srv.mount"]
 
 
-class Node(Direct):
+class Node(DirectWorld):
     def __init__(self, folders):
         self.folders = folders
 
@@ -32,4 +32,4 @@ def test_a_folder_that_cannot_be_listed_may_have_any_unit():
 
 
 def test_nothing_runs_if_no_unit_is_installed():
-    assert show(Node({"/lib/systemd/system": ("sbd.service",)}), ["ntp.service"], ()) == {}
+    assert show_units(Node({"/lib/systemd/system": ("sbd.service",)}), ["ntp.service"], ()) == {}

@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.collect.probe.node import ring_troubled, troubled
+from hadoctor.collect.probe.node import is_ring_troubled, troubled
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
 from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.facts.node.services import Stack
@@ -22,7 +22,7 @@ HEALTHY = {
 
 
 def test_a_healthy_ring():
-    assert not ring_troubled(HEALTHY)
+    assert not is_ring_troubled(HEALTHY)
     assert not troubled(HEALTHY)
 
 
@@ -37,5 +37,5 @@ def test_a_healthy_ring():
 )
 def test_trouble_in_the_ring(fact):
     facts = HEALTHY | {type(fact): fact}
-    assert ring_troubled(facts)
+    assert is_ring_troubled(facts)
     assert troubled(facts)

@@ -1,6 +1,6 @@
 """The settings of drop-ins end up in saved facts."""
 
-from hadoctor.collect.probe.systemd import with_reasons
+from hadoctor.collect.probe.systemd import add_failure_reasons
 from hadoctor.facts.node.services import Service
 
 from .worlds import world
@@ -18,7 +18,7 @@ Environment=A=hunter2 \\
 
 def test_free_text_is_left_out():
     unit = Service("corosync", active="active", drop_ins=("/a.conf",))
-    found = with_reasons(world({"/a.conf": DROP_IN}), unit, [])
+    found = add_failure_reasons(world({"/a.conf": DROP_IN}), unit, [])
     assert [one.line for one in found.overrides] == [
         "LimitNOFILE=12",
         "ExecStartPre=…",

@@ -9,12 +9,12 @@ import pytest
 from hadoctor.cli import main
 from hadoctor.collect.remote import connection
 from hadoctor.collect.remote.connection import LostError
-from hadoctor.collect.remote.program import PROGRAM
-from hadoctor.collect.remote.route import READY, Route
+from hadoctor.collect.remote.program import PROBE_AGENT
+from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.survey import survey
 from hadoctor.collect.remote.world import Remote
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import Failure
+from hadoctor.facts.kinds import ConnectionFailure
 from tests.collect.remote.standin import RUN, conf
 from tests.extent import EXPLORE, rounds
 
@@ -49,7 +49,7 @@ ASKED = f"echo {READY}; grep -q '^.0,\"start\"'; "
 )
 def test_nonsense_and_floods(ssh, script):
     ssh.script("n1", script + "; cat > /dev/null")
-    assert [one.kind for one in survey(["n1"]).unreachable] == [Failure.INVALID]
+    assert [one.kind for one in survey(["n1"]).unreachable] == [ConnectionFailure.INVALID]
 
 
 def test_its_words_cannot_control_the_terminal(ssh):
@@ -60,14 +60,14 @@ def test_its_words_cannot_control_the_terminal(ssh):
 
 def test_more_than_was_asked_for(ssh):
     ssh.script("n1", f"sed -u 's/,4]]$/,400]]/' | {RUN}")
-    with connection.connect(Route("n1"), PROGRAM) as line:
+    with connection.connect(SshRoute("n1"), PROBE_AGENT) as line:
         assert Remote(line).read("/etc/passwd", 4) == Unknown("it sent an invalid answer")
 
 
 def test_all_answers_together_are_limited(ssh, monkeypatch):
-    monkeypatch.setattr(connection, "TOTAL_MAX", 100_000)
+    monkeypatch.setattr(connection, "MAX_ANSWER_BYTES", 100_000)
     ssh.script("n1")
-    with connection.connect(Route("n1"), PROGRAM) as line:
+    with connection.connect(SshRoute("n1"), PROBE_AGENT) as line:
         line.ask("reads", ["/bin/sh"], 50_000)
         with pytest.raises(LostError, match="too much"):
             line.ask("reads", ["/bin/sh"], 50_000)

@@ -8,20 +8,20 @@ import pytest
 
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import LostError, connect
-from hadoctor.collect.remote.program import PROGRAM
-from hadoctor.collect.remote.route import READY, Route
+from hadoctor.collect.remote.program import PROBE_AGENT
+from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.world import Remote
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.journal import State, Unreadable
-from hadoctor.repair.sessions import NodeSession, listing
-from hadoctor.repair.step import Repair, Run, Status, Symptom, WriteFile
+from hadoctor.repair.journal import EntryState, Unreadable
+from hadoctor.repair.sessions import NodeSession, read_journal
+from hadoctor.repair.step import CuredSymptom, Repair, Run, Status, WriteFile
 from hadoctor.thing import file
 from tests import old_python
 from tests.repair.conftest import files, steps
 
 __all__ = ["files"]
 pytestmark = pytest.mark.real
-N1 = Route("n1")
+N1 = SshRoute("n1")
 FSTAB = b"//nas/a /a cifs password=Tr0ub4dor 0 0\n/dev/b /b xfs defaults 0 0\n"
 
 
@@ -44,7 +44,7 @@ def state(folder):
 
 def test_kept_and_undone_by_the_next_run(journal, files):
     before = state(files)
-    cures = (Symptom("SEC003", "größe", (file("/a"),)),)
+    cures = (CuredSymptom("SEC003", "größe", (file("/a"),)),)
     repair = Repair("mend everything", cures, (*steps(files), Run(*[("sysctl", "-V")] * 2)))
     with NodeSession(N1) as node:
         kept = applied(node, repair)
@@ -52,8 +52,8 @@ def test_kept_and_undone_by_the_next_run(journal, files):
         with pytest.raises(RefusedError, match="another repair"):
             NodeSession(N1)
     with NodeSession(N1) as node:
-        assert [(kept.entry.cures, kept.entry.state) for kept in listing(node.connection)] == [
-            (cures, State.KEPT)
+        assert [(kept.entry.cures, kept.entry.state) for kept in read_journal(node.connection)] == [
+            (cures, EntryState.KEPT)
         ]
         assert node.undo(kept.entry)[:2] == (Status.UNDONE, "")
     assert state(files) == before
@@ -68,15 +68,15 @@ def test_an_interrupted_repair_is_rolled_back_and_a_damaged_one_is_named(journal
     (damaged := journal / "20200101T000000Z-1").mkdir()
     (damaged / "entry.json").write_text(json.dumps(fields | {"records": [{"path": 1}]}))
     with NodeSession(N1) as node:
-        assert [one.state for one in node.recovered] == [State.UNDONE]
-        assert isinstance(listing(node.connection)[0], Unreadable)
+        assert [one.state for one in node.recovered] == [EntryState.UNDONE]
+        assert isinstance(read_journal(node.connection)[0], Unreadable)
     assert state(files) == before
 
 
 def test_stars_never_replace_a_secret(journal, files):
     path = files / "fstab"
     path.write_bytes(FSTAB)
-    with connect(N1, PROGRAM) as connection:
+    with connect(N1, PROBE_AGENT) as connection:
         world = Remote(connection)
         seen = world.read(str(path))
     assert b"Tr0ub4dor" not in seen
@@ -102,4 +102,4 @@ def test_an_invalid_answer_ends_the_connection(ssh, answer):
     with NodeSession(N1) as node:
         assert node.begin(Repair("mend", (), ())).status is Status.LOST
         with pytest.raises(LostError, match="invalid answer"):
-            listing(node.connection)
+            read_journal(node.connection)

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from hadoctor.collect.remote.route import Route
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.facts.wire import decode
 from hadoctor.scheduler import simulate
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
@@ -31,7 +31,7 @@ def cib(ssh, tmp_path):
     (tmp_path / "cib").write_bytes(data)
     files, mounts = {}, ""
     for name in ("cibadmin", "crm_mon"):
-        shutil.copy(simulate.program(name), tmp_path)
+        shutil.copy(simulate.find_program(name), tmp_path)
         files[f"/bin/{name}"] = f'#!/bin/sh\nCIB_file={tmp_path}/cib exec {tmp_path}/{name} "$@"\n'
         mounts += f"mount --bind $folder/n1/bin/{name} /usr/sbin/{name}; "
     (tmp_path / "room").mkdir()
@@ -64,7 +64,7 @@ def test_passwords_stay_on_the_node_and_restart_nothing(cib, tmp_path, monkeypat
     with Scheduler(30) as here:
         assert here.run(masked).actions
     monkeypatch.setattr(simulate, "FOLDERS", ())
-    with Scheduler(30, Route("n1")) as there:
+    with Scheduler(30, SshRoute("n1")) as there:
         assert there.version()
         assert there.run(masked).actions == ()
         _, graph = there.plan(masked, "--op-inject=db_stop_0@n1=0")
@@ -80,7 +80,7 @@ def test_a_cluster_is_not_simulated_with_stars_if_cibadmin_fails(cib, tmp_path):
     (tmp_path / "cib").unlink()
     masked = Masks([cib]).text(cib)
     origin = b'crm-debug-origin="crm_simulate"', b'crm-debug-origin="do_update_resource"'
-    with Scheduler(30, Route("n1")) as there:
+    with Scheduler(30, SshRoute("n1")) as there:
         assert there.run(masked).actions
         assert there.run(cib.replace(*origin)).actions == ()
         with pytest.raises(SchedulerError, match=r"n1: cannot simulate without .* cibadmin failed"):
@@ -88,7 +88,7 @@ def test_a_cluster_is_not_simulated_with_stars_if_cibadmin_fails(cib, tmp_path):
 
 
 def test_a_node_that_cannot_be_reached_is_tried_once(ssh):
-    with Scheduler(30, Route("n2")) as there:
+    with Scheduler(30, SshRoute("n2")) as there:
         assert ssh.calls == []
         for _ in range(2):
             with pytest.raises(SchedulerError, match=r"^n2: "):

@@ -11,7 +11,7 @@ from hadoctor.collect.probe.node import ask
 from hadoctor.collect.remote import connection
 from hadoctor.collect.remote.route import READY
 from hadoctor.collect.remote.survey import survey
-from hadoctor.facts.kinds import Failure
+from hadoctor.facts.kinds import ConnectionFailure
 from tests.collect.remote.standin import ROOT, conf, hadoctor
 
 pytestmark = pytest.mark.real
@@ -70,7 +70,7 @@ def test_aliases_and_names_of_the_wrong_host(ssh):
     ssh.script("n3", "node=n9; . $folder/n9.sh")
     assert outcome(survey(["alias", "n1"])) == (
         ["n1"],
-        dict.fromkeys(("n2", "n3"), Failure.WRONG_HOST),
+        dict.fromkeys(("n2", "n3"), ConnectionFailure.WRONG_HOST),
     )
 
 
@@ -85,11 +85,14 @@ def test_a_broken_configuration(ssh, text, missing):
 
 
 def test_nodes_that_hang(ssh, monkeypatch):
-    monkeypatch.setattr(connection, "START_LIMIT", 2)
-    monkeypatch.setattr(connection, "SILENCE", 1)
+    monkeypatch.setattr(connection, "LOGIN_TIMEOUT", 2)
+    monkeypatch.setattr(connection, "HEARTBEAT_TIMEOUT", 1)
     ssh.script("a", "sleep 99")
     ssh.script("b", f"echo {READY}; sleep 99")
-    assert outcome(survey(["a", "b"])) == ([], {"a": Failure.HANGS, "b": Failure.LOST})
+    assert outcome(survey(["a", "b"])) == (
+        [],
+        {"a": ConnectionFailure.HANGS, "b": ConnectionFailure.LOST},
+    )
 
 
 def test_no_node_waits_for_another(ssh, tmp_path):
@@ -104,7 +107,7 @@ def test_no_node_waits_for_another(ssh, tmp_path):
         ended.append(name)
         (tmp_path / f"{name}.done").touch()
 
-    assert outcome(survey(["n2"], progress=progress)) == (["n1"], {"n2": Failure.LOST})
+    assert outcome(survey(["n2"], progress=progress)) == (["n1"], {"n2": ConnectionFailure.LOST})
     assert ended == ["n1", "n2"]
 
 
@@ -117,7 +120,7 @@ def test_the_password_for_sudo(ssh, tmp_path, password, tries):
     ssh.node(2, files(2))
     found = survey(["n1", "n2"], [password].pop)
     assert [one.kind for one in found.unreachable] == (
-        [] if tries == 2 else [Failure.SUDO_PASSWORD] * 2
+        [] if tries == 2 else [ConnectionFailure.SUDO_PASSWORD] * 2
     )
     assert (tmp_path / "tries").read_text() == "\n" * tries
     assert "right one" not in repr((ssh.calls, found))

@@ -11,17 +11,17 @@ import pytest
 
 from hadoctor.collect.probe import tasks
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.collect.probe.tasks import Excerpt, log_file, old_logs
+from hadoctor.collect.probe.tasks import LogExcerpt, read_log_file, read_old_logs
 from hadoctor.collect.probe.world import SIZE_MAX, Mounts, ProcessorTimes
 from hadoctor.collect.remote import program, route, world
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.program import PROGRAM
-from hadoctor.collect.remote.route import Route
+from hadoctor.collect.remote.program import PROBE_AGENT
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.world import Remote
-from hadoctor.facts.logs.catalogue import signs
+from hadoctor.facts.logs.catalogue import search_keys
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.host import Memory
-from hadoctor.repair.executor import UNATTENDED
+from hadoctor.repair.executor import TIMER_MODULE
 from hadoctor.repair.sessions import AGENT
 from tests import old_python
 from tests.lab.polling import until
@@ -35,14 +35,14 @@ PYTHONS = list(filter(None, (sys.executable, old_python.found(), *MORE)))
 def far(request, ssh, monkeypatch):
     monkeypatch.setattr(route, "PYTHONS", request.param)
     ssh.script("n1", 'printf "Welcome\\nno newline"; TZ=JST-9 sh -c "$command"')
-    with connect(Route("n1"), PROGRAM) as connection:
+    with connect(SshRoute("n1"), PROBE_AGENT) as connection:
         yield Remote(connection)
 
 
 def test_the_far_side_has_the_syntax_of_python_3_6():
-    agents = (PROGRAM, world.PROGRAM, AGENT, UNATTENDED)
-    for name in {program.LOADER}.union(*map(program.modules, agents)):
-        for node in ast.walk(ast.parse(program.source(name), name, feature_version=(3, 6))):
+    agents = (PROBE_AGENT, world.SIMULATION_AGENT, AGENT, TIMER_MODULE)
+    for name in {program.LOADER}.union(*map(program.module_sources, agents)):
+        for node in ast.walk(ast.parse(program.module_source(name), name, feature_version=(3, 6))):
             word = getattr(node, "attr", None) or getattr(node, "arg", None)
             assert word not in ("removeprefix", "removesuffix", "capture_output", "strict"), name
 
@@ -63,8 +63,8 @@ def test_files_and_commands(far, tmp_path):
             [world.on_node(tasks.key_summary, path) for path in paths],
             world.stats(paths),
             world.listings([str(tmp_path), *paths]),
-            world.on_node(tasks.digests, paths, 999, [b"n1"]),
-            world.on_node(tasks.excerpts, paths, 999, b"abc"),
+            world.on_node(tasks.file_digests, paths, 999, [b"n1"]),
+            world.on_node(tasks.file_excerpts, paths, 999, b"abc"),
             world.on_node(tasks.refused_by_sudo, "nobody", ["/usr/bin/id -u*"]),
             world.on_node(tasks.timed_resolve, "localhost")[0],
             world.space("/").total,
@@ -104,13 +104,13 @@ def test_clock_and_time_zone(far, tmp_path):
     now = int(time.time())
     line = time.strftime("%b %d %H:%M:%S in Tokyo, password=", time.gmtime(now + 9 * 3600))
     (tmp_path / "log").write_text(f"{line}abc\nanother line\n")
-    found = far.on_node(log_file, f"{tmp_path}/log", 0, {"tokyo": 0})
-    assert found == Excerpt((Record(now, f"{line}***", number=1),), 9 * 3600)
+    found = far.on_node(read_log_file, f"{tmp_path}/log", 0, {"tokyo": 0})
+    assert found == LogExcerpt((Record(now, f"{line}***", number=1),), 9 * 3600)
 
 
 def test_old_logs_come_with_the_zone(far):
     """The far side is this machine, so only a period without any line gives a known answer."""
-    found = far.on_node(old_logs, signs(history=True), [], time.time() + 9e5, 0)
+    found = far.on_node(read_old_logs, search_keys(history=True), [], time.time() + 9e5, 0)
     assert [one.text for one in found.scans if one.text] == []
     assert found.zones[-1][1] == 9 * 3600
 

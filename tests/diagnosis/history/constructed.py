@@ -6,8 +6,8 @@ Each function returns entries: the seconds after `START`, the node, and the mess
 
 import time
 
-from hadoctor.collect.logs import in_folder
-from hadoctor.diagnosis.history.run import history
+from hadoctor.collect.logs import read_log_folder
+from hadoctor.diagnosis.history.run import build_history
 
 START = 1_750_000_000
 IDS = {"ash": 1, "elm": 2, "oak": 3}
@@ -21,7 +21,7 @@ def told(folder, *parts, only=IDS, ahead=None):
             (folder / node).mkdir(exist_ok=True)
             with (folder / node / "journal.log").open("a") as log:
                 log.write(f"{time.strftime('%Y-%m-%dT%H:%M:%S+0000', stamp)} {node} {message}\n")
-    return history(in_folder(folder))
+    return build_history(read_log_folder(folder))
 
 
 def say(at, nodes, *messages):

@@ -2,8 +2,8 @@
 
 import pytest
 
-from hadoctor.collect.logs import in_folder
-from hadoctor.diagnosis.history.run import history
+from hadoctor.collect.logs import read_log_folder
+from hadoctor.diagnosis.history.run import build_history
 from tests.diagnosis.history.constructed import START, ring, say, told
 from tests.diagnosis.history.scenarios import ALONE, CASES, FENCED
 
@@ -44,8 +44,10 @@ def test_the_time_service_steps_the_clock(tmp_path, right):
 
 def test_a_zone_that_the_log_does_not_state_is_no_skew(tmp_path, right):
     told(tmp_path, CUT_OFF, ahead=lambda node, _: 19_800 * (node == "ash"))
-    logs = [log._replace(zone=None) if log.node == "ash" else log for log in in_folder(tmp_path)]
-    found = history(logs)
+    logs = [
+        log._replace(zone=None) if log.node == "ash" else log for log in read_log_folder(tmp_path)
+    ]
+    found = build_history(logs)
     assert (found.skews, times(found)) == ((), right)
 
 
@@ -63,7 +65,10 @@ def test_a_late_ring_after_a_pause_is_no_skew(tmp_path):
 
 def test_a_host_name_that_differs_from_the_node_name(tmp_path):
     told(tmp_path, CASES["interface down"])
-    logs = [log._replace(node="vm-17") if log.node == "oak" else log for log in in_folder(tmp_path)]
+    logs = [
+        log._replace(node="vm-17") if log.node == "oak" else log
+        for log in read_log_folder(tmp_path)
+    ]
     named = {"1": "ash", "2": "elm", "3": "oak"}
-    (incident,) = history([log._replace(names=named) for log in logs]).incidents
+    (incident,) = build_history([log._replace(names=named) for log in logs]).incidents
     assert (incident.trigger.value, incident.node) == ("cut-off", "oak")

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.probe import tasks
-from hadoctor.collect.probe.system import System, streamed
-from hadoctor.facts.logs.catalogue import signs
+from hadoctor.collect.probe.system import System, stream_output
+from hadoctor.facts.logs.catalogue import search_keys
 
 CUT = Path(__file__).parents[3] / "fixtures/incidents/network-cut"
 
@@ -63,8 +63,8 @@ def test_a_node_reads_rotated_logs_and_keeps_other_lines(tmp_path, monkeypatch):
     text = f"{head} shop[1]: private\n{head} crmd[2]: warning: Quorum lost\n".encode()
     (tmp_path / "own.log-20200101.gz").write_bytes(gzip.compress(text))
     (tmp_path / "own.log.2.gz").write_bytes(gzip.compress(text)[:30])
-    found = tasks.old_logs(
-        System(), signs(history=True), [f"{tmp_path}/settings"], time.time() - 3600, 0
+    found = tasks.read_old_logs(
+        System(), search_keys(history=True), [f"{tmp_path}/settings"], time.time() - 3600, 0
     )
     (sent,) = (one.text for one in found.scans if one.text)
     assert b"Quorum lost" in sent
@@ -77,7 +77,9 @@ def test_an_unreadable_settings_file_is_a_gap_but_a_missing_one_is_not(tmp_path,
     monkeypatch.setattr(tasks, "_journal", lambda *_: iter(()))
     (tmp_path / "loop").symlink_to("loop")
     settings = [f"{tmp_path}/loop", f"{tmp_path}/absent"]
-    found = tasks.old_logs(System(), signs(history=True), settings, time.time() - 3600, 0)
+    found = tasks.read_old_logs(
+        System(), search_keys(history=True), settings, time.time() - 3600, 0
+    )
     (gap,) = (one for one in found.gaps if str(tmp_path) in one)
     assert gap.startswith(settings[0])
     assert gap.endswith("a log that it names may be missing")
@@ -85,9 +87,10 @@ def test_an_unreadable_settings_file_is_a_gap_but_a_missing_one_is_not(tmp_path,
 
 def test_an_output_of_any_size():
     assert (
-        sum(map(len, streamed(("/bin/sh", "-c", "head -c 20000000 /dev/zero"), 60))) == 20_000_000
+        sum(map(len, stream_output(("/bin/sh", "-c", "head -c 20000000 /dev/zero"), 60)))
+        == 20_000_000
     )
     with pytest.raises(OSError, match="sh: no"):
-        list(streamed(("/bin/sh", "-c", "echo no >&2; exit 1"), 60))
+        list(stream_output(("/bin/sh", "-c", "echo no >&2; exit 1"), 60))
     with pytest.raises(OSError, match="did not finish"):
-        list(streamed(("/bin/sleep", "600"), 0))
+        list(stream_output(("/bin/sleep", "600"), 0))

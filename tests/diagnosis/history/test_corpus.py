@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.logs import in_folder
-from hadoctor.diagnosis.history.run import history
+from hadoctor.collect.logs import read_log_folder
+from hadoctor.diagnosis.history.run import build_history
 from tests.extent import rounds
 
 INCIDENTS = Path(__file__).parents[3] / "fixtures" / "incidents"
@@ -82,7 +82,7 @@ RELEASES = {
 
 @cache
 def logs(name):
-    return in_folder(INCIDENTS / name)
+    return read_log_folder(INCIDENTS / name)
 
 
 def truths(name):
@@ -153,14 +153,14 @@ def assert_outages_fit(name, found):
 
 @pytest.mark.parametrize("name", SAYS)
 def test_all_logs(name):
-    assert_right(name, history(logs(name)).incidents)
-    assert_right(name, history(without_fractions(logs(name))).incidents)
+    assert_right(name, build_history(logs(name)).incidents)
+    assert_right(name, build_history(without_fractions(logs(name))).incidents)
 
 
 @pytest.mark.parametrize("log", ["journal", "pacemaker", "corosync"])
 @pytest.mark.parametrize("name", SAYS)
 def test_one_kind_of_log(name, log):
-    found = history(only(logs(name), lambda _, origin, __: log in origin)).incidents
+    found = build_history(only(logs(name), lambda _, origin, __: log in origin)).incidents
     assert_not_wrong(name, found)
     if log != "corosync":
         assert len(found) == len(truths(name))
@@ -171,14 +171,14 @@ def test_one_kind_of_log(name, log):
 @pytest.mark.parametrize("name", SAYS)
 def test_one_node(name):
     for log in logs(name):
-        assert_not_wrong(name, history([log]).incidents)
+        assert_not_wrong(name, build_history([log]).incidents)
 
 
 @pytest.mark.parametrize("name", SAYS)
 def test_without_the_last_seconds_before_a_reset(name):
     boots = {log.node: e.time for log in logs(name) for e in log.events if e.kind == "boot"}
     cut = only(logs(name), lambda node, _, time: not 0.01 < boots.get(node, 0) - time < 15)
-    found = history(cut).incidents
+    found = build_history(cut).incidents
     assert len(found) == len(truths(name))
     assert_not_wrong(name, found)
     assert_outages_fit(name, found)
@@ -195,7 +195,7 @@ def test_wordings_of_other_releases(name, release, tmp_path):
             text = re.sub(old, new, text)
         (tmp_path / path.parent.name).mkdir(exist_ok=True)
         (tmp_path / path.parent.name / path.name.removesuffix(".gz")).write_text(text)
-    assert_right(name, history(in_folder(tmp_path)).incidents)
+    assert_right(name, build_history(read_log_folder(tmp_path)).incidents)
 
 
 @pytest.mark.parametrize("name", SAYS)
@@ -207,7 +207,7 @@ def test_lines_that_are_missing_or_out_of_order(name):
             kept = [one for one in log.events if chance.random() > seed / 8]
             moved = [one._replace(time=one.time + chance.uniform(-seed, seed)) for one in kept]
             damaged.append(log._replace(events=tuple(sorted(moved, key=lambda one: one.time))))
-        for incident in history(damaged).incidents:
+        for incident in build_history(damaged).incidents:
             assert incident.cause
             assert incident.start <= incident.end
             assert all(

@@ -4,9 +4,9 @@ import random
 
 import pytest
 
-from hadoctor.collect.logs import in_folder
-from hadoctor.diagnosis.history.nodes import losses
-from hadoctor.diagnosis.history.nodes.splits import Index
+from hadoctor.collect.logs import read_log_folder
+from hadoctor.diagnosis.history.nodes import find_losses
+from hadoctor.diagnosis.history.nodes.splits import EventIndex
 from tests.diagnosis.history.constructed import (
     START,
     boot,
@@ -123,11 +123,11 @@ def test_any_part_of_the_logs_gives_a_consistent_result(tmp_path):
     for number, entries in enumerate(CASES.values()):
         (tmp_path / str(number)).mkdir()
         told(tmp_path / str(number), entries)
-        logs = in_folder(tmp_path / str(number))
+        logs = read_log_folder(tmp_path / str(number))
         for _ in range(4):
             kept = [[one for one in log.events if chance.random() < 0.6] for log in logs]
             part = [log._replace(events=tuple(one)) for log, one in zip(logs, kept, strict=True)]
-            for loss in losses(Index(part)):
+            for loss in find_losses(EventIndex(part)):
                 assert loss.earliest <= loss.latest
                 assert loss.incident.start <= loss.incident.end
                 assert loss.incident.steps
@@ -135,7 +135,9 @@ def test_any_part_of_the_logs_gives_a_consistent_result(tmp_path):
 
 def test_silence_in_a_selection_of_lines_means_nothing(tmp_path):
     told(tmp_path, FENCED)
-    (loss,) = losses(Index([log._replace(covered=()) for log in in_folder(tmp_path)]))
+    (loss,) = find_losses(
+        EventIndex([log._replace(covered=()) for log in read_log_folder(tmp_path)])
+    )
     assert (loss.incident.trigger.value, loss.incident.wanted) == ("unknown", ("oak",))
 
 

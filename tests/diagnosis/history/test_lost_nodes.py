@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.diagnosis.history.run import history
+from hadoctor.diagnosis.history.run import build_history
 
 from .test_corpus import logs, only, without_fractions
 
@@ -72,7 +72,7 @@ SESSIONS = {
 @pytest.mark.parametrize("name", SESSIONS)
 @pytest.mark.parametrize("stamps", [list, without_fractions])
 def test_each_fault_is_told_with_its_outage(name, stamps):
-    found = history(stamps(logs(name))).incidents
+    found = build_history(stamps(logs(name))).incidents
     for incident, fault in zip(found, SESSIONS[name], strict=True):
         assert re.search(fault.says, incident.cause), incident.cause
         assert (incident.trigger.value, incident.node) == fault[:2]
@@ -85,9 +85,9 @@ def test_each_fault_is_told_with_its_outage(name, stamps):
 @pytest.mark.parametrize("name", SESSIONS)
 @pytest.mark.parametrize("part", ["journal", "pacemaker", "corosync", "n1/", "n2/", "n3/"])
 def test_no_wrong_cause_from_a_part_of_the_logs(name, part):
-    starts = [one.start for one in history(logs(name)).incidents]
+    starts = [one.start for one in build_history(logs(name)).incidents]
     some = [log for log in only(logs(name), lambda _, origin, __: part in origin) if log.covered]
-    for incident in history(some).incidents:
+    for incident in build_history(some).incidents:
         if incident.trigger.value in ("unknown", "went-silent"):
             assert incident.unknown
             continue
@@ -99,5 +99,5 @@ def test_no_wrong_cause_from_a_part_of_the_logs(name, part):
 
 
 def test_daemons_that_exit_without_corosync_are_not_the_cause():
-    found = history(only(logs("lost-nodes-2.1"), lambda _, origin, __: "pacemaker" in origin))
+    found = build_history(only(logs("lost-nodes-2.1"), lambda _, origin, __: "pacemaker" in origin))
     assert found.incidents[0].cause == "n3 was fenced because corosync there ended unexpectedly"

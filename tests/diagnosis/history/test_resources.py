@@ -4,8 +4,8 @@ from datetime import datetime, timedelta
 
 import pytest
 
-from hadoctor.collect.logs import in_folder
-from hadoctor.diagnosis.history.run import history
+from hadoctor.collect.logs import read_log_folder
+from hadoctor.diagnosis.history.run import build_history
 
 BEGIN = datetime(2025, 3, 1, 2, 0)
 
@@ -20,7 +20,7 @@ def told(tmp_path):
             with (tmp_path / node / "journal.log").open("a") as file:
                 stamp = (BEGIN + timedelta(seconds=second)).isoformat(timespec="microseconds")
                 file.write(f"{stamp}+0000 {node} {text}\n")
-        return history(in_folder(tmp_path)).incidents
+        return build_history(read_log_folder(tmp_path)).incidents
 
     return tell
 

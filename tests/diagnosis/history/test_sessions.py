@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from hadoctor.diagnosis.history.run import history
+from hadoctor.diagnosis.history.run import build_history
 
 from .test_corpus import logs, without_fractions
 
@@ -50,7 +50,7 @@ SESSIONS = {
 @pytest.mark.parametrize("name", SESSIONS)
 @pytest.mark.parametrize("stamps", [list, without_fractions])
 def test_each_step_is_told(name, stamps):
-    found = history(stamps(logs(name))).incidents
+    found = build_history(stamps(logs(name))).incidents
     for incident, (trigger, node, says) in zip(found, SESSIONS[name], strict=True):
         assert re.search(says, incident.cause), incident.cause
         assert (incident.trigger.value, incident.node) == (trigger, node)
@@ -63,14 +63,14 @@ def test_no_wrong_cause_without_the_lines_that_the_journal_lacks(name):
         for log in logs(name)
     ]
     for incident, (trigger, node, _) in zip(
-        history(noticed).incidents, SESSIONS[name], strict=True
+        build_history(noticed).incidents, SESSIONS[name], strict=True
     ):
         assert incident.trigger.value in (trigger, "unknown"), incident.cause
         assert incident.node in (node, None), incident.cause
 
 
 def test_without_the_dc_a_return_is_not_taken_for_a_restart():
-    found = history(logs("many-changes")[:1]).incidents
+    found = build_history(logs("many-changes")[:1]).incidents
     assert [one.cause.split()[0] for one in found if "restarted" in one.cause] == [
         "'www'",
         "'www'",

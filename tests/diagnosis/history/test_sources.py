@@ -14,9 +14,9 @@ import pytest
 
 from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.logs import in_files
-from hadoctor.collect.logs.hosts import Period, moment
-from hadoctor.diagnosis.history.run import history, selected
+from hadoctor.collect.logs import read_log_files
+from hadoctor.collect.logs.hosts import Period, parse_moment
+from hadoctor.diagnosis.history.run import build_history, history_of_period
 from hadoctor.facts.logs import scan
 from hadoctor.facts.logs.events import NodeLog
 from hadoctor.facts.node.log import Log
@@ -41,7 +41,7 @@ def read(folder, files, written=NOW):
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(text.encode() if isinstance(text, str) else text)
         os.utime(path, (written, written))
-    return in_files([str(folder)])
+    return read_log_files([str(folder)])
 
 
 def times(logs):
@@ -54,7 +54,8 @@ def real(name):
 
 def causes(logs, period=None):
     return [
-        (one.trigger.value, one.node) for one in selected(logs, period or Period(), NOW).incidents
+        (one.trigger.value, one.node)
+        for one in history_of_period(logs, period or Period(), NOW).incidents
     ]
 
 
@@ -107,7 +108,7 @@ def test_saved_facts(tmp_path):
     data = snapshot.dump(NodeSnapshot("n1", NOW, {}, {Log: Log(events=log.events)}))
     (found,) = read(tmp_path / "facts", {"n1.json": data}).nodes
     assert found == NodeLog("n1", log.events)
-    (whole,), (selection,) = (history([one]).incidents for one in (log, found))
+    (whole,), (selection,) = (build_history([one]).incidents for one in (log, found))
     assert whole.cause.endswith("no node was lost")
     assert selection.cause.endswith("the logs do not show what followed")
 
@@ -169,7 +170,7 @@ def test_lines_without_a_host_belong_to_their_folder(tmp_path):
     "tools", ["crmsh4", "crmsh5", "pcs", "sos1 sos2", "supportconfig1 supportconfig2"]
 )
 def test_bundles(tools):
-    logs = in_files([str(FIXTURES / f"bundles/fenced-{one}.tar.xz") for one in tools.split()])
+    logs = read_log_files([str(FIXTURES / f"bundles/fenced-{one}.tar.xz") for one in tools.split()])
     assert (list(times(logs)), logs.gaps) == (["node1", "node2"], [])
     assert logs.nodes[0].names == {"1": "node1", "2": "node2"}
     assert ("cut-off", "node2") in causes(logs)
@@ -179,7 +180,7 @@ def test_what_comes_before_the_damage_is_read(tmp_path):
     with tarfile.open(tmp_path / "logs.tar", "w") as tar:
         tar.add(CUT, "logs")
     os.truncate(tmp_path / "logs.tar", (tmp_path / "logs.tar").stat().st_size // 2)
-    logs = in_files([str(tmp_path / "logs.tar")])
+    logs = read_log_files([str(tmp_path / "logs.tar")])
     assert "node1" in times(logs)
     assert logs.incomplete
 
@@ -194,14 +195,14 @@ def test_what_comes_before_the_damage_is_read(tmp_path):
     ],
 )
 def test_input_without_times(name, advice):
-    logs = in_files([str(FIXTURES / "incidents" / name)])
+    logs = read_log_files([str(FIXTURES / "incidents" / name)])
     assert not logs.nodes
     assert [advice in one for one in logs.gaps] == [True]
 
 
 def test_an_incident_outlasts_any_number_of_common_messages(tmp_path, monkeypatch):
-    monkeypatch.setattr(scan, "LINES_MAX", 8000)
-    monkeypatch.setattr(scan, "_RARE", 1)
+    monkeypatch.setattr(scan, "MAX_KEPT_LINES", 8000)
+    monkeypatch.setattr(scan, "_RARE_BLOCKS", 1)
     shutil.copytree(CUT, tmp_path, dirs_exist_ok=True)
     common = (
         DOWN.replace("link: host", "rx: host").replace("down", "up"),
@@ -217,7 +218,7 @@ def test_an_incident_outlasts_any_number_of_common_messages(tmp_path, monkeypatc
 
 
 def test_a_period_keeps_the_cause():
-    logs = in_files([str(FIXTURES / "incidents/two-incidents")])
+    logs = read_log_files([str(FIXTURES / "incidents/two-incidents")])
     assert [node for _, node in causes(logs, Period("21:12:45", "21:30"))] == ["node3"]
     assert [node for _, node in causes(logs, Period("Dec 25 22:00"))] == ["node2"]
 
@@ -237,13 +238,13 @@ def test_a_period_keeps_the_cause():
     ],
 )
 def test_times_of_a_period(text, expected):
-    assert moment(text, NOW, 3600, NOW) == at(expected)
+    assert parse_moment(text, NOW, 3600, NOW) == at(expected)
 
 
 @pytest.mark.parametrize("text", ["", "2", "2x", "25:00", "10:61", "2026-02-30", "soon 3"])
 def test_what_is_no_time(text):
     with pytest.raises(ValueError, match=f"^{text}$"):
-        moment(text, NOW, 0, NOW)
+        parse_moment(text, NOW, 0, NOW)
 
 
 def test_damaged_logs(tmp_path):

@@ -1,13 +1,13 @@
 """The lines that tell why an action failed."""
 
-from hadoctor.facts.logs.events import of_agent, of_unit
+from hadoctor.facts.logs.events import agent_failure_lines, unit_failure_lines
 from hadoctor.facts.logs.records import Record
 
 EXECD = "n1 pacemaker-execd     [72] (log_op_output) \tinfo:"
 
 
 def agent(*lines, reason=""):
-    return of_agent([Record(1, line) for line in lines], "a", "start", reason)
+    return agent_failure_lines([Record(1, line) for line in lines], "a", "start", reason)
 
 
 def test_the_run_with_the_exit_reason_counts():
@@ -38,7 +38,7 @@ def test_passwords_are_masked():
 
 def unit(*lines, when=100, starting=True):
     records = [Record(time, line, line.partition(":")[0]) for time, line in lines]
-    return of_unit(records, when, starting=starting)
+    return unit_failure_lines(records, when, starting=starting)
 
 
 def run(time, *lines):

@@ -5,11 +5,18 @@ import re
 import pytest
 
 from hadoctor.condition import Condition
-from hadoctor.facts.logs.catalogue import HERE, causes, explained, explanation, kinds, matching
+from hadoctor.facts.logs.catalogue import (
+    NODE_PLACEHOLDER,
+    cause_kinds,
+    explain_kind,
+    explain_message,
+    match_cause,
+    message_kinds,
+)
 from tests.patience import ends
 
-EVERY = {**kinds(), **causes()}
-WORDINGS = [(kind, one) for kind in causes().values() for one in kind.wordings]
+EVERY = {**message_kinds(), **cause_kinds()}
+WORDINGS = [(kind, one) for kind in cause_kinds().values() for one in kind.wordings]
 
 
 def test_each_sample_is_read_by_its_own_entry():
@@ -19,23 +26,23 @@ def test_each_sample_is_read_by_its_own_entry():
         for line, expected in wording.samples:
             values = dict(one.split("=", 1) for one in expected.split("; ") if one)
             assert kind._replace(wordings=[wording]).values(line) == values
-            assert [one.event for one, _ in matching(line)] == [kind.event], line
+            assert [one.event for one, _ in match_cause(line)] == [kind.event], line
 
 
 def test_entries_are_complete():
-    assert not set(kinds()) & set(causes())
+    assert not set(message_kinds()) & set(cause_kinds())
     for name, kind in EVERY.items():
         assert bool(kind.says) == bool(kind.do), name
         assert {*kind.until.split(), *kind.then.split(), *kind.undone.split()} <= set(EVERY), name
         for line, _ in (sample for one in kind.wordings for sample in one.samples if kind.says):
-            meant = explanation(name, kind.values(line))
+            meant = explain_kind(name, kind.values(line))
             assert "{" not in meant.says + meant.do
             required = re.findall(r"\{(\w+)", re.sub("<<.*?>>", "", kind.says))
-            assert set(required) <= {HERE, *kind.values(line)}, line
+            assert set(required) <= {NODE_PLACEHOLDER, *kind.values(line)}, line
 
 
 def test_an_exit_reason_is_explained():
-    meant = explained("Couldn't unmount /srv/it's, giving up!")
+    meant = explain_message("Couldn't unmount /srv/it's, giving up!")
     assert meant.says.startswith("/srv/it's could not be unmounted")
     assert "fuser -vm '/srv/it'\"'\"'s'" in meant.do
     assert meant.causes == Condition.RESOURCE_DOWN
@@ -45,17 +52,17 @@ def test_an_exit_reason_is_explained():
     "reason", ["", "all is well", "error: new", "link: host: 1 link: 0 is down"]
 )
 def test_only_a_known_cause_is_explained(reason):
-    assert explained(reason) is None
+    assert explain_message(reason) is None
 
 
 def test_what_an_agent_says_is_not_about_corosync():
-    assert explained("Unable to decrypt the volume", "vault") is None
-    assert explained("corosync: [KNET  ] rx: Unable to decrypt packet").name == "key-differs"
+    assert explain_message("Unable to decrypt the volume", "vault") is None
+    assert explain_message("corosync: [KNET  ] rx: Unable to decrypt packet").name == "key-differs"
 
 
 def test_patterns_are_quick():
     starts = [line[: len(line) * 3 // 4] for _, one in WORDINGS for line, _ in one.samples]
     with ends():
         for start in (*starts, *(one.clue for _, one in WORDINGS)):
-            explained(start * 400)
-            explained("a/" * 900 + start)
+            explain_message(start * 400)
+            explain_message("a/" * 900 + start)

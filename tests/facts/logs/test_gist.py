@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.facts.logs.events import gist, of_killed_agent
+from hadoctor.facts.logs.events import agent_timeout_lines, quote_best_line
 from hadoctor.facts.logs.records import Record
 
 SCHEDULING = (
@@ -26,7 +26,7 @@ SCHEDULING = (
     ],
 )
 def test_the_most_telling_line_is_quoted(lines, said):
-    assert gist(lines) == said
+    assert quote_best_line(lines) == said
 
 
 def test_an_agent_that_timed_out_is_found_by_its_process():
@@ -37,5 +37,5 @@ def test_an_agent_that_timed_out_is_found_by_its_process():
         "pgsql(db)[9]: ERROR: the stop that follows",
     )
     records = [Record(1, line) for line in lines]
-    assert of_killed_agent(records, "db", "start") == ("no password supplied",)
-    assert of_killed_agent(records, "db", "stop") == ()
+    assert agent_timeout_lines(records, "db", "start") == ("no password supplied",)
+    assert agent_timeout_lines(records, "db", "stop") == ()

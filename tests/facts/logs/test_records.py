@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from hadoctor.facts.logs.records import Record, having, in_json, in_text
+from hadoctor.facts.logs.records import Record, find_clue_lines, read_json_log, read_text_log
 
 NOW = 1_700_000_000.0
 
@@ -29,13 +29,13 @@ NOW = 1_700_000_000.0
     ],
 )
 def test_text(line, when, program):
-    (found,) = in_text(line, {"x": 0}, NOW, 3600)
+    (found,) = read_text_log(line, {"x": 0}, NOW, 3600)
     assert found[:3] == (when, f"{program}: x" if found.shared else line, program)
 
 
 def test_the_zone_of_this_host():
     line = time.strftime("%b %d %H:%M:%S x", time.localtime(NOW))
-    assert [one.time for one in in_text(line, {"x": 0}, NOW + 60, None)] == [NOW]
+    assert [one.time for one in read_text_log(line, {"x": 0}, NOW + 60, None)] == [NOW]
 
 
 def test_json():
@@ -47,10 +47,10 @@ def test_json():
         {},
     ]
     text = "\n".join([*map(json.dumps, entries), "no json"])
-    assert list(in_json(text)) == [Record(NOW, "a"), Record(1e-06, "x: hi", "x")]
+    assert list(read_json_log(text)) == [Record(NOW, "a"), Record(1e-06, "x: hi", "x")]
 
 
 def test_clues():
     lines = ["İİİİİİ", "A a", "b", "", "c", "a"]
-    assert having({"a": 0, "c": 1}, lines) == [1, 3, 4, 5]
-    assert having({"": 0}, lines) == list(range(6))
+    assert find_clue_lines({"a": 0, "c": 1}, lines) == [1, 3, 4, 5]
+    assert find_clue_lines({"": 0}, lines) == list(range(6))

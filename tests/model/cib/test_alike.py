@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.cib.schema import validate
-from hadoctor.model.cib.schema.grammar import GRAMMAR_SHAPES
+from hadoctor.model.cib.schema.grammar import ALL_SHAPES
 from hadoctor.model.cib.schema.shape import ID
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
@@ -78,7 +78,5 @@ def test_scores_and_references() -> None:
 
 
 def test_ids_are_called_id() -> None:
-    names = {
-        entry.name for shape in GRAMMAR_SHAPES for entry in shape.attributes if entry.type is ID
-    }
+    names = {entry.name for shape in ALL_SHAPES for entry in shape.attributes if entry.type is ID}
     assert names == {"id"}

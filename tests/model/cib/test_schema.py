@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from hadoctor.model.cib.load import NAMES
+from hadoctor.model.cib.load import SCHEMA_NAMES
 from hadoctor.model.cib.schema import SCHEMAS, validate
-from hadoctor.model.refusal import Refusal, Stage, Topic
+from hadoctor.model.refusal import ConfigRefusal, Stage, Topic
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
 from tests.model.cib.full import cib, full
@@ -18,14 +18,14 @@ DUMMY = '<primitive id="{}" class="ocf" provider="heartbeat" type="Dummy">{}</pr
 AB = DUMMY.format("dummy-a", "") + DUMMY.format("dummy-b", "")
 
 
-def refusals(text: str, schema: str = "3.9") -> list[Refusal]:
+def refusals(text: str, schema: str = "3.9") -> list[ConfigRefusal]:
     document = parse(Source("cib.xml", text.encode()))
     assert document.root is not None
     assert document.complete
     return list(validate(document.root, schema))
 
 
-def only(text: str, schema: str = "3.9") -> Refusal:
+def only(text: str, schema: str = "3.9") -> ConfigRefusal:
     found = refusals(text, schema)
     assert len(found) == 1, [refusal.message for refusal in found]
     assert found[0].stage is Stage.SCHEMA
@@ -54,7 +54,7 @@ def properties(pair: str, schema: str = "3.9") -> str:
 
 
 def test_every_schema_with_a_name_is_known() -> None:
-    assert tuple(name.removeprefix("pacemaker-") for name in NAMES) == SCHEMAS
+    assert tuple(name.removeprefix("pacemaker-") for name in SCHEMA_NAMES) == SCHEMAS
 
 
 @pytest.mark.parametrize("schema", SCHEMAS)

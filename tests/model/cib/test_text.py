@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.model.cib.text import canonical, render
 from hadoctor.source import Source
-from hadoctor.syntax.element import Comment, Element, Value
+from hadoctor.syntax.element import Element, ElementComment, Value
 
 SOURCE = Source("cib.xml", b"")
 
@@ -19,7 +19,7 @@ def element(tag: str, *children: Element, **attributes: str) -> Element:
 def test_canonical() -> None:
     inside = element("nvpair", name="a<b", id="x", value='"\t>&')
     whole = element("set", inside, id="s")
-    whole.comments = [Comment("# one", 0, 0, 0), Comment("# two", 1, 0, 0)]
+    whole.comments = [ElementComment("# one", 0, 0, 0), ElementComment("# two", 1, 0, 0)]
     assert canonical(whole) == (
         '<set id="s"><!--# one--><nvpair id="x" name="a&lt;b" value="&quot;&#x9;>&amp;"></nvpair>'
         "<!--# two--></set>"
@@ -28,7 +28,7 @@ def test_canonical() -> None:
 
 def test_render() -> None:
     whole = element("set", element("nvpair", name="a", id="x"), element("rule"), score="1", id="s")
-    whole.comments = [Comment("# a -- b -", 1, 0, 0)]
+    whole.comments = [ElementComment("# a -- b -", 1, 0, 0)]
     assert render(whole) == (
         '<set id="s" score="1">\n'
         '  <nvpair id="x" name="a"/>\n'

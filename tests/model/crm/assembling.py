@@ -5,25 +5,25 @@ from __future__ import annotations
 from hadoctor.model.cib.text import canonical
 from hadoctor.model.crm.load import Assembly, assemble
 from hadoctor.model.crm.objects import Dialect
-from hadoctor.model.crm.reading import read
-from hadoctor.model.refusal import Refusal
+from hadoctor.model.crm.reading import read_statement
+from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse
 from hadoctor.syntax.element import Element
-from hadoctor.target import CRMSHS, PACEMAKERS
+from hadoctor.target import CRMSH_TARGETS, PACEMAKER_TARGETS
 
 
 def assembled(
     text: str, crmsh: str = "4.4", *, session: bool = False, pacemaker: str = "2.1"
 ) -> Assembly:
     source = Source("cluster.crm", text.encode())
-    dialect = Dialect(CRMSHS[crmsh], session=session)
+    dialect = Dialect(CRMSH_TARGETS[crmsh], session=session)
     loose: list[Element] = []
     for statement in parse(source).statements:
-        element = read(statement, dialect)
-        assert not isinstance(element, Refusal), element.message
+        element = read_statement(statement, dialect)
+        assert not isinstance(element, ConfigRefusal), element.message
         loose.append(element)
-    return assemble(loose, source, dialect, pacemaker=PACEMAKERS[pacemaker])
+    return assemble(loose, source, dialect, pacemaker=PACEMAKER_TARGETS[pacemaker])
 
 
 def section(assembly: Assembly, tag: str) -> str:

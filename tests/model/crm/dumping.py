@@ -6,7 +6,7 @@ from hadoctor.model.crm.dump import dump
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.xml import parse
-from hadoctor.target import CRMSHS
+from hadoctor.target import CRMSH_TARGETS
 
 DUMMY = '<primitive id="{}" class="ocf" provider="heartbeat" type="Dummy"/>'
 
@@ -20,7 +20,7 @@ def configuration(sections: str) -> Element:
 
 def shown(sections: str, crmsh: str = "4.4", *, schema: str = "3.9") -> str:
     """The output for a configuration with these sections."""
-    return dump(configuration(sections), CRMSHS[crmsh], schema=schema)
+    return dump(configuration(sections), CRMSH_TARGETS[crmsh], schema=schema)
 
 
 def resource(inside: str, attributes: str = "") -> str:

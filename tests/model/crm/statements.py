@@ -3,21 +3,21 @@
 from __future__ import annotations
 
 from hadoctor.model.crm.objects import Dialect
-from hadoctor.model.crm.reading import read
-from hadoctor.model.refusal import Refusal
+from hadoctor.model.crm.reading import read_statement
+from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse
 from hadoctor.syntax.element import Element
-from hadoctor.target import CRMSHS
+from hadoctor.target import CRMSH_TARGETS
 
-FOUR = Dialect(CRMSHS["4.4"])
-FIVE = Dialect(CRMSHS["5"])
+FOUR = Dialect(CRMSH_TARGETS["4.4"])
+FIVE = Dialect(CRMSH_TARGETS["5"])
 
 
-def taken(text: str, dialect: Dialect = FOUR) -> Element | Refusal:
+def taken(text: str, dialect: Dialect = FOUR) -> Element | ConfigRefusal:
     statements = parse(Source("x", text.encode())).statements
     assert len(statements) == 1
-    return read(statements[0], dialect)
+    return read_statement(statements[0], dialect)
 
 
 def made(text: str, dialect: Dialect = FOUR) -> Element:
@@ -26,9 +26,9 @@ def made(text: str, dialect: Dialect = FOUR) -> Element:
     return found
 
 
-def refused(text: str, dialect: Dialect = FOUR) -> Refusal:
+def refused(text: str, dialect: Dialect = FOUR) -> ConfigRefusal:
     found = taken(text, dialect)
-    assert isinstance(found, Refusal), found
+    assert isinstance(found, ConfigRefusal), found
     return found
 
 

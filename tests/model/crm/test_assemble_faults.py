@@ -83,13 +83,13 @@ class TestMissingMembers:
     def test_a_statement_that_could_not_be_read_is_not_missed(self) -> None:
         from hadoctor.model.crm.load import assemble
         from hadoctor.model.crm.objects import Dialect
-        from hadoctor.model.crm.reading import read
+        from hadoctor.model.crm.reading import read_statement
         from hadoctor.source import Source
         from hadoctor.syntax.crm import parse
         from hadoctor.syntax.element import Element
 
         source = Source("x", b"group g p\norder o inf: p q\n")
-        loose = [read(s, Dialect()) for s in parse(source).statements]
+        loose = [read_statement(s, Dialect()) for s in parse(source).statements]
         elements = [e for e in loose if isinstance(e, Element)]
         found = assemble(elements, source, Dialect(), unread=["p"])
         assert [r.at.text for r in found.refusals] == ["q"]

@@ -8,9 +8,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.model.crm.objects import Dialect, lists_of
-from hadoctor.model.crm.reading import KEYWORDS, faults, read
-from hadoctor.model.refusal import Refusal
+from hadoctor.model.crm.objects import Dialect, schema_values
+from hadoctor.model.crm.reading import KEYWORDS, read_statement, script_errors
+from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse
 from hadoctor.syntax.element import Element
@@ -73,13 +73,15 @@ def test_levels_without_a_target_are_for_the_nodes_that_are_known() -> None:
 
 
 def test_older_schemas_have_other_words() -> None:
-    old = FOUR._replace(lists=lists_of("1.2"))
+    old = FOUR._replace(lists=schema_values("1.2"))
     assert made("colocation c inf: a:Promoted b", old).get("rsc-role") == "Master"
     assert "requires='x'" in shown(made("primitive p Dummy op start requires=x", old))
     assert shown(made("role r read xpath:/cib", old)) == (
         "<acl_role id='r'><read xpath='/cib'/></acl_role>"
     )
-    assert lists_of("3.9") == lists_of("4.0") == lists_of("nonsense") == Dialect().lists
+    assert (
+        schema_values("3.9") == schema_values("4.0") == schema_values("nonsense") == Dialect().lists
+    )
 
 
 TYPED = FOUR._replace(session=True)
@@ -126,8 +128,8 @@ def test_every_statement_gives_an_element_or_a_refusal_in_its_place(
     source = Source("x", text.encode())
     for dialect in (FOUR, FIVE, TYPED, TYPED_5):
         for statement in parse(source).statements:
-            found = read(statement, dialect)
-            if isinstance(found, Refusal):
+            found = read_statement(statement, dialect)
+            if isinstance(found, ConfigRefusal):
                 assert 0 <= found.at.start < found.at.end <= len(source.data)
                 continue
             for element in found.walk():
@@ -138,4 +140,4 @@ def test_every_statement_gives_an_element_or_a_refusal_in_its_place(
 
 def test_a_text_that_is_not_utf8_is_refused_as_a_whole() -> None:
     script = parse(Source("x", b"node a\xe9"))
-    assert [refusal.at.start for refusal in faults(script)] == [6]
+    assert [refusal.at.start for refusal in script_errors(script)] == [6]

@@ -6,13 +6,13 @@ import pytest
 
 from hadoctor.collect.inputs import embedded
 from hadoctor.model.crm.dump import dump
-from hadoctor.model.crm.load import Loaded, load
+from hadoctor.model.crm.load import LoadedCrm, load
 from hadoctor.source import Source
 from hadoctor.syntax.derived import origin
 from hadoctor.target import DEFAULTS
 
 
-def loaded(text: str) -> Loaded:
+def loaded(text: str) -> LoadedCrm:
     source = Source("x.crm", text.encode())
     return load(next((part.source for part in embedded.parts(source)), source))
 

@@ -10,7 +10,13 @@ from types import TracebackType
 from typing import Any, NamedTuple
 
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.firewall.packets import Cast, Direction, Packet, State, port
+from hadoctor.model.firewall.packets import (
+    ConnectionState,
+    DestinationKind,
+    Direction,
+    Packet,
+    single_port,
+)
 
 from .available import PATH
 from .driver import GROUP, NODE, PEERS
@@ -31,17 +37,17 @@ class Sent(NamedTuple):
 
     def packet(self) -> Packet:
         """The packet in the form of the model."""
-        cast = {GROUP: Cast.MULTICAST, "255.255.255.255": Cast.BROADCAST}
+        cast = {GROUP: DestinationKind.MULTICAST, "255.255.255.255": DestinationKind.BROADCAST}
         return Packet(
             Direction.IN if self.incoming else Direction.OUT,
             "udp",
             literal(self.source),
             literal(self.destination),
-            port(self.source_port),
-            port(self.destination_port),
+            single_port(self.source_port),
+            single_port(self.destination_port),
             INTERFACE,
-            State.ESTABLISHED if self.established else State.NEW,
-            cast.get(self.destination, Cast.UNICAST),
+            ConnectionState.ESTABLISHED if self.established else ConnectionState.NEW,
+            cast.get(self.destination, DestinationKind.UNICAST),
             self.source not in (PEERS[4][2], PEERS[6][2]) if self.incoming else None,
         )
 

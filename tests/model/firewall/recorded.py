@@ -5,8 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 
 from hadoctor.model.firewall import iptables, nft
-from hadoctor.model.firewall.packets import EPHEMERAL, Cast, Direction, Packet, port
-from hadoctor.model.firewall.ruleset import RuleSet, combined
+from hadoctor.model.firewall.packets import (
+    EPHEMERAL,
+    DestinationKind,
+    Direction,
+    Packet,
+    single_port,
+)
+from hadoctor.model.firewall.ruleset import RuleSet, combine_rulesets
 
 from .lab import literal
 
@@ -15,7 +21,7 @@ FOLDER = Path(__file__).parents[3] / "fixtures" / "firewall"
 
 def recorded(*names: str) -> RuleSet:
     """The rules in these files, as one node would have them."""
-    return combined(*map(_read, names))
+    return combine_rulesets(*map(_read, names))
 
 
 def text(name: str) -> str:
@@ -35,8 +41,8 @@ def incoming(peer: str = "10.0.0.2", to: int = 5405, *, node: str = "10.0.0.1") 
         "udp",
         literal(peer),
         literal(node),
-        port(to),
-        port(to),
+        single_port(to),
+        single_port(to),
         "eth1",
         returns=True,
         replies=True,
@@ -51,6 +57,9 @@ KNET6 = incoming("fd00::2", node="fd00::1")
 JOIN = KNET._replace(source_port=EPHEMERAL, replies=False)
 """A message of udpu."""
 GROUP = KNET._replace(
-    destination=literal("239.192.1.1"), source_port=port(5404), cast=Cast.MULTICAST, replies=False
+    destination=literal("239.192.1.1"),
+    source_port=single_port(5404),
+    cast=DestinationKind.MULTICAST,
+    replies=False,
 )
 """A message of udp."""

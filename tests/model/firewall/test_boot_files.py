@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.distributions import BOOT_FILES
-from hadoctor.model.firewall.managers import names
+from hadoctor.model.firewall.managers import mentions_path
 
 
 @pytest.mark.parametrize(
@@ -22,5 +22,5 @@ from hadoctor.model.firewall.managers import names
     ],
 )
 def test_the_file_of_the_service(start: str, path: str | None) -> None:
-    found = [one.path for one in BOOT_FILES if names(start, one.path)]
+    found = [one.path for one in BOOT_FILES if mentions_path(start, one.path)]
     assert found == ([path] if path else [])

@@ -10,7 +10,7 @@ from hadoctor.facts.subject import Subject
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.iptables import read
-from hadoctor.model.firewall.obstacles import Standing
+from hadoctor.model.firewall.obstacles import Passage
 from hadoctor.model.firewall.packets import Host
 from hadoctor.target import DEFAULTS
 
@@ -50,7 +50,7 @@ def missed(transport: str, *rules: str, policy: str = "DROP") -> list[tuple[str,
     own = {a: f"eth{n}" for n, a in enumerate(addresses) if isinstance(a, Literal)}
     found = list(misses(read("\n".join(lines), 4), corosync, Host(corosync.nodes[0], own)))
     luck = transport == "knet" and REPLIES in rules
-    assert all(m.standing is (Standing.LUCK if luck else Standing.SHUT) for m in found)
+    assert all(m.standing is (Passage.ONLY_AS_REPLY if luck else Passage.BLOCKED) for m in found)
     return [(m.wanted, m.opened, m.same_protocol) for m in found]
 
 

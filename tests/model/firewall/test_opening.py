@@ -9,16 +9,16 @@ import pytest
 
 from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.managers import (
-    Keeper,
-    Opening,
-    gates,
-    obstacles,
-    opening,
+    AcceptRule,
+    Manager,
+    accept_rules,
+    blocking_chains,
+    group_flows,
+    parse_zones,
     zone_of,
-    zones,
 )
-from hadoctor.model.firewall.packets import Direction, Packet, port
-from hadoctor.model.firewall.ruleset import RuleSet, combined
+from hadoctor.model.firewall.packets import Direction, Packet, single_port
+from hadoctor.model.firewall.ruleset import RuleSet, combine_rulesets
 
 from . import available
 from .lab import Lab, Sent, literal
@@ -27,14 +27,19 @@ from .recorded import JOIN, KNET, KNET6, incoming, recorded, text
 UFW = ("ufw-closed.txt", "ufw6-closed.txt")
 
 
-def steps(rules: RuleSet, *packets: Packet) -> list[Opening]:
+def steps(rules: RuleSet, *packets: Packet) -> list[AcceptRule]:
     """All commands that open the rules for these packets."""
-    places = list(dict.fromkeys(p for packet in packets for p, _ in obstacles(rules, packet)))
-    return [step for gate in gates(packets) for place in places for step in opening(place, gate)]
+    places = list(dict.fromkeys(p for packet in packets for p, _ in blocking_chains(rules, packet)))
+    return [
+        step
+        for gate in group_flows(packets)
+        for place in places
+        for step in accept_rules(place, gate)
+    ]
 
 
 def test_zones_of_firewalld() -> None:
-    known = zones(text("firewalld-zones.txt"), "public")
+    known = parse_zones(text("firewalld-zones.txt"), "public")
     assert len(known) == 9
     of_eth1 = zone_of(known, "eth1", literal("10.0.0.2"))
     assert of_eth1 is not None
@@ -52,7 +57,7 @@ def test_zones_of_firewalld() -> None:
 
 
 def test_gates_join_ports() -> None:
-    found = gates([incoming(to=5405), incoming(to=5407), incoming(to=5406), KNET6])
+    found = group_flows([incoming(to=5405), incoming(to=5407), incoming(to=5406), KNET6])
     assert [(str(g.peer), g.low, g.high) for g in found] == [
         ("10.0.0.2", 5405, 5407),
         ("fd00::2", 5405, 5405),
@@ -67,7 +72,7 @@ def test_ufw() -> None:
     assert " ".join(step.undo) == (
         "ufw delete allow in on eth1 proto udp from 10.0.0.2 to any port 5405:5412"
     )
-    assert step.lasts
+    assert step.permanent
 
 
 def test_ufw_with_a_rule_that_denies() -> None:
@@ -82,7 +87,7 @@ def test_firewalld() -> None:
     assert later.do == ("firewall-cmd", "--permanent", "--zone=internal", f"--add-rich-rule={rule}")
     assert later.undo[-1] == f"--remove-rich-rule={rule}"
     assert now.do == ("firewall-cmd", "--zone=internal", f"--add-rich-rule={rule}")
-    assert (later.lasts, now.lasts) == (True, False)
+    assert (later.permanent, now.permanent) == (True, False)
 
 
 @pytest.mark.parametrize(("interface", "zone"), [("eth0", "public"), ("eth1", "ring")])
@@ -94,16 +99,16 @@ def test_firewalld_2(name, interface, zone) -> None:
 
 
 def test_firewalld_2_3_with_iptables_is_asked_for_the_zone() -> None:
-    ((place, _), *_) = obstacles(recorded("firewalld-2.3-iptables.txt"), KNET)
-    assert place.keeper == Keeper("firewalld")
+    ((place, _), *_) = blocking_chains(recorded("firewalld-2.3-iptables.txt"), KNET)
+    assert place.keeper == Manager("firewalld")
 
 
 def test_before_the_zones_nothing_helps() -> None:
     away = KNET6._replace(returns=False)
     rules = recorded("firewalld-closed.json")
-    ((place, _), *_) = obstacles(rules, away)
-    assert place.keeper.hopeless
-    assert opening(place, gates([away])[0]) == ()
+    ((place, _), *_) = blocking_chains(rules, away)
+    assert place.keeper.why_impossible
+    assert accept_rules(place, group_flows([away])[0]) == ()
 
 
 def test_iptables() -> None:
@@ -113,7 +118,7 @@ def test_iptables() -> None:
         " -m comment --comment hadoctor -j ACCEPT"
     )
     assert " ".join(step.undo) == " ".join(step.do).replace("-I", "-D")
-    assert not step.lasts
+    assert not step.permanent
 
 
 def test_nft() -> None:
@@ -128,12 +133,12 @@ def test_nft() -> None:
 def test_the_same_rule_in_both_kinds_of_iptables() -> None:
     shown = text("iptables-legacy.txt")
     nft_kind = iptables.read(shown.replace("v1.8.9", "v1.8.9 (nf_tables)"), 4)
-    both = combined(nft_kind, iptables.read(shown, 4))
+    both = combine_rulesets(nft_kind, iptables.read(shown, 4))
     assert [step.do[0] for step in steps(both, KNET)] == ["iptables", "iptables-legacy"]
 
 
 def test_every_chain_that_blocks_is_opened() -> None:
-    both = combined(recorded("nft-only-ssh.json"), recorded("iptables-legacy.txt"))
+    both = combine_rulesets(recorded("nft-only-ssh.json"), recorded("iptables-legacy.txt"))
     assert [step.do[0] for step in steps(both, KNET)] == ["nft", "iptables-legacy"]
 
 
@@ -194,14 +199,14 @@ def test_the_kernel_opens_for_the_peer_alone(tool: str, sent: Sent, lab: Lab) ->
 def read(shown: tuple[str, ...]) -> RuleSet:
     if len(shown) == 1:
         return nft.read(shown[0])
-    return combined(iptables.read(shown[0], 4), iptables.read(shown[1], 6))
+    return combine_rulesets(iptables.read(shown[0], 4), iptables.read(shown[1], 6))
 
 
 def test_what_goes_out() -> None:
     rules = iptables.read(
         "# Generated by iptables-save v1.8.9 (nf_tables)\n*filter\n:OUTPUT DROP [0:0]\nCOMMIT\n", 4
     )
-    out = KNET._replace(direction=Direction.OUT, source_port=port(5405), returns=None)
+    out = KNET._replace(direction=Direction.OUT, source_port=single_port(5405), returns=None)
     (step,) = steps(rules, out)
     assert " ".join(step.do).startswith(
         "iptables -w -t filter -I OUTPUT -d 10.0.0.1 -o eth1 -p udp"

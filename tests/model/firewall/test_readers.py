@@ -8,7 +8,7 @@ import pytest
 
 from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, Undecided, verdict
-from hadoctor.model.firewall.ruleset import RuleSet, combined
+from hadoctor.model.firewall.ruleset import RuleSet, combine_rulesets
 from tests.patience import ends
 
 from .recorded import JOIN, KNET, KNET6, recorded, text
@@ -97,14 +97,14 @@ def test_addresses_types_of_ip6tables() -> None:
 def test_who_shows_a_table_best() -> None:
     both = recorded("iptables-nft.json", "iptables-nft.txt")
     assert [(t.label, t.tool) for t in both.tables] == [("ip filter", "iptables")]
-    legacy = combined(both, recorded("iptables-legacy.txt"))
+    legacy = combine_rulesets(both, recorded("iptables-legacy.txt"))
     assert [t.tool for t in legacy.tables] == ["iptables", "iptables-legacy", "iptables-legacy"]
 
 
 def test_what_is_hidden_leaves_a_doubt() -> None:
     hidden = iptables.read("# Table `filter' is incompatible, use 'nft' tool.\n", 4)
     assert isinstance(verdict(hidden, KNET), Undecided)
-    seen = combined(hidden, nft.read(text("nft-only-ssh.json")))
+    seen = combine_rulesets(hidden, nft.read(text("nft-only-ssh.json")))
     assert not seen.doubts
     half = rules("-A INPUT -j ACCEPT", "COMMIT", "*nat", ":PREROUTING ACCEPT [0:0]")
     assert not half.doubts

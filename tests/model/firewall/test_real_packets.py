@@ -13,7 +13,7 @@ import pytest
 from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, untracked, verdict
 from hadoctor.model.firewall.packets import reverse
-from hadoctor.model.firewall.ruleset import RuleSet, combined
+from hadoctor.model.firewall.ruleset import RuleSet, combine_rulesets
 from tests.extent import EXPLORE, rounds
 
 from . import available, drawn_iptables, drawn_nft
@@ -105,7 +105,7 @@ def iptables_case(kind: str, seed: int) -> Case:
     return Case(
         [([f"{tool}-restore"], drawn_iptables.ruleset(dice, f)) for f, tool in tools.items()],
         [*([f"{tool}-save"] for tool in tools.values()), NFT],
-        lambda shown: combined(
+        lambda shown: combine_rulesets(
             nft.read(shown[2]), iptables.read(shown[0], 4), iptables.read(shown[1], 6)
         ),
     )

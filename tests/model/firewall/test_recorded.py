@@ -7,7 +7,7 @@ import re
 import pytest
 
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, Undecided, verdict
-from hadoctor.model.firewall.obstacles import judge, strangers
+from hadoctor.model.firewall.obstacles import accepted_from_anywhere, judge
 from hadoctor.model.firewall.packets import Packet
 
 from .recorded import GROUP, JOIN, KNET, KNET6, KNET_OUT, incoming, recorded, text
@@ -87,12 +87,12 @@ def test_the_doubt_is_named() -> None:
 
 
 def test_strangers() -> None:
-    opened = list(strangers(recorded("firewalld-service.json"), [JOIN]))
+    opened = list(accepted_from_anywhere(recorded("firewalld-service.json"), [JOIN]))
     assert [allowed.rule.text for _, allowed in opened if allowed.rule] == [
         "udp dport 5405-5412 accept"
     ]
-    assert not list(strangers(recorded("firewalld-open.json"), [JOIN, GROUP]))
-    assert not list(strangers(recorded("nft-peers.json"), [JOIN, GROUP]))
+    assert not list(accepted_from_anywhere(recorded("firewalld-open.json"), [JOIN, GROUP]))
+    assert not list(accepted_from_anywhere(recorded("nft-peers.json"), [JOIN, GROUP]))
 
 
 @pytest.mark.parametrize("name", ["nft-peers", "nft-maps"])

@@ -8,19 +8,19 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.obstacles import Standing, judge
+from hadoctor.model.firewall.obstacles import Passage, judge
 from hadoctor.model.firewall.packets import (
     BOOTH,
     PCSD,
     REMOTE,
     REMOTE_NODE,
-    Cast,
+    ConnectionState,
+    DestinationKind,
     Direction,
     Host,
-    State,
-    first_link,
+    first_link_connections,
     packets,
-    qnetd,
+    qnetd_packets,
     reverse,
     service_packets,
 )
@@ -120,11 +120,11 @@ def test_udpu() -> None:
 @pytest.mark.parametrize(
     ("key", "group", "cast"),
     [
-        ("mcastaddr: 239.1.1.1", "239.1.1.1", Cast.MULTICAST),
-        ("broadcast: yes", "255.255.255.255", Cast.BROADCAST),
+        ("mcastaddr: 239.1.1.1", "239.1.1.1", DestinationKind.MULTICAST),
+        ("broadcast: yes", "255.255.255.255", DestinationKind.BROADCAST),
     ],
 )
-def test_udp(key: str, group: str, cast: Cast) -> None:
+def test_udp(key: str, group: str, cast: DestinationKind) -> None:
     interface = (
         f"    transport: udp\n    interface {{\n        ringnumber: 0\n        {key}\n    }}"
     )
@@ -138,7 +138,7 @@ def test_udp(key: str, group: str, cast: Cast) -> None:
 
 def test_services() -> None:
     config = corosync(nodes=NODES)
-    peers = first_link(config, host(config))
+    peers = first_link_connections(config, host(config))
     assert [(e.label, str(e.peer)) for e in peers] == [("b", "10.0.0.2"), ("c", "10.0.0.3")]
     assert len(list(service_packets(PCSD, peers))) == 4
     assert [p.direction for p in service_packets(REMOTE, peers[:1])] == [Direction.OUT]
@@ -150,23 +150,23 @@ def test_the_host_of_the_quorum_device() -> None:
     device = "\nquorum {\n    provider: corosync_votequorum\n    device {\n        model: net\n"
     device += "        net {\n            host: qnetd\n            algorithm: ffsplit\n        }\n    }\n}\n"
     config = corosync(more=device)
-    assert [str(p) for p in qnetd(config, host(config, qnetd="10.9.9.9"))] == [
+    assert [str(p) for p in qnetd_packets(config, host(config, qnetd="10.9.9.9"))] == [
         "tcp 10.0.0.1 to 10.9.9.9:5403 out on eth1"
     ]
-    assert qnetd(config, host(config)) == ()
-    assert qnetd(corosync(), host(corosync())) == ()
+    assert qnetd_packets(config, host(config)) == ()
+    assert qnetd_packets(corosync(), host(corosync())) == ()
 
 
 def test_there_and_back() -> None:
     assert reverse(reverse(KNET)) == KNET
-    assert reverse(KNET._replace(state=State.ESTABLISHED)).state is State.NEW
+    assert reverse(KNET._replace(state=ConnectionState.ESTABLISHED)).state is ConnectionState.NEW
 
 
 @pytest.mark.parametrize(
     ("transport", "standing"),
-    [("knet", {Standing.LUCK}), ("udpu", {Standing.SHUT}), ("udp", {Standing.SHUT})],
+    [("knet", {Passage.ONLY_AS_REPLY}), ("udpu", {Passage.BLOCKED}), ("udp", {Passage.BLOCKED})],
 )
-def test_default_deny(transport: str, standing: set[Standing]) -> None:
+def test_default_deny(transport: str, standing: set[Passage]) -> None:
     """As on real clusters: knet continues under a ruleset without a rule for it, udp and udpu do
     not."""
     config = corosync(f"    transport: {transport}\n    cluster_name: x")
@@ -186,7 +186,7 @@ def test_what_a_node_sends_to_itself(transport: str, some: bool) -> None:
     assert {p.direction for p in own} == (set(Direction) if some else set())
     assert {(p.interface, str(p.source)) for p in own} <= {("lo", "10.0.0.1")}
     # The tools of all distributions accept everything on the loopback interface.
-    assert all(judge(recorded("ufw-closed.txt"), p).standing is Standing.OPEN for p in own)
+    assert all(judge(recorded("ufw-closed.txt"), p).standing is Passage.OPEN for p in own)
     shut = iptables.read("*filter\n:INPUT DROP [0:0]\n:OUTPUT ACCEPT [0:0]\nCOMMIT\n", 4)
-    dropped = {p.direction for p in own if judge(shut, p).standing is Standing.SHUT}
+    dropped = {p.direction for p in own if judge(shut, p).standing is Passage.BLOCKED}
     assert dropped == ({Direction.IN} if some else set())

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.model.firewall.ruleset import network
+from hadoctor.model.firewall.ruleset import parse_network
 
 
 @st.composite
@@ -22,12 +22,12 @@ def networks(draw: st.DrawFn) -> IPv4Network | IPv6Network:
 def test_a_network(one: IPv4Network | IPv6Network) -> None:
     span = int(one.network_address), int(one.broadcast_address)
     for length in (one.prefixlen, str(one.prefixlen), str(one.netmask)):
-        assert network(str(one.network_address), length, one.version) == span
-        assert network(str(one.broadcast_address), length, one.version) == span
+        assert parse_network(str(one.network_address), length, one.version) == span
+        assert parse_network(str(one.broadcast_address), length, one.version) == span
 
 
 @pytest.mark.parametrize(
     "length", ["0.0.0.255", "255.0.255.0", "", "x", 33, -1, "33", True, None, [24], "ffff::"]
 )
 def test_nonsense_is_no_length(length: object) -> None:
-    assert network("10.0.0.0", length, 4) is None
+    assert parse_network("10.0.0.0", length, 4) is None

@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from typing import NamedTuple
 from xml.sax.saxutils import quoteattr
 
-from hadoctor.target import PACEMAKERS, Target
+from hadoctor.target import PACEMAKER_TARGETS, Target
 
 
 class Simulated(NamedTuple):
@@ -31,7 +31,9 @@ def pacemaker() -> Target | None:
     shown = subprocess.run(["crm_simulate", "--version"], capture_output=True, text=True).stdout
     found = re.search(r"Pacemaker (\d+(?:\.\d+)*)", shown)
     release = tuple(map(int, found[1].split("."))) if found else ()
-    return next((target for target in PACEMAKERS.values() if target.release == release), None)
+    return next(
+        (target for target in PACEMAKER_TARGETS.values() if target.release == release), None
+    )
 
 
 def simulate(

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from hadoctor.edit import apply
 from hadoctor.finding import Edit
-from hadoctor.model.pacemaker.edits import New, add_default, add_operations, give_timeouts
-from hadoctor.model.pacemaker.timing import allowed
+from hadoctor.model.pacemaker.edits import NewOperation, add_default, add_operations, set_timeouts
+from hadoctor.model.pacemaker.timing import action_timeouts
 from tests.model.pacemaker.read import pacemaker
 
-MONITOR = New("monitor", "10s", "20s")
+MONITOR = NewOperation("monitor", "10s", "20s")
 CRM = "primitive web apache \\\n\tparams port=80 \\\n\top start timeout=40s interval=0 \\\n\tmeta a=b\n"
 XML = """<configuration><crm_config/><nodes/><resources>
   <primitive id="web" class="ocf" provider="heartbeat" type="apache">
@@ -38,7 +38,7 @@ def test_an_operation_in_xml() -> None:
     (op,) = pacemaker(after).resources["web"].operations
     assert (op.name, op.interval, op.get("timeout")) == ("monitor", "10s", "20s")
     again = pacemaker(after)
-    more = add_operations(again.resources["web"].element, New("stop", "0", "60s"))
+    more = add_operations(again.resources["web"].element, NewOperation("stop", "0", "60s"))
     assert len(pacemaker(_after(after, more)).resources["web"].operations) == 2
 
 
@@ -50,8 +50,8 @@ def test_no_operation_where_others_are_referred_to() -> None:
 
 def test_timeouts() -> None:
     found = pacemaker(CRM)
-    wanted = [(a, "99s") for a in allowed(found, found.resources["web"])]
-    after = _after(CRM, *give_timeouts(wanted))
+    wanted = [(a, "99s") for a in action_timeouts(found, found.resources["web"])]
+    after = _after(CRM, *set_timeouts(wanted))
     assert after.count("99s") == 2
     assert "start timeout=99s interval=0 op stop interval=0 timeout=99s" in after
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.model.pacemaker import agents
-from hadoctor.model.pacemaker.agents import agent, names, near, ocf_providers
+from hadoctor.model.pacemaker.agents import agent, names, ocf_providers, suggest_agent
 from tests.agents import lines, metadata, package
 
 DATA = Path(agents.__file__).parent / "metadata"
@@ -94,7 +94,7 @@ def test_releases_are_merged() -> None:
 
 def test_copies() -> None:
     shipped, own = agent("ocf", "heartbeat", "SAPHana"), agent("ocf", "acme", "IPaddr2")
-    assert (shipped.original, shipped.presumed, shipped.promotable) == (
+    assert (shipped.original, shipped.is_presumed_copy, shipped.promotable) == (
         "ocf:suse:SAPHana",
         False,
         True,
@@ -113,13 +113,13 @@ def test_providers() -> None:
 
 
 def test_misspelt() -> None:
-    assert near("ocf", "heartbeat", "ipaddr2") == "ocf:heartbeat:IPaddr2"
-    assert near("ocf", "heartbeat", "Filesytem") == "ocf:heartbeat:Filesystem"
-    assert near("ocf", "heartbeat", "ping") == "ocf:pacemaker:ping"
-    assert near("ocf", "pacemaker", "dummy") == "ocf:pacemaker:Dummy"
-    assert near("stonith", "", "fence_impilan") == "stonith:fence_ipmilan"
-    assert near("stonith", "", "external/homemade") is None
-    assert near("systemd", "", "nginx") is None
+    assert suggest_agent("ocf", "heartbeat", "ipaddr2") == "ocf:heartbeat:IPaddr2"
+    assert suggest_agent("ocf", "heartbeat", "Filesytem") == "ocf:heartbeat:Filesystem"
+    assert suggest_agent("ocf", "heartbeat", "ping") == "ocf:pacemaker:ping"
+    assert suggest_agent("ocf", "pacemaker", "dummy") == "ocf:pacemaker:Dummy"
+    assert suggest_agent("stonith", "", "fence_impilan") == "stonith:fence_ipmilan"
+    assert suggest_agent("stonith", "", "external/homemade") is None
+    assert suggest_agent("systemd", "", "nginx") is None
 
 
 def test_every_agent_can_be_read() -> None:
@@ -143,13 +143,13 @@ def test_the_tables_are_small_and_hold_no_prose() -> None:
 
 
 def test_the_packages_are_named() -> None:
-    known = {agents.MADE_FROM} | {
+    known = {agents.SOURCE_PACKAGES} | {
         line.removeprefix("from\t")
         for path in DATA.glob("*.tsv")
         for line in path.read_text(encoding="utf-8").splitlines()
         if line.startswith("from\t")
     }
-    for part in agents.MADE_FROM.split(" and ")[0].split(", "):
+    for part in agents.SOURCE_PACKAGES.split(" and ")[0].split(", "):
         assert part in known
 
 

@@ -112,7 +112,7 @@ def test_crm_text_gets_more() -> None:
 def test_what_cannot_be_edited() -> None:
     twice = read("property x=1 y=2 x=3\n").properties.get("x")
     assert twice
-    assert edits.twice(twice)
+    assert edits.is_repeated_name(twice)
     assert edits.remove_pair(twice) is None
     made = edits.fix("do it", None)
     assert made.applicability is Applicability.GUIDED

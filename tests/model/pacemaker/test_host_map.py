@@ -4,7 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.pacemaker.fencing import delays, host_list, host_map, misjoined
+from hadoctor.model.pacemaker.fencing import (
+    commas_between_pairs,
+    parse_delay_base,
+    parse_host_list,
+    parse_host_map,
+)
 
 
 @pytest.mark.parametrize(
@@ -23,15 +28,15 @@ from hadoctor.model.pacemaker.fencing import delays, host_list, host_map, misjoi
     ],
 )
 def test_host_map(text: str, entries: list[tuple[str, str]], lost: tuple[str, ...]) -> None:
-    found = host_map(text)
+    found = parse_host_map(text)
     assert [tuple(entry) for entry in found.entries] == entries
     assert found.lost == lost
 
 
 def test_host_list() -> None:
-    assert host_list("a,b; c\td on OFF") == ("a", "b", "c", "d")
-    assert host_list("a:1;b:2") == ("a", "b")
-    assert host_list("") == ()
+    assert parse_host_list("a,b; c\td on OFF") == ("a", "b", "c", "d")
+    assert parse_host_list("a:1;b:2") == ("a", "b")
+    assert parse_host_list("") == ()
 
 
 @pytest.mark.parametrize(
@@ -44,13 +49,13 @@ def test_host_list() -> None:
     ],
 )
 def test_misjoined(text: str, fixed: str) -> None:
-    for start, end in reversed(list(misjoined(text))):
+    for start, end in reversed(list(commas_between_pairs(text))):
         text = text[:start] + ";" + text[end:]
     assert text == fixed
 
 
 def test_delays() -> None:
-    assert delays("5s").times == (("", "5s"),)
-    assert delays("a:5s;b:0s").times == (("a", "5s"), ("b", "0s"))
-    assert delays("a=5s;b=0s").broken == ("a=5s", "b=0s")
-    assert delays("a:5s,b:0s").broken
+    assert parse_delay_base("5s").times == (("", "5s"),)
+    assert parse_delay_base("a:5s;b:0s").times == (("a", "5s"), ("b", "0s"))
+    assert parse_delay_base("a=5s;b=0s").broken == ("a=5s", "b=0s")
+    assert parse_delay_base("a:5s,b:0s").broken

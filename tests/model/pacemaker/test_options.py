@@ -9,34 +9,34 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.model.pacemaker.option import Option, Place, Type
+from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.options import (
     OPTIONS,
-    elsewhere,
-    instead,
     names,
-    near,
     option,
-    rows,
+    places_with_option,
+    replacement_for,
+    rows_of_all_releases,
     spellings,
+    suggest_option,
 )
-from hadoctor.model.pacemaker.options.resource import INSTEAD
-from hadoctor.target import PACEMAKERS, Target, release
+from hadoctor.model.pacemaker.options.resource import REPLACEMENTS
+from hadoctor.target import PACEMAKER_TARGETS, Target, release
 from tests.model.pacemaker.simulated import pacemaker
 
-OLD, NEW = PACEMAKERS["2.1"], PACEMAKERS["3.0"]
+OLD, NEW = PACEMAKER_TARGETS["2.1"], PACEMAKER_TARGETS["3.0"]
 DAEMONS = Path("/usr/lib/pacemaker")
 TYPES = {
-    "boolean": {Type.BOOLEAN},
-    "integer": {Type.INTEGER, Type.POSITIVE, Type.SCORE},
-    "time": {Type.INTERVAL, Type.TIMEOUT, Type.SIGNED_TIMEOUT},
-    "percentage": {Type.PERCENTAGE},
-    "select": {Type.WORD},
-    "string": {Type.TEXT, Type.WORD},
+    "boolean": {OptionType.BOOLEAN},
+    "integer": {OptionType.INTEGER, OptionType.POSITIVE, OptionType.SCORE},
+    "time": {OptionType.INTERVAL, OptionType.TIMEOUT, OptionType.SIGNED_TIMEOUT},
+    "percentage": {OptionType.PERCENTAGE},
+    "select": {OptionType.WORD},
+    "string": {OptionType.TEXT, OptionType.WORD},
 }
 
 
-def named(place: Place, name: str, target: Target) -> Option:
+def named(place: Place, name: str, target: Target) -> PacemakerOption:
     found = option(place, name, target)
     assert found is not None, name
     return found
@@ -45,10 +45,10 @@ def named(place: Place, name: str, target: Target) -> Option:
 def test_a_row_for_each_release() -> None:
     for one, two in combinations(OPTIONS, 2):
         if (one.place, one.name) == (two.place, two.name):
-            for target in PACEMAKERS.values():
+            for target in PACEMAKER_TARGETS.values():
                 assert not (one.known_to(target) and two.known_to(target)), one.path
     for row in OPTIONS:
-        if row.type is Type.WORD:
+        if row.type is OptionType.WORD:
             assert row.words, row.path
         assert row.meaning, row.path
         assert not row.meaning.endswith("."), row.path
@@ -59,7 +59,7 @@ def test_renamed() -> None:
     assert named(Place.PROPERTY, "stonith-enabled", NEW).name == "fencing-enabled"
     assert named(Place.PROPERTY, "stonith-enabled", NEW).legacy_warns
     assert option(Place.PROPERTY, "fencing-enabled", OLD) is None
-    assert rows(Place.PROPERTY, "fencing-enabled")
+    assert rows_of_all_releases(Place.PROPERTY, "fencing-enabled")
     assert named(Place.PROPERTY, "crmd-transition-delay", OLD).name == "transition-delay"
     assert option(Place.PROPERTY, "crmd-transition-delay", NEW) is None
     assert named(Place.CLONE, "master-max", OLD).name == "promoted-max"
@@ -68,12 +68,12 @@ def test_renamed() -> None:
 
 
 def test_misspelt() -> None:
-    assert near(Place.PROPERTY, "stonith_enabled") == "stonith-enabled"
-    assert near(Place.PROPERTY, "stonith_enabled", NEW) == "fencing-enabled"
-    assert near(Place.RESOURCE, "Target-Role") == "target-role"
-    assert near(Place.RESOURCE, "migration-treshold") == "migration-threshold"
-    assert near(Place.RESOURCE, "ip") is None
-    assert elsewhere("timeout") == (Place.OPERATION,)
+    assert suggest_option(Place.PROPERTY, "stonith_enabled") == "stonith-enabled"
+    assert suggest_option(Place.PROPERTY, "stonith_enabled", NEW) == "fencing-enabled"
+    assert suggest_option(Place.RESOURCE, "Target-Role") == "target-role"
+    assert suggest_option(Place.RESOURCE, "migration-treshold") == "migration-threshold"
+    assert suggest_option(Place.RESOURCE, "ip") is None
+    assert places_with_option("timeout") == (Place.OPERATION,)
 
 
 def test_places() -> None:
@@ -81,19 +81,19 @@ def test_places() -> None:
     assert option(Place.RESOURCE, "clone-max") is None
     assert named(Place.NODE, "#health-cpu", OLD).name == "#health"
     assert "clone-max" in names(Place.CLONE)
-    assert instead(Place.PROPERTY, "default-resource-stickiness")
+    assert replacement_for(Place.PROPERTY, "default-resource-stickiness")
 
 
-@pytest.mark.parametrize("target", PACEMAKERS.values(), ids=PACEMAKERS)
+@pytest.mark.parametrize("target", PACEMAKER_TARGETS.values(), ids=PACEMAKER_TARGETS)
 def test_defaults_can_be_read(target: Target) -> None:
     for row in OPTIONS:
         if row.known_to(target) and row.default and " " not in row.default:
             assert row.reads(row.default, target) or row.default == "port", row.path
 
 
-@pytest.mark.parametrize("target", PACEMAKERS.values(), ids=PACEMAKERS)
+@pytest.mark.parametrize("target", PACEMAKER_TARGETS.values(), ids=PACEMAKER_TARGETS)
 def test_a_retired_name_is_not_known(target: Target) -> None:
-    for place, name in INSTEAD:
+    for place, name in REPLACEMENTS:
         assert option(place, name, target) is None, name
 
 
@@ -148,7 +148,7 @@ def test_as_the_daemons_say(daemon: str) -> None:
 def test_spellings(name: str, number: str, read: tuple[str, ...]) -> None:
     target = Target(number, release(number))
     assert spellings(name, target) == read
-    older = {new: old for (_, old), new in INSTEAD.items()}
+    older = {new: old for (_, old), new in REPLACEMENTS.items()}
     translated = spellings(name, target, translated=True)
     assert translated[: len(read)] == read
     assert set(translated[len(read) :]) == {older[one] for one in read if one in older}

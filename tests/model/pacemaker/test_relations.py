@@ -7,7 +7,7 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import Graphs, before, depends
+from hadoctor.model.pacemaker.relations import ConstraintGraphs, is_colocated_with, starts_before
 from hadoctor.target import DEFAULTS
 
 PRIMITIVES = "".join(f"primitive {name} Dummy\n" for name in "ABCDE")
@@ -46,7 +46,7 @@ def pacemaker(text: str) -> Pacemaker:
     ],
 )
 def test_loops_of_orders(text: str, loop: str) -> None:
-    found = list(pacemaker(text).once(Graphs).in_time.cycles())
+    found = list(pacemaker(text).once(ConstraintGraphs).all_orders.cycles())
     assert {frozenset(one.resources) for one in found} == ({frozenset(loop)} if loop else set())
 
 
@@ -63,25 +63,25 @@ def test_loops_of_orders(text: str, loop: str) -> None:
     ],
 )
 def test_loops_of_colocations(text: str, loop: str) -> None:
-    found = list(pacemaker(text).once(Graphs).together.cycles())
+    found = list(pacemaker(text).once(ConstraintGraphs).together.cycles())
     assert {frozenset(one.resources) for one in found} == ({frozenset(loop)} if loop else set())
 
 
 def test_before() -> None:
     model = pacemaker(GROUP + CLONE + "order o1 M:promote G:start\norder o2 G D")
     a, c, d, e = (model.resources[name] for name in "ACDE")
-    graph = model.once(Graphs).mandatory
-    assert before(graph, c, a) is True
-    assert before(graph, c, d) is True
-    assert before(graph, d, a) is False
-    assert before(graph, e, a) is False
+    graph = model.once(ConstraintGraphs).mandatory
+    assert starts_before(graph, c, a) is True
+    assert starts_before(graph, c, d) is True
+    assert starts_before(graph, d, a) is False
+    assert starts_before(graph, e, a) is False
 
 
 def test_depends() -> None:
     model = pacemaker(GROUP + "colocation c inf: D G\ncolocation c2 inf: E C D")
     a, c, d, e = (model.resources[name] for name in "ACDE")
-    graph = model.once(Graphs).together
-    assert depends(graph, d, a) is True
-    assert depends(graph, d, c) is True
-    assert depends(graph, c, e) is True
-    assert depends(graph, e, c) is False
+    graph = model.once(ConstraintGraphs).together
+    assert is_colocated_with(graph, d, a) is True
+    assert is_colocated_with(graph, d, c) is True
+    assert is_colocated_with(graph, c, e) is True
+    assert is_colocated_with(graph, e, c) is False

@@ -5,7 +5,12 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.pacemaker import agents
-from hadoctor.model.pacemaker.agent_history import misspelt, near_parameter, required, takes
+from hadoctor.model.pacemaker.agent_history import (
+    accepts_parameter,
+    correct_agent_name,
+    required_parameters,
+    suggest_parameter,
+)
 
 
 @pytest.mark.parametrize(
@@ -23,7 +28,7 @@ from hadoctor.model.pacemaker.agent_history import misspelt, near_parameter, req
     ],
 )
 def test_slips(written: str, meant: str) -> None:
-    assert misspelt(*written.split(":")) == meant
+    assert correct_agent_name(*written.split(":")) == meant
 
 
 @pytest.mark.parametrize(
@@ -45,20 +50,20 @@ def test_slips(written: str, meant: str) -> None:
     ],
 )
 def test_what_may_be_an_agent_of_its_own(own: str) -> None:
-    assert misspelt(*own.split(":")) is None
+    assert correct_agent_name(*own.split(":")) is None
 
 
 def test_parameters_of_other_releases() -> None:
     filesystem = agents.agent("ocf", "heartbeat", "Filesystem")
     assert filesystem is not None
-    assert takes(filesystem, "term_signals")
-    assert takes(filesystem, "device")
-    assert not takes(filesystem, "devise")
-    assert near_parameter(filesystem, "devise") == "device"
-    assert near_parameter(filesystem, "fast-stop") == "fast_stop"
+    assert accepts_parameter(filesystem, "term_signals")
+    assert accepts_parameter(filesystem, "device")
+    assert not accepts_parameter(filesystem, "devise")
+    assert suggest_parameter(filesystem, "devise") == "device"
+    assert suggest_parameter(filesystem, "fast-stop") == "fast_stop"
 
 
 def test_what_only_some_releases_require() -> None:
-    assert required("ocf", "heartbeat", "exportfs") == ("clientspec", "directory")
-    assert required("ocf", "heartbeat", "IPaddr2") == ("ip",)
-    assert not required("ocf", "heartbeat", "nobody")
+    assert required_parameters("ocf", "heartbeat", "exportfs") == ("clientspec", "directory")
+    assert required_parameters("ocf", "heartbeat", "IPaddr2") == ("ip",)
+    assert not required_parameters("ocf", "heartbeat", "nobody")

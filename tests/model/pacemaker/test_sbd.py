@@ -8,7 +8,7 @@ from hadoctor.collect.inputs.files import subjects
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.subject import Subject
-from hadoctor.model.pacemaker.fencing import read
+from hadoctor.model.pacemaker.fencing import read_sbd_config
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
 
@@ -21,14 +21,14 @@ SBD_OPTS=
 
 
 def test_read() -> None:
-    sbd = read(Source("sbd", TEXT))
+    sbd = read_sbd_config(Source("sbd", TEXT))
     assert sbd.devices == ("/dev/disk/a", "/dev/disk/b")
     assert sbd.watchdog_timeout == 15_000
     assert sbd.get("SBD_OPTS") is None
     device = sbd.get("SBD_DEVICE")
     assert device is not None
     assert device.at.text == "/dev/disk/a; /dev/disk/b"
-    assert read(Source("sbd", b"")).watchdog_timeout == 5_000
+    assert read_sbd_config(Source("sbd", b"")).watchdog_timeout == 5_000
 
 
 def test_options() -> None:
@@ -41,10 +41,12 @@ def test_options() -> None:
         ("-n", "n1", False, ("/dev/a",)),
         ("-y -n other", "n1", False, ("/dev/a",)),
     ):
-        sbd = read(Source("sbd", f'SBD_DEVICE=/dev/a\nSBD_OPTS="{options}"\n'.encode()))
+        sbd = read_sbd_config(Source("sbd", f'SBD_DEVICE=/dev/a\nSBD_OPTS="{options}"\n'.encode()))
         assert (sbd.slot("N1"), sbd.clean_start, sbd.devices) == (slot, clean, devices)
     for word, clean in (("clean", True), ("always", False), ("Clean", False)):
-        assert read(Source("sbd", f"SBD_STARTMODE={word}\n".encode())).clean_start is clean
+        assert (
+            read_sbd_config(Source("sbd", f"SBD_STARTMODE={word}\n".encode())).clean_start is clean
+        )
 
 
 def test_beside(tmp_path: Path) -> None:

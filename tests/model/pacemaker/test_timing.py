@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.model.pacemaker.timing import allowed, recurring, seconds
+from hadoctor.model.pacemaker.timing import action_timeouts, format_milliseconds, recurring_monitors
 from tests.model.pacemaker.read import pacemaker
 
 
@@ -10,7 +10,7 @@ def _times(text: str, name: str) -> dict[str, tuple[int, str, int | None]]:
     found = pacemaker(text)
     return {
         a.action: (a.milliseconds, a.source, a.advised)
-        for a in allowed(found, found.resources[name])
+        for a in action_timeouts(found, found.resources[name])
     }
 
 
@@ -50,7 +50,7 @@ def test_roles_have_an_advice_of_their_own() -> None:
         "primitive s mysql op monitor interval=10s role=Master op monitor interval=9s role=Slave\n"
     )
     found = pacemaker(text)
-    assert [a.advised for a in allowed(found, found.resources["s"])][:2] == [30_000, 30_000]
+    assert [a.advised for a in action_timeouts(found, found.resources["s"])][:2] == [30_000, 30_000]
 
 
 def test_monitors_that_recur() -> None:
@@ -59,11 +59,11 @@ def test_monitors_that_recur() -> None:
         " op monitor interval=20s enabled=false\n"
     )
     found = pacemaker(text)
-    assert [size for _, size in recurring(found, found.resources["d"])] == [60_000]
+    assert [size for _, size in recurring_monitors(found, found.resources["d"])] == [60_000]
 
 
 def test_times_as_people_write_them() -> None:
-    assert [seconds(n) for n in (1500, 20_000, 3_600_000, 7_200_000)] == [
+    assert [format_milliseconds(n) for n in (1500, 20_000, 3_600_000, 7_200_000)] == [
         "1500ms",
         "20s",
         "3600s",

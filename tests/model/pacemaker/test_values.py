@@ -7,7 +7,7 @@ import random
 import pytest
 
 from hadoctor.model.pacemaker import values
-from hadoctor.target import PACEMAKERS
+from hadoctor.target import PACEMAKER_TARGETS
 from tests.model.pacemaker.simulated import pacemaker, simulate
 
 TIMES = (
@@ -42,7 +42,7 @@ BOOLEANS = (
 
 
 def test_times_by_release() -> None:
-    old, new = PACEMAKERS["2.1"], PACEMAKERS["3.0"]
+    old, new = PACEMAKER_TARGETS["2.1"], PACEMAKER_TARGETS["3.0"]
     assert values.interval("+10", old) is None
     assert values.interval("+10", new) == 10_000
     assert values.timeout("0", old) == 0
@@ -51,7 +51,7 @@ def test_times_by_release() -> None:
     assert values.interval("PT", new) is None
 
 
-@pytest.mark.parametrize("pacemaker", PACEMAKERS.values(), ids=PACEMAKERS)
+@pytest.mark.parametrize("pacemaker", PACEMAKER_TARGETS.values(), ids=PACEMAKER_TARGETS)
 def test_percentages(pacemaker: object) -> None:
     assert values.percentage("80%") == 80
     assert values.percentage("80") is None
@@ -60,7 +60,7 @@ def test_percentages(pacemaker: object) -> None:
 
 def test_hostile_values_take_no_time() -> None:
     for text in ("9" * 1_000_000, " " * 1_000_000, "P" + "1D" * 100_000, "." * 1_000_000):
-        for target in PACEMAKERS.values():
+        for target in PACEMAKER_TARGETS.values():
             values.score(text, target)
             values.interval(text, target)
             values.timeout(text, target)

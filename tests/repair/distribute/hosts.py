@@ -9,7 +9,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.facts.node.services import Stack
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.repair.distribute import Host
+from hadoctor.repair.distribute import LiveHost
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT
 
@@ -48,7 +48,7 @@ def host(number, text=GOOD, *, key=KEY, runs=None, members=(1, 2, 3), python=(3,
         known[RunningMap] = RunningMap({k: one.text for k, one in entries.items()} | joined)
         known[QuorumState] = QuorumState(quorate=len(members) > 1)
     facts = Facts(known | {type(one): one for one in also})
-    return Host(
+    return LiveHost(
         f"n{number}", facts if text is None else _facts(text).merged(facts), DEFAULT, python
     )
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.cli.options import parse
+from hadoctor.cli.options import parse_targets
 from hadoctor.repair.distribute import proposals
 
 from .hosts import GOOD, cluster
@@ -10,7 +10,9 @@ from .hosts import GOOD, cluster
 HOSTS = cluster(GOOD, GOOD, None)
 
 
-@pytest.mark.parametrize("old", [{"python": (3, 9)}, {"release": parse(["corosync=2.4"]).corosync}])
+@pytest.mark.parametrize(
+    "old", [{"python": (3, 9)}, {"release": parse_targets(["corosync=2.4"]).corosync}]
+)
 def test_plain_fix_only_points_to_it(old):
     hosts = [one._replace(**old) for one in HOSTS]
     (plain,), (everywhere,) = proposals(hosts), proposals(hosts, everywhere=True)

@@ -4,10 +4,10 @@ import pytest
 
 from hadoctor.facts.serialize import dump
 from hadoctor.repair.agent import Node
-from hadoctor.repair.apply import Content, Order, Origin
+from hadoctor.repair.apply import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.disk import digest
 from hadoctor.repair.executor import undo
-from hadoctor.repair.journal import Journal, State
+from hadoctor.repair.journal import EntryState, Journal
 
 OLD, NEW = b"old\n", b"new\n"
 
@@ -33,8 +33,10 @@ def node(journal):
 
 
 def order(path, mode=0o644):
-    before, after = (Content(len(data), digest(data)) for data in (OLD, NEW))
-    return dump(Order("install", str(path), before, after, Origin("n1", str(path)), mode))
+    before, after = (Fingerprint(len(data), digest(data)) for data in (OLD, NEW))
+    return dump(
+        InstallOrder("install", str(path), before, after, FileOrigin("n1", str(path)), mode)
+    )
 
 
 @pytest.mark.parametrize("mode", [0o644, 0o400])
@@ -44,7 +46,7 @@ def test_kept_and_undone(file, journal, node, mode):
     node.finish()
     assert (result.status.value, file.read_bytes()) == ("kept", NEW)
     assert file.stat().st_mode & 0o777 == mode
-    assert undo(journal, journal.get(result.entry)).state is State.UNDONE
+    assert undo(journal, journal.get(result.entry)).state is EntryState.UNDONE
     assert (file.read_bytes(), file.stat().st_mode & 0o777) == (OLD, 0o644)
 
 
@@ -54,7 +56,7 @@ def test_rolled_back_without_confirmation(file, journal, node, end):
     assert file.read_bytes() == NEW
     end(node)
     assert file.read_bytes() == OLD
-    assert [one.state for one in journal.entries()] == [State.UNDONE]
+    assert [one.state for one in journal.entries()] == [EntryState.UNDONE]
 
 
 def test_a_rollback_keeps_what_somebody_else_has_written(file, journal, node):

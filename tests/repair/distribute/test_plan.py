@@ -6,11 +6,18 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from hadoctor.facts.interfaces import read as interfaces
+from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.repair.distribute import Chosen, Undecided, Version, choose, proposals, unverified
+from hadoctor.repair.distribute import (
+    NoChoice,
+    Version,
+    Winner,
+    choose_version,
+    proposals,
+    why_unverified,
+)
 from hadoctor.repair.step import Disruption
-from hadoctor.repair.wanted import remaining
+from hadoctor.repair.wanted import manual_steps
 from hadoctor.source import Source
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host
@@ -65,7 +72,7 @@ def with_address(number, text, address):
     listed = [{"ifname": "eth0", "flags": ["UP"], "addr_info": []}]
     listed[0]["addr_info"] += [{"family": "inet", "local": address, "prefixlen": 24}]
     return host(
-        number, text, also=[interfaces(Source("ip-addr.json", json.dumps(listed).encode()))]
+        number, text, also=[read_interfaces(Source("ip-addr.json", json.dumps(listed).encode()))]
     )
 
 
@@ -84,7 +91,7 @@ def test_the_address_of_a_host_decides_a_tie(address, expected):
 @pytest.mark.parametrize(("texts", "runs", "why"), UNDECIDED.values(), ids=UNDECIDED)
 def test_undecided(texts, runs, why):
     (proposal,) = proposals(cluster(*texts, runs=runs))
-    assert isinstance(proposal.choice, Undecided)
+    assert isinstance(proposal.choice, NoChoice)
     assert why in proposal.choice.why
     assert not proposal.transfers
     assert all(one.new != REJECTED for some in proposal.alternatives for one in some)
@@ -101,9 +108,9 @@ def test_a_choice_is_safe_and_independent_of_the_order(drawn, unseen, proven):
         Version((f"n{n}",) * count, ("n",) * running, number, "rejected" * bad)
         for n, (count, running, number, bad) in enumerate(drawn)
     ]
-    choice = choose(versions, unseen, proven=proven)
-    if isinstance(choice, Chosen):
-        assert choose(versions[::-1], unseen, proven=proven) == choice
+    choice = choose_version(versions, unseen, proven=proven)
+    if isinstance(choice, Winner):
+        assert choose_version(versions[::-1], unseen, proven=proven) == choice
         assert not choice.version.defect
         assert choice.version.number == max(one.number for one in versions)
         assert choice.version.running or all(one.defect for one in versions if one.running)
@@ -112,7 +119,7 @@ def test_a_choice_is_safe_and_independent_of_the_order(drawn, unseen, proven):
 def test_quorum_does_not_decide_between_two_keys():
     """The file of the running node may be the one that has changed."""
     (proposal,) = proposals([host(1, PAIR, runs=PAIR), host(2, PAIR, key=OTHER_KEY)])
-    assert isinstance(proposal.choice, Undecided)
+    assert isinstance(proposal.choice, NoChoice)
     assert len(proposal.alternatives) == 2
 
 
@@ -175,9 +182,9 @@ def test_by_hand(hosts, why):
 def test_verification():
     before = cluster(GOOD, GOOD, SLOW)
     (transfer,) = proposals(before)[0].transfers
-    assert "still differs" in unverified(transfer, before)
-    assert unverified(transfer, before[:2]) == "n3 no longer answers"
-    assert unverified(transfer, cluster(GOOD, GOOD, GOOD)) == ""
+    assert "still differs" in why_unverified(transfer, before)
+    assert why_unverified(transfer, before[:2]) == "n3 no longer answers"
+    assert why_unverified(transfer, cluster(GOOD, GOOD, GOOD)) == ""
 
 
 PORT = GOOD.replace(b"totem {", b"totem {\n interface {\n linknumber: 0\n mcastport: 5500\n }")
@@ -201,12 +208,12 @@ RESTART = "systemctl stop corosync && systemctl start corosync"
 )
 def test_what_remains(odd, command):
     hosts = [*cluster(GOOD, GOOD, runs=GOOD), odd]
-    (step,) = remaining(proposals(hosts)[0].transfers, hosts)
+    (step,) = manual_steps(proposals(hosts)[0].transfers, hosts)
     assert (step.node, step.command) == ("n3", command)
 
 
 def test_a_port_that_only_the_daemon_still_has_needs_a_restart():
     old = GOOD.replace(b"}", b"interface {\nlinknumber: 0\nmcastport: 5500\n}\n}", 1)
     hosts = [*cluster(GOOD, GOOD, runs=GOOD), host(3, old, runs=old)]
-    (step,) = remaining(proposals(hosts)[0].transfers, hosts)
+    (step,) = manual_steps(proposals(hosts)[0].transfers, hosts)
     assert step.command == RESTART

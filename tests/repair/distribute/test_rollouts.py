@@ -8,7 +8,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import wanted as planner
 from hadoctor.repair.distribute import proposals
-from hadoctor.repair.rollout.actions import Need, Reload, Require, Start, WhileStopped, forbidden
+from hadoctor.repair.rollout.actions import Need, Reload, Require, Start, WhileStopped, violations
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host
 
@@ -18,15 +18,15 @@ SLOW = conf(token=9000)
 
 
 def follow_ups(transfers, hosts):
-    return planner.procedures(transfers, hosts, (), ())
+    return planner.cluster_procedures(transfers, hosts, (), ())
 
 
 def procedures(findings, hosts):
-    return planner.procedures((), hosts, findings, {finding.code for finding in findings})
+    return planner.cluster_procedures((), hosts, findings, {finding.code for finding in findings})
 
 
 def actions(found):
-    assert [why for one in found for why in forbidden(one.rollouts[0])] == []
+    assert [why for one in found for why in violations(one.rollouts[0])] == []
     return [one.rollouts[0].actions for one in found]
 
 

@@ -11,7 +11,7 @@ from hadoctor.facts.node.running import QuorumState
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import drill
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.drill import lost
+from hadoctor.repair.drill import check_members
 from hadoctor.repair.status import PacemakerStatus
 from hadoctor.source import Source, Span
 
@@ -102,13 +102,13 @@ def test_errors_of_diagnose() -> None:
 
 def test_a_node_that_is_lost_ends_a_drill() -> None:
     during = SOUND._replace(nodes=(SOUND.nodes[0]._replace(standby=True), SOUND.nodes[1]))
-    lost(SOUND, PacemakerStatus(during, "S_IDLE"), "n1")
+    check_members(SOUND, PacemakerStatus(during, "S_IDLE"), "n1")
     for seen, said in (
         (two(unclean=True), "'n2' is unclean"),
         (two(standby=True), "'n2' is on standby"),
         (SOUND._replace(quorate=False), "lost quorum"),
     ):
         with pytest.raises(RefusedError, match=said):
-            lost(SOUND, PacemakerStatus(seen, "S_IDLE"), "n1")
+            check_members(SOUND, PacemakerStatus(seen, "S_IDLE"), "n1")
     offline = two(online=False)
-    lost(offline, PacemakerStatus(offline, "S_IDLE"), "n1")  # it was before
+    check_members(offline, PacemakerStatus(offline, "S_IDLE"), "n1")  # it was before

@@ -8,27 +8,30 @@ import time
 
 import pytest
 
-from hadoctor.collect.probe.outage import EVERY, Poller, silence
-from hadoctor.collect.probe.packets import SMALL, echo_request, reply_number
+from hadoctor.collect.probe.outage import REQUEST_INTERVAL, Poller, longest_silence
+from hadoctor.collect.probe.packets import SMALL_PING, echo_request, reply_number
 from hadoctor.model.address import Literal, parse
 
 
 def asked(start: float, end: float) -> list[float]:
-    return [start + EVERY * number for number in range(int((end - start) / EVERY) + 1)]
+    return [
+        start + REQUEST_INTERVAL * number
+        for number in range(int((end - start) / REQUEST_INTERVAL) + 1)
+    ]
 
 
 def test_the_longest_silence_counts() -> None:
     answered = [*asked(0, 2), *asked(3.5, 5)]
-    found = silence(asked(0, 5), answered, 1.0, 5.0)
+    found = longest_silence(asked(0, 5), answered, 1.0, 5.0)
     assert found is not None
     assert found.longest == pytest.approx(1.5)
-    assert found.resolution == pytest.approx(EVERY)
+    assert found.resolution == pytest.approx(REQUEST_INTERVAL)
     assert found.ended
     assert found.seen
 
 
 def test_answers_all_the_time() -> None:
-    found = silence(asked(0, 5), asked(0, 5), 1.0, 5.0)
+    found = longest_silence(asked(0, 5), asked(0, 5), 1.0, 5.0)
     assert found is not None
     assert not found.seen
 
@@ -37,13 +40,13 @@ def test_late_answers_hide_nothing() -> None:
     """While no host has the address, the kernel queues requests, which are then all answered at
     once."""
     late = [3.0 + number * 0.0001 for number in range(20)]
-    found = silence(asked(0, 4), [*asked(0, 2), *late, *asked(3.05, 4)], 1.0, 4.0)
+    found = longest_silence(asked(0, 4), [*asked(0, 2), *late, *asked(3.05, 4)], 1.0, 4.0)
     assert found is not None
     assert found.longest == pytest.approx(1.0)
 
 
 def test_it_never_comes_back() -> None:
-    found = silence(asked(0, 5), asked(0, 2), 1.0, 5.0)
+    found = longest_silence(asked(0, 5), asked(0, 2), 1.0, 5.0)
     assert found is not None
     assert found.longest == pytest.approx(3.0)
     assert not found.ended
@@ -52,20 +55,20 @@ def test_it_never_comes_back() -> None:
 def test_a_pause_between_questions_is_told() -> None:
     """If the machine had no time to send requests, the gap is unknown."""
     times = [*asked(0, 2), *asked(4, 5)]
-    found = silence(times, times, 1.0, 5.0)
+    found = longest_silence(times, times, 1.0, 5.0)
     assert found is not None
     assert found.resolution == pytest.approx(2.0)
     assert not found.seen
 
 
 def test_what_never_answered_is_not_measured() -> None:
-    assert silence(asked(0, 5), [], 1.0, 5.0) is None
-    assert silence(asked(0, 5), asked(2, 5), 1.0, 5.0) is None
+    assert longest_silence(asked(0, 5), [], 1.0, 5.0) is None
+    assert longest_silence(asked(0, 5), asked(2, 5), 1.0, 5.0) is None
 
 
 def test_only_a_reply_with_the_mark_counts() -> None:
     mark, header = b"12345678", bytes([0x45, *([0] * 19)])
-    request = echo_request(mark, 7, SMALL, ipv6=False)
+    request = echo_request(mark, 7, SMALL_PING, ipv6=False)
     reply = b"\0" + request[1:]
     assert reply_number(mark, header + reply, ipv6=False) == 7
     assert reply_number(mark, bytes([129]) + reply[1:], ipv6=True) == 7
@@ -84,7 +87,7 @@ def test_the_kernel_answers(text: str) -> None:
     with Poller(address) as poller:
         deadline = time.monotonic() + 10
         while len(poller.answered) < 5 and time.monotonic() < deadline:
-            time.sleep(EVERY)
+            time.sleep(REQUEST_INTERVAL)
         assert poller.why == ""
         assert len(poller.answered) >= 5
         assert poller.silence(poller.answered[1], poller.answered[-1]) is not None

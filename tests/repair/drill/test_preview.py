@@ -5,11 +5,11 @@ from __future__ import annotations
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair.drill import Preview, preview_objections, standby_preview
+from hadoctor.repair.drill import DrillPreview, preview_objections, standby_preview
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.start import lean, start
+from hadoctor.scheduler.start import build_initial_cib, without_monitors
 from hadoctor.target import DEFAULTS
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.scheduler.verdict.clusters import DATABASE, GROUP, THREE, TWO, UNFENCED
@@ -24,11 +24,11 @@ def cluster(text: str) -> tuple[Pacemaker, bytes]:
     assert isinstance(subject, Subject)
     pacemaker = subject.facts.get(Pacemaker)
     assert isinstance(pacemaker, Pacemaker)
-    quick = lean(pacemaker.configuration, pacemaker.target)
-    return pacemaker, start(pacemaker, None, None, quick).cib(SCHEMA)
+    quick = without_monitors(pacemaker.configuration, pacemaker.target)
+    return pacemaker, build_initial_cib(pacemaker, None, None, quick).cib(SCHEMA)
 
 
-def of(text: str, node: str) -> Preview:
+def of(text: str, node: str) -> DrillPreview:
     pacemaker, cib = cluster(text)
     with Scheduler(30.0) as scheduler:
         rested = settle(scheduler, cib)

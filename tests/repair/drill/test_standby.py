@@ -9,13 +9,13 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.probe import system
-from hadoctor.collect.remote.program import script
+from hadoctor.collect.remote.program import standalone_script
 from hadoctor.repair.apply import apply
 from hadoctor.repair.cib_patch import standby_repair
-from hadoctor.repair.executor import UNATTENDED, undo
-from hadoctor.repair.journal import Journal, State
+from hadoctor.repair.executor import TIMER_MODULE, undo
+from hadoctor.repair.journal import EntryState, Journal
 
-TIMER = script(UNATTENDED)
+TIMER = standalone_script(TIMER_MODULE)
 PROGRAM = """#!/bin/sh
 cd {folder}
 case "$*" in
@@ -45,7 +45,7 @@ def test_there_and_back(folder: Path) -> None:
     done = apply(Journal(str(folder / "journal")), standby_repair("n1"), look, TIMER)
     assert seen == [True]
     assert done.entry is not None
-    assert done.entry.state is State.UNDONE
+    assert done.entry.state is EntryState.UNDONE
     assert not (folder / "on").exists()
 
 
@@ -71,8 +71,8 @@ def test_what_cannot_be_taken_back_is_said_and_can_be_tried_again(folder: Path) 
     journal = Journal(str(folder / "journal"))
     done = apply(journal, standby_repair("n1"), look, TIMER)
     assert done.entry is not None
-    assert done.entry.state is State.STUCK
+    assert done.entry.state is EntryState.STUCK
     assert "--delete" in done.entry.why
     (folder / "deaf").unlink()
-    assert undo(journal, done.entry, "again").state is State.UNDONE
+    assert undo(journal, done.entry, "again").state is EntryState.UNDONE
     assert not (folder / "on").exists()

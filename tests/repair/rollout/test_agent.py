@@ -19,7 +19,7 @@ def test_python_3_6(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     plain, secret = tmp_path / "plain", tmp_path / "secret"
     plain.write_text("totem {\n}\n")
     secret.write_text("totem {\n key: 0123456789abcdef\n}\n")
-    with connect(route.Route(), AGENT) as node:
+    with connect(route.SshRoute(), AGENT) as node:
         assert node.ask("start", b"")[1] == [3, 6]
         assert node.ask("rollout text", str(plain)) == ["", plain.read_bytes()]
         assert node.ask("rollout text", str(secret))[1] is None

@@ -8,49 +8,49 @@ import pytest
 
 from hadoctor.repair.rollout.actions import (
     Action,
-    Copied,
-    Edited,
     Execute,
     InMaintenance,
     Install,
     Need,
     NewKey,
     OnStandby,
-    Progress,
+    PeerCopy,
     Reload,
     Require,
     Rollout,
-    Run,
+    RolloutRun,
+    RunProgress,
+    RunState,
     SetProperty,
     Start,
-    State,
+    TextEdit,
     WhileStopped,
-    agreed,
+    all_tasks,
     encode_record,
-    every,
+    merge_records,
     read_record,
+    reverse_tasks,
     tasks_of,
-    undoing,
 )
 from hadoctor.repair.step import Disruption
 
 ID = "20260101T000000Z-all-00ff"
 NODES, UNITS = ("n1", "n2"), ("corosync", "pacemaker")
-CONF = Install(NODES, "/etc/corosync/corosync.conf", Edited(b"old \xff", b"new"))
+CONF = Install(NODES, "/etc/corosync/corosync.conf", TextEdit(b"old \xff", b"new"))
 KEY = Install(NODES, "/etc/corosync/authkey", NewKey("n1"))
 RESTARTS = tuple(WhileStopped((one,), UNITS) for one in NODES)
 TIMEOUT = SetProperty("stonith-timeout", "90s")
 
 
-def run_of(*actions: Action) -> Run:
-    return Run(ID, "a title", Rollout(NODES, actions, Disruption.RELOAD), {})
+def run_of(*actions: Action) -> RolloutRun:
+    return RolloutRun(ID, "a title", Rollout(NODES, actions, Disruption.RELOAD), {})
 
 
 def test_each_action_is_read_as_what_it_was() -> None:
     run = run_of(
         Require(Need.MEMBERS, NODES),
         InMaintenance((OnStandby("n1", ()), WhileStopped(NODES, UNITS, (CONF, KEY)), *RESTARTS)),
-        KEY._replace(content=Copied(("n2",))),
+        KEY._replace(content=PeerCopy(("n2",))),
         Start(NODES, UNITS),
         Reload("n1"),
         TIMEOUT,
@@ -66,9 +66,9 @@ def test_each_action_is_read_as_what_it_was() -> None:
         CONF._replace(path="/etc/corosync/authkey"),
         CONF._replace(check=("true",)),
         CONF._replace(content=NewKey("n1")),
-        CONF._replace(content=Edited(b"", b"totem {\n key: 0123456789abcdef\n}\n")),
+        CONF._replace(content=TextEdit(b"", b"totem {\n key: 0123456789abcdef\n}\n")),
         KEY._replace(path="/etc/corosync/../key"),
-        KEY._replace(content=Copied(("stranger",))),
+        KEY._replace(content=PeerCopy(("stranger",))),
         Start(NODES, ("cron",)),
         WhileStopped(NODES, UNITS[::-1]),
         SetProperty("stonith-enabled", "false"),
@@ -84,7 +84,7 @@ def test_what_is_not_on_the_lists(action: Action) -> None:
 
 @pytest.mark.parametrize("data", [b"", b"[]", b"{}", b"[" * 9999, encode_record(run_of())[:-9]])
 def test_a_damaged_record(data: bytes) -> None:
-    (run,) = agreed({"n1": {ID: data}})
+    (run,) = merge_records({"n1": {ID: data}})
     assert (run.open, run.rollout.actions) == (False, ())
     assert run.doubt.startswith("the record on n1 cannot be used")
 
@@ -96,33 +96,35 @@ def test_a_newer_record() -> None:
 
 def test_the_latest_copy_counts() -> None:
     old = run_of(CONF)
-    new = old._replace(serial=2, forward=Progress((0,)))
-    assert list(agreed({"n1": {ID: encode_record(old)}, "n2": {ID: encode_record(new)}})) == [new]
+    new = old._replace(serial=2, forward=RunProgress((0,)))
+    assert list(
+        merge_records({"n1": {ID: encode_record(old)}, "n2": {ID: encode_record(new)}})
+    ) == [new]
 
 
 @pytest.mark.parametrize("other", [{}, {ID: encode_record(run_of(CONF))}])
 def test_one_node_cannot_order_anything(other: dict[str, bytes]) -> None:
-    forged = run_of(KEY)._replace(serial=9, forward=Progress((0,)))
-    (run,) = agreed({"n1": {ID: encode_record(forged)}, "n2": other})
-    assert (run.state, run.doubt) == (State.STUCK, "n2 does not have the same record")
+    forged = run_of(KEY)._replace(serial=9, forward=RunProgress((0,)))
+    (run,) = merge_records({"n1": {ID: encode_record(forged)}, "n2": other})
+    assert (run.state, run.doubt) == (RunState.STUCK, "n2 does not have the same record")
 
 
-@pytest.mark.parametrize("claimed", [State.RUNNING, State.UNDOING])
-def test_one_node_cannot_open_a_finished_run(claimed: State) -> None:
-    done = run_of(KEY)._replace(state=State.DONE)
+@pytest.mark.parametrize("claimed", [RunState.RUNNING, RunState.UNDOING])
+def test_one_node_cannot_open_a_finished_run(claimed: RunState) -> None:
+    done = run_of(KEY)._replace(state=RunState.DONE)
     forged = done._replace(state=claimed, serial=9)
-    (run,) = agreed({"n1": {ID: encode_record(forged)}, "n2": {ID: encode_record(done)}})
-    assert run.state is State.DONE
+    (run,) = merge_records({"n1": {ID: encode_record(forged)}, "n2": {ID: encode_record(done)}})
+    assert run.state is RunState.DONE
 
 
 def test_a_run_that_ended_before_all_nodes_had_its_record() -> None:
-    (run,) = agreed({"n1": {ID: encode_record(run_of(KEY))}, "n2": {}})
-    assert run.state is State.UNDONE
+    (run,) = merge_records({"n1": {ID: encode_record(run_of(KEY))}, "n2": {}})
+    assert run.state is RunState.UNDONE
 
 
 def back(*actions: Action, begun: Iterable[int] = range(99)) -> list[int]:
     tasks = tasks_of(run_of(*actions).rollout)
-    return [one.number for one in every(undoing(tasks, set(begun)))]
+    return [one.number for one in all_tasks(reverse_tasks(tasks, set(begun)))]
 
 
 def test_files_are_restored_before_they_are_activated() -> None:
@@ -139,14 +141,14 @@ def test_a_property_is_restored_in_the_order_in_which_it_took_effect() -> None:
 
 def test_nothing_restarts_without_a_reason() -> None:
     assert back(InMaintenance(RESTARTS), Start(NODES, UNITS)) == []
-    assert back(CONF._replace(content=Edited(b"same", b"same")), Reload("n1")) == []
+    assert back(CONF._replace(content=TextEdit(b"same", b"same")), Reload("n1")) == []
     assert back(CONF, InMaintenance(RESTARTS), begun=(0, 1)) == [0]
     assert back(CONF, InMaintenance(RESTARTS), begun=(0, 1, 2)) == [0, 1, 2]
     assert back(WhileStopped(NODES, UNITS, (CONF,)), begun=(0,)) == []
 
 
 def test_what_remains_of_an_interrupted_run() -> None:
-    run = run_of(CONF, InMaintenance(RESTARTS))._replace(forward=Progress((0, 1, 2, 3), (0, 2)))
-    assert [one.number for one in every(run.remaining)] == [1, 3]
-    back = run._replace(state=State.UNDOING, backward=Progress((0, 1, 3), (0, 3)))
-    assert [one.number for one in every(back.remaining)] == [1, 2]
+    run = run_of(CONF, InMaintenance(RESTARTS))._replace(forward=RunProgress((0, 1, 2, 3), (0, 2)))
+    assert [one.number for one in all_tasks(run.remaining)] == [1, 3]
+    back = run._replace(state=RunState.UNDOING, backward=RunProgress((0, 1, 3), (0, 3)))
+    assert [one.number for one in all_tasks(back.remaining)] == [1, 2]

@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 
 from typer.testing import CliRunner
 
-from hadoctor.cli import _whole
+from hadoctor.cli import _full_app
 from tests.scheduler.verdict.clusters import DATABASE, FENCED, GROUP, THREE
 
 FIXTURES = Path(__file__).parents[3] / "fixtures"
@@ -24,7 +24,7 @@ order later Mandatory: dbs:promote site:start
 def html(*arguments):
     threshold = gc.get_threshold()
     done = CliRunner().invoke(
-        _whole(), [*map(str, arguments), "--format=html"], catch_exceptions=False
+        _full_app(), [*map(str, arguments), "--format=html"], catch_exceptions=False
     )
     gc.set_threshold(*threshold)
     gc.unfreeze()

@@ -6,7 +6,7 @@ A sample of the corpus by default, all of it with LAB=all.
 import subprocess
 from xml.etree import ElementTree
 
-from hadoctor.scheduler.start import start
+from hadoctor.scheduler.start import build_initial_cib
 from hadoctor.scheduler.verdict import survive
 from hadoctor.target import DEFAULTS
 from tests.differential.scheduler import Text, simulator
@@ -69,7 +69,7 @@ def compare(path, folder):
     text = Text(
         path.name, path.read_bytes(), DEFAULTS.with_("pacemaker", "2.1").with_("crmsh", "4.4")
     )
-    first = start(text.pacemaker, None, text.cib)
+    first = build_initial_cib(text.pacemaker, None, text.cib)
     cib = folder / "online.xml"
     cib.write_bytes(first.cib(text.schema))
     options = ["--watchdog=true"] * ("SBD runs on every node" in page)
@@ -103,7 +103,7 @@ def roles(placement):
 
 def test_corpus(tmp_path, monkeypatch):
     simulator()
-    monkeypatch.setattr(survive, "LARGE", 0)
+    monkeypatch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", 0)
     losses = 0
     for path in SAMPLE:
         (tmp_path / path.name).write_bytes(completed(path.read_bytes()))

@@ -11,7 +11,7 @@ from tests.scheduler.verdict.available import each_scheduler  # noqa: F401
 
 @pytest.mark.parametrize(("node", "large"), [("n1", 100), ("n2", 100), ("n2", 0)])
 def test_predictions_begin_where_resources_run_now(node, large, monkeypatch, tmp_path):
-    monkeypatch.setattr(survive, "LARGE", large)
+    monkeypatch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", large)
     text = (FIXTURES / "released" / "facts" / "n1.json").read_text()
     (tmp_path / "n.json").write_text(re.sub(r'("nodes":\s*\[\s*)"n\d"', rf'\1"{node}"', text))
     found = views(html("check", tmp_path / "n.json"))

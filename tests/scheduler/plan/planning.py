@@ -13,7 +13,7 @@ import hadoctor
 from hadoctor.cli import main
 from hadoctor.scheduler.plan.pacemaker import predict
 from hadoctor.scheduler.verdict import Verdict
-from hadoctor.scheduler.verdict.survive import judge
+from hadoctor.scheduler.verdict.survive import simulate_losses
 
 _SCHEMA = json.loads(
     (Path(hadoctor.__file__).parent / "report/forecast/plan-v1.schema.json").read_text()
@@ -71,7 +71,9 @@ def plan(tmp_path, capsys, monkeypatch):
 
     def run(change, old=CLUSTER, *options, name="new", form="json", losses=False):
         """The loss of each node takes most of the time, so it is only simulated on request."""
-        monkeypatch.setattr(predict, "judge", judge if losses else lambda *_, **__: Verdict(""))
+        monkeypatch.setattr(
+            predict, "judge", simulate_losses if losses else lambda *_, **__: Verdict("")
+        )
         Path(name).write_text(change)
         Path("old").write_text(old)
         with pytest.raises(SystemExit) as end:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.scheduler.graph import KEY, digest
+from hadoctor.scheduler.graph import TRANSITION_KEY, parameter_digest
 from tests.scheduler.plan.planning import CLUSTER, plan, words  # noqa: F401 a fixture
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 
@@ -82,9 +82,10 @@ def with_status(password, port="1"):
 <status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
 <lrm id="1"><lrm_resources><lrm_resource id="db" class="ocf" provider="site" type="db">
 <lrm_rsc_op id="db_last_0" operation="start" operation_key="db_start_0" crm_feature_set="3.16.2"
-  transition-key="{KEY}" transition-magic="0:0;{KEY}" call-id="2" rc-code="0" op-status="0" interval="0"
-  op-digest="{digest({"password": "first-secret", "port": "1"})}"
-  op-secure-params=" password " op-secure-digest="{digest({"port": "1"})}"/>
+  transition-key="{TRANSITION_KEY}" transition-magic="0:0;{TRANSITION_KEY}"
+  call-id="2" rc-code="0" op-status="0" interval="0"
+  op-digest="{parameter_digest({"password": "first-secret", "port": "1"})}"
+  op-secure-params=" password " op-secure-digest="{parameter_digest({"port": "1"})}"/>
 </lrm_resource></lrm_resources></lrm></node_state></status></cib>
 """
 

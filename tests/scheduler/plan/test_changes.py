@@ -112,7 +112,7 @@ def test_two_edits_that_only_act_together(plan):
 
 
 def test_the_search_says_when_it_reached_its_limit(plan, monkeypatch):
-    monkeypatch.setattr(trial, "TRIES", 0)
+    monkeypatch.setattr(trial, "MAX_TRIES", 0)
     done = plan("location a app -inf: n1\nlocation b app -inf: n2\n", form="human")
     assert done.code == 1
     assert "reached its limit" in done.out
@@ -202,7 +202,7 @@ def test_a_file_without_statements_is_not_harmless(plan):
 
 
 def test_a_script_is_not_reduced_to_its_commands_for_corosync(plan):
-    conf = (Path(hadoctor.__file__).parent / "examples/bases/two-nodes.conf").read_text()
+    conf = (Path(hadoctor.__file__).parent / "engine/examples/bases/two-nodes.conf").read_text()
     update = "pcs cluster config update totem token=5000\npcs status\n"
     assert plan(update, conf).code == 0
     done = plan(f"{update}pcs cluster stop --all\nsystemctl restart corosync\n", conf)

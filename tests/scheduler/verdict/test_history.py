@@ -26,11 +26,11 @@ def test_same_verdict(more, conf, recorded, monkeypatch):
     used = []
 
     def record(cib, graph):
-        found = history.record(cib, graph)
+        found = history.record_transition(cib, graph)
         used.append(found is not None)
         return found
 
-    monkeypatch.setattr(survive, "LARGE", 0)
+    monkeypatch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", 0)
     monkeypatch.setattr(preview, "record", record)
     assert judged(text, conf) == slow
     assert used == [recorded] * 3
@@ -38,8 +38,8 @@ def test_same_verdict(more, conf, recorded, monkeypatch):
 
 def test_the_scheduler_has_nothing_to_correct(monkeypatch):
     """A wrong digest would restart every resource: the verdict would be right, but slow."""
-    monkeypatch.setattr(survive, "LARGE", 0)
-    monkeypatch.setattr(preview, "STEPS", 2)
+    monkeypatch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", 0)
+    monkeypatch.setattr(preview, "MAX_TRANSITIONS", 2)
     verdict = judged(TWO + GROUP + FENCED + "location l site 50: bob\n")
     assert not without("bob", verdict).notes
     assert Placement("ip", ("bob",)) in verdict.placement
@@ -50,4 +50,4 @@ def test_the_scheduler_has_nothing_to_correct(monkeypatch):
 def test_actions_that_wait_forever_are_not_recorded(awaited):
     graph = f"""<transition_graph><synapse><action_set><pseudo_event id="1"/></action_set>
       <inputs><trigger><pseudo_event id="{awaited}"/></trigger></inputs></synapse></transition_graph>"""
-    assert history.record(b"<cib/>", graph.encode()) is None
+    assert history.record_transition(b"<cib/>", graph.encode()) is None

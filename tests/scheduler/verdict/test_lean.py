@@ -8,7 +8,7 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.cib.text import render
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.scheduler.start import lean
+from hadoctor.scheduler.start import without_monitors
 from hadoctor.scheduler.verdict import survive
 from hadoctor.target import DEFAULTS
 from tests.scheduler.verdict import available
@@ -26,7 +26,7 @@ def _read(text: str, name: str = "a.crm") -> Pacemaker:
 def test_recurring_operations_go_and_what_was_read_stays() -> None:
     pacemaker = _read(THREE + "primitive a Dummy op monitor interval=10s op start timeout=7s\n")
     before = render(pacemaker.configuration)
-    after = render(lean(pacemaker.configuration, pacemaker.target))
+    after = render(without_monitors(pacemaker.configuration, pacemaker.target))
     assert 'name="monitor"' not in after
     assert 'timeout="7s"' in after
     assert 'name="enable-startup-probes" value="false"' in after
@@ -42,7 +42,7 @@ def test_what_something_refers_to_stays() -> None:
       <op id="b-m" name="monitor" interval="10s"><instance_attributes id-ref="attrs"/></op>
       </operations></primitive></resources><constraints/></configuration>"""
     pacemaker = _read(text, "cib.xml")
-    after = render(lean(pacemaker.configuration, pacemaker.target))
+    after = render(without_monitors(pacemaker.configuration, pacemaker.target))
     assert 'id="a-m"' in after
     assert 'id="b-m"' not in after
 

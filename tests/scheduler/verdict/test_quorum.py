@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.corosync import Corosync
-from hadoctor.scheduler.verdict.survive import assumed, rest
+from hadoctor.scheduler.verdict.survive import quorum_after_loss, quorum_assumption
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.target import DEFAULT
@@ -35,15 +35,17 @@ def _read(text: str) -> Corosync:
     ],
 )
 def test_the_rest(conf: str, lost: str, quorate: bool) -> None:
-    found = rest(lost, 2, _read(conf))
+    found = quorum_after_loss(lost, 2, _read(conf))
     assert found.quorate is quorate
     assert bool(found.votes) is not quorate
 
 
 def test_without_corosync_conf() -> None:
-    assert rest("alice", 2, None).quorate
-    assert not rest("alice", 1, None).quorate
-    assert "two_node" in (assumed(2, None) or "")
-    assert assumed(1, None) is None
-    assert assumed(2, _read(corosync(2))) is None
-    assert "device" in (assumed(2, _read(corosync(2, "  device {\n    model: net\n  }\n"))) or "")
+    assert quorum_after_loss("alice", 2, None).quorate
+    assert not quorum_after_loss("alice", 1, None).quorate
+    assert "two_node" in (quorum_assumption(2, None) or "")
+    assert quorum_assumption(1, None) is None
+    assert quorum_assumption(2, _read(corosync(2))) is None
+    assert "device" in (
+        quorum_assumption(2, _read(corosync(2, "  device {\n    model: net\n  }\n"))) or ""
+    )

@@ -11,7 +11,7 @@ import pytest
 
 import hadoctor
 from hadoctor.report import human, renderer
-from hadoctor.scheduler.moves import Down, Move
+from hadoctor.scheduler.moves import DownResource, Move
 from hadoctor.scheduler.verdict import Loss, Verdict
 from tests.examples import check
 from tests.scheduler.verdict import available
@@ -23,10 +23,12 @@ VERDICT = Verdict(
     "a.crm",
     "crm_simulate 2.1.5",
     nodes=("alice", "bob"),
-    never=(Down("x", "banned"), Down("y", "banned")),
+    never=(DownResource("x", "banned"), DownResource("y", "banned")),
     losses=(
         Loss("alice", (Move("g", ("alice",), ("bob",)), Move("db", (), ("bob",), True)), running=3),
-        Loss("bob", (), (Down("g", "no quorum"),), notes=("no quorum", "more"), quorum=False),
+        Loss(
+            "bob", (), (DownResource("g", "no quorum"),), notes=("no quorum", "more"), quorum=False
+        ),
         Loss("carol", unchecked="the time is up"),
     ),
     assumed=("all is well",),
@@ -61,7 +63,9 @@ def test_what_has_no_verdict_and_no_subject() -> None:
 
 
 def test_many_names_are_cut_unless_all_are_wanted() -> None:
-    many = VERDICT._replace(never=tuple(Down(f"r{n}", "banned") for n in range(20)), losses=())
+    many = VERDICT._replace(
+        never=tuple(DownResource(f"r{n}", "banned") for n in range(20)), losses=()
+    )
     (line,) = [line for line in _shown(many) if "never" in line]
     assert line.endswith("r7 and 12 more: banned")
     (line,) = [line for line in _shown(many, verbose=True) if "never" in line]

@@ -15,7 +15,7 @@ from bench.verdict import apart
 from hadoctor.scheduler import simulate
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.verdict import survive
-from hadoctor.scheduler.verdict.survive import Configuration, judge
+from hadoctor.scheduler.verdict.survive import Configuration, simulate_losses
 from tests.scheduler.verdict import available
 from tests.scheduler.verdict.clusters import FENCED, GROUP, THREE, TWO, UNFENCED, asked, judged
 
@@ -99,10 +99,10 @@ def test_nothing_of_it_stays_and_nobody_else_is_asked(tmp_path: Path) -> None:
     script = tmp_path / "strace"
     log = tmp_path / "log"
     script.write_text(
-        f'#!/bin/sh\nexec {strace} -f -e trace=execve,connect -o {log} {simulate.program()} "$@"\n'
+        f'#!/bin/sh\nexec {strace} -f -e trace=execve,connect -o {log} {simulate.find_program()} "$@"\n'
     )
     script.chmod(0o755)
-    os.rename(script, tmp_path / simulate.NAME)
+    os.rename(script, tmp_path / simulate.CRM_SIMULATE)
     room = tmp_path / "room"
     room.mkdir()
     with pytest.MonkeyPatch.context() as patch:
@@ -134,7 +134,7 @@ def test_another_user_can_ask_as_well(tmp_path: Path) -> None:
             "--reuid=65534",
             "--regid=65534",
             "--clear-groups",
-            str(simulate.program()),
+            str(simulate.find_program()),
             "--version",
         ],
         capture_output=True,
@@ -155,11 +155,11 @@ def test_judge_takes_the_first_schema_that_the_scheduler_knows() -> None:
     pacemaker = subject.facts.get(Pacemaker)
     assert isinstance(pacemaker, Pacemaker)
     given = Configuration("a.crm", pacemaker, None, None, ("pacemaker-9.9", "pacemaker-3.0"))
-    assert not judge(given).unchecked
+    assert not simulate_losses(given).unchecked
 
 
 def test_resources_that_must_all_stay_apart(monkeypatch):
     available.require()
-    monkeypatch.setattr(survive, "TRIAL", 0.5)
+    monkeypatch.setattr(survive, "SHORT_TIMEOUT", 0.5)
     assert not judged(apart(5)).unchecked
     assert "colocations such as 'apart' keep many resources apart" in asked(apart(40)).unchecked

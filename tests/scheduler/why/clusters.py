@@ -8,11 +8,11 @@ from pathlib import Path
 
 from hadoctor.cli.cluster_input import read_cluster
 from hadoctor.facts.node.shell import Shell
-from hadoctor.scheduler.graph import at_rest
-from hadoctor.scheduler.preview import settle, situation
+from hadoctor.scheduler.graph import idle_outcome
+from hadoctor.scheduler.preview import build_situation, settle
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.why import question_about_node, question_about_resource
-from hadoctor.scheduler.why.search import RUNS, Search
+from hadoctor.scheduler.why import explain_node, explain_resource
+from hadoctor.scheduler.why.search import MAX_RUNS, Search
 from tests.required import require_crm
 from tests.shell.oracle import SYSTEM_PATH
 
@@ -34,20 +34,20 @@ def cib(folder, text, *event, settled=True):
     (folder / "a.crm").write_text(NODES * ("node 1" not in text) + "\n".join(lines) + "\n")
     cluster = read_cluster([str(folder / "a.crm")])
     with Scheduler(60) as scheduler:
-        data = situation(scheduler, *cluster[:3]).cib
+        data = build_situation(scheduler, *cluster[:3]).cib
         data = scheduler.plan(data, *event)[0] if event else data
         data = settle(scheduler, data).cib if settled else data
     (folder / "cib.xml").write_bytes(data)
     return folder / "cib.xml"
 
 
-def ask(path, name, not_on="", shell=Shell.CRM, runs=RUNS):
+def ask(path, name, not_on="", shell=Shell.CRM, runs=MAX_RUNS):
     cluster = read_cluster([str(path)])
     with Scheduler(60) as scheduler:
         search = Search(scheduler, cluster.situation(scheduler), shell, runs)
         if name in cluster.pacemaker.resources:
-            return question_about_resource(search, name, not_on)
-        return question_about_node(search, name)
+            return explain_resource(search, name, not_on)
+        return explain_node(search, name)
 
 
 def facts(answer):
@@ -85,4 +85,4 @@ def typed(path, command, stack):
 def places(path):
     """Where everything runs when the real scheduler has come to rest."""
     with Scheduler(60) as scheduler:
-        return at_rest(settle(scheduler, path.read_bytes()).state).now
+        return idle_outcome(settle(scheduler, path.read_bytes()).state).now

@@ -22,16 +22,18 @@ if TYPE_CHECKING:
     from hadoctor.finding import Finding
     from hadoctor.syntax.derived import Remark
 
-MOST_PARTS = 200
+MAX_PARTS = 200
 DOCUMENTS = (".md", ".markdown", ".mdx", ".adoc", ".asciidoc", ".rst")
 YAML = (".yml", ".yaml", ".sls")
 WITH_COMMENTS = (*YAML, *".ini .toml .tf .env Dockerfile Makefile Vagrantfile".split())
 """In files with these names, `#` begins a comment, not a prompt."""
 _TASK = rb"[\s{.](?:command|shell|raw|cmd\.run):\s"
-_OF_ROLE = rb"|ha_cluster_(?:resource_|constraints_|cluster_prop|alerts|node_options|stonith_lev)"
+_OR_ROLE_VARIABLE = (
+    rb"|ha_cluster_(?:resource_|constraints_|cluster_prop|alerts|node_options|stonith_lev)"
+)
 
 
-class Part(NamedTuple):
+class EmbeddedPart(NamedTuple):
     """One configuration in a file."""
 
     source: Source
@@ -58,21 +60,23 @@ def container(source: Source) -> str:
     return next((name for name, candidate in CONTAINERS.items() if candidate.detect(source)), "")
 
 
-def parts(source: Source) -> list[Part]:
+def parts(source: Source) -> list[EmbeddedPart]:
     """Returns the configurations embedded in a file; none if it is not a script, document or playbook."""
     if not (name := container(source)):
         return []
-    embedded: list[Part] = import_module(f"{__name__}.{CONTAINERS[name].reader}").parts(source)
+    embedded: list[EmbeddedPart] = import_module(f"{__name__}.{CONTAINERS[name].reader}").parts(
+        source
+    )
     return embedded
 
 
-def parts_or_whole(source: Source, kind: str) -> list[Part]:
+def parts_or_whole(source: Source, kind: str) -> list[EmbeddedPart]:
     """Returns the configurations embedded in a file, or else the whole file in the notation `kind`. Raises
     TooLargeError."""
-    embedded = parts(source) or [Part(source, kind)]
-    if len(embedded) > MOST_PARTS:
+    embedded = parts(source) or [EmbeddedPart(source, kind)]
+    if len(embedded) > MAX_PARTS:
         raise TooLargeError(
-            f"too large: {len(embedded):,} configurations in one file; the limit is {MOST_PARTS}"
+            f"too large: {len(embedded):,} configurations in one file; the limit is {MAX_PARTS}"
         )
     return embedded
 
@@ -89,7 +93,9 @@ def _is_document(source: Source) -> bool:
 
 def _is_playbook(source: Source) -> object:
     begins = source.data.startswith((b"---", b"- "))
-    return (begins or source.name.endswith(YAML)) and re.search(_TASK + _OF_ROLE, source.data)
+    return (begins or source.name.endswith(YAML)) and re.search(
+        _TASK + _OR_ROLE_VARIABLE, source.data
+    )
 
 
 def is_script(source: Source) -> bool:

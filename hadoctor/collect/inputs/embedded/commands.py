@@ -8,18 +8,18 @@ import re
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded import container, document, is_script, playbook, script
-from hadoctor.collect.inputs.embedded.flow import SHELL, Call, Other
-from hadoctor.collect.inputs.embedded.script import joined
+from hadoctor.collect.inputs.embedded.flow import SHELL, Call, OtherLine
+from hadoctor.collect.inputs.embedded.script import join_steps
 from hadoctor.source import Source, Span
 
-_PROGRAMS = {"crm", "pcs", "crm_resource", "crm_attribute"}
-_UNDETECTED = rb"(?m)crm\(|^[^#\n<]{0,80}\bcrm_(?:resource|attribute) +-"
+_CLUSTER_PROGRAMS = {"crm", "pcs", "crm_resource", "crm_attribute"}
+_OTHER_CLUSTER_COMMAND = rb"(?m)crm\(|^[^#\n<]{0,80}\bcrm_(?:resource|attribute) +-"
 
 
 class Commands(NamedTuple):
     source: Source
     """The text that the pieces of the steps refer to."""
-    steps: tuple[Call | Other, ...]
+    steps: tuple[Call | OtherLine, ...]
     unread: tuple[Span, ...] = ()
     """Tasks of a playbook that do something without a command, or a text that is too long to follow."""
 
@@ -31,13 +31,13 @@ def commands(source: Source, *, any_script: bool = False) -> Commands | None:
     kind, blocks = container(source), None
     unread: list[Span] = []
     if kind == "document":
-        source, blocks = joined(*document.commands(source))
+        source, blocks = join_steps(*document.commands(source))
     elif kind == "playbook":
         steps, unread = playbook.commands(source)
-        source, blocks = joined(source, steps)
-    if blocks == [] or not (kind or anyway or re.search(_UNDETECTED, source.data)):
+        source, blocks = join_steps(source, steps)
+    if blocks == [] or not (kind or anyway or re.search(_OTHER_CLUSTER_COMMAND, source.data)):
         return None
-    flow = script.followed(source, blocks or ())
+    flow = script.follow_script(source, blocks or ())
     all_steps = flow.finish()
     if flow.budget <= 0:
         unread.append(source.file.span(0, 0))
@@ -49,7 +49,7 @@ def commands(source: Source, *, any_script: bool = False) -> Commands | None:
             return bool(arguments or call.input)
         return name in flow.functions and name not in ("crm", "pcs")
 
-    kept = [step for step in all_steps if isinstance(step, Other) or not is_followed(step)]
-    names = {step.kind if isinstance(step, Other) else step.program.name for step in kept}
-    wanted = anyway or names & _PROGRAMS
+    kept = [step for step in all_steps if isinstance(step, OtherLine) or not is_followed(step)]
+    names = {step.kind if isinstance(step, OtherLine) else step.program.name for step in kept}
+    wanted = anyway or names & _CLUSTER_PROGRAMS
     return Commands(flow.source, tuple(kept), tuple(unread)) if wanted else None

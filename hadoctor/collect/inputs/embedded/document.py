@@ -11,18 +11,18 @@ from html import unescape
 from itertools import pairwise
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.embedded import Part
-from hadoctor.collect.inputs.embedded.script import Step, as_script, compatible
+from hadoctor.collect.inputs.embedded import EmbeddedPart
+from hadoctor.collect.inputs.embedded.script import Step, contradiction_filter, parts_of_steps
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS, PCS
 from hadoctor.facts.subject import holds_in_excerpt
 from hadoctor.finding import Finding
 from hadoctor.source import Source, Span
-from hadoctor.syntax.derived import Derived, Piece, Remark, added, copy
+from hadoctor.syntax.derived import DerivedSource, Piece, Remark, added_piece, copied_piece
 
 Line = tuple[int, int]
 """The start and end offsets of a line, including its continuation lines."""
 
-OF_A_MOMENT = frozenset({"CON002", "PCM004", "PCM005", "RES007", "RES022"})
+TRANSIENT_STATE_RULES = frozenset({"CON002", "PCM004", "PCM005", "RES007", "RES022"})
 """The rules about leftovers and unfinished work. A guide shows such intermediate states on purpose."""
 
 _TOOL = r"(?:sudo(?: +-\S+)* +)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t]"
@@ -30,23 +30,27 @@ _PROMPT = re.compile(
     r"[ \t]*(?:(?:\[[^\]\n]{1,80}\] ?[$#]|[\w.-]{1,40}[@:][\w.@~:/()-]{1,80} ?[$#>])[ \t]*"
     r"|(?:[\w.~/-]{1,40} {0,8})?[$#](?:[ \t]+|(?=pcs |crm ))|[%>] (?=pcs |crm |sudo ))"
 )
-_SHOWS = re.compile(r"\b(?:cat|less|more|vim?|nano|show|config|cibadmin|cib|constraint)\b")
-_CUTS = re.compile(r"\||\b(?:head|tail|grep)\b")
-_GAP = re.compile(r"(?i)[\s#(\[<!-]*(?:\.{3}|\xe2\x80\xa6|snip\b|truncated\b|omitted\b)[^{}=]*\Z")
+_SHOW_COMMAND = re.compile(r"\b(?:cat|less|more|vim?|nano|show|config|cibadmin|cib|constraint)\b")
+_FILTER_COMMAND = re.compile(r"\||\b(?:head|tail|grep)\b")
+_OMISSION = re.compile(
+    r"(?i)[\s#(\[<!-]*(?:\.{3}|\xe2\x80\xa6|snip\b|truncated\b|omitted\b)[^{}=]*\Z"
+)
 _QUOTED = r""""[^"]*"|'[^']*'|\{\{[^{}]*\}\}|\s# .*"""
 _SYNOPSIS = re.compile(r"\s\[[^\s\]]|\.\.\.|\xe2\x80\xa6|\s[{<(]?[\w-]+\|[\w|-]+[}>)]")
 _PROSE = re.compile(r"(?i)\s(?:is|are|the|to|an?|will|which|that|you|of|and)\s|[.:,?!]\s*\Z|`")
-_TYPED = re.compile(rf"{_TOOL}|(?:cat|cibadmin|vim?) [-/]|(?:crm_|corosync-)\w|systemctl |export ")
-_NO_OUTPUT = re.compile(r"\s*(?:crm\(|# ?hadoctor:)")
+_KNOWN_COMMAND = re.compile(
+    rf"{_TOOL}|(?:cat|cibadmin|vim?) [-/]|(?:crm_|corosync-)\w|systemctl |export "
+)
+_NOT_OUTPUT = re.compile(r"\s*(?:crm\(|# ?hadoctor:)")
 _STATEMENT = re.compile(
     r"(?:node|primitive|group|clone|ms|(?:co)?location|order|property|\w+_\w+) "
 )
-_OF_CIB = re.compile(
+_CIB_START = re.compile(
     r"(?:<[?!][^>]*>\s*)*<(?:cib|crm_config|primitive|(?:group|clone|master) id="
     r"|rsc_(?:order|location|colocation|defaults)"
     r"|(?:configuration|resources|constraints)>\s*<(?:crm_config|primitive|group|clone|master|rsc_))"
 )
-_TO_REPLACE = re.compile(
+_SAMPLE_VALUE = re.compile(
     r"(?i)(?=.*[a-z])(?:(?:\d{1,3}|([a-z])\1{0,2})\.){3}(?:\d{1,3}|([a-z])\2{0,2})(?:/\w+)?"
     r"|your[\w.-]+|(?-i:(?:[A-Z\d]+_)*(?:V?IP|ADDRESS)(?:_[A-Z\d]+)*)"
 )
@@ -54,54 +58,60 @@ _TO_REPLACE = re.compile(
 _OTHER_LANGUAGES = "diff patch json yaml yml python py ruby puppet go c perl mermaid".split()
 
 
-def parts(source: Source) -> list[Part]:
-    return _of_blocks(source, _marked(source)) or _of_blocks(source, list(_unmarked(source)))
+def parts(source: Source) -> list[EmbeddedPart]:
+    return _parts_in_blocks(source, _code_blocks(source)) or _parts_in_blocks(
+        source, list(_unmarked_commands(source))
+    )
 
 
 def commands(source: Source) -> tuple[Source, list[Step]]:
     """Returns the code of a document, and the commands in each of its blocks."""
-    code, steps, _ = _code(source, _marked(source) or list(_unmarked(source)))
+    code, steps, _ = _join_blocks(source, _code_blocks(source) or list(_unmarked_commands(source)))
     return code, [(pieces, False) for pieces, _ in steps]
 
 
-def _marked(source: Source) -> list[Block]:
+def _code_blocks(source: Source) -> list[Block]:
     """Returns the code blocks of a document, using the markup language that its name indicates."""
     name, text = source.name.lower(), lines(source)
-    find = restructured if name.endswith(".rst") else markdown
-    blocks = (asciidoc if name.endswith((".adoc", ".asciidoc")) else find)(text)
+    find = rst_blocks if name.endswith(".rst") else markdown_blocks
+    blocks = (asciidoc_blocks if name.endswith((".adoc", ".asciidoc")) else find)(text)
     return [block for block in blocks if block.pieces]
 
 
-def _code(source: Source, blocks: Sequence[Block]) -> tuple[Source, list[Step], list[Part]]:
+def _join_blocks(
+    source: Source, blocks: Sequence[Block]
+) -> tuple[Source, list[Step], list[EmbeddedPart]]:
     """Returns the blocks joined into one text, the commands of each block, and the example
     configurations."""
     pieces: list[Piece] = []
     ranges, size = [], 0
     for block in blocks:
         if block.language not in _OTHER_LANGUAGES:
-            pieces += *block.pieces, added("\n\n", block.pieces[-1].end)
+            pieces += *block.pieces, added_piece("\n\n", block.pieces[-1].end)
             length = sum(len(piece.text) for piece in block.pieces) + 2
             ranges.append((size, size := size + length))
-    code = Derived(source, pieces)
+    code = DerivedSource(source, pieces)
     steps: list[Step] = []
     examples = []
     for start, end in ranges:
-        lines, shown = _in_block(code, start, end)
-        steps.append(([copy(code, *line) for line in lines], True))
+        lines, shown = _read_block(code, start, end)
+        steps.append(([copied_piece(code, *line) for line in lines], True))
         examples += shown
     return code, steps, examples
 
 
-def _of_blocks(source: Source, blocks: Sequence[Block]) -> list[Part]:
-    code, steps, examples = _code(source, blocks)
+def _parts_in_blocks(source: Source, blocks: Sequence[Block]) -> list[EmbeddedPart]:
+    code, steps, examples = _join_blocks(source, blocks)
     places = [(block.pieces[0].start, block.pieces[-1].end) for block in blocks]
-    fits = compatible(source, places)
+    fits = contradiction_filter(source, places)
 
     def keeps(code: str, finding: Finding) -> bool:
-        made_up = _TO_REPLACE.fullmatch(finding.at.text[:200].rpartition("=")[2].strip("\"'"))
-        return code not in OF_A_MOMENT and not made_up and fits(code, finding)
+        made_up = _SAMPLE_VALUE.fullmatch(finding.at.text[:200].rpartition("=")[2].strip("\"'"))
+        return code not in TRANSIENT_STATE_RULES and not made_up and fits(code, finding)
 
-    extracted = [part._replace(keeps=keeps, example=source.name) for part in as_script(code, steps)]
+    extracted = [
+        part._replace(keeps=keeps, example=source.name) for part in parts_of_steps(code, steps)
+    ]
     for number, example in enumerate(examples):
         extracted.append(
             example._replace(keeps=example.keeps or keeps, example=f"{source.name} {number}")
@@ -110,14 +120,14 @@ def _of_blocks(source: Source, blocks: Sequence[Block]) -> list[Part]:
     return [part._replace(remarks=remarks) for part in extracted[:1]] + extracted[1:]
 
 
-def _in_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Part]]:
+def _read_block(code: Source, start: int, end: int) -> tuple[list[Line], list[EmbeddedPart]]:
     """Returns the commands in a block, without prompts and output, and the example configurations in it."""
 
     def text(line: Line) -> str:
-        return copy(code, *line).text
+        return copied_piece(code, *line).text
 
     lines = list(_logical_lines(code, start, end))
-    prompts = _prompts(list(map(text, lines)))
+    prompts = _prompt_lengths(list(map(text, lines)))
     if not any(prompts):
         example = _example(code, lines, cut=False)
         return (
@@ -126,14 +136,14 @@ def _in_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Part
             else ([line for line in lines if not _is_synopsis(text(line))], [])
         )
     starts = [number for number, prompt in enumerate(prompts) if prompt]
-    commands, examples = [line for line in lines[: starts[0]] if _NO_OUTPUT.match(text(line))], []
+    commands, examples = [line for line in lines[: starts[0]] if _NOT_OUTPUT.match(text(line))], []
     for number, following in pairwise((*starts, len(lines))):
         command = lines[number][0] + prompts[number], lines[number][1]
         typed, output = text(command), lines[number + 1 : following]
         commands += [] if _is_synopsis(typed) else [command]
-        commands += (line for line in output if "<<" in typed or _NO_OUTPUT.match(text(line)))
-        if "<<" not in typed and _SHOWS.search(typed):
-            examples.append(_example(code, output, cut=bool(_CUTS.search(typed))))
+        commands += (line for line in output if "<<" in typed or _NOT_OUTPUT.match(text(line)))
+        if "<<" not in typed and _SHOW_COMMAND.search(typed):
+            examples.append(_example(code, output, cut=bool(_FILTER_COMMAND.search(typed))))
     return commands, [example for example in examples if example]
 
 
@@ -142,7 +152,7 @@ def _logical_lines(source: Source, start: int, end: int) -> Iterator[Line]:
     return (match.span() for match in line.finditer(source.data, start, end))
 
 
-def _prompts(lines: Sequence[str]) -> list[int]:
+def _prompt_lengths(lines: Sequence[str]) -> list[int]:
     """Returns the length of the prompt of each line; 0 if it has none."""
     # A `#` alone begins a comment, unless it is in front of all the commands.
     comments = any(re.match(rf"#!|[ \t]*(?:\$ |{_TOOL})", line) for line in lines)
@@ -152,7 +162,7 @@ def _prompts(lines: Sequence[str]) -> list[int]:
         if prompt is None or (comments and prompt[0].strip() == "#"):
             return 0
         ambiguous = re.fullmatch(r"[\w.~/ \t-]*[#$][ \t]*", prompt[0]) and prompt[0].strip() != "$"
-        return prompt.end() if not ambiguous or _TYPED.match(line, prompt.end()) else 0
+        return prompt.end() if not ambiguous or _KNOWN_COMMAND.match(line, prompt.end()) else 0
 
     return list(map(length, lines))
 
@@ -166,52 +176,58 @@ def _is_synopsis(line: str) -> bool:
     return bool(general or _SYNOPSIS.search(line))
 
 
-def _joined(code: Source, lines: Sequence[Line]) -> Source:
-    return Derived(code, [copy(code, *line) for line in lines])
+def _join_lines(code: Source, lines: Sequence[Line]) -> Source:
+    return DerivedSource(code, [copied_piece(code, *line) for line in lines])
 
 
-def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> Part | None:
+def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> EmbeddedPart | None:
     """Returns the configuration that these lines show, if any. `cut` says that lines are known to be
     missing."""
-    kept = [line for line in lines if not _GAP.match(copy(code, *line).text)]
-    source = _joined(code, kept)
+    kept = [line for line in lines if not _OMISSION.match(copied_piece(code, *line).text)]
+    source = _join_lines(code, kept)
     text = source.data.decode("latin-1")
     cut = cut or len(kept) < len(lines)
     bare = re.sub(r"(?m)^[ \t]*#.*", "", text).strip()
     if _SYNOPSIS.search(re.sub(_QUOTED, "x", bare)):
         return None
     if bare.startswith("<"):
-        return Part(source, CIB) if not cut and _OF_CIB.match(bare) and _closes(bare) else None
+        return (
+            EmbeddedPart(source, CIB)
+            if not cut and _CIB_START.match(bare) and _is_balanced_xml(bare)
+            else None
+        )
     if re.match(r"(?:\w+:.*\n\s*)?\w+\s*\{", bare):
         sections = set(re.findall(r"(?m)^[ \t]*(totem|nodelist|quorum)\s*\{", bare))
         if sections == {"totem", "nodelist", "quorum"} and not cut:
-            return Part(source, CONF)
+            return EmbeddedPart(source, CONF)
         balanced = bare.count("{") == bare.count("}")
-        return Part(source, CONF, keeps=holds_in_excerpt) if sections and balanced else None
+        return EmbeddedPart(source, CONF, keeps=holds_in_excerpt) if sections and balanced else None
     if re.search(rf"(?m)^[ \t]*(?:{_TOOL}|crm\()|<<", bare):
         return None
     if _STATEMENT.match(bare):
         defines = re.search(r"(?m)^primitive .* (?:params|op|meta) ", bare)
-        return Part(source, CRM) if defines or NOTATIONS[CRM].detect(text) else None
+        return EmbeddedPart(source, CRM) if defines or NOTATIONS[CRM].detect(text) else None
     printed = (kind for kind in NOTATIONS if kind not in (CONF, CIB, CRM, PCS))
-    return next((Part(source, kind) for kind in printed if NOTATIONS[kind].detect(text)), None)
+    return next(
+        (EmbeddedPart(source, kind) for kind in printed if NOTATIONS[kind].detect(text)), None
+    )
 
 
-def _closes(xml: str) -> bool:
+def _is_balanced_xml(xml: str) -> bool:
     """Returns whether each element is closed: a guide often shows only the beginning."""
     tags = re.findall(r"<(/?)[a-z][^<>]*?(/?)>", xml)
     return sum(-1 if closing else 0 if empty else 1 for closing, empty in tags) == 0
 
 
-def _unmarked(source: Source) -> Iterator[Block]:
+def _unmarked_commands(source: Source) -> Iterator[Block]:
     """Yields the commands at the beginning of paragraphs, for notes that have no code blocks."""
     may_start = True
     for start, end in _logical_lines(source, 0, len(source.data)):
-        line = copy(source, start, end).text
+        line = copied_piece(source, start, end).text
         prompt = _PROMPT.match(line)
         is_command = re.match(rf"[ \t]*{_TOOL}", line[prompt.end() if prompt else 0 :])
         if may_start and is_command and not _PROSE.search(re.sub(_QUOTED, "x", line)):
-            yield Block([copy(source, start, end)])
+            yield Block([copied_piece(source, start, end)])
         else:
             may_start = line.rstrip()[-1:] in ":." or line.startswith(("#", "===", "---"))
 
@@ -228,9 +244,9 @@ def _remarks(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Rema
 # Finds the code blocks in Markdown, AsciiDoc and reStructuredText.
 
 _FENCE = re.compile(r"([ \t>]*(?:(?:[-*+]|\d{1,3}[.)])[ \t]+)?)(`{3,}|~{3,}(?!~))([^`]*)\Z")
-_ITEM = re.compile(r"[ \t]*(?:[-*+]|\d{1,3}[.)])[ \t]{1,4}(?=\S)|(?=!!! |\?\?\?\+? |=== \")")
-_QUOTE = re.compile(r"(?: {0,3}> ?)*")
-_SPAN = re.compile(r"[ \t]*(`{1,3})([^`]+)\1\s*\Z")
+_LIST_ITEM = re.compile(r"[ \t]*(?:[-*+]|\d{1,3}[.)])[ \t]{1,4}(?=\S)|(?=!!! |\?\?\?\+? |=== \")")
+_BLOCK_QUOTE = re.compile(r"(?: {0,3}> ?)*")
+_INLINE_CODE = re.compile(r"[ \t]*(`{1,3})([^`]+)\1\s*\Z")
 _HTML = re.compile(r"</?(?:pre|code|span|b|i|em|strong|a|br)\b[^<>]*>|&#?\w{2,8};")
 _DIRECTIVE = re.compile(r"[ \t]*\.\. +(?:code-block|code|sourcecode|parsed-literal):: *(\S*)")
 _CALLOUT = re.compile(r"(?<![ \t])[ \t]+(?:# ?)?<(?:\d+|\.)>(?= *(?:<\d+> *)*\s*\Z)")
@@ -246,10 +262,10 @@ class Block(NamedTuple):
 def lines(source: Source) -> list[Piece]:
     start = 3 if source.data.startswith(b"\xef\xbb\xbf") else 0
     matches = re.compile(rb"[^\n]*\n|[^\n]+").finditer(source.data, start)
-    return [copy(source, *line.span()) for line in matches]
+    return [copied_piece(source, *line.span()) for line in matches]
 
 
-def after(line: Piece, width: int) -> Piece:
+def drop_prefix(line: Piece, width: int) -> Piece:
     """Returns a line without its first `width` characters."""
     return Piece(line.text[width:], line.start + width, line.end)
 
@@ -262,38 +278,44 @@ def comments(source: Source) -> Iterator[tuple[str, Span]]:
             yield match[1].partition("-->")[0].strip(), at
 
 
-def markdown(text: Sequence[Piece]) -> Iterator[Block]:
+def markdown_blocks(text: Sequence[Piece]) -> Iterator[Block]:
     number, margins, in_paragraph = 0, [0], False
     while number < len(text):
-        line = _unquoted(text[number]).text
+        line = _without_block_quote(text[number]).text
         indent, end = _indent(line), number + 1
-        while line.strip() and indent < margins[-1] and (not in_paragraph or _ITEM.match(line)):
+        while (
+            line.strip() and indent < margins[-1] and (not in_paragraph or _LIST_ITEM.match(line))
+        ):
             margins.pop()
         was_paragraph, in_paragraph = in_paragraph, False
         if fence := _FENCE.match(text[number].text):
-            block, end = _fenced(text, number, fence)
+            block, end = _fenced_block(text, number, fence)
             yield block
         elif line.strip() and not was_paragraph and indent >= margins[-1] + 4:
-            while end < len(text) and _within(_unquoted(text[end]).text, margins[-1] + 4):
+            while end < len(text) and _is_indented(
+                _without_block_quote(text[end]).text, margins[-1] + 4
+            ):
                 end += 1
-            yield Block(_dedented([_unquoted(body_line) for body_line in text[number:end]]))
+            yield Block(
+                _dedented([_without_block_quote(body_line) for body_line in text[number:end]])
+            )
         elif line.lstrip().startswith("<!--"):
-            end = _next(text, number, "-->") + 1
+            end = _find_line(text, number, "-->") + 1
         elif pre := re.match(r"[ \t]*(?:<\w[^<>]*>)*?<pre[ >]", line):
-            end = _next(text, number, "</pre>") + 1
-            first = after(_unquoted(text[number]), pre.end() - len("<pre>"))
+            end = _find_line(text, number, "</pre>") + 1
+            first = drop_prefix(_without_block_quote(text[number]), pre.end() - len("<pre>"))
             yield Block(list(_without_html([first, *text[number + 1 : end]])))
-        elif (span := _SPAN.match(line)) and len(span[2].split()) > 3:
-            start = _unquoted(text[number]).start
+        elif (span := _INLINE_CODE.match(line)) and len(span[2].split()) > 3:
+            start = _without_block_quote(text[number]).start
             yield Block([Piece(span[2], start + span.start(2), start + span.end(2))])
         else:
-            if item := _ITEM.match(line):
+            if item := _LIST_ITEM.match(line):
                 margins.append(len(item[0].expandtabs(4)) or indent + 4)
             in_paragraph = bool(line.strip()) and not re.match(r" {0,3}(?:#|===|---)", line)
         number = end
 
 
-def asciidoc(text: Sequence[Piece]) -> Iterator[Block]:
+def asciidoc_blocks(text: Sequence[Piece]) -> Iterator[Block]:
     number, before = 0, ""
     while number < len(text):
         line, end = text[number].text.rstrip(), number + 1
@@ -301,7 +323,7 @@ def asciidoc(text: Sequence[Piece]) -> Iterator[Block]:
         language = style[1] if style else ""
         underlines = before[:1].isalnum() and abs(len(before) - len(line)) <= 2
         if fence := _FENCE.match(line) if line.startswith("`") else None:
-            block, end = _fenced(text, number, fence)
+            block, end = _fenced_block(text, number, fence)
             yield block
         elif re.fullmatch(r"-{4,}|\.{4,}|/{4,}", line) and not underlines:
             while end < len(text) and text[end].text.rstrip() != line:
@@ -317,19 +339,19 @@ def asciidoc(text: Sequence[Piece]) -> Iterator[Block]:
 
 
 def _is_literal(line: str, before: str) -> bool:
-    return line[0] in " \t" and before in ("", "+") and not _ITEM.match(line)
+    return line[0] in " \t" and before in ("", "+") and not _LIST_ITEM.match(line)
 
 
-def restructured(text: Sequence[Piece]) -> Iterator[Block]:
+def rst_blocks(text: Sequence[Piece]) -> Iterator[Block]:
     number = 0
     while number < len(text):
         line, end = text[number].text.rstrip(), number + 1
         directive, explicit = _DIRECTIVE.match(line), line.lstrip().startswith(".. ")
         comment = explicit and "::" not in line
         if directive or comment or (line.endswith("::") and not explicit):
-            item = _ITEM.match(line)
+            item = _LIST_ITEM.match(line)
             margin = (item.end() if item else _indent(line)) + 1
-            while end < len(text) and _within(text[end].text, margin):
+            while end < len(text) and _is_indented(text[end].text, margin):
                 end += 1
             body = [
                 piece
@@ -341,13 +363,13 @@ def restructured(text: Sequence[Piece]) -> Iterator[Block]:
         number = end
 
 
-def _fenced(text: Sequence[Piece], number: int, fence: re.Match[str]) -> tuple[Block, int]:
+def _fenced_block(text: Sequence[Piece], number: int, fence: re.Match[str]) -> tuple[Block, int]:
     """Returns the fenced block that begins at line `number`, and the number of the line after it."""
     depth, marks = fence[1].count(">"), fence[2]
     quote = re.compile(rf"(?:[ \t]*> ?){{{depth}}}")
     body, end = [], number + 1
     while end < len(text) and (prefix := quote.match(text[end].text)):
-        line = after(text[end], prefix.end())
+        line = drop_prefix(text[end], prefix.end())
         end += 1
         content = line.text.rstrip()
         if content.endswith(marks):  # people also put it behind the last command
@@ -359,21 +381,21 @@ def _fenced(text: Sequence[Piece], number: int, fence: re.Match[str]) -> tuple[B
     return Block(_dedented(body), language[0].lower() if language else ""), end
 
 
-def _next(text: Sequence[Piece], number: int, mark: str) -> int:
+def _find_line(text: Sequence[Piece], number: int, mark: str) -> int:
     """Returns the number of the first line from `number` on that contains `mark`."""
     return next((n for n in range(number, len(text)) if mark in text[n].text), len(text))
 
 
-def _unquoted(line: Piece) -> Piece:
-    quote = _QUOTE.match(line.text)
-    return after(line, quote.end() if quote else 0)
+def _without_block_quote(line: Piece) -> Piece:
+    quote = _BLOCK_QUOTE.match(line.text)
+    return drop_prefix(line, quote.end() if quote else 0)
 
 
 def _indent(line: str) -> int:
     return len(line[: len(line) - len(line.lstrip(" \t"))].expandtabs(4))
 
 
-def _within(line: str, margin: int) -> bool:
+def _is_indented(line: str, margin: int) -> bool:
     return not line.strip() or _indent(line) >= margin
 
 
@@ -382,7 +404,7 @@ def _dedented(text: Sequence[Piece]) -> list[Piece]:
     least = min(
         (width for width, line in zip(widths, text, strict=True) if line.text.strip()), default=0
     )
-    return [after(line, min(least, width)) for line, width in zip(text, widths, strict=True)]
+    return [drop_prefix(line, min(least, width)) for line, width in zip(text, widths, strict=True)]
 
 
 def _without_callouts(text: Sequence[Piece]) -> Iterator[Piece]:
@@ -406,4 +428,4 @@ def _without_html(text: Sequence[Piece]) -> Iterator[Piece]:
             plain = unescape(markup[0]) if markup[0][0] == "&" else "\n" * ("<br" in markup[0])
             yield Piece(plain.replace("\xa0", " ").encode().decode("latin-1"), start, end)
             position = markup.end()
-        yield after(line, position)
+        yield drop_prefix(line, position)

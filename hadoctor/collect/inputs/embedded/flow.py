@@ -11,20 +11,29 @@ from contextlib import contextmanager
 from typing import NamedTuple
 
 from hadoctor.source import Source
-from hadoctor.syntax.derived import Derived, Piece, added
-from hadoctor.syntax.shell import Bit, Compound, Kind, Line, Parser, SimpleCommand, Step, Word
+from hadoctor.syntax.derived import DerivedSource, Piece, added_piece
+from hadoctor.syntax.shell import (
+    Compound,
+    Parser,
+    RawLine,
+    ShellStep,
+    SimpleCommand,
+    Word,
+    WordPart,
+    WordPartKind,
+)
 
 Branch = tuple[int, int]
 """The number of an `if` or a `case`, and of one of its branches."""
-_DEEPEST = 60
-_LONGEST_VALUE = 4096
-_DECLARES = ("export", "local", "declare", "readonly", "typeset")
-_CHANGES = ("read", "unset", "getopts", "mapfile", "readarray", "let", "printf")
+_MAX_DEPTH = 60
+_MAX_VALUE_LENGTH = 4096
+_DECLARING_BUILTINS = ("export", "local", "declare", "readonly", "typeset")
+_ASSIGNING_BUILTINS = ("read", "unset", "getopts", "mapfile", "readarray", "let", "printf")
 _ASSIGNED = re.compile(r"\b(\w+)(?:[-+]?=|\+\+)")
-_READ = ("pcs", "crm", "cat", "tee")
+_INTERPRETED_PROGRAMS = ("pcs", "crm", "cat", "tee")
 
 
-class Input(NamedTuple):
+class ShellInput(NamedTuple):
     """The standard input of a command: a here-document or piped text. If it is `literal`, the shell expands
     nothing in it."""
 
@@ -40,7 +49,7 @@ class Call(NamedTuple):
     lead: Piece
     """The text of the command, from its prompt to its end."""
     comment: Piece | None
-    input: Input | None
+    input: ShellInput | None
     outputs: Sequence[tuple[str, bool]]
     """The files that it writes, and whether it appends to them."""
     branches: tuple[Branch, ...]
@@ -48,49 +57,51 @@ class Call(NamedTuple):
     """Whether it always runs, and is expected to succeed."""
 
 
-class Other(NamedTuple):
+class OtherLine(NamedTuple):
     """A comment, or a line that is not for the shell."""
 
     kind: str
     piece: Piece
 
 
-class Flow:
+class ShellFlow:
     """Walks through parsed shell text, tracks its variables and functions, and records the calls."""
 
     def __init__(self, source: Source, verbatim: re.Pattern[str]) -> None:
         self.source, self.verbatim = source, verbatim
-        self.recorded: list[Call | Other] = []
-        self.variables: dict[str, Value | None] = {}
-        self.scope = Scope(Text(source), self.variables)
-        self.trail: list[tuple[str, Value | None]] = []
+        self.recorded: list[Call | OtherLine] = []
+        self.variables: dict[str, VariableValue | None] = {}
+        self.scope = ShellScope(ShellText(source), self.variables)
+        self.undo_log: list[tuple[str, VariableValue | None]] = []
         """The earlier values of the variables that were assigned."""
-        self.locals: list[tuple[str, Value | None]] = []
-        self.functions: dict[str, tuple[Compound, Text]] = {}
+        self.locals: list[tuple[str, VariableValue | None]] = []
+        self.functions: dict[str, tuple[Compound, ShellText]] = {}
         self.called: set[str] = set()
         self.active: set[str] = set()
         self.branches: tuple[Branch, ...] = ()
         self.choices = self.uncertainty = self.depth = 0
         self.budget = 100_000 + 3 * len(source.data)
 
-    def finish(self) -> list[Call | Other]:
+    def finish(self) -> list[Call | OtherLine]:
         """Returns the recorded calls and other lines, after following the functions that were never called:
         those may be called by a computed name, or from another file."""
         for name in list(self.functions):
             if name not in self.called:
-                with self._perhaps():
+                with self._conditionally():
                     self._call(name, None)
         return self.recorded
 
-    def follow(self, steps: Sequence[Step], piped: Input | None = None) -> None:
+    def follow(self, steps: Sequence[ShellStep], piped: ShellInput | None = None) -> None:
         """Records the calls in `steps`. `piped` is the standard input of the first command."""
         self.depth += 1
-        for at, (node, after) in enumerate(steps if self.depth < _DEEPEST else ()):
-            if isinstance(node, Line):
-                self.recorded.append(Other(node.kind, self.scope.text.piece(node.start, node.end)))
+        for at, (node, after) in enumerate(steps if self.depth < _MAX_DEPTH else ()):
+            if isinstance(node, RawLine):
+                self.recorded.append(
+                    OtherLine(node.kind, self.scope.text.piece(node.start, node.end))
+                )
                 continue
             may_fail = any(step.after == "||" for step in steps[at + 1 : at + 2])
-            with self._perhaps(runs=after not in ("&&", "||"), succeeds=not may_fail):
+            with self._conditionally(runs=after not in ("&&", "||"), succeeds=not may_fail):
                 if isinstance(node, Compound):
                     self._compound(node)
                 else:
@@ -98,23 +109,23 @@ class Flow:
         self.depth -= 1
 
     @contextmanager
-    def _perhaps(self, *, runs: bool = False, succeeds: bool = False) -> Iterator[None]:
+    def _conditionally(self, *, runs: bool = False, succeeds: bool = False) -> Iterator[None]:
         """Marks the calls in the block as uncertain, unless the block always `runs` and `succeeds`. If it
         may not run, the variables that it assigns are unknown afterwards."""
-        mark, uncertain = len(self.trail), not (runs and succeeds)
+        mark, uncertain = len(self.undo_log), not (runs and succeeds)
         self.uncertainty += uncertain
         yield
         self.uncertainty -= uncertain
         if not runs:
             self._forget(self._undo(mark))
 
-    def _assign(self, name: str, value: Value | None) -> None:
-        self.trail.append((name, self.variables.get(name)))
+    def _assign(self, name: str, value: VariableValue | None) -> None:
+        self.undo_log.append((name, self.variables.get(name)))
         self.variables[name] = value
 
     def _undo(self, mark: int) -> list[str]:
-        undone = self.trail[mark:]
-        del self.trail[mark:]
+        undone = self.undo_log[mark:]
+        del self.undo_log[mark:]
         self.variables.update(reversed(undone))
         return [name for name, _ in undone]
 
@@ -123,7 +134,7 @@ class Flow:
             self._assign(name, None)
 
     def _compound(self, node: Compound) -> None:
-        mark = len(self.trail)
+        mark = len(self.undo_log)
         if node.keyword == "function":
             self.functions[node.name] = node, self.scope.text
         elif node.keyword in ("{", "("):
@@ -140,7 +151,7 @@ class Flow:
         outer, choice, changed = self.branches, self.choices, []
         self.uncertainty += 1
         for number in range(0, len(node.bodies), 2):
-            mark = len(self.trail)
+            mark = len(self.undo_log)
             self.follow(node.bodies[number])
             self.branches = (*outer, (choice, number))
             self.follow(node.bodies[number + 1])
@@ -152,26 +163,26 @@ class Flow:
     def _loop(self, node: Compound) -> None:
         items = self._arguments(node.words)
         literal = all(item.known and not re.search(r"[*?\[]", item.text) for item in items)
-        if literal and 0 < len(items) <= MOST_ITEMS and self.budget > 0:
+        if literal and 0 < len(items) <= MAX_ITEMS and self.budget > 0:
             for item in items:
-                self._assign(node.name, Value(item.text))
+                self._assign(node.name, VariableValue(item.text))
                 self.follow(node.bodies[1])
                 self.budget -= node.end - node.start
                 if self.budget <= 0:
                     break
             return
         self._forget([node.name, *_ASSIGNED.findall(self.scope.text.text, node.start, node.end)])
-        with self._perhaps():
+        with self._conditionally():
             for body in node.bodies:
                 self.follow(body)
 
-    def _within_budget(self) -> Scope:
-        return self.scope if self.budget > 0 else Scope(self.scope.text, {})
+    def _current_scope(self) -> ShellScope:
+        return self.scope if self.budget > 0 else ShellScope(self.scope.text, {})
 
     def _arguments(self, words: Sequence[Word]) -> list[Argument]:
         arguments: list[Argument] = []
         for word in words:
-            for argument in self._within_budget().arguments(word):
+            for argument in self._current_scope().arguments(word):
                 arguments.append(argument)
                 self.budget -= len(argument.text) + 1
         return arguments
@@ -181,19 +192,19 @@ class Flow:
         """Expands a word without splitting it."""
         argument = Argument([], [])
         for at in range(0, len(word), 50):
-            part = self._within_budget().whole(word[at : at + 50])
+            part = self._current_scope().whole(word[at : at + 50])
             self.budget -= len(part.text)
             argument.written.extend(part.written)
             argument.value.extend(part.value)
             argument = argument._replace(known=argument.known and part.known)
         return argument
 
-    def _command(self, node: SimpleCommand, stdin: Input | None) -> Input | None:
+    def _command(self, node: SimpleCommand, stdin: ShellInput | None) -> ShellInput | None:
         """Records a simple command. Returns what it passes on to a pipe, if that is known."""
         text = self.scope.text
         for steps in (bit.steps for word in node.words for bit in word if bit.steps):
-            mark = len(self.trail)
-            with self._perhaps(runs=True):
+            mark = len(self.undo_log)
+            with self._conditionally(runs=True):
                 self.follow(steps)
             self._undo(mark)
         if self._assignments(node.words):
@@ -201,7 +212,7 @@ class Flow:
         callee = program(self._arguments(node.words))
         line = text.piece(node.lead, node.end)
         if node.document:
-            stdin = Input(self._whole(node.document.bits), node.document.literal, line)
+            stdin = ShellInput(self._whole(node.document.bits), node.document.literal, line)
         outputs = [
             (self._whole(word).text, operator == ">>")
             for operator, word in node.redirections
@@ -209,9 +220,9 @@ class Flow:
         ]
         if callee.name == SHELL:
             self._shell(callee.arguments, stdin)
-        elif callee.name in self.functions and callee.name not in _READ:
+        elif callee.name in self.functions and callee.name not in _INTERPRETED_PROGRAMS:
             self._call(callee.name, callee.arguments)
-        elif callee.name in _CHANGES:
+        elif callee.name in _ASSIGNING_BUILTINS:
             self._forget([argument.text.partition("=")[0] for argument in callee.arguments])
         elif callee.name == "shift":
             parameters = None if callee.arguments or self.uncertainty else self.scope.parameters
@@ -221,10 +232,10 @@ class Flow:
             Call(callee, line, comment, stdin, outputs, self.branches, not self.uncertainty)
         )
         if callee.name == "echo" and callee.arguments:
-            pieces = _joined(
+            pieces = _join_arguments(
                 [argument for argument in callee.arguments if argument.text not in ("-e", "-n")]
             )
-            return Input(Argument(pieces, pieces), literal=True, line=line)
+            return ShellInput(Argument(pieces, pieces), literal=True, line=line)
         return stdin if callee.name in ("cat", "tee") else None
 
     def _assignments(self, words: Sequence[Word]) -> bool:
@@ -233,7 +244,7 @@ class Flow:
         text = self.scope.text.text
         command = text[words[0][0].start : words[0][-1].end] if words else ""
         names = [ASSIGNMENT.match(text, word[0].start, word[-1].end) for word in words]
-        if not words or (command not in _DECLARES and not all(names)):
+        if not words or (command not in _DECLARING_BUILTINS and not all(names)):
             return False
         for word, name in zip(words, names, strict=True):
             key = name[1] if name else text[word[0].start : word[-1].end]
@@ -241,8 +252,8 @@ class Flow:
                 self.locals.append((key, self.variables.get(key)))
             if name:
                 expanded = self._whole(word)
-                value = Value(expanded.text[len(name[0]) :], expanded.known)
-                self._assign(key, None if name[2] or len(value.text) > _LONGEST_VALUE else value)
+                value = VariableValue(expanded.text[len(name[0]) :], expanded.known)
+                self._assign(key, None if name[2] or len(value.text) > _MAX_VALUE_LENGTH else value)
             elif command == "local":
                 self._assign(key, None)
         return True
@@ -255,50 +266,50 @@ class Flow:
         self.called.add(name)
         self.active.add(name)
         outer = self.scope, self.locals
-        if sum(len(parameter.text) + 1 for parameter in parameters or ()) > _LONGEST_VALUE:
+        if sum(len(parameter.text) + 1 for parameter in parameters or ()) > _MAX_VALUE_LENGTH:
             parameters = None
-        self.scope, self.locals = Scope(text, self.scope.variables, parameters), []
+        self.scope, self.locals = ShellScope(text, self.scope.variables, parameters), []
         self.follow(node.bodies[0])
         for variable, value in reversed(self.locals):
             self._assign(variable, value)
         self.scope, self.locals = outer
         self.active.remove(name)
 
-    def _shell(self, script: Sequence[Argument], stdin: Input | None) -> None:
+    def _shell(self, script: Sequence[Argument], stdin: ShellInput | None) -> None:
         """Follows the script of a nested shell. It does not inherit the variables of the outer shell, so
         unexpanded ones stay unknown."""
-        pieces = _joined(script) if script else stdin.content.value if stdin else []
+        pieces = _join_arguments(script) if script else stdin.content.value if stdin else []
         if not pieces or self.budget <= 0:
             return
-        inner = Derived(self.source, pieces)
+        inner = DerivedSource(self.source, pieces)
         self.budget -= len(inner.data)
         steps = Parser(inner.text, (0, len(inner.data)), self.verbatim).steps()
-        outer = self.scope, self.variables, self.trail
-        self.variables, self.trail = {}, []
-        self.scope = Scope(Text(self.source, inner), self.variables)
+        outer = self.scope, self.variables, self.undo_log
+        self.variables, self.undo_log = {}, []
+        self.scope = ShellScope(ShellText(self.source, inner), self.variables)
         self.follow(steps, stdin if script else None)
-        self.scope, self.variables, self.trail = outer
+        self.scope, self.variables, self.undo_log = outer
 
 
-def _joined(arguments: Sequence[Argument]) -> list[Piece]:
+def _join_arguments(arguments: Sequence[Argument]) -> list[Piece]:
     pieces = (
         piece
         for argument in arguments
-        for piece in (*argument.value, added(" ", argument.written[-1].end))
+        for piece in (*argument.value, added_piece(" ", argument.written[-1].end))
     )
     return list(pieces)
 
 
 # Turns the words of a shell into the arguments of a program, as far as their values are known.
 
-MOST_ITEMS = 32
+MAX_ITEMS = 32
 """The maximum number of items in a loop or a brace expansion that is expanded."""
 _VARIABLE = re.compile(r"\$\{?(\w+|[@*])(:?)", re.ASCII)
 _BRACES = re.compile(r"\{(?:(0|[1-9]\d{0,3})\.\.([1-9]\d{0,3})|([\w.-]*(?:,[\w.-]*)+))\}")
 _BEGINS_COMMAND = re.compile(r"(?:\S*/)?(?:sudo|ssh|pcs|crm|docker|podman) ")
 
 
-class Value(NamedTuple):
+class VariableValue(NamedTuple):
     """The value of a variable. Unless it is `known`, the text has unexpanded parts."""
 
     text: str
@@ -317,11 +328,11 @@ class Argument(NamedTuple):
         return "".join(piece.text for piece in self.value)
 
 
-class Text(NamedTuple):
+class ShellText(NamedTuple):
     """Shell text: the source itself, or what it passes to another shell."""
 
     source: Source
-    inner: Derived | None = None
+    inner: DerivedSource | None = None
 
     @property
     def text(self) -> str:
@@ -333,11 +344,11 @@ class Text(NamedTuple):
         return Piece(self.text[start:end], *place)
 
 
-class Scope(NamedTuple):
+class ShellScope(NamedTuple):
     """The context in which words are expanded. `parameters` are those of the current function, if known."""
 
-    text: Text
-    variables: Mapping[str, Value | None]
+    text: ShellText
+    variables: Mapping[str, VariableValue | None]
     parameters: Sequence[Argument] | None = None
 
     def arguments(self, word: Word) -> Iterator[Argument]:
@@ -346,12 +357,12 @@ class Scope(NamedTuple):
         if self.parameters is not None and written in ('"$@"', '"${@}"'):
             yield from self.parameters
             return
-        braces = any(map(self._opens, word))
+        braces = any(map(self._opens_brace, word))
         for argument in self._split(word):
-            yield from _with_braces(argument) if braces else [argument]
+            yield from _expand_braces(argument) if braces else [argument]
 
-    def _opens(self, bit: Bit) -> bool:
-        return bit.kind is Kind.TEXT and not bit.quoted and self.text.text[bit.start] == "{"
+    def _opens_brace(self, bit: WordPart) -> bool:
+        return bit.kind is WordPartKind.TEXT and not bit.quoted and self.text.text[bit.start] == "{"
 
     def whole(self, word: Word) -> Argument:
         """Expands a word without splitting it, as in an assignment or a here-document."""
@@ -361,9 +372,9 @@ class Scope(NamedTuple):
         argument = Argument([], [])
         for bit in word:
             piece = self.text.piece(bit.start, bit.end)
-            value = self._value(piece.text, bit) if bit.kind is Kind.VARIABLE else None
+            value = self._value(piece.text, bit) if bit.kind is WordPartKind.VARIABLE else None
             if value is None:
-                argument = _extended(argument, bit, piece)
+                argument = _append_bit(argument, bit, piece)
                 continue
             texts = [value.text] if bit.quoted else re.split(r"[ \t\n]+", value.text)
             for number, text in enumerate(texts):
@@ -378,17 +389,17 @@ class Scope(NamedTuple):
         if argument.written:
             yield argument
 
-    def _value(self, written: str, bit: Bit) -> Value | None:
+    def _value(self, written: str, bit: WordPart) -> VariableValue | None:
         match = _VARIABLE.match(written)
         assert match is not None
         name = match[1]
         value = self.variables.get(name)
         if name.isdigit() and len(name) < 3 and 0 < int(name) <= len(self.parameters or ()):
             argument = (self.parameters or ())[int(name) - 1]
-            value = Value(argument.text, argument.known)
+            value = VariableValue(argument.text, argument.known)
         elif name in "@*" and self.parameters is not None:
             known = all(parameter.known for parameter in self.parameters)
-            value = Value(" ".join(parameter.text for parameter in self.parameters), known)
+            value = VariableValue(" ".join(parameter.text for parameter in self.parameters), known)
         if value is None or (match[2] and not value.text):
             return None
         if not bit.quoted and "IFS" in self.variables:
@@ -397,31 +408,35 @@ class Scope(NamedTuple):
         return value if value.known or _BEGINS_COMMAND.match(value.text) else None
 
 
-def _extended(argument: Argument, bit: Bit, piece: Piece) -> Argument:
-    if bit.kind is Kind.STRAY:
+def _append_bit(argument: Argument, bit: WordPart, piece: Piece) -> Argument:
+    if bit.kind is WordPartKind.STRAY:
         # Escaped, so that a later parser does not treat it as a quote that ends in another command.
         argument.written.append(piece._replace(text=f"\\{piece.text}"))
-    elif bit.kind is not Kind.MARK or not piece.text.startswith("\\"):
+    elif bit.kind is not WordPartKind.MARK or not piece.text.startswith("\\"):
         argument.written.append(piece)
-    if bit.kind is Kind.ESCAPE:
+    if bit.kind is WordPartKind.ESCAPE:
         argument.value.append(Piece(piece.text[1:], min(piece.start + 1, piece.end), piece.end))
-    elif bit.kind is not Kind.MARK:
+    elif bit.kind is not WordPartKind.MARK:
         argument.value.append(piece)
-    return argument._replace(known=False) if bit.kind in (Kind.VARIABLE, Kind.UNKNOWN) else argument
+    return (
+        argument._replace(known=False)
+        if bit.kind in (WordPartKind.VARIABLE, WordPartKind.UNKNOWN)
+        else argument
+    )
 
 
 def _escaped(text: str, *, quoted: bool) -> str:
     return re.sub(r'[$`"\\]' if quoted else r"""[$`"'\\#]""", r"\\\g<0>", text)
 
 
-def _with_braces(argument: Argument) -> list[Argument]:
+def _expand_braces(argument: Argument) -> list[Argument]:
     """Expands one pair of braces, as in node{1..3} and node{a,b}."""
     text = argument.text
     braces = _BRACES.search(text)
     if not braces or not re.fullmatch(r"[\w.:/=-]*", text[: braces.start()] + text[braces.end() :]):
         return [argument]
     items = braces[3].split(",") if braces[3] else range(int(braces[1]), int(braces[2]) + 1)
-    if not 0 < len(items) <= MOST_ITEMS:
+    if not 0 < len(items) <= MAX_ITEMS:
         return [argument._replace(known=False)]
     texts = (f"{text[: braces.start()]}{item}{text[braces.end() :]}" for item in items)
     pieces = (
@@ -465,7 +480,7 @@ _WRAPPERS = {
 }
 _SHELLS = ("sh", "bash", "dash", "ksh", "zsh", "su", "runuser", "vagrant")
 _LONG_WITH_VALUE = ("--user", "--group", "--env", "--workdir", "--signal", "--kill-after")
-_BY_VARIABLE = re.compile(
+_PROGRAM_VARIABLE = re.compile(
     r"(?i)\$\{?_?(pcs|crm|sudo|ssh)(?:_?(?:bin|cmd|command|exe|exec|path))?(?::?[-=].*)?\}?"
     r"|(?:\$\(|`)(?:which|command -v|type -p) (pcs|crm)[)`]"
 )
@@ -484,16 +499,16 @@ def program(words: Sequence[Argument]) -> Program:
     """Returns the program that a command finally runs, skipping wrappers such as sudo and ssh."""
     at, wrapped = 0, False
     while at < len(words):
-        word, name = words[at], _name(words[at].text)
+        word, name = words[at], _program_name(words[at].text)
         at += 1
         if name in _SHELLS:
-            return _shell(words[at:])
+            return _shell_program(words[at:])
         if wrapper := _WRAPPERS.get(name):
             if wrapper is _CONTAINER and [word.text for word in words[at : at + 1]] != ["exec"]:
                 return Program(name, words[at:], word)
             at, wrapped = _after_options(words, at, wrapper), name in ("sudo", "chroot")
             if wrapper.shell:
-                return Program(SHELL, _remote(words[at:]))
+                return Program(SHELL, _remote_command(words[at:]))
         elif not ASSIGNMENT.match(word.text) and (word.known or name in ("pcs", "crm")):
             return Program(name, words[at:], word)
         elif not word.known and not ASSIGNMENT.match(word.text) and "echo" in name.lower():
@@ -501,8 +516,8 @@ def program(words: Sequence[Argument]) -> Program:
     return Program(SHELL if wrapped else "", ())
 
 
-def _name(text: str) -> str:
-    match = _BY_VARIABLE.fullmatch(text)
+def _program_name(text: str) -> str:
+    match = _PROGRAM_VARIABLE.fullmatch(text)
     return (match[1] or match[2]).lower() if match else text.rpartition("/")[2]
 
 
@@ -523,7 +538,7 @@ def _after_options(words: Sequence[Argument], at: int, wrapper: _Wrapper) -> int
     return at
 
 
-def _remote(words: Sequence[Argument]) -> Sequence[Argument]:
+def _remote_command(words: Sequence[Argument]) -> Sequence[Argument]:
     """Returns the words of the remote command. Skips words that may still be options or the host, as in
     `ssh $OPTIONS $HOST pcs …`."""
     for at, word in enumerate(words[:3]):
@@ -532,7 +547,7 @@ def _remote(words: Sequence[Argument]) -> Sequence[Argument]:
     return words
 
 
-def _shell(words: Sequence[Argument]) -> Program:
+def _shell_program(words: Sequence[Argument]) -> Program:
     for at, word in enumerate(words):
         if re.fullmatch(r"-[a-z]*c|--command", word.text):
             return Program(SHELL, words[at + 1 : at + 2])

@@ -11,30 +11,38 @@ import re
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from hadoctor.collect.inputs.embedded import WITH_COMMENTS, Part, is_script
-from hadoctor.collect.inputs.embedded.flow import Branch, Call, Flow, Input, Other
+from hadoctor.collect.inputs.embedded import WITH_COMMENTS, EmbeddedPart, is_script
+from hadoctor.collect.inputs.embedded.flow import Branch, Call, OtherLine, ShellFlow, ShellInput
 from hadoctor.collect.inputs.foreign import without_comments
 from hadoctor.collect.inputs.language import CONF, CRM, NOTATIONS, PCS
 from hadoctor.collect.inputs.restore import plain_pieces
 from hadoctor.finding import Finding
 from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, KEYWORDS, statement_of
 from hadoctor.source import Source
-from hadoctor.syntax.derived import MARK, Derived, Piece, added, copy, origin
+from hadoctor.syntax.derived import (
+    REMARK_PREFIX,
+    DerivedSource,
+    Piece,
+    added_piece,
+    copied_piece,
+    origin,
+)
 from hadoctor.syntax.shell import PROMPT, Parser
 
 _MAIN = (0, 0)
 _STATEMENT = rf"(?:{'|'.join(sorted(KEYWORDS))})[ \t]"
-_IN_SCRIPT = (
+_VERBATIM_IN_SCRIPT = (
     rf"(?P<crm>(?i:{CRM_PROMPT}))|(?P<control>(?:\{{%.{{0,300}}%\}}|<%[^=].{{0,300}}%>)\s*?$)"
 )
-_IN_SESSION = (
-    rf"{_IN_SCRIPT}|(?P<loose>(?i:{_STATEMENT}(?![$#%>] |[ \t]*=|\S+[ \t]*\{{\s)|configure\b))"
+_VERBATIM_IN_SESSION = (
+    rf"{_VERBATIM_IN_SCRIPT}|"
+    rf"(?P<loose>(?i:{_STATEMENT}(?![$#%>] |[ \t]*=|\S+[ \t]*\{{\s)|configure\b))"
 )
 _TAG_LINE = r"[ \t]*\{%.{0,300}%\}[ \t]*\n"
 _NEEDLESS_BACKSLASH = rf"[&|;] \\(?=\n{_TAG_LINE})"
 _ANSWERS = r"(?i)(?:(?:y|yes|n|no)(?:\\n|\s|\Z))+"
-_BARE = r"[a-z_-]{4,14} (?:[^<\n\\]|\\[\s\S])*"
-_RUNS = r"(?:sudo (?:-\S+ )?)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t(]"
+_POSSIBLE_STATEMENT = r"[a-z_-]{4,14} (?:[^<\n\\]|\\[\s\S])*"
+_CLUSTER_COMMAND = r"(?:sudo (?:-\S+ )?)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t(]"
 _PCS_TOPIC = re.compile(
     r"(?:acl|alert|booth|cluster|constraint|host|node|property|quorum|resource|stonith|tag)\b"
     r"|config (?:checkpoint )?restore|cib element|(?:dr|qdevice) (?:set-recovery-site|setup|destroy)"
@@ -58,28 +66,30 @@ _DEFINES = re.compile(
 )
 
 
-def parts(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> list[Part]:
-    flow = followed(source, blocks)
-    collector = _Found(flow.source, notes=not blocks and not is_script(source))
+def parts(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> list[EmbeddedPart]:
+    flow = follow_script(source, blocks)
+    collector = _PartCollector(flow.source, notes=not blocks and not is_script(source))
     for step in flow.finish():
         collector.add(step)
     return list(collector.parts())
 
 
-def followed(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> Flow:
+def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> ShellFlow:
     """Returns the result of following the commands of a shell text.
 
     `blocks` are the ranges of the text that have commands, if not all of it does. Variables keep their
     values from one block to the next, but a quote or here-document ends with its block."""
     whole_file = not blocks
     blocks = blocks or [(3 * source.data.startswith(b"\xef\xbb\xbf"), len(source.data))]
-    text, blocks = _retyped(_with_tags_joined(source), blocks)
-    flow = Flow(text, re.compile(_IN_SCRIPT, re.MULTILINE))
+    text, blocks = _with_ascii_pcs_commands(_with_tags_joined(source), blocks)
+    flow = ShellFlow(text, re.compile(_VERBATIM_IN_SCRIPT, re.MULTILINE))
     script = whole_file and is_script(source)
     comments = script or (whole_file and source.name.endswith(WITH_COMMENTS))
     for start, end in blocks:
         session = not script and not text.text.startswith("#!", start)
-        verbatim = re.compile(_IN_SESSION if session else _IN_SCRIPT, re.MULTILINE)
+        verbatim = re.compile(
+            _VERBATIM_IN_SESSION if session else _VERBATIM_IN_SCRIPT, re.MULTILINE
+        )
         root = _has_root_prompts(text.text[start:end], comments=comments, alone=whole_file)
         flow.follow(Parser(text.text, (start, end), verbatim, session=session, root=root).steps())
     return flow
@@ -100,13 +110,15 @@ def _with_tags_joined(source: Source) -> Source:
     pieces: list[Piece] = []
     position = 0
     for at in sorted(blanks):
-        pieces += copy(source, position, at), Piece(" ", at, position := at + 1)
+        pieces += copied_piece(source, position, at), Piece(" ", at, position := at + 1)
     return (
-        Derived(source, [*pieces, copy(source, position, len(source.data))]) if pieces else source
+        DerivedSource(source, [*pieces, copied_piece(source, position, len(source.data))])
+        if pieces
+        else source
     )
 
 
-def _retyped(
+def _with_ascii_pcs_commands(
     source: Source, blocks: Sequence[tuple[int, int]]
 ) -> tuple[Source, Sequence[tuple[int, int]]]:
     """Returns the text with ASCII quotes and dashes in its pcs commands, and the new ranges of the blocks.
@@ -124,7 +136,7 @@ def _retyped(
                 pieces.append(piece)
                 size += len(piece.text)
         moved.append((start, size))
-    return Derived(source, pieces), moved
+    return DerivedSource(source, pieces), moved
 
 
 def _has_root_prompts(text: str, *, comments: bool, alone: bool) -> bool:
@@ -132,11 +144,11 @@ def _has_root_prompts(text: str, *, comments: bool, alone: bool) -> bool:
 
     It is a comment if other commands have no `#`, and in a configuration. `comments` says that the file's
     own language has such comments, and `alone` that the text is the whole file."""
-    marked = re.findall(rf"(?m)^[ \t]*#[ \t]+({_RUNS})", text)
+    marked = re.findall(rf"(?m)^[ \t]*#[ \t]+({_CLUSTER_COMMAND})", text)
     if not marked or text.startswith("#!"):
         return False
     code = without_comments(re.sub(r"\\[ \t]*\r?\n", " ", text))
-    if re.search(rf"(?m)^[ \t]*(?:{PROMPT.pattern})?{_RUNS}", code):
+    if re.search(rf"(?m)^[ \t]*(?:{PROMPT.pattern})?{_CLUSTER_COMMAND}", code):
         return False
     if not alone:
         return True
@@ -161,7 +173,7 @@ class _Commands:
 
     def line(self, pieces: Sequence[Piece], part: Branch = _MAIN) -> None:
         if pieces:
-            self.texts.setdefault(part, []).extend((*pieces, added("\n", pieces[-1].end)))
+            self.texts.setdefault(part, []).extend((*pieces, added_piece("\n", pieces[-1].end)))
 
     def place(self, call: Call, words: str) -> Branch | None:
         """Returns the part to which a command that changes the configuration belongs; None to leave it
@@ -185,7 +197,7 @@ class _Commands:
         return part
 
 
-class _Found:
+class _PartCollector:
     """Collects the configurations from the calls of a script. With `notes`, lines between the commands may
     be crm statements."""
 
@@ -200,20 +212,20 @@ class _Found:
         self.loaded: list[tuple[int, int]] = []
         """The files with crm text. `crm configure load` replaces what an earlier one has defined."""
 
-    def parts(self) -> Iterator[Part]:
-        keeps = compatible(self.source, self.loaded) if self.loaded else None
+    def parts(self) -> Iterator[EmbeddedPart]:
+        keeps = contradiction_filter(self.source, self.loaded) if self.loaded else None
         for kind, commands in self.programs.items():
             for part, pieces in commands.texts.items():
-                text = Derived(self.source, pieces)
+                text = DerivedSource(self.source, pieces)
                 shown = kind == CRM and self.runs_crm and NOTATIONS[CRM].detect(text.text)
                 if part in commands.changed or shown:
-                    yield Part(text, kind, keeps=keeps)
+                    yield EmbeddedPart(text, kind, keeps=keeps)
         for pieces in (*self.confs, *filter(None, self.files.values())):
-            text = Derived(self.source, pieces)
+            text = DerivedSource(self.source, pieces)
             if re.search(r"(?m)^[ \t]*totem\s*\{", text.text):
-                yield Part(text, CONF)
+                yield EmbeddedPart(text, CONF)
 
-    def add(self, step: Call | Other) -> None:
+    def add(self, step: Call | OtherLine) -> None:
         crm = self.programs[CRM]
         if isinstance(step, Call):
             self._call(step)
@@ -223,7 +235,7 @@ class _Found:
         elif step.kind != "comment":
             self.runs_crm |= step.kind == "crm"
             self._write(CRM, _MAIN, [step.piece], changes=False)
-        elif MARK.decode() in step.piece.text:
+        elif REMARK_PREFIX.decode() in step.piece.text:
             self.remarks.append(step.piece)
         elif self.notes and not step.piece.text.rstrip().endswith("\\"):
             crm.line([step.piece])
@@ -239,7 +251,7 @@ class _Found:
 
     def _call(self, call: Call) -> None:
         name = call.program.name
-        if call.comment and MARK.decode() in call.comment.text:
+        if call.comment and REMARK_PREFIX.decode() in call.comment.text:
             self.remarks.append(call.comment)
         if name == PCS:
             self._pcs(call)
@@ -247,7 +259,11 @@ class _Found:
             self._crm(call)
         elif call.outputs or name == "tee":
             self._files(call)
-        elif self.notes and name not in COMMANDS and re.fullmatch(_BARE, call.lead.text):
+        elif (
+            self.notes
+            and name not in COMMANDS
+            and re.fullmatch(_POSSIBLE_STATEMENT, call.lead.text)
+        ):
             self.programs[CRM].line([call.lead])  # It may be a misspelt statement.
 
     def _pcs(self, call: Call) -> None:
@@ -291,7 +307,7 @@ class _Found:
         elif (part := self.programs[CRM].place(call, words)) is not None:
             self._write(CRM, part, pieces, changes=True)
 
-    def _statements(self, call: Call, stdin: Input, command: Sequence[Piece]) -> None:
+    def _statements(self, call: Call, stdin: ShellInput, command: Sequence[Piece]) -> None:
         """Adds the statements of a here-document for the crm shell."""
         # An escaped `$` stays so, to tell it from the `$role` that the shell removes.
         pieces = [
@@ -302,8 +318,8 @@ class _Found:
         changes = bool(re.search(rf"(?im)^[ \t]*(?:configure[ \t]+)?{_STATEMENT}", text))
         part = self.programs[CRM].place(call, "") if changes else _MAIN
         if pieces and part is not None:
-            marker = added(" <<'EOF'\n" if stdin.literal else " <<EOF\n", command[-1].end)
-            end = added("EOF" if text.endswith("\n") else "\nEOF", pieces[-1].end)
+            marker = added_piece(" <<'EOF'\n" if stdin.literal else " <<EOF\n", command[-1].end)
+            end = added_piece("EOF" if text.endswith("\n") else "\nEOF", pieces[-1].end)
             self._write(CRM, part, [*command, marker, *pieces, end], changes=changes)
 
     def _files(self, call: Call) -> None:
@@ -343,7 +359,7 @@ class _Found:
             end = argument.written[-1].end
         if call.comment and re.match("#[a-z]", call.comment.text):
             # The reader reports #uname, which the shell drops.
-            yield from (added(" ", call.comment.start), call.comment)
+            yield from (added_piece(" ", call.comment.start), call.comment)
 
 
 def _is_crm_file(path: str, text: str) -> bool:
@@ -368,7 +384,9 @@ CONTRADICTIONS = frozenset(
 """The rules about statements that exclude each other."""
 
 
-def compatible(source: Source, ranges: Sequence[tuple[int, int]]) -> Callable[[str, Finding], bool]:
+def contradiction_filter(
+    source: Source, ranges: Sequence[tuple[int, int]]
+) -> Callable[[str, Finding], bool]:
     """Returns a filter for findings, which drops the contradictions between one of these ranges of a text
     and any other place."""
     borders = sorted(
@@ -392,16 +410,16 @@ Step = tuple[Sequence[Piece], bool]
 """Some commands, and whether they may be left out."""
 
 
-def as_script(source: Source, steps: Iterable[Step]) -> list[Part]:
+def parts_of_steps(source: Source, steps: Iterable[Step]) -> list[EmbeddedPart]:
     """Returns the configurations that the commands of these steps build."""
-    text, ranges = joined(source, steps)
+    text, ranges = join_steps(source, steps)
     return parts(text, ranges) if ranges else []
 
 
-def joined(source: Source, steps: Iterable[Step]) -> tuple[Source, list[tuple[int, int]]]:
+def join_steps(source: Source, steps: Iterable[Step]) -> tuple[Source, list[tuple[int, int]]]:
     """Returns the steps joined into one script, and the range of each step in it."""
     # After an empty line, a step that begins with `#!` does not decide for the others.
-    pieces, ranges, size = [added("\n", 0)], [], 1
+    pieces, ranges, size = [added_piece("\n", 0)], [], 1
     for commands, optional in steps:
         text = "".join(piece.text for piece in commands)
         if not text.strip():
@@ -409,6 +427,10 @@ def joined(source: Source, steps: Iterable[Step]) -> tuple[Source, list[tuple[in
         # In a condition, a variable would lose its known value.
         wrapped = optional and not re.search(r"(?m)\A#!|^[ \t]*(?:export )?\w+=", text)
         before, after = ("if maybe; then\n", "\n\nfi\n") if wrapped else ("", "\n\n")
-        pieces += added(before, commands[0].start), *commands, added(after, commands[-1].end)
+        pieces += (
+            added_piece(before, commands[0].start),
+            *commands,
+            added_piece(after, commands[-1].end),
+        )
         ranges.append((size, size := size + len(before + text + after)))
-    return Derived(source, pieces), ranges
+    return DerivedSource(source, pieces), ranges

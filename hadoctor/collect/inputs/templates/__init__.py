@@ -17,7 +17,7 @@ from functools import cached_property
 from glob import iglob
 from itertools import islice
 
-from hadoctor.collect.inputs.folders import head_of, is_own
+from hadoctor.collect.inputs.folders import head_of, is_local_file
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, is_template
 from hadoctor.collect.inputs.templates import placeholders
 from hadoctor.collect.inputs.templates.placeholders import (
@@ -41,34 +41,36 @@ from hadoctor.facts.subject import (
 )
 from hadoctor.finding import Blocks, Finding, Note, Unchecked, guided
 from hadoctor.source import Source, Span, shown
-from hadoctor.syntax.derived import Derived, Piece, changes_words, copy
+from hadoctor.syntax.derived import DerivedSource, Piece, changes_only_words, copied_piece
 from hadoctor.target import Targets
 from hadoctor.util.secrets import is_secret_name
 
 Read = Callable[[Source], Subject | Input]
-LARGEST = 512 * 1024
+MAX_TEMPLATE_SIZE = 512 * 1024
 """A larger template is not checked, because it would have to be read several times."""
 NOT_FILLED = Unknown("it has placeholders, whose values are unknown")
-_NAMED = 6
-_FAR_REACHING = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-pattern|remote-node"
+_MAX_LISTED = 6
+_REFERRING_OPTIONS = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-pattern|remote-node"
 """Options that refer to nodes or resources."""
 
 
 def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject | Input | None:
     """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text."""
-    if is_own(source.name) and not is_template(source.name):
+    if is_local_file(source.name) and not is_template(source.name):
         return None
-    text = _Text(source, kind)
+    text = _TemplateText(source, kind)
     if not text.holes and (text.finished or not text.control):
         return None
     blocks = (
-        placeholders.blocks(text.tags, len(source.data)) if len(source.data) <= LARGEST else None
+        placeholders.blocks(text.tags, len(source.data))
+        if len(source.data) <= MAX_TEMPLATE_SIZE
+        else None
     )
     readings = []
     for number, holds in enumerate(placeholders.choices(blocks, 4) if blocks else ()):
         values = placeholders.StandIns(number)
-        chosen = list(placeholders.selected(blocks or [], holds, number))
-        filled = Derived(source, text.pieces(chosen, values))
+        chosen = list(placeholders.selected_blocks(blocks or [], holds, number))
+        filled = DerivedSource(source, text.pieces(chosen, values))
         parsed = read(filled)
         if isinstance(parsed, Input):
             return parsed
@@ -79,10 +81,10 @@ def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject 
             parsed = as_partial(parsed)._replace(parts=())
         included = [(block.start, block.end) for block, _ in chosen]
         readings.append(Reading(parsed, filled, included, values.names))
-    return _subject(text, targets, readings, read, blocks or [])
+    return _template_subject(text, targets, readings, read, blocks or [])
 
 
-class _Text:
+class _TemplateText:
     """A text with its tags and holes."""
 
     def __init__(self, source: Source, kind: str) -> None:
@@ -163,7 +165,7 @@ class _Text:
 
     def pieces(
         self,
-        chosen: list[tuple[placeholders.Block, tuple[int, ...]]],
+        chosen: list[tuple[placeholders.TemplateBlock, tuple[int, ...]]],
         values: placeholders.StandIns,
     ) -> Iterator[Piece]:
         """Yields the text of one reading: the chosen blocks, with stand-ins for their placeholders."""
@@ -179,9 +181,9 @@ class _Text:
                 for start, stop, hole in self._gaps(at, end):
                     text = self.source.text[start:stop]
                     value = self._stand_in(hole, text, () if text in outside else rounds, values)
-                    yield from (copy(self.source, at, start), Piece(value, start, stop))
+                    yield from (copied_piece(self.source, at, start), Piece(value, start, stop))
                     at = stop
-                yield copy(self.source, at, end)
+                yield copied_piece(self.source, at, end)
 
     def _gaps(self, start: int, end: int) -> Iterator[tuple[int, int, Hole]]:
         """Yields the ranges to replace: each placeholder, or all of a value that has a type."""
@@ -204,17 +206,23 @@ class _Text:
             return ""
         if choices := self._values(hole):
             return values.value(choices, text, rounds)
-        word = values.word(_plain(text), rounds, name=hole.role in (Role.ID, Role.WORD, Role.NODES))
+        word = values.word(
+            _normalise_placeholder(text), rounds, name=hole.role in (Role.ID, Role.WORD, Role.NODES)
+        )
         return f"{word}=1" if hole.role is Role.PAIRS else word
 
     def is_defined(self, hole: Hole) -> bool:
         """Returns whether a word refers to an id with the same placeholders."""
         name = re.sub(r"(?:-clone|-master)?(?::\w+)?$", "", self.written(hole)[:200])
-        return hole.role is Role.WORD and _plain(name) in self._ids
+        return hole.role is Role.WORD and _normalise_placeholder(name) in self._ids
 
     @cached_property
     def _ids(self) -> set[str]:
-        return {_plain(self.written(hole)) for hole in self.holes if hole.role is Role.ID}
+        return {
+            _normalise_placeholder(self.written(hole))
+            for hole in self.holes
+            if hole.role is Role.ID
+        }
 
     def may_define(self) -> Callable[[str], bool]:
         """Returns a function that tells whether a name may be an id that has placeholders."""
@@ -238,31 +246,33 @@ def _is_secret(hole: Hole, kind: str) -> bool:
     return hole.key == "key" or (kind != CONF and is_secret_name(hole.key.encode("latin-1")))
 
 
-def _plain(text: str) -> str:
+def _normalise_placeholder(text: str) -> str:
     """Returns a placeholder in a normal form, so that its different spellings are equal."""
     text = re.sub(r"\$\{(\w+)\}", r"$\1", " ".join(text.split()))
     return re.sub(r" ?\}\}", " }}", re.sub(r"\{\{ ?", "{{ ", text))
 
 
-def _subject(
-    text: _Text,
+def _template_subject(
+    text: _TemplateText,
     targets: Targets,
     readings: list[Reading],
     read: Read,
-    blocks: list[placeholders.Block],
+    blocks: list[placeholders.TemplateBlock],
 ) -> Subject:
     source, kind = text.source, text.kind
     tagged = [tag for tag in text.tags if tag.kind == "value" and text.mask[tag.start] == UNKNOWN]
-    answer = _answer(text, complete=bool(readings))
+    answer = _report_placeholders(text, complete=bool(readings))
     # Baselines record template tags under the rules for altered texts, so those rules report them.
-    legacy = _as_before(answer, text, targets) if isinstance(answer, Finding) and tagged else None
+    legacy = (
+        _as_in_baselines(answer, text, targets) if isinstance(answer, Finding) and tagged else None
+    )
     raw = read(source) if text.finished and not legacy else None
-    undefined, incomplete = _doubts(text, readings)
+    undefined, incomplete = _find_uncertainties(text, readings)
     template = Template(
         None if legacy else answer,
         tuple(readings),
         raw if isinstance(raw, Subject) else None,
-        [(block.start, block.needs) for block in placeholders.flat(blocks)],
+        [(block.start, block.needs) for block in placeholders.flatten(blocks)],
         [*((hole.start, hole.end) for hole in text.holes), *undefined],
         [hole.around for hole in text.holes if not text.is_defined(hole)],
         incomplete,
@@ -290,16 +300,18 @@ def _subject(
             remark for part in parts if isinstance(part, Subject) for remark in part.remarks
         ),
         targets=readings[0].subject.targets if readings else None,
-        allows=changes_words,
+        allows=changes_only_words,
     )
 
 
-def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]], bool]:
+def _find_uncertainties(
+    text: _TemplateText, readings: list[Reading]
+) -> tuple[list[tuple[int, int]], bool]:
     """Returns the places of the undefined names that a placeholder may define, and whether the text may
     have more in it than the readings show."""
     more = any(hole.role is Role.LINES for hole in text.holes)
     more |= any(tag.kind == "include" for tag in text.control)
-    affects_others = any(_reaches_out(hole, text) for hole in text.holes)
+    affects_others = any(_affects_other_statements(hole, text) for hole in text.holes)
     if text.kind == CONF:
         return [], more or affects_others
     from hadoctor.facts.kinds import PacemakerFile
@@ -322,17 +334,17 @@ def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]]
     return uncertain, more or affects_others or bool(uncertain)
 
 
-def _reaches_out(hole: Hole, text: _Text) -> bool:
+def _affects_other_statements(hole: Hole, text: _TemplateText) -> bool:
     """Returns whether the value of a placeholder can change the meaning of other statements."""
     if hole.role is Role.WORD:
         return not text.is_defined(hole)
     if hole.role is Role.PAIRS:
         start = text.mask[hole.around[0] : hole.around[0] + 80].lstrip(placeholders.SILENT)
         return bool(re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", start))
-    return text.kind != CONF and bool(re.fullmatch(_FAR_REACHING, hole.key))
+    return text.kind != CONF and bool(re.fullmatch(_REFERRING_OPTIONS, hole.key))
 
 
-def _answer(text: _Text, *, complete: bool) -> Finding | Unchecked:
+def _report_placeholders(text: _TemplateText, *, complete: bool) -> Finding | Unchecked:
     """Returns a finding for the placeholders in a finished configuration, or else what was not checked."""
     source = text.source
     public = (hole for hole in text.holes if not _is_secret(hole, text.kind))
@@ -342,13 +354,13 @@ def _answer(text: _Text, *, complete: bool) -> Finding | Unchecked:
         first_uses.setdefault(name if len(name) <= 40 else f"{name[:39]}…", source.span(start, end))
     fallback: Hole | placeholders.Tag = text.holes[0] if text.holes else text.control[0]
     at, *others = first_uses.values() or [source.span(fallback.start, fallback.start)]
-    listed = ", ".join(f"'{name}'" for name in islice(first_uses, _NAMED))
-    listed += f" and {len(first_uses) - _NAMED} more" if len(first_uses) > _NAMED else ""
+    listed = ", ".join(f"'{name}'" for name in islice(first_uses, _MAX_LISTED))
+    listed += f" and {len(first_uses) - _MAX_LISTED} more" if len(first_uses) > _MAX_LISTED else ""
     if text.finished:
         return Finding(
             f"{'placeholders are' if others else 'a placeholder is'} not filled in: {listed}",
             at,
-            tuple(Note(other, "another one") for other in others[: _NAMED - 1]),
+            tuple(Note(other, "another one") for other in others[: _MAX_LISTED - 1]),
             why="nothing replaces them when the file is loaded",
             fix=guided("replace them with the real values"),
         )
@@ -357,37 +369,39 @@ def _answer(text: _Text, *, complete: bool) -> Finding | Unchecked:
     return Unchecked(f"what depends on {listed or 'the tags and variables of the template'}", at)
 
 
-def _as_before(finding: Finding, text: _Text, targets: Targets) -> Finding:
+def _as_in_baselines(finding: Finding, text: _TemplateText, targets: Targets) -> Finding:
     """Returns the finding with the place and `blocks` that baselines have recorded."""
-    from hadoctor.collect.inputs.altered import rejected
+    from hadoctor.collect.inputs.altered import is_rejected_by_corosync
 
     source, start = text.source, finding.at.start
     if text.kind != CONF or not source.name.endswith(".conf"):
         return finding._replace(at=source.span(start, start + 2))
-    return finding._replace(blocks=Blocks.LOAD if rejected(source, targets.corosync) else None)
+    return finding._replace(
+        blocks=Blocks.LOAD if is_rejected_by_corosync(source, targets.corosync) else None
+    )
 
 
 # Salt's templates keep the name of the file that they become. Only their states say what they are.
 
-_LEVELS = 4
+_MAX_LEVELS = 4
 """From `files/etc/corosync/` up to the folder with the states."""
-_MOST = 100
-_HEAD = 65536
+_MAX_STATES = 100
+_HEAD_SIZE = 65536
 
 
 def is_rendered(path: str) -> bool:
     """Returns whether a state next to the file or above it names the file, and has Jinja render files."""
     name = os.fsencode(os.path.basename(path))
-    for state in islice(_states(path), _MOST):
+    for state in islice(_salt_state_files(path), _MAX_STATES):
         with suppress(OSError):
-            text = head_of(state, _HEAD)
+            text = head_of(state, _HEAD_SIZE)
             if name in text and re.search(rb"template: *[\"']?jinja", text):
                 return True
     return False
 
 
-def _states(path: str) -> Iterator[str]:
+def _salt_state_files(path: str) -> Iterator[str]:
     folder = os.path.abspath(path)
-    for _ in range(_LEVELS):
+    for _ in range(_MAX_LEVELS):
         folder = os.path.dirname(folder)
         yield from (os.path.join(folder, name) for name in iglob("*.sls", root_dir=folder))

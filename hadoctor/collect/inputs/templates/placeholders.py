@@ -23,7 +23,7 @@ _SHELL = (
     r"(?<!\\)(?:\$\{[^{}\n]{1,200}\}|\$\((?:[^()\n]|\([^()\n]{0,200}\)){1,400}\)|`[^`\n]{1,200}`"
     r"|\$(?!(?:id|role|name)[=-]|\w{1,80}:[\w-]{1,80}=)(?:[A-Za-z_]\w*|[\d@*]))"
 )
-_OF_AGENTS = r"\$\{?(?:OCF_|HA_|CRM_)"
+_AGENT_VARIABLE = r"\$\{?(?:OCF_|HA_|CRM_)"
 _STYLES = {
     CONF: rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}|(?<=: )\{{{_NAME}(?=\r?$)",
     CIB: rf"{_MARKED}|{_BRACES}|{_SHELL}|(?<==[\"']){_ANGLES}|&lt;[A-Z][\w -]{{0,80}}&gt;",
@@ -40,8 +40,12 @@ _DEFINES = (
     "primitive rsc_template group clone ms master bundle location colocation order tag rsc_ticket"
 ).split()
 _BEFORE_PAIRS = ("params", "meta", "attributes", "utilization", "property", "rsc_defaults")
-_OF_HOSTS = r" (?:cluster (?:setup|auth|start|stop|enable|node (?:add|remove|delete))|host auth) "
-_REFERS = "rsc with-rsc first then id-ref template type class provider name uname".split()
+_TAKES_HOSTS = (
+    r" (?:cluster (?:setup|auth|start|stop|enable|node (?:add|remove|delete))|host auth) "
+)
+_REFERRING_ATTRIBUTES = (
+    "rsc with-rsc first then id-ref template type class provider name uname".split()
+)
 
 
 class Role(Enum):
@@ -80,7 +84,7 @@ def find_placeholders(text: str, kind: str, all_tags: list[Tag]) -> list[tuple[i
             while start < end and start in starts:
                 places.append((start, starts[start]))
                 start = starts[start]
-        elif not match["comment"] and not re.match(f"{_OF_AGENTS}|{UNKNOWN}", match[0]):
+        elif not match["comment"] and not re.match(f"{_AGENT_VARIABLE}|{UNKNOWN}", match[0]):
             places.append((start, end))
     return places
 
@@ -104,7 +108,11 @@ def holes(mask: str, kind: str) -> list[Hole]:
     """Returns the words and values with placeholders, in order. `mask` is the text with its tags and
     placeholders covered."""
     candidates = (
-        _in_conf(mask) if kind == CONF else _in_xml(mask) if kind == CIB else _in_words(mask, kind)
+        _holes_in_conf(mask)
+        if kind == CONF
+        else _holes_in_xml(mask)
+        if kind == CIB
+        else _holes_in_words(mask, kind)
     )
     trimmed = (
         _trimmed(hole, mask) for hole in candidates if UNKNOWN in mask[hole.start : hole.end]
@@ -119,7 +127,7 @@ def _trimmed(hole: Hole, mask: str) -> Hole:
     return hole._replace(start=start, end=start + len(word.strip(edges)))
 
 
-def _in_conf(mask: str) -> Iterator[Hole]:
+def _holes_in_conf(mask: str) -> Iterator[Hole]:
     for line in re.finditer(r"(?m)^.+", mask):
         key, colon, _ = line[0].partition(":")
         start, end = around = line.span()
@@ -138,7 +146,7 @@ def _in_conf(mask: str) -> Iterator[Hole]:
                 yield Hole(start + run.start(), start + run.end(), Role.LINES, around)
 
 
-def _in_xml(mask: str) -> Iterator[Hole]:
+def _holes_in_xml(mask: str) -> Iterator[Hole]:
     for tag in re.finditer(rf"<[^<>]*>|{UNKNOWN}+", mask):
         if UNKNOWN not in tag[0]:
             continue
@@ -150,7 +158,7 @@ def _in_xml(mask: str) -> Iterator[Hole]:
                 Role.ID
                 if attribute[1] == "id"
                 else Role.WORD
-                if attribute[1] in _REFERS
+                if attribute[1] in _REFERRING_ATTRIBUTES
                 else Role.VALUE
             )
             role = Role.WORD if role is Role.ID and tag[0].startswith("<resource_ref") else role
@@ -175,25 +183,25 @@ def _end_of_resource(mask: str, tag: re.Match[str]) -> int:
     return tag.end() if tag[0].endswith("/>") or not following else following.start()
 
 
-def _in_words(mask: str, kind: str) -> Iterator[Hole]:
+def _holes_in_words(mask: str, kind: str) -> Iterator[Hole]:
     words: list[re.Match[str]] = []
     for token in _WORDS.finditer(mask + "\n\n"):
         if token["word"] and token[0].strip(SILENT):
             words.append(token)
         elif token["end"] and words:
             comment = (n for n, word in enumerate(words) if n and kind == PCS and word[0][0] == "#")
-            yield from _in_statement(words[: next(comment, None)], kind)
+            yield from _holes_in_statement(words[: next(comment, None)], kind)
             words = []
 
 
-def _in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Hole]:
+def _holes_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Hole]:
     texts = [word[0].replace(SILENT, "") for word in words]
     statement = words[0].start(), words[-1].end()
     if texts[0].startswith(UNKNOWN):
         yield Hole(*statement, Role.LINES, statement)
         return
     takes_pairs = not {"cluster", "constraint", "location", "quorum"}.intersection(texts[:4])
-    hosts = kind == PCS and re.search(_OF_HOSTS, " ".join(texts[:6]))
+    hosts = kind == PCS and re.search(_TAKES_HOSTS, " ".join(texts[:6]))
     pairs = False
     for number, (word, text) in enumerate(zip(words, texts, strict=True)):
         before = texts[max(0, number - 4) : number]
@@ -236,16 +244,16 @@ def _is_id(before: list[str], kind: str) -> bool:
 
 SILENT = "\x02"
 """Covers a tag that prints nothing, in a masked text."""
-DEEPEST = 64
+MAX_NESTING = 64
 """The most conditions and loops around one line."""
-MOST_READINGS = 20
-_ROUNDS = (2, 3, 1, 4)
+MAX_READINGS = 20
+_ITERATION_COUNTS = (2, 3, 1, 4)
 
-_OPENS = re.compile(r"\{[{%]|(?<!\$)\{#|<%")
-_CLOSES = {"{{": "}}", "{%": "%}", "{#": "#}", "<%": "%>"}
-_LONGEST = 2000
-_GO = r"(?:if|range|with) .*|else(?: if .*)?|end|/\*.*|\$\w+ :?= .*"
-_KINDS = (
+_TAG_START = re.compile(r"\{[{%]|(?<!\$)\{#|<%")
+_TAG_ENDS = {"{{": "}}", "{%": "%}", "{#": "#}", "<%": "%>"}
+_MAX_TAG_LENGTH = 2000
+_GO_CONTROL = r"(?:if|range|with) .*|else(?: if .*)?|end|/\*.*|\$\w+ :?= .*"
+_TAG_KINDS = (
     ("elif", r"(?:\} ?)?(?:elif|elsif|else if|when)\b(.*)"),
     ("else", r"(?:\} ?)?else\b()"),
     ("end", r"(?:end(?:if|for|macro|set|call|filter|block|with)?\b|\}$)()"),
@@ -269,40 +277,40 @@ class Tag(NamedTuple):
 
 def tags(text: str) -> Iterator[Tag]:
     at, last = 0, text.rfind("%>")
-    while opening := _OPENS.search(text, at):
+    while opening := _TAG_START.search(text, at):
         start, at = opening.span()
         # An ERB tag may hold a whole program.
         close = text.find(
-            _CLOSES[opening[0]], at, last + 2 if opening[0] == "<%" else at + _LONGEST
+            _TAG_ENDS[opening[0]], at, last + 2 if opening[0] == "<%" else at + _MAX_TAG_LENGTH
         )
         body = text[at:close] if close > 0 else ""
         # `totem {{` is a typo, and `node {# first` has a comment.
-        if not body or (opening[0] != "{%" and start and _is_head(text, start, body)):
+        if not body or (opening[0] != "{%" and start and _is_section_brace(text, start, body)):
             continue
         at = close + 2
         code = " ".join(body.strip("-+~").split())
         if opening[0] == "{#" or body[0] == "#":
             yield Tag(start, at, "silent")
-        elif body[0] == "=" or (opening[0] == "{{" and not re.fullmatch(_GO, code)):
+        elif body[0] == "=" or (opening[0] == "{{" and not re.fullmatch(_GO_CONTROL, code)):
             comment = re.match(r"\S*(?:managed|header|banner)\w*(?:$| ?\|)|.*\| ?comment\b", code)
             alone = not text[max(0, start - 80) : start].rpartition("\n")[2]
             yield Tag(start, at, "silent" if comment and alone else "value")
         else:
-            yield Tag(start, at, *_kind(code))
+            yield Tag(start, at, *_classify_tag(code))
 
 
-def _is_head(text: str, start: int, body: str) -> bool:
+def _is_section_brace(text: str, start: int, body: str) -> bool:
     """Returns whether the brace at `start` opens a section of a corosync.conf rather than a tag."""
     line = text[max(0, start - 40) : start].rpartition("\n")[2]
     return "\n" in body and text[start] == "{" and bool(re.fullmatch(r"\s*[a-z_]+ ?", line))
 
 
-def _kind(code: str) -> tuple[str, str]:
+def _classify_tag(code: str) -> tuple[str, str]:
     code = code if len(code) < 300 else f"{code[:150]} {code[-150:]}"
     # Ruby code that closes its own blocks selects no lines.
     if re.search(r"[ ;]end$", code) and not code.startswith("end"):
         return "silent", ""
-    for kind, pattern in _KINDS:
+    for kind, pattern in _TAG_KINDS:
         if match := re.match(pattern, code):
             return kind, match[1].strip(" {:")
     return "silent", ""
@@ -322,79 +330,83 @@ def masked(text: str, all_tags: list[Tag]) -> str:
     return re.sub(alone, lambda line: SILENT * len(line[0]), text)
 
 
-Needs = dict[str, bool]
+Conditions = dict[str, bool]
 """Conditions, and whether they hold."""
 
 
-class Block(NamedTuple):
+class TemplateBlock(NamedTuple):
     """Text between two tags, or a loop."""
 
-    needs: Needs
+    needs: Conditions
     start: int
     end: int
-    body: list[Block] | None = None
+    body: list[TemplateBlock] | None = None
 
 
-class _Open(NamedTuple):
+class _OpenBlock(NamedTuple):
     """A condition, loop or other block whose end tag has not been reached yet."""
 
     kind: str
-    needs: Needs
+    needs: Conditions
     """The conditions for the text that follows."""
-    otherwise: Needs
+    otherwise: Conditions
     """The conditions for the next branch."""
-    blocks: list[Block]
+    blocks: list[TemplateBlock]
 
 
-def blocks(all_tags: list[Tag], size: int) -> list[Block] | None:
+def blocks(all_tags: list[Tag], size: int) -> list[TemplateBlock] | None:
     """Returns the blocks of a text of length `size`; None if the tags do not fit together."""
-    stack, at = [_Open("", {}, {}, [])], 0
+    stack, at = [_OpenBlock("", {}, {}, [])], 0
     for start, end, kind, condition in all_tags:
         if kind in ("value", "silent", "include"):
             continue
         top = stack[-1]
         if top.kind != "unused":
-            top.blocks.append(Block(top.needs, at, start))
+            top.blocks.append(TemplateBlock(top.needs, at, start))
         at = end
         if kind in ("elif", "else", "end"):
             stack.pop()
-        if not stack or len(stack) + len(top.needs) > DEEPEST:
+        if not stack or len(stack) + len(top.needs) > MAX_NESTING:
             return None
         if kind in ("if", "elif"):
             before = top.needs if kind == "if" else top.otherwise
             name = re.sub(r"^(?:not |! ?|unless )(?=\S+$)", "", condition)
             holds = name == condition
             into = [] if top.kind == "unused" and kind == "if" else stack[-1].blocks
-            stack.append(_Open("if", before | {name: holds}, before | {name: not holds}, into))
+            stack.append(_OpenBlock("if", before | {name: holds}, before | {name: not holds}, into))
         elif kind == "else":
-            stack.append(_Open("if", top.otherwise, {}, [] if top.kind == "for" else top.blocks))
+            stack.append(
+                _OpenBlock("if", top.otherwise, {}, [] if top.kind == "for" else top.blocks)
+            )
         elif kind == "for":
-            body: list[Block] = []
-            top.blocks.append(Block(top.needs, start, end, body))
-            stack.append(_Open(kind, top.needs, {}, body))
+            body: list[TemplateBlock] = []
+            top.blocks.append(TemplateBlock(top.needs, start, end, body))
+            stack.append(_OpenBlock(kind, top.needs, {}, body))
         elif kind != "end":
-            stack.append(_Open(kind, top.needs, top.needs, top.blocks if kind == "block" else []))
-    stack[0].blocks.append(Block({}, at, size))
+            stack.append(
+                _OpenBlock(kind, top.needs, top.needs, top.blocks if kind == "block" else [])
+            )
+    stack[0].blocks.append(TemplateBlock({}, at, size))
     return stack[0].blocks if len(stack) == 1 else None
 
 
-def flat(tree: list[Block]) -> Iterator[Block]:
+def flatten(tree: list[TemplateBlock]) -> Iterator[TemplateBlock]:
     for block in tree:
-        yield from [block] if block.body is None else flat(block.body)
+        yield from [block] if block.body is None else flatten(block.body)
 
 
-def choices(tree: list[Block], minimum: int) -> list[Needs]:
+def choices(tree: list[TemplateBlock], minimum: int) -> list[Conditions]:
     """Returns which conditions hold in each reading.
 
     In the first readings all, none and alternating conditions hold. Further readings are added in pairs
     that differ as much as possible, until each branch is in two of them."""
-    branches = list({tuple(block.needs.items()): block.needs for block in flat(tree)}.values())
+    branches = list({tuple(block.needs.items()): block.needs for block in flatten(tree)}.values())
     names = list(dict.fromkeys(name for needs in branches for name in needs))
     minimum = max(minimum, min(8, 2 + 2 * max(0, len(names) - 1).bit_length()))
-    chosen: list[Needs] = []
+    chosen: list[Conditions] = []
     seen: Counter[int] = Counter()
-    wanted: Needs = {}
-    for number in range(MOST_READINGS):
+    wanted: Conditions = {}
+    for number in range(MAX_READINGS):
         if number >= minimum and number % 2 == 0:
             wanted = {}
             for needs in (branch for n, branch in enumerate(branches) if seen[n] < 2):
@@ -411,11 +423,11 @@ def choices(tree: list[Block], minimum: int) -> list[Needs]:
     return chosen
 
 
-def selected(
-    tree: list[Block], holds: Needs, reading: int, rounds: tuple[int, ...] = ()
-) -> Iterator[tuple[Block, tuple[int, ...]]]:
+def selected_blocks(
+    tree: list[TemplateBlock], holds: Conditions, reading: int, rounds: tuple[int, ...] = ()
+) -> Iterator[tuple[TemplateBlock, tuple[int, ...]]]:
     """Yields the blocks of one reading, each with the iteration numbers of the loops around it."""
-    count = _count(reading, len(rounds) - 1)
+    count = _iteration_count(reading, len(rounds) - 1)
     known = {"loop.first": rounds[-1] == 0, "loop.last": rounds[-1] == count - 1} if rounds else {}
     for block in tree:
         if any(known.get(name, holds.get(name)) != value for name, value in block.needs.items()):
@@ -423,19 +435,19 @@ def selected(
         if block.body is None:
             yield block, rounds
             continue
-        for number in range(_count(reading, len(rounds))):
-            yield from selected(block.body, holds, reading, (*rounds, number))
+        for number in range(_iteration_count(reading, len(rounds))):
+            yield from selected_blocks(block.body, holds, reading, (*rounds, number))
 
 
-def _count(reading: int, depth: int) -> int:
+def _iteration_count(reading: int, depth: int) -> int:
     if depth == 0:
-        return _ROUNDS[reading % len(_ROUNDS)]
+        return _ITERATION_COUNTS[reading % len(_ITERATION_COUNTS)]
     return 1 + reading % 2 if depth == 1 else 1
 
 
 # Values to put in the place of placeholders: plausible for their option, and different in each reading.
 
-_BY_NAME = (
+_VALUES_BY_NAME = (
     (r"ring|ringnumber|linknumber", ("{link}",)),
     (r"transport", ("knet", "udpu", "udp")),
     (r"nodeid", ("{n}", "1{n}", "2{n}", "3{n}")),
@@ -456,7 +468,7 @@ _BY_NAME = (
     (r"device|directory|config(?:file)?|binfile|datadir|logfile", ("/path{reading}/{n}",)),
 )
 _TIMES = ("60s", "5s", "600s", "0")
-_BY_TYPE = {
+_VALUES_BY_TYPE = {
     "BOOLEAN": ("true", "false"),
     "INTEGER": ("2", "1", "3", "10"),
     "POSITIVE": ("2", "1", "3", "10"),
@@ -470,11 +482,11 @@ _BY_TYPE = {
 @lru_cache(maxsize=1024)
 def values(key: str, kind: str) -> Sequence[str]:
     """Returns plausible values for an option; none if it takes any text."""
-    named = next((samples for name, samples in _BY_NAME if re.fullmatch(name, key)), ())
-    return named or (_of_corosync(key) if kind == CONF else _of_pacemaker(key))
+    named = next((samples for name, samples in _VALUES_BY_NAME if re.fullmatch(name, key)), ())
+    return named or (_corosync_values(key) if kind == CONF else _pacemaker_values(key))
 
 
-def _of_corosync(key: str) -> Sequence[str]:
+def _corosync_values(key: str) -> Sequence[str]:
     from hadoctor.model.option import Kind
     from hadoctor.model.options import OPTIONS
 
@@ -491,11 +503,11 @@ def _of_corosync(key: str) -> Sequence[str]:
     return [str(min(high, max(low, number))) for number in numbers]
 
 
-def _of_pacemaker(key: str) -> Sequence[str]:
+def _pacemaker_values(key: str) -> Sequence[str]:
     from hadoctor.model.pacemaker.options import OPTIONS
 
     option = next((option for option in OPTIONS if key in (option.name, *option.legacy)), None)
-    return (option.words or _BY_TYPE.get(option.type.name, ())) if option else ()
+    return (option.words or _VALUES_BY_TYPE.get(option.type.name, ())) if option else ()
 
 
 class StandIns:

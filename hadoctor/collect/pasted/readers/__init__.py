@@ -6,18 +6,18 @@ from hadoctor.collect.pasted.readers import corosync, host, log, pacemaker
 READERS = (
     *pacemaker.CIB_READERS,
     *corosync.CMAP_READERS,
-    *pacemaker.CONFIGURATIONS_READERS,
+    *pacemaker.CONFIGURATION_READERS,
     *corosync.DAEMON_DOWN_READERS,
     *host.DRBD_READERS,
     *host.HANA_READERS,
     *host.IP_READERS,
-    *corosync.LINKS_READERS,
+    *corosync.LINK_READERS,
     *log.LOG_READERS,
     *host.PROXMOX_READERS,
     *corosync.QUORUM_READERS,
     *host.SBD_READERS,
     *pacemaker.STATUS_READERS,
     *host.SYSTEMD_READERS,
-    *log.TOOL_ERRORS_READERS,
+    *log.TOOL_ERROR_READERS,
 )
 """If several readers fit a line, the first one reads it."""

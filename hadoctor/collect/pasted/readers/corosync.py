@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import Answers, Part, Reader
+from hadoctor.collect.pasted.part import Part, PartData, Reader
 from hadoctor.collect.probe.corosync import (
     read_addresses,
     read_links,
@@ -24,7 +24,7 @@ from hadoctor.model.address import Name, parse
 # What the tools print when their daemon is down.
 
 # The other errors of the libraries mean that corosync is busy, or that the user may not ask.
-_COMPLAINTS = (
+_DAEMON_DOWN_ERRORS = (
     ("corosync", "corosync-quorumtool", r"Cannot initiali[sz]e (?:CMAP|QUORUM) service"),
     ("corosync", "corosync-cmapctl", r"Failed to initialize the cmap API\. Error CS_ERR_LIBRARY"),
     ("corosync", "corosync-objctl", r"Could not initialize objdb library\. Error 2\b"),
@@ -40,59 +40,59 @@ _COMPLAINTS = (
     ),
     ("pve-cluster", "pvecm status", r"ipcc_send_rec\[\d\] failed: Connection refused"),
 )
-_BEFORE = r"\s{0,40}(?:Error: Unable to get [\w ]{1,30}: )?(?:corosync-qdevice-tool: )?"
+_ERROR_PREFIX = r"\s{0,40}(?:Error: Unable to get [\w ]{1,30}: )?(?:corosync-qdevice-tool: )?"
 _NO_QUORUM = r"\s{0,40}(?:TASK ERROR: )?cluster not ready - no quorum\?"
 
 
-def complaints(part: Part) -> Iterator[Answers]:
+def read_tool_errors(part: Part) -> Iterator[PartData]:
     """Yields facts for the error messages that show a stopped daemon or a lost quorum."""
     for line in part.text.splitlines():
-        for unit, tool, pattern in _COMPLAINTS:
-            if re.match(_BEFORE + pattern, line):
+        for unit, tool, pattern in _DAEMON_DOWN_ERRORS:
+            if re.match(_ERROR_PREFIX + pattern, line):
                 daemon = Unreachable(unit, tool, quotable(line.strip()))
-                yield Answers(facts={Daemons: Daemons(unreachable=(daemon,))})
+                yield PartData(facts={Daemons: Daemons(unreachable=(daemon,))})
         if match := re.match(_NO_QUORUM, line):
-            yield Answers(facts={Quorate: Quorate(False, "Proxmox VE", match[0].strip())})
+            yield PartData(facts={Quorate: Quorate(False, "Proxmox VE", match[0].strip())})
 
 
 DAEMON_DOWN_READERS = (
     Reader(
         "an error message of a tool",
-        f"{_BEFORE}(?:{'|'.join(pattern for _, _, pattern in _COMPLAINTS)})|{_NO_QUORUM}",
+        f"{_ERROR_PREFIX}(?:{'|'.join(pattern for _, _, pattern in _DAEMON_DOWN_ERRORS)})|{_NO_QUORUM}",
         r"\s{0,40}Unable to load access control list",
-        complaints,
+        read_tool_errors,
     ),
 )
 
 
 # Corosync's map of keys: `corosync-cmapctl`, and `corosync-objctl` of corosync 1.
 
-_TYPED = r"\s{0,40}[a-z_]{1,30}\.\S{1,255} \((?:str|[ui]\d\d?|flt|dbl|bin)\) ="
-_UNTYPED = r"\s{0,40}(runtime\.\S{1,255}?) ?="
-_ENDS = ("config.", "internal_configuration.", "logging."), ("totem.version",)
+_TYPED_KEY = r"\s{0,40}[a-z_]{1,30}\.\S{1,255} \((?:str|[ui]\d\d?|flt|dbl|bin)\) ="
+_UNTYPED_KEY = r"\s{0,40}(runtime\.\S{1,255}?) ?="
+_FIRST_AND_LAST_KEYS = ("config.", "internal_configuration.", "logging."), ("totem.version",)
 """The first and the last keys. The keys are sorted, so a text with both has its beginning and its end."""
 
 
-def _cmap(part: Part) -> Iterator[Answers]:
-    yield from complaints(part)
+def _read_cmap(part: Part) -> Iterator[PartData]:
+    yield from read_tool_errors(part)
     lines = [" ".join(line.split()) for line in part.text.splitlines()]
-    lines = [re.sub(f"^{_UNTYPED} ?", r"\1 (str) = ", line) for line in lines]
+    lines = [re.sub(f"^{_UNTYPED_KEY} ?", r"\1 (str) = ", line) for line in lines]
     text = "\n".join(lines)
     running = read_map(text)
-    has_both_ends = all(any(line.startswith(end) for line in lines) for end in _ENDS)
-    if has_both_ends and running.joined and "|" not in part.command and not shortened(part):
-        yield Answers(outputs={"corosync-cmapctl": text})
+    has_both_ends = all(any(line.startswith(end) for line in lines) for end in _FIRST_AND_LAST_KEYS)
+    if has_both_ends and running.joined and "|" not in part.command and not has_omissions(part):
+        yield PartData(outputs={"corosync-cmapctl": text})
     elif members := tuple(member for member in running.members if member.status):
         # The rules treat a key that the map lacks as not set, so an incomplete map only supplies the
         # members.
-        yield Answers(facts={Members: Members(members)})
+        yield PartData(facts={Members: Members(members)})
         # No other node can have a loopback address.
         addresses = (RingAddress(*pair) for member in members for pair in member.addresses.items())
         if loopbacks := tuple(ring for ring in addresses if ring.address.startswith("127.")):
-            yield Answers(facts={RingAddresses: RingAddresses(loopbacks)})
+            yield PartData(facts={RingAddresses: RingAddresses(loopbacks)})
     elif running.rings:
         rings = (RingAddress(ring, "", faulty) for ring, faulty in running.rings.items())
-        yield Answers(facts={RingAddresses: RingAddresses(tuple(rings))})
+        yield PartData(facts={RingAddresses: RingAddresses(tuple(rings))})
     links = read_links(text) or KnetLinks(())
     keys = {line.partition(" ")[0] for line in lines}
     shown = tuple(
@@ -101,10 +101,10 @@ def _cmap(part: Part) -> Iterator[Answers]:
         if f"stats.knet.node{link.nodeid}.link{link.link}.connected" in keys
     )
     if shown:
-        yield Answers(facts={KnetLinks: KnetLinks(shown)})
+        yield PartData(facts={KnetLinks: KnetLinks(shown)})
 
 
-def shortened(part: Part) -> bool:
+def has_omissions(part: Part) -> bool:
     """Returns whether a part has a marker for omitted lines."""
     return re.search(r"(?m)^ {0,40}[\[(<]?(?:\.\.\.|…|snip)", part.text) is not None
 
@@ -112,9 +112,9 @@ def shortened(part: Part) -> bool:
 CMAP_READERS = (
     Reader(
         "corosync-cmapctl",
-        f"{_TYPED}|{_UNTYPED}",
-        _TYPED,
-        _cmap,
+        f"{_TYPED_KEY}|{_UNTYPED_KEY}",
+        _TYPED_KEY,
+        _read_cmap,
         r"(?:\S{0,40}/)?corosync-(?:cmap|obj)ctl\b",
     ),
 )
@@ -122,7 +122,7 @@ CMAP_READERS = (
 
 # The links of corosync: `corosync-cfgtool -s` and `-n`.
 
-_OWN = re.compile(r"Local node ID (\d{1,10})")
+_LOCAL_NODE_ID = re.compile(r"Local node ID (\d{1,10})")
 _LINK = re.compile(r"LINK ID (\d{1,3})\b")
 _PEER = re.compile(
     r"node(id:?)? ?(\d{1,10}): ?"
@@ -132,27 +132,27 @@ _NODE = re.compile(r"nodeid: (\d{1,10}) (?:un)?reachable")
 _PATH = re.compile(r"LINK: (\d{1,3}) (?:\w+ )?\((\S{1,64}?)->\S*\)(.*)")
 
 
-def _cfgtool(part: Part) -> Iterator[Answers]:
-    yield from complaints(part)
+def _read_cfgtool(part: Part) -> Iterator[PartData]:
+    yield from read_tool_errors(part)
     lines = [" ".join(line.split()) for line in part.text.splitlines()]
     rings = read_addresses("\n".join(lines))
-    links = list(_by_link(lines))
+    links = list(_states_by_link(lines))
     if not rings.links:
-        paths = list(_by_node(lines))
+        paths = list(_states_by_node(lines))
         links = [state for state, _ in paths]
         addresses = {state.link: RingAddress(state.link, address) for state, address in paths}
         rings = RingAddresses(tuple(addresses.values()))
     if rings.links:
-        yield Answers(facts={RingAddresses: rings})
+        yield PartData(facts={RingAddresses: rings})
     if links:
-        yield Answers(facts={KnetLinks: KnetLinks(tuple(sorted(links)))})
+        yield PartData(facts={KnetLinks: KnetLinks(tuple(sorted(links)))})
 
 
-def _by_link(lines: list[str]) -> Iterator[LinkState]:
+def _states_by_link(lines: list[str]) -> Iterator[LinkState]:
     """Yields the link states in the output of `corosync-cfgtool -s`."""
     local_id, link = 0, None
     for line in lines:
-        if match := _OWN.match(line):
+        if match := _LOCAL_NODE_ID.match(line):
             local_id = int(match[1])
         elif match := _LINK.match(line):
             link = int(match[1])
@@ -166,7 +166,7 @@ def _by_link(lines: list[str]) -> Iterator[LinkState]:
                 yield LinkState(nodeid, link, up, enabled != "0")
 
 
-def _by_node(lines: list[str]) -> Iterator[tuple[LinkState, str]]:
+def _states_by_node(lines: list[str]) -> Iterator[tuple[LinkState, str]]:
     """Yields the link states in the output of `corosync-cfgtool -n`, each with its local address."""
     nodeid = 0
     for line in lines:
@@ -180,14 +180,14 @@ def _by_node(lines: list[str]) -> Iterator[tuple[LinkState, str]]:
             )
 
 
-LINKS_READERS = (
+LINK_READERS = (
     Reader(
         "corosync-cfgtool",
         r"\s{0,40}(?:Printing (?:ring|link) status|Local node ID \d|(?:LINK|RING) ID \d"
         r"|nodeid: \d{1,10} (?:un)?reachable)",
         r"\s{0,40}(?:(?:addr|id|status)\s{0,40}=|status:\s*$|node(?:id:?)?\s{0,40}\d{1,10}:|LINK: \d"
         r"|Could not initialize corosync)",
-        _cfgtool,
+        _read_cfgtool,
         r"(?:\S{0,40}/)?corosync-cfgtool -[sn]",
     ),
 )
@@ -195,33 +195,33 @@ LINKS_READERS = (
 
 # The state of quorum, as corosync-quorumtool, pcs and pvecm print it, and of the quorum device.
 
-_ROW = r"(?:0x[0-9a-f]{8}|\d{1,10})\s{1,40}\d{1,5}\s{1,40}(?:[AVMNWR,]{2,9}\s{1,40})?"
-_FIRST = (
+_MEMBER_ROW = r"(?:0x[0-9a-f]{8}|\d{1,10})\s{1,40}\d{1,5}\s{1,40}(?:[AVMNWR,]{2,9}\s{1,40})?"
+_QUORUM_FIRST_LINE = (
     r"\s{0,40}(?:(?:Quorum|Votequorum|Membership) information\s*$|Quorum provider:"
     r"|Quorate:\s{1,40}(?:Yes|No)|(?:Expected votes|Highest expected|Total votes):\s{1,40}\d"
     r"|Nodeid\s{1,40}Votes\s)"
 )
-_FURTHER = (
+_QUORUM_FURTHER_LINE = (
     r"\s{0,40}(?:-{5,40}\s*$|(?:Date|Nodes|Node ID|Ring ID|Quorum|Flags|Name|Config Version|Transport"
-    rf"|Secure auth):|{_ROW}\S)"
+    rf"|Secure auth):|{_MEMBER_ROW}\S)"
 )
-_LOCAL = re.compile(rf"(?m)^ ?{_ROW}(\S+) \(local\)")
+_LOCAL_MEMBER = re.compile(rf"(?m)^ ?{_MEMBER_ROW}(\S+) \(local\)")
 
 
-def _quorum(part: Part) -> Iterator[Answers]:
-    yield from complaints(part)
-    text = _plain(part.text)
+def _read_quorumtool(part: Part) -> Iterator[PartData]:
+    yield from read_tool_errors(part)
+    text = _normalize(part.text)
     # The outputs of several nodes may follow each other.
     for output in re.split(r"(?m)^(?=Quorum information)", text):
-        local = _LOCAL.search(output)
+        local = _LOCAL_MEMBER.search(output)
         name = local[1] if local and not part.node and isinstance(parse(local[1]), Name) else ""
-        if state := read_quorum(_implied(output) + output):
-            yield Answers(name, facts={QuorumState: state})
+        if state := read_quorum(_implied_lines(output) + output):
+            yield PartData(name, facts={QuorumState: state})
         elif voters := read_voters(output):
-            yield Answers(name, facts={Voters: Voters(voters)})
+            yield PartData(name, facts={Voters: Voters(voters)})
 
 
-def _plain(text: str) -> str:
+def _normalize(text: str) -> str:
     """Returns the text with single blanks, and with decimal node IDs instead of pvecm's hexadecimal
     ones."""
     text = "\n".join(" ".join(line.split()) for line in text.splitlines())
@@ -229,7 +229,7 @@ def _plain(text: str) -> str:
     return re.sub(r"(?m)^(?=Nodeid Votes )", "Membership information\n", text)
 
 
-def _implied(text: str) -> str:
+def _implied_lines(text: str) -> str:
     """Returns the lines that an excerpt lacks but its other lines imply. Lines in the text override
     them."""
     provider = "Quorum provider: corosync_votequorum\n"
@@ -240,26 +240,26 @@ def _implied(text: str) -> str:
     return provider if "Expected votes:" in text or "Quorum information" not in text else ""
 
 
-def _device(part: Part) -> Iterator[Answers]:
-    yield from complaints(part)
+def _read_qdevice_tool(part: Part) -> Iterator[PartData]:
+    yield from read_tool_errors(part)
     state = read_qdevice(part.text)
     if state.state:
-        yield Answers(facts={QdeviceState: state})
+        yield PartData(facts={QdeviceState: state})
 
 
 QUORUM_READERS = (
     Reader(
         "corosync-quorumtool",
-        _FIRST,
-        _FURTHER,
-        _quorum,
+        _QUORUM_FIRST_LINE,
+        _QUORUM_FURTHER_LINE,
+        _read_quorumtool,
         r"(?:\S{0,40}/)?corosync-quorumtool\b|pcs (?:quorum status|status quorum|status corosync)",
     ),
     Reader(
         "pvecm status",
         r"\s{0,40}(?:Cluster information\s*$|Config Version:|Secure auth:)",
-        f"{_FIRST}|{_FURTHER}",
-        _quorum,
+        f"{_QUORUM_FIRST_LINE}|{_QUORUM_FURTHER_LINE}",
+        _read_quorumtool,
         r"pvecm (?:s|n)",
     ),
     Reader(
@@ -270,7 +270,7 @@ QUORUM_READERS = (
         r"|Expected votes|Last poll call|Cluster name|Connect timeout|VQ vote timer interval"
         r"|TLS(?: active)?|Algorithm|Tie-breaker|KAP Tie-breaker|Poll timer running|State"
         r"|Connected since|Echo reply received):)",
-        _device,
+        _read_qdevice_tool,
         r"(?:\S{0,40}/)?corosync-qdevice-tool\b|pcs quorum device status",
     ),
 )

@@ -5,16 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.bundle.outputs import as_json
-from hadoctor.collect.pasted.part import Answers, Part, Reader
-from hadoctor.collect.pasted.readers.corosync import complaints, shortened
-from hadoctor.collect.probe.applications import read_minors
-from hadoctor.collect.probe.fencing import BLANK, UNREADABLE, read_dump, read_list
+from hadoctor.collect.bundle.outputs import ip_addr_to_json
+from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.readers.corosync import has_omissions, read_tool_errors
+from hadoctor.collect.probe.applications import read_proc_drbd
+from hadoctor.collect.probe.fencing import BLANK, UNREADABLE, read_sbd_dump, read_sbd_slots
 from hadoctor.collect.probe.files import read_ha_status
-from hadoctor.collect.probe.systemd import read_service, telling
+from hadoctor.collect.probe.systemd import lines_to_quote, read_service
 from hadoctor.command import sh
 from hadoctor.facts import interfaces
-from hadoctor.facts.node.applications import CLIENT, Drbd, DrbdPeer, DrbdResource
+from hadoctor.facts.node.applications import DRBD_CLIENT, Drbd, DrbdPeer, DrbdResource
 from hadoctor.facts.node.cluster import Attribute, ClusterState
 from hadoctor.facts.node.fencing import SbdDisk, SbdDisks, SbdSlots
 from hadoctor.facts.node.files import HaStatus
@@ -25,12 +25,12 @@ from hadoctor.source import Source
 
 # The state of DRBD: `drbdadm status`, /proc/drbd and `drbd-overview`.
 
-_NAME = r"\s{0,40}[\w.-]{1,128} (?:node-id:\d{1,3} )?"
-_BOTH = r"\s{1,40}(\w{1,20})/(\w{1,20})"
-_OVERVIEW = r"\s{0,40}\d{1,5}:([\w.-]{1,128})(?:/\d{1,5})?\s{1,40}(\w{1,20})" + 2 * _BOTH
+_DRBD_NAME = r"\s{0,40}[\w.-]{1,128} (?:node-id:\d{1,3} )?"
+_LOCAL_AND_PEER = r"\s{1,40}(\w{1,20})/(\w{1,20})"
+_OVERVIEW = r"\s{0,40}\d{1,5}:([\w.-]{1,128})(?:/\d{1,5})?\s{1,40}(\w{1,20})" + 2 * _LOCAL_AND_PEER
 
 
-def _drbd(part: Part) -> Iterator[Answers]:
+def _read_drbd(part: Part) -> Iterator[PartData]:
     overview = (
         DrbdResource(
             match[1], match[3], (match[5],), (DrbdPeer("", match[2], match[4], (match[6],)),)
@@ -39,18 +39,18 @@ def _drbd(part: Part) -> Iterator[Answers]:
         if (match := re.match(_OVERVIEW, line))
     )
     # Before 8.3, the roles were called states.
-    minors = read_minors(part.text.replace(" st:", " ro:")).resources
-    if resources := (*minors, *overview, *_drbd_status(part.text)):
-        yield Answers(facts={Drbd: Drbd(resources)})
+    minors = read_proc_drbd(part.text.replace(" st:", " ro:")).resources
+    if resources := (*minors, *overview, *_parse_drbdadm_status(part.text)):
+        yield PartData(facts={Drbd: Drbd(resources)})
 
 
-def _drbd_status(text: str) -> Iterator[DrbdResource]:
+def _parse_drbdadm_status(text: str) -> Iterator[DrbdResource]:
     """Yields the resources in the output of `drbdadm status`.
 
     The indentation may be lost, so a resource is told from a peer by its `disk:` field."""
     blocks: list[tuple[str, list[str]]] = []
     for line in text.splitlines():
-        if re.match(f"{_NAME}(?:role|connection):", line):
+        if re.match(f"{_DRBD_NAME}(?:role|connection):", line):
             blocks.append((line.split()[0], []))
         if blocks:
             blocks[-1][1].extend(line.split())
@@ -68,7 +68,9 @@ def _drbd_status(text: str) -> Iterator[DrbdResource]:
         # On a terminal, only the colour shows that a node is diskless on purpose. Such a node has at least
         # two peers.
         client = "client:yes" in words or (len(peers) > 1 and "client:no" not in words)
-        disks = tuple(CLIENT if client and disk == "Diskless" else disk for disk in resource.disks)
+        disks = tuple(
+            DRBD_CLIENT if client and disk == "Diskless" else disk for disk in resource.disks
+        )
         yield resource._replace(disks=disks, peers=tuple(peers))
 
 
@@ -79,11 +81,12 @@ def _values(words: list[str], key: str) -> tuple[str, ...]:
 DRBD_READERS = (
     Reader(
         "the state of DRBD",
-        rf"{_NAME}role:(?:Primary|Secondary)|\s{{0,40}}(?:\d{{1,5}}: cs:\w|version: [89]\.\S{{1,20}} \(api:)"
+        rf"{_DRBD_NAME}role:(?:Primary|Secondary)"
+        rf"|\s{{0,40}}(?:\d{{1,5}}: cs:\w|version: [89]\.\S{{1,20}} \(api:)"
         rf"|(?=.{{0,200}}(?:Primary|Secondary)/){_OVERVIEW}",
-        rf"{_NAME}connection:|\s{{0,40}}(?:(?:volume|disk|peer-disk|replication|ns|open|blocked"
+        rf"{_DRBD_NAME}connection:|\s{{0,40}}(?:(?:volume|disk|peer-disk|replication|ns|open|blocked"
         r"|write-ordering|congested|size|received|srcversion|GIT-hash|finish):|\[[=>.]{5})",
-        _drbd,
+        _read_drbd,
         r"drbd(?:adm|setup) status|cat /proc/drbd|drbd-overview",
     ),
 )
@@ -91,20 +94,20 @@ DRBD_READERS = (
 
 # `SAPHanaSR-showAttr`: the node attributes of SAP HANA's agents, as a table.
 
-_ROLES = r"(?<!\S)\d:[A-Z]:\S*"
+_HANA_ROLES = r"(?<!\S)\d:[A-Z]:\S*"
 
 
-def _read(part: Part) -> Iterator[Answers]:
+def _read_hana_attributes(part: Part) -> Iterator[PartData]:
     """Reads the roles of the nodes. Empty cells shift the columns once blanks are lost, so a value is found
     by its form."""
     attributes = tuple(
         Attribute(line.split()[0], "hana_roles", roles[0])
         for line in part.text.splitlines()
-        if (roles := re.search(_ROLES, line)) and line[: roles.start()].strip()
+        if (roles := re.search(_HANA_ROLES, line)) and line[: roles.start()].strip()
     )
     if attributes:
         unshown = ("configuration", "dc", "nodes", "resources")
-        yield Answers(
+        yield PartData(
             facts={ClusterState: ClusterState("", attributes=attributes, unshown=unshown)}
         )
 
@@ -113,9 +116,9 @@ HANA_READERS = (
     Reader(
         "SAPHanaSR-showAttr",
         r"Global +cib-(?:time|update)|Hosts? +clone_state ",
-        rf"-{{8}}|global |(?:Resource|Sites?) +[a-z]|(?:msl|mst|cln|rsc)_|.{{0,300}}(?:{_ROLES}"
+        rf"-{{8}}|global |(?:Resource|Sites?) +[a-z]|(?:msl|mst|cln|rsc)_|.{{0,300}}(?:{_HANA_ROLES}"
         r"|\b(?:PRIM|SOK|SFAIL|PROMOTED|DEMOTED|UNDEFINED|offline)\b)",
-        _read,
+        _read_hana_attributes,
         r"(?:\S*/)?SAPHanaSR-showAttr",
     ),
 )
@@ -124,15 +127,17 @@ HANA_READERS = (
 # Interfaces and their addresses: `ip addr`.
 
 _IP_COMMAND = r"(?:\S{0,40}/)?ip (?:-\w+ ){0,4}a(?:d|dd|ddr|ddress)?\b"
-_ALL = re.compile(r"(?:(?:\S{0,40}/)?ip (?:-[cd] )?a\w*(?: (?:s|sh|show|l|ls|list))? *)?")
+_UNFILTERED_IP_COMMAND = re.compile(
+    r"(?:(?:\S{0,40}/)?ip (?:-[cd] )?a\w*(?: (?:s|sh|show|l|ls|list))? *)?"
+)
 
 
-def _addresses(part: Part) -> Iterator[Answers]:
+def _read_ip_addr(part: Part) -> Iterator[PartData]:
     text = "\n".join(line.strip() for line in part.text.splitlines())
-    parsed = interfaces.read(Source("ip addr", (as_json(text) or "").encode()))
+    parsed = interfaces.read_interfaces(Source("ip addr", (ip_addr_to_json(text) or "").encode()))
     if not isinstance(parsed, interfaces.Interfaces):
         return
-    yield Answers(facts={SomeInterfaces: SomeInterfaces(parsed.interfaces)})
+    yield PartData(facts={SomeInterfaces: SomeInterfaces(parsed.interfaces)})
     # The rules treat an address that is on no interface as one that the host lacks, so only complete output
     # is passed on.
     numbers = [interface.number for interface in parsed.interfaces]
@@ -142,9 +147,9 @@ def _addresses(part: Part) -> Iterator[Answers]:
     has_end = re.findall(r"(?m)^(?:\d+:|inet|link/|valid_lft)", text)[-1] in ("valid_lft", "link/")
     # People replace addresses that they do not want to show.
     readable = len(parsed.addresses) == len(re.findall(r"(?m)^inet6? ", text))
-    filtered = not _ALL.fullmatch(part.command) or "link/" not in text
-    if has_start and has_end and readable and not filtered and not shortened(part):
-        yield Answers(outputs={"ip addr": text})
+    filtered = not _UNFILTERED_IP_COMMAND.fullmatch(part.command) or "link/" not in text
+    if has_start and has_end and readable and not filtered and not has_omissions(part):
+        yield PartData(outputs={"ip addr": text})
 
 
 IP_READERS = (
@@ -152,7 +157,7 @@ IP_READERS = (
         "ip addr",
         r"\s{0,40}\d{1,10}: [^\s:]{1,40}: <[A-Z_,-]{0,200}> mtu ",
         r"\s{0,40}(?:link/\w|inet6? |valid_lft |altname |(?:group|qlen|default) \w+)",
-        _addresses,
+        _read_ip_addr,
         _IP_COMMAND,
     ),
 )
@@ -161,12 +166,12 @@ IP_READERS = (
 # The HA manager of Proxmox VE: `ha-manager status`.
 
 
-def _proxmox_status(part: Part) -> Iterator[Answers]:
-    yield from complaints(part)
+def _read_ha_manager(part: Part) -> Iterator[PartData]:
+    yield from read_tool_errors(part)
     if any(status := read_ha_status(part.text)):
-        yield Answers(facts={HaStatus: status})
+        yield PartData(facts={HaStatus: status})
     if match := re.search(r"quorum No quorum on node '([\w.-]{1,64})'", part.text):
-        yield Answers(match[1], facts={Quorate: Quorate(False, "ha-manager status", match[0])})
+        yield PartData(match[1], facts={Quorate: Quorate(False, "ha-manager status", match[0])})
 
 
 PROXMOX_READERS = (
@@ -175,7 +180,7 @@ PROXMOX_READERS = (
         r"\s{0,40}(?:quorum (?:OK\s*$|No quorum on node)|service (?:vm|ct):\d{1,10} \("
         r"|(?:lrm|master) [\w.-]{1,64} \((?:active|idle|old timestamp|wait_for|lost_|maintenance|unable))",
         r"\s{0,40}(?:lrm |master |fencing )",
-        _proxmox_status,
+        _read_ha_manager,
         r"ha-manager status",
     ),
 )
@@ -188,20 +193,20 @@ _SLOT = rf"\d{{1,3}}{_NODE}\s{{1,40}}(?:clear|reset|off|exit|test|crashdump)(?:{
 _SBD_COMMAND = r"(?:\S{0,40}/)?sbd .{0,600}\b"
 
 
-def _device(part: Part) -> str:
+def _sbd_device(part: Part) -> str:
     """Returns the device in an sbd command, or a placeholder."""
     match = re.search(r"-d ?['\"]?(/[^\s'\";]+)", part.command)
     return match[1] if match else "DISK"
 
 
-def _dump(part: Part) -> Iterator[Answers]:
+def _read_sbd_dump(part: Part) -> Iterator[PartData]:
     text = "\n".join(" ".join(line.split()) for line in part.text.splitlines())
     before, *sections = re.split(r"(?m)^==Dumping header on disk (\S+)", text)
     disks = {}
     for path, header in zip(
-        (_device(part), *sections[::2]), (before, *sections[1::2]), strict=True
+        (_sbd_device(part), *sections[::2]), (before, *sections[1::2]), strict=True
     ):
-        disk = read_dump(path, header)
+        disk = read_sbd_dump(path, header)
         if all(disk.times.values()):
             disks[path] = disk
     for path in re.findall(r"(?m)^==Header on disk (\S+) NOT dumped", text):
@@ -209,14 +214,14 @@ def _dump(part: Part) -> Iterator[Answers]:
     for path in re.findall(r"(?m)^== disk (\S+) unreadable", text):
         disks[path] = SbdDisk(path, UNREADABLE)
     if disks:
-        yield Answers(facts={SbdDisks: SbdDisks(tuple(disks.values()))})
+        yield PartData(facts={SbdDisks: SbdDisks(tuple(disks.values()))})
 
 
-def _list(part: Part) -> Iterator[Answers]:
-    yield from _dump(part)
+def _read_sbd_list(part: Part) -> Iterator[PartData]:
+    yield from _read_sbd_dump(part)
     rows = (line.split() for line in part.text.splitlines() if re.match(_SLOT, line.strip()))
-    if slots := read_list("\n".join("\t".join([*row, ""][:4]) for row in rows)):
-        yield Answers(facts={SbdSlots: SbdSlots((SbdDisk(_device(part), slots=slots),))})
+    if slots := read_sbd_slots("\n".join("\t".join([*row, ""][:4]) for row in rows)):
+        yield PartData(facts={SbdSlots: SbdSlots((SbdDisk(_sbd_device(part), slots=slots),))})
 
 
 SBD_READERS = (
@@ -225,19 +230,25 @@ SBD_READERS = (
         r"\s{0,40}(?:==Dumping header on disk |==Header on disk |== disk \S{1,300} unreadable"
         r"|Header version\s{1,40}:|Timeout \((?:watchdog|allocate|loop|msgwait)\))",
         r"\s{0,40}(?:(?:UUID|Number of slots|Sector size)\s{1,40}:|sbd failed; )",
-        _dump,
+        _read_sbd_dump,
         f"{_SBD_COMMAND}dump",
     ),
     Reader(
-        "sbd list", rf"\s{{0,40}}{_SLOT}", r"\s{0,40}sbd failed; ", _list, f"{_SBD_COMMAND}list"
+        "sbd list",
+        rf"\s{{0,40}}{_SLOT}",
+        r"\s{0,40}sbd failed; ",
+        _read_sbd_list,
+        f"{_SBD_COMMAND}list",
     ),
 )
 
 
 # The state of units: `systemctl status`.
 
-_HEAD = r"[ \t]{0,40}(?:[^\w\s]{1,3} |x )?([\w@:.-]{1,200})\.service(?: - .*| *$)"
-_LOG = r" {0,40}(?:\w{2,5}\.? {1,2}\d\d?|\d{4}-\d\d-\d\d)[ T]\d\d:\d\d:\d\d\S{0,20} (\S+) \S+: "
+_UNIT_HEADING = r"[ \t]{0,40}(?:[^\w\s]{1,3} |x )?([\w@:.-]{1,200})\.service(?: - .*| *$)"
+_JOURNAL_LINE = (
+    r" {0,40}(?:\w{2,5}\.? {1,2}\d\d?|\d{4}-\d\d-\d\d)[ T]\d\d:\d\d:\d\d\S{0,20} (\S+) \S+: "
+)
 _PROPERTIES = {
     "LoadState": r"Loaded: ([\w-]+)",
     "UnitFileState": r"Loaded: (?:loaded \([^;\n]{1,300}; |(?=masked))([\w-]+)",
@@ -246,44 +257,44 @@ _PROPERTIES = {
     "Result": r"Active: .{0,60}\(Result: ([\w-]+)\)",
     "ExecMainStatus": r"(?:Main PID: \d+|Process: \d+ ExecStart=.{0,300}) \(code=exited, status=(\d{1,3})",
 }
-_UNMET = r"(?m)^ ?Condition: start condition (?:failed|unmet)"
+_UNMET_CONDITION = r"(?m)^ ?Condition: start condition (?:failed|unmet)"
 
 
-def _systemd_status(part: Part) -> Iterator[Answers]:
+def _read_systemctl_status(part: Part) -> Iterator[PartData]:
     in_command = re.search(r"status (?:-\S+ )*(\w[\w@:-]*)|service (\S+) status", part.command)
-    before, *sections = re.split(f"(?m)^{_HEAD}", part.text)
+    before, *sections = re.split(f"(?m)^{_UNIT_HEADING}", part.text)
     loaded = re.search(r"/([\w@:.-]{1,200})\.service;", before)
     first_unit = loaded[1] if loaded else (in_command[1] or in_command[2]) if in_command else ""
     for name, text in zip((first_unit, *sections[::2]), (before, *sections[1::2]), strict=True):
-        logged = [match for line in text.splitlines() if (match := re.match(_LOG, line))]
+        logged = [match for line in text.splitlines() if (match := re.match(_JOURNAL_LINE, line))]
         for match in logged:
-            yield Answers(match[1], log=f"{match.string.strip()}\n")
-        unit = _service(name, text, [match.string.strip() for match in logged])
+            yield PartData(match[1], log=f"{match.string.strip()}\n")
+        unit = _parse_service(name, text, [match.string.strip() for match in logged])
         if name and unit.active:
             node = logged[0][1] if logged and not part.node else ""
-            yield Answers(node, facts={Daemons: Daemons(units=(unit,))})
+            yield PartData(node, facts={Daemons: Daemons(units=(unit,))})
 
 
-def _service(name: str, text: str, logged: list[str]) -> Service:
+def _parse_service(name: str, text: str, logged: list[str]) -> Service:
     text = "\n".join(" ".join(line.split()) for line in text.splitlines())
     matches = {key: re.search(f"(?m)^{pattern}", text) for key, pattern in _PROPERTIES.items()}
     unit = read_service(name, {key: match[1] for key, match in matches.items() if match})
     service_lines = [line for line in logged if " systemd[" not in line]
     return unit._replace(
         origin=sh("systemctl status -- {}", name),
-        unmet_condition=re.search(_UNMET, text) is not None,
-        last_lines=telling(service_lines) if unit.result or unit.gave_up else (),
+        unmet_condition=re.search(_UNMET_CONDITION, text) is not None,
+        last_lines=lines_to_quote(service_lines) if unit.result or unit.gave_up else (),
     )
 
 
 SYSTEMD_READERS = (
     Reader(
         "systemctl status",
-        rf"{_HEAD}|\s{{0,40}}Loaded: (?:loaded|masked|bad-setting) \(",
+        rf"{_UNIT_HEADING}|\s{{0,40}}Loaded: (?:loaded|masked|bad-setting) \(",
         r"\s{0,40}(?:(?:Loaded|Active|Docs|Process|Main PID|Tasks|Memory|Mem peak|CPU|CGroup|Drop-In"
         r"|Condition|Status|Invocation|Duration|TriggeredBy|Cntrl PID|Control|IO|IP): |man:|https?://\S+$"
-        rf"|[├└│]|[|`]-|Condition\w+=|Hint: Some lines|Warning: )|{_LOG}",
-        _systemd_status,
+        rf"|[├└│]|[|`]-|Condition\w+=|Hint: Some lines|Warning: )|{_JOURNAL_LINE}",
+        _read_systemctl_status,
         r"systemctl (?:-\S+ ){0,4}status\b|service \S+ status",
     ),
 )

@@ -9,10 +9,10 @@ import re
 import time
 from collections.abc import Iterator, Mapping
 
-from hadoctor.collect.pasted.part import Answers, Part, Reader
-from hadoctor.facts.logs.catalogue import HERE, causes, clues, kinds
-from hadoctor.facts.logs.events import NodeLog, complaints, events
-from hadoctor.facts.logs.records import Record, in_json, in_text, known_host
+from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.facts.logs.catalogue import NODE_PLACEHOLDER, cause_kinds, clues, message_kinds
+from hadoctor.facts.logs.events import NodeLog, find_complaints, read_events
+from hadoctor.facts.logs.records import Record, known_host, read_json_log, read_text_log
 from hadoctor.facts.node.log import Log
 
 ORIGIN = "the pasted log"
@@ -38,15 +38,15 @@ _LINE = re.compile(
     # Corosync's own log, and Pacemaker's up to 1.1, have the process ID before the host.
     rf"(?:(?:{_PID} )?(?!(?:corosync|kernel)\s){_HOST}\s+(?=(?:{_PROGRAMS})|[^\s:]{{1,250}}: ))?"
 )
-_UNTIMED = re.compile(
+_UNTIMED_LINE = re.compile(
     rf"(?:{_PID} )?{_HOST} +(?=(?:{_PROGRAMS})[\w-]{{0,20}}(?::| +\w+ +\[)|[^\s:]{{1,250}}{_PID}: )"
 )
-_FOREIGN = re.compile(
+_CUSTOM_PREFIX = re.compile(
     rf"(?=.{{0,60}}{_CLOCK}).{{1,160}}?[\s,|]"
     rf"(?=(?:(?:{_PROGRAMS})[\w-]{{0,20}}|{_AGENT}){_PID}:)"
 )
 """The prefix that a custom syslog template puts before the program. Its fields may be anything."""
-_BARE = (
+_BARE_MESSAGE = (
     r"(?:\w{3,7} +)?\[(?:TOTEM|KNET|MAIN|QUORUM|VOTEQ|SERV|CMAP|CPG|CFG|QB|WD) {0,4}\] "
     rf"|(?:(?:{_PROGRAMS})[\w-]{{0,20}} {{0,12}}(?:{_PID})?|(?:systemd|{_AGENT}){_PID}):\s"
     rf"|(?:{_PROGRAMS})[\w-]{{0,20}} {{1,20}}(?:{_PID} \(|\[[A-Z])|{_AGENT}:\s"
@@ -57,12 +57,19 @@ _BARE = (
     r"|(?:Error|Warning): Agent '|Operation \S{1,40} for \S{1,200} \(\S{1,200}\) returned [1-9]"
 )
 _JSON = r'\{ ?"(?:_|MESSAGE|SYSLOG_|PRIORITY|CODE_)'
-_MARK = (
+_JOURNAL_MARKER = (
     r"-- (?:Boot|Reboot|Logs begin|Journal begins|No entries|Subject:|Unit |Defined-By|Support:)|░░"
 )
-_FORMS = (rf"{_LINE.pattern}\S", _UNTIMED.pattern, _BARE, _JSON, _MARK, _FOREIGN.pattern)
-_FIRST = re.sub(r"\?P<\w+>", "?:", rf" {{0,12}}(?:{'|'.join(_FORMS)})")
-_OURS = re.compile(
+_FORMS = (
+    rf"{_LINE.pattern}\S",
+    _UNTIMED_LINE.pattern,
+    _BARE_MESSAGE,
+    _JSON,
+    _JOURNAL_MARKER,
+    _CUSTOM_PREFIX.pattern,
+)
+_FIRST_LINE = re.sub(r"\?P<\w+>", "?:", rf" {{0,12}}(?:{'|'.join(_FORMS)})")
+_RELEVANT_PROGRAM = re.compile(
     rf"/?(?:{_PROGRAMS})|chronyd|audit|httpd|apache|nginx|rpc\.idmapd|{_AGENT}: "
     "|emerg:|crit:|error:|warning:|notice:|Error:|ERROR:|Warning: Agent '"
     r"|\S+: (?:Failure|State change failed): \("
@@ -74,23 +81,23 @@ _MONTHS = {"Mär": "Mar", "Mai": "May", "Okt": "Oct", "Dez": "Dec", "Ene": "Jan"
 _NO_TIME = "00"
 
 
-def by_host(part: Part) -> Iterator[Answers]:
+def read_log_lines(part: Part) -> Iterator[PartData]:
     """Yields the log lines of each host. A line without a host belongs to that of the previous line, or of
     the prompt."""
     logs: dict[str, list[str]] = {}
     host, stamp = "", _NO_TIME
     for line in filter(None, map(_from_json, map(str.strip, part.text.split("\n")))):
-        if (match := _LINE.match(line)) and (stamp := _stamp(match)) == _NO_TIME:
+        if (match := _LINE.match(line)) and (stamp := _normalize_timestamp(match)) == _NO_TIME:
             # The lines of dmesg begin with any words.
             line, match = line[match.start("rest") :], None
-        if match := match or _UNTIMED.match(line):
+        if match := match or _UNTIMED_LINE.match(line):
             host, line = match["host"] or host, line[match.end() :]
-        elif foreign := _FOREIGN.match(line):
+        elif foreign := _CUSTOM_PREFIX.match(line):
             timed = re.search(_TIME, foreign[0])
-            stamp, line = _stamp(timed) if timed else stamp, line[foreign.end() :]
+            stamp, line = _normalize_timestamp(timed) if timed else stamp, line[foreign.end() :]
         logs.setdefault(known_host(host), []).append(f"{stamp} - {line}\n")
     for name, lines in logs.items():
-        yield Answers(name, log="".join(lines))
+        yield PartData(name, log="".join(lines))
 
 
 def pasted_log(text: str, now: float, node: str = "") -> Log:
@@ -98,37 +105,45 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
     zone.
 
     `node` is the name that findings use for the host."""
-    wanted = {wording.clue: 0 for kind in causes().values() for wording in kind.wordings}
+    wanted = {wording.clue: 0 for kind in cause_kinds().values() for wording in kind.wordings}
     all_records = _records(text, {**wanted, **clues()}, now)
-    records = [record for record in all_records if not record.shared or _OURS.match(record.line)]
-    log_events = tuple(events(ORIGIN, records, 0))
+    records = [
+        record
+        for record in all_records
+        if not record.shared or _RELEVANT_PROGRAM.match(record.line)
+    ]
+    log_events = tuple(read_events(ORIGIN, records, 0))
     end = max((record.time for record in records), default=0) or now
     log = Log(read=(ORIGIN,), now=end, events=log_events, running=False, pasted=True)
     node_complaints = (
-        complaint._replace(values={**complaint.values, HERE: node})
-        for complaint in complaints(records, log_events)
+        complaint._replace(values={**complaint.values, NODE_PLACEHOLDER: node})
+        for complaint in find_complaints(records, log_events)
     )
     return log.summarized()._replace(complaints=tuple(node_complaints))
 
 
-def logged(node: str, text: str, now: float) -> NodeLog:
+def pasted_node_log(node: str, text: str, now: float) -> NodeLog:
     """Returns the log of a node for `hadoctor history`.
 
     People paste selected lines, so the log covers no time range in which silence would mean anything."""
-    wanted = {wording.clue: 0 for kind in kinds(history=True).values() for wording in kind.wordings}
+    wanted = {
+        wording.clue: 0
+        for kind in message_kinds(history=True).values()
+        for wording in kind.wordings
+    }
     records = [record._replace(number=0) for record in _records(text, wanted, now)]
-    timed_events = (event for event in events(ORIGIN, records, 0, history=True) if event.time)
+    timed_events = (event for event in read_events(ORIGIN, records, 0, history=True) if event.time)
     return NodeLog(node, tuple(sorted(timed_events, key=lambda event: event.time)))
 
 
 def _records(text: str, wanted: Mapping[str, int], now: float) -> list[Record]:
     return [
         record if record.shared else record._replace(line=record.line.partition(" - ")[2])
-        for record in in_text(text, wanted, now, 0)
+        for record in read_text_log(text, wanted, now, 0)
     ]
 
 
-def _stamp(match: re.Match[str]) -> str:
+def _normalize_timestamp(match: re.Match[str]) -> str:
     if match["month"]:
         month = match["month"][:3].title()
         return f"{_MONTHS.get(month, month)} {match['date']}"
@@ -139,14 +154,14 @@ def _stamp(match: re.Match[str]) -> str:
 
 def _from_json(line: str) -> str:
     """Converts a line of the journal's JSON format to a text line. Returns other lines unchanged."""
-    for record in in_json(line) if line.startswith("{") else ():
+    for record in read_json_log(line) if line.startswith("{") else ():
         host = re.search(r'"_HOSTNAME" ?: ?"([\w.-]{1,253})"', line)
         return f"{record.time:.6f} {host[1] if host else ''} {record.line}"
     return line
 
 
 _COMMANDS = r"journalctl\b|dmesg\b|(?:cat|tail|less|z?e?grep) .{0,200}(?:/var/log/|\.log\b)"
-LOG_READERS = (Reader("log lines", _FIRST, "-- ", by_host, _COMMANDS),)
+LOG_READERS = (Reader("log lines", _FIRST_LINE, "-- ", read_log_lines, _COMMANDS),)
 
 
 # The error messages of pcs, crm, cibadmin, drbdadm and pvecm, which are read like log lines. More specific
@@ -156,4 +171,4 @@ _ERROR = (
     r"(?:Error|(?:TASK )?ERROR): \S|Call cib_\w{1,20} failed|command '[^']{1,300}' failed: "
     r"|[\w.-]{1,200}: (?:Failure|State change failed): \(-?\d"
 )
-TOOL_ERRORS_READERS = (Reader("error messages", _ERROR, r"(?!)", by_host),)
+TOOL_ERROR_READERS = (Reader("error messages", _ERROR, r"(?!)", read_log_lines),)

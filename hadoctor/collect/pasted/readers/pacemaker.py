@@ -6,22 +6,22 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from hadoctor.collect.bundle.outputs import listed
+from hadoctor.collect.bundle.outputs import read_plain_fence_history
 from hadoctor.collect.inputs.language import CONF, CRM, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.snapshot import HOSTS, SBD
-from hadoctor.collect.pasted.crm_mon import FIRST, FURTHER, cluster, entries
-from hadoctor.collect.pasted.part import Answers, Part, Reader
-from hadoctor.collect.pasted.readers.log import by_host
+from hadoctor.collect.pasted.crm_mon import FIRST_LINE, FURTHER_LINE, parse_status, status_entries
+from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.readers.log import read_log_lines
 from hadoctor.collect.probe.fencing import read_history
 from hadoctor.collect.probe.pacemaker import read_cluster
-from hadoctor.collect.probe.query import reply
+from hadoctor.collect.probe.query import parse_xml_output
 from hadoctor.facts.node.cluster import ClusterState, NoCluster
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.membership import Quorate
 
 # Pacemaker's status: `pcs status`, `crm status` and `crm_mon`, as text and XML.
 
-_COMMANDS = (
+_STATUS_COMMANDS = (
     r"(?:\S*/)?(?:crm_mon\b|crm (?:status|resource (?:status|show|list)$)|pcs (?:cluster status"
     r"|status(?: (?:--full|nodes|resources|cluster|xml)\b| ?$| ?\|)"
     r"|(?:resource|stonith)(?: status\b| show$|$)|stonith history(?: show\b|$)))"
@@ -38,36 +38,38 @@ _BAD_CONF = r"\s{0,8}Error: (?=Unable to parse corosync config: )"
 _XML = r'\s{0,40}<(?:crm_mon version=|pacemaker-result [^>]{0,80}request="\S{0,40}crm_mon)'
 
 
-def _read_status(part: Part) -> Iterator[Answers]:
+def _read_status(part: Part) -> Iterator[PartData]:
     if start := re.search(f"(?m)^{_XML}", part.text):
-        root = reply("crm_mon", part.text[start.start() :])
+        root = parse_xml_output("crm_mon", part.text[start.start() :])
         if root is not None and (state := read_cluster(root)):
-            yield _answers(state._replace(unshown=("configuration",)), read_history(root))
+            yield _status_data(state._replace(unshown=("configuration",)), read_history(root))
     elif refusal := re.search(f"(?m)^{_NOT_RUNNING}.*", part.text):
-        yield Answers(facts={NoCluster: NoCluster(refusal[0].strip())})
+        yield PartData(facts={NoCluster: NoCluster(refusal[0].strip())})
     elif complaint := re.search(f"(?m)^{_BAD_CONF}(.*)", part.text):
-        yield from by_host(part._replace(text=complaint[1]))
+        yield from read_log_lines(part._replace(text=complaint[1]))
     else:
-        lines = list(entries(part.text))
-        yield _answers(cluster(lines), listed(entry.text for entry in lines))
+        lines = list(status_entries(part.text))
+        yield _status_data(
+            parse_status(lines), read_plain_fence_history(entry.text for entry in lines)
+        )
 
 
-def _answers(state: ClusterState, history: FenceHistory) -> Answers:
+def _status_data(state: ClusterState, history: FenceHistory) -> PartData:
     facts: dict[type, Any] = {FenceHistory: history} if history.events else {}
-    if state != cluster([]):
+    if state != parse_status([]):
         facts[ClusterState] = state
     if state.dc:
         facts[Quorate] = Quorate(state.quorate)
-    return Answers(facts=facts)
+    return PartData(facts=facts)
 
 
 STATUS_READERS = (
     Reader(
         "Pacemaker's status",
-        f"{FIRST}|{_NOT_RUNNING}|{_BAD_CONF}",
-        FURTHER,
+        f"{FIRST_LINE}|{_NOT_RUNNING}|{_BAD_CONF}",
+        FURTHER_LINE,
         _read_status,
-        _COMMANDS,
+        _STATUS_COMMANDS,
     ),
     Reader("Pacemaker's status as XML", _XML, r"\s{0,80}<", _read_status),
 )
@@ -76,12 +78,12 @@ STATUS_READERS = (
 # A CIB, which may have the status of its cluster: `cibadmin --query`, or an input of the scheduler.
 
 
-def _read_cib(part: Part) -> Iterator[Answers]:
+def _read_cib(part: Part) -> Iterator[PartData]:
     start, end = part.text.find("<cib"), part.text.rfind("</cib>")
     if 0 <= start < end:
         date = re.search(r' execution-date="(\d{1,10})"', part.text)
         text = f"{part.text[start:end]}</cib>\n"
-        yield Answers(taken=float(date[1]) if date else 0.0, outputs={"cibadmin --query": text})
+        yield PartData(taken=float(date[1]) if date else 0.0, outputs={"cibadmin --query": text})
 
 
 CIB_READERS = (
@@ -103,7 +105,7 @@ STATEMENTS = (
     "|property|rsc_defaults|op_defaults|fencing_topology|role|acl_target|tag|alert|xml"
 )
 CONFIGURE = r"crm conf\w{0,9} "
-_SHOW = r"(?:cat|less|more|head|tail|vim?|nano|e?grep) .{0,200}"
+_SHOW_FILE = r"(?:cat|less|more|head|tail|vim?|nano|e?grep) .{0,200}"
 _ID = r"[\w.:$=\"-]{1,200}"
 _STATEMENT = (
     rf"(?:primitive|rsc_template) {_ID} +(?:[\w-]+:\S|@|[\w-]+ *(?:\\|$|params |op |meta ))"
@@ -128,17 +130,17 @@ _PCS = (
 )
 
 
-def _nothing(_part: Part) -> tuple[Answers, ...]:
+def _read_nothing(_part: Part) -> tuple[PartData, ...]:
     return ()
 
 
-CONFIGURATIONS_READERS = (
+CONFIGURATION_READERS = (
     Reader(
         CONF,
         rf"(?:{SECTIONS}|node|interface|device) ?\{{",
         r"[\w.]+ ?\{|\}|#|[a-z][a-z\d_.]*:(?: *\S+(?: \S+)?)?$",
-        _nothing,
-        rf"{_SHOW}corosync\.conf",
+        _read_nothing,
+        rf"{_SHOW_FILE}corosync\.conf",
         CONF,
     ),
     Reader(
@@ -146,7 +148,7 @@ CONFIGURATIONS_READERS = (
         _STATEMENT,
         rf"(?:{STATEMENTS})(?: \S+){{1,40}}(?<![.?,])$|(?:params|op|meta|attributes|utilization|rule) "
         r"|[\w.$-]+=|.*\\$",
-        _nothing,
+        _read_nothing,
         r"crm conf\w* show(?! xml)",
         CRM,
     ),
@@ -154,23 +156,34 @@ CONFIGURATIONS_READERS = (
         "pcs config",
         _PCS_CONFIG,
         _PCS_FURTHER,
-        _nothing,
+        _read_nothing,
         r"pcs (?:config|(?:resource|stonith) (?:config|show \S)|constraint|property)",
         PCS_CONFIG,
     ),
     Reader(
-        "crm commands", rf"{CONFIGURE}(?:{STATEMENTS}) ", r"(?!)", _nothing, "", CRM, typed=True
+        "crm commands",
+        rf"{CONFIGURE}(?:{STATEMENTS}) ",
+        r"(?!)",
+        _read_nothing,
+        "",
+        CRM,
+        typed=True,
     ),
-    Reader("pcs commands", _PCS, r"(?!)", _nothing, notation=PCS, typed=True),
+    Reader("pcs commands", _PCS, r"(?!)", _read_nothing, notation=PCS, typed=True),
     Reader(
-        "SBD settings", r"SBD_[A-Z_]+=", "#", _nothing, rf"{_SHOW}(?:sysconfig|default)/sbd", SBD
+        "SBD settings",
+        r"SBD_[A-Z_]+=",
+        "#",
+        _read_nothing,
+        rf"{_SHOW_FILE}(?:sysconfig|default)/sbd",
+        SBD,
     ),
     Reader(
         HOSTS,
         r"127\.0\.[01]\.1\s+[A-Za-z][\w.-]*(?:\s+[\w.-]+){0,9}$",
         r"#|(?:[\d.]{7,15}|[\da-f]{0,4}:[\da-f:]{2,40})\s+[A-Za-z]",
-        _nothing,
-        rf"{_SHOW}/etc/hosts$",
+        _read_nothing,
+        rf"{_SHOW_FILE}/etc/hosts$",
         HOSTS,
     ),
 )

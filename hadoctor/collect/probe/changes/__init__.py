@@ -10,14 +10,22 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, installed, subjects
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, installed_targets, subjects
 from hadoctor.collect.probe.changes import cib, files, logged
-from hadoctor.collect.probe.changes.files import Uses
+from hadoctor.collect.probe.changes.files import ResourceDependencies
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.facts.logs.events import ECHO, PERIOD, Event
-from hadoctor.facts.node.changes import Change, Changes, Onset, Origin, Sort, Topic, Trouble
+from hadoctor.facts.logs.events import LOOKBACK_SECONDS, SAME_EVENT_SECONDS, Event
+from hadoctor.facts.node.changes import (
+    Change,
+    Changes,
+    ChangeTopic,
+    NodeChangeKind,
+    Onset,
+    Origin,
+    ProblemKind,
+)
 from hadoctor.facts.node.cluster import ClusterState, plain
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import Log
@@ -27,16 +35,16 @@ from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.util.secrets import Masks
 
-MOST = 60
+CHANGES_MAX = 60
 """How many of the latest changes are kept. As many again are kept of those that concern a topic or a
 resource."""
-TICKS = 100
+TICKS_PER_SECOND = 100
 """The rate of the clock that /proc/PID/stat counts in."""
-STARTING = 2.0
+BOOT_SECONDS_MIN = 2.0
 """The shortest time that a boot takes."""
 
 
-def changes(
+def find_changes(
     world: World,
     node: NodeSnapshot,
     events: Sequence[Event] | None = None,
@@ -47,22 +55,22 @@ def changes(
 
     `events` are the events from `logged`, if the logs were read already. `roots` are the places to search
     for changed files. `zone` is the time zone of a bundle, in seconds east of UTC."""
-    since, text = node.taken - PERIOD, node.texts.get(CIB)
+    since, text = node.taken - LOOKBACK_SECONDS, node.texts.get(CIB)
     stored = text.data if isinstance(text, Text) else b""
-    facts = _of_cib(node)
+    facts = _cib_facts(node)
     model = parsed if isinstance(parsed := facts.get(Pacemaker), Pacemaker) else None
-    uses = Uses(world, model)
-    events = logged.read(world, node) if events is None else events
+    uses = ResourceDependencies(world, model)
+    events = logged.read_change_events(world, node) if events is None else events
     installs = [event.time for event in events if event.kind == "package"]
-    versions, boot = cib.versions(world, since, zone), _booted(world)
+    versions, boot = cib.read_versions(world, since, zone), _boot_time(world)
     sources = {
         "the CIB": versions
         if isinstance(versions, Unknown)
-        else list(cib.changes(versions, model)),
-        "files": files.changes(world, roots, uses, since, installs),
+        else list(cib.cib_changes(versions, model)),
+        "files": files.file_changes(world, roots, uses, since, installs),
     }
     unread = {name: source for name, source in sources.items() if isinstance(source, Unknown)}
-    all_changes = list(logged.changes(events, uses))
+    all_changes = list(logged.logged_changes(events, uses))
     all_changes += (
         change
         for source in sources.values()
@@ -70,14 +78,16 @@ def changes(
         for change in source
     )
     all_changes = [
-        change for change in _with_boot(all_changes, boot, events) if change.time >= since
+        change for change in _collapse_boot(all_changes, boot, events) if change.time >= since
     ]
     mask = Masks([stored]).line
     all_changes.sort(key=lambda change: change.time)
     relevant = [
-        change for change in all_changes if change.topic is not Topic.OTHER or change.of_resources
+        change
+        for change in all_changes
+        if change.topic is not ChangeTopic.OTHER or change.of_resources
     ]
-    latest = {*all_changes[-MOST:], *relevant[-MOST:]}
+    latest = {*all_changes[-CHANGES_MAX:], *relevant[-CHANGES_MAX:]}
     kept = (
         change._replace(
             text=mask(change.text), name=mask(change.name), details=tuple(map(mask, change.details))
@@ -86,22 +96,24 @@ def changes(
         if change in latest
     )
     origins = (
-        *_of_settings(facts, versions, node.taken),
-        *cib.of_attributes(events, node.taken),
-        *cib.of_stops(node, events, boot or 0.0),
+        *_setting_origins(facts, versions, node.taken),
+        *cib.attribute_origins(events, node.taken),
+        *cib.stop_origins(node, events, boot or 0.0),
     )
-    return Changes(tuple(kept), tuple(onsets(node, stored, events)), node.taken, unread, origins)
+    return Changes(
+        tuple(kept), tuple(find_onsets(node, stored, events)), node.taken, unread, origins
+    )
 
 
-def only_origins(world: World, node: NodeSnapshot) -> Changes:
+def find_setting_origins(world: World, node: NodeSnapshot) -> Changes:
     """Returns only the origins of temporary settings, for a node without trouble, whose files and logs are
     not searched."""
-    versions = cib.versions(world, node.taken - PERIOD)
-    return Changes(now=node.taken, origins=_of_settings(_of_cib(node), versions, node.taken))
+    versions = cib.read_versions(world, node.taken - LOOKBACK_SECONDS)
+    return Changes(now=node.taken, origins=_setting_origins(_cib_facts(node), versions, node.taken))
 
 
-def _of_settings(
-    facts: Facts, versions: Sequence[cib.Version] | Unknown, now: float
+def _setting_origins(
+    facts: Facts, versions: Sequence[cib.CibVersion] | Unknown, now: float
 ) -> tuple[Origin, ...]:
     file = facts.get(PacemakerFile)
     if (
@@ -111,20 +123,22 @@ def _of_settings(
         or not versions
     ):
         return ()
-    return tuple(cib.of_settings(file.cib, versions, now))
+    return tuple(cib.setting_origins(file.cib, versions, now))
 
 
-def _of_cib(node: NodeSnapshot) -> Facts:
+def _cib_facts(node: NodeSnapshot) -> Facts:
     """Returns the facts that the node's CIB gives. The rules get the same model, so the CIB is still parsed
     only once."""
     cib_only = node._replace(texts={name: text for name, text in node.texts.items() if name == CIB})
     cib_subjects = (
-        subject for subject in subjects(cib_only, installed(node)) if isinstance(subject, Subject)
+        subject
+        for subject in subjects(cib_only, installed_targets(node))
+        if isinstance(subject, Subject)
     )
     return next(cib_subjects).facts
 
 
-def _booted(world: World) -> float | None:
+def _boot_time(world: World) -> float | None:
     """Returns when the first process started, which is also the right boot time in a container."""
     uptime, init_stat = world.read("/proc/uptime", 64), world.read("/proc/1/stat", 4096)
     if isinstance(uptime, Unknown) or isinstance(init_stat, Unknown):
@@ -133,10 +147,10 @@ def _booted(world: World) -> float | None:
     started = re.search(rb"\) (?:\S+ ){19}(\d+) ", init_stat)
     if not running or not started:
         return None
-    return world.now() - float(running[0]) + int(started[1]) / TICKS
+    return world.now() - float(running[0]) + int(started[1]) / TICKS_PER_SECOND
 
 
-def _with_boot(
+def _collapse_boot(
     all_changes: list[Change], boot: float | None, events: Sequence[Event]
 ) -> list[Change]:
     """Replaces the changes that a shutdown and boot cause automatically with entries for the shutdown and
@@ -145,66 +159,84 @@ def _with_boot(
     if boot is None:
         return all_changes
     ends = (event.time for event in events if event.kind == "booted" and event.time > boot)
-    end = min(ends, default=boot + STARTING)
+    end = min(ends, default=boot + BOOT_SECONDS_MIN)
     shutdowns = (
         event.time for event in events if event.kind == "host-stopping" and event.time < boot
     )
-    shutdown = max((time for time in shutdowns if time > boot - 3600), default=boot - STARTING)
-    automatic = (Sort.FILE, Sort.FOLDER, Sort.UNIT, Sort.SETTING)
+    shutdown = max(
+        (time for time in shutdowns if time > boot - 3600), default=boot - BOOT_SECONDS_MIN
+    )
+    automatic = (
+        NodeChangeKind.FILE,
+        NodeChangeKind.FOLDER,
+        NodeChangeKind.UNIT,
+        NodeChangeKind.SETTING,
+    )
     kept = [
         change
         for change in all_changes
         if change.sort not in automatic or not shutdown <= change.time <= end
     ]
-    if shutdown < boot - STARTING:
-        kept.append(Change(Sort.BOOT, shutdown, "the host was shut down", topic=Topic.HOST))
-    return [*kept, Change(Sort.BOOT, boot, "the host was booted", topic=Topic.HOST, applies=True)]
+    if shutdown < boot - BOOT_SECONDS_MIN:
+        kept.append(
+            Change(NodeChangeKind.BOOT, shutdown, "the host was shut down", topic=ChangeTopic.HOST)
+        )
+    return [
+        *kept,
+        Change(
+            NodeChangeKind.BOOT, boot, "the host was booted", topic=ChangeTopic.HOST, applies=True
+        ),
+    ]
 
 
 # When the current problems of a node began.
 
-SHUTDOWN = 120.0
+SHUTDOWN_SECONDS = 120.0
 """Seconds within which all nodes stop if somebody stops the cluster."""
-GAP = 300.0
+FAILURE_GAP_MAX = 300.0
 """Seconds between two failures that belong to the same problem."""
-RECOVERED = 60.0
+RECOVERY_SECONDS = 60.0
 """Seconds after which a resource that has started again counts as healthy."""
 
 
-def onsets(node: NodeSnapshot, cib: bytes, events: Sequence[Event]) -> Iterator[Onset]:
+def find_onsets(node: NodeSnapshot, cib: bytes, events: Sequence[Event]) -> Iterator[Onset]:
     """Yields when each current problem began: stopped daemons, missing nodes, broken links, failed
     resources and log symptoms."""
     stack, running = node.facts.get(Stack), node.facts.get(RunningMap)
     links, cluster, log = (node.facts.get(kind) for kind in (KnetLinks, ClusterState, Log))
     if isinstance(stack, Stack) and not stack.corosync:
-        yield from _down(
-            Trouble.COROSYNC, events, ("ring-members",), "stopped", "exited", "start-refused"
+        yield from _daemon_onset(
+            ProblemKind.COROSYNC, events, ("ring-members",), "stopped", "exited", "start-refused"
         )
     if isinstance(stack, Stack) and not stack.pacemaker:
-        yield from _down(
-            Trouble.PACEMAKER, events, ("joined",), "pacemaker-stopping", "corosync-lost"
+        yield from _daemon_onset(
+            ProblemKind.PACEMAKER, events, ("joined",), "pacemaker-stopping", "corosync-lost"
         )
     if isinstance(running, RunningMap):
         for member in running.nodes:
             if member.nodeid not in running.joined:
-                yield from _missing(member, events)
+                yield from _missing_node_onset(member, events)
     elif isinstance(cluster, ClusterState):
         offline = {node.name for node in cluster.nodes if not node.online}
         lost = {event.values["peer"]: event.time for event in events if event.kind == "lost"}
         for name in sorted(offline & lost.keys()):
-            yield Onset(Trouble.NODE, name, lost[name], f"{name} went missing")
+            yield Onset(ProblemKind.NODE, name, lost[name], f"{name} went missing")
     for link in links.links if isinstance(links, KnetLinks) else ():
         if not link.connected:
-            yield from _link_down(link, events)
+            yield from _link_onset(link, events)
     if isinstance(cluster, ClusterState):
-        yield from _resources(cluster, cib, events)
+        yield from _resource_onsets(cluster, cib, events)
     for symptom in log.symptoms if isinstance(log, Log) else ():
         if symptom.first:
-            yield Onset(Trouble.LOG, symptom.kind, symptom.first, "the first such message")
+            yield Onset(ProblemKind.LOG, symptom.kind, symptom.first, "the first such message")
 
 
-def _down(
-    daemon: Trouble, events: Sequence[Event], working: Sequence[str], stopping: str, *failing: str
+def _daemon_onset(
+    daemon: ProblemKind,
+    events: Sequence[Event],
+    working: Sequence[str],
+    stopping: str,
+    *failing: str,
 ) -> Iterator[Onset]:
     """Yields the first failure or stop of a daemon since it last worked; later ones are attempts to start
     it again.
@@ -227,7 +259,7 @@ def _down(
         yield Onset(daemon, "", failed[0] if failed else stopped[-1], text, worked)
 
 
-def _missing(node: RunningNode, events: Sequence[Event]) -> Iterator[Onset]:
+def _missing_node_onset(node: RunningNode, events: Sequence[Event]) -> Iterator[Onset]:
     """Yields the time of the first membership without `node` since the last one with it.
 
     A later restart changes nothing, unless the node had only left because the whole cluster was stopped."""
@@ -242,18 +274,18 @@ def _missing(node: RunningNode, events: Sequence[Event]) -> Iterator[Onset]:
             since, known, worked = None, True, event.time
         elif event.kind == "ring-members" and known:
             since = since or event.time
-        elif event.kind == "stopped" and since and crashed < since - ECHO:
-            since = None if event.time - since < SHUTDOWN else since
+        elif event.kind == "stopped" and since and crashed < since - SAME_EVENT_SECONDS:
+            since = None if event.time - since < SHUTDOWN_SECONDS else since
     lost = (
         event.time
         for event in events
         if event.kind == "left" and nodeid in event.values["id"].split()
     )
     if since := since or max(lost, default=None):
-        yield Onset(Trouble.NODE, node.name, since, f"{node.name} went missing", worked)
+        yield Onset(ProblemKind.NODE, node.name, since, f"{node.name} went missing", worked)
 
 
-def _link_down(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
+def _link_onset(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
     """Yields when a link went down. A link that has never come up counts as down since the start of
     corosync."""
     wanted = "link", {"id": str(link.nodeid), "link": str(link.link)}
@@ -262,11 +294,14 @@ def _link_down(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
         (event.time for event in events if (event.kind, event.values) == wanted), default=0.0
     )
     if start or down:
-        text, worked = f"link {link.link} went down", start + ECHO if down > start + ECHO else 0.0
-        yield Onset(Trouble.LINK, str(link.link), max(start, down), text, worked)
+        text, worked = (
+            f"link {link.link} went down",
+            start + SAME_EVENT_SECONDS if down > start + SAME_EVENT_SECONDS else 0.0,
+        )
+        yield Onset(ProblemKind.LINK, str(link.link), max(start, down), text, worked)
 
 
-def _resources(cluster: ClusterState, cib: bytes, events: Sequence[Event]) -> Iterator[Onset]:
+def _resource_onsets(cluster: ClusterState, cib: bytes, events: Sequence[Event]) -> Iterator[Onset]:
     """Yields when each failed or stopped resource failed or stopped."""
     failed = {plain(failure.resource) for failure in (*cluster.failures, *cluster.unfit)}
     stopped = {plain(resource.id) for resource in cluster.resources if not resource.active}
@@ -283,24 +318,30 @@ def _resources(cluster: ClusterState, cib: bytes, events: Sequence[Event]) -> It
                 stops.setdefault(plain(name), []).append(float(time))
     for name in sorted((failed & failures.keys()) | ((stopped - failed) & stops.keys())):
         resource_events = [event for event in events if event.values.get("resource") == name]
-        began = _first(failures[name], resource_events) if name in failed else max(stops[name])
+        began = (
+            _first_failure_time(failures[name], resource_events)
+            if name in failed
+            else max(stops[name])
+        )
         starts = (
             event.time
             for event in resource_events
             if event.kind == "started" and event.time < began + 1
         )
         text = f"'{name}' {'failed' if name in failed else 'stopped'}"
-        yield Onset(Trouble.RESOURCE, name, began, text, max(starts, default=0.0))
+        yield Onset(ProblemKind.RESOURCE, name, began, text, max(starts, default=0.0))
 
 
-def _first(recorded: Sequence[float], events: Sequence[Event]) -> float:
+def _first_failure_time(recorded: Sequence[float], events: Sequence[Event]) -> float:
     """Returns the time of the first failure in the latest series. The CIB records only the last failure on
     each node."""
     earliest = max(recorded)
     logged = (event.time for event in events if event.kind == "failed" and event.time < earliest)
     starts = [event.time for event in events if event.kind == "started"]
     for time in sorted((*recorded, *logged), reverse=True):
-        if earliest - time > GAP or any(time <= start < earliest - RECOVERED for start in starts):
+        if earliest - time > FAILURE_GAP_MAX or any(
+            time <= start < earliest - RECOVERY_SECONDS for start in starts
+        ):
             break
         earliest = time
     return earliest

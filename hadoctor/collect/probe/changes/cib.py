@@ -10,24 +10,37 @@ from typing import NamedTuple
 
 from hadoctor import thing
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.probe.changes.logged import unit_of
-from hadoctor.collect.probe.file_history import INPUT, INPUTS, VERSIONS_MAX, stored_cibs
-from hadoctor.collect.probe.query import reply
+from hadoctor.collect.probe.changes.logged import unit_name
+from hadoctor.collect.probe.file_history import (
+    SCHEDULER_INPUT_NAME,
+    SCHEDULER_INPUTS,
+    VERSIONS_MAX,
+    stored_cibs,
+)
+from hadoctor.collect.probe.query import parse_xml_output
 from hadoctor.collect.probe.world import FileStat, World
-from hadoctor.defect import STOPS
+from hadoctor.defect import STOP_INTENTS
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.logs.events import ECHO, Event, quotable
-from hadoctor.facts.node.changes import LEFT_OVER, Change, Origin, Sort, Topic
-from hadoctor.facts.node.cluster import FOLDER
+from hadoctor.facts.logs.events import SAME_EVENT_SECONDS, Event, quotable
+from hadoctor.facts.node.changes import FORGOTTEN_AFTER, Change, ChangeTopic, NodeChangeKind, Origin
+from hadoctor.facts.node.cluster import CIB_FOLDER
 from hadoctor.facts.node.services import Services, Stack
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
-from hadoctor.model.versions import Objects, Parts, content, describe, named, objects, split
+from hadoctor.model.versions import (
+    Objects,
+    Parts,
+    comparable_content,
+    config_objects,
+    describe_edit,
+    referenced_ids,
+    split_into_edits,
+)
 from hadoctor.syntax.element import Element
 
 INPUTS_MAX = 200
-SHOWN = 4
-_OWN = re.compile(
+EDITS_SHOWN = 4
+_AUTOMATIC_SETTING = re.compile(
     r"dc-version|cluster-infrastructure|cluster-name|have-watchdog|last-lrm-refresh"
     r"|hana_|lpa_|master-|.*(?:-data-status|_REPL_INFO)$"
 )
@@ -35,7 +48,7 @@ _OWN = re.compile(
 DAEMONS = ("crmd", "attrd", "pacemaker-controld", "pacemaker-attrd")
 
 
-class Version(NamedTuple):
+class CibVersion(NamedTuple):
     """A stored version of the CIB. `number` is its admin_epoch and epoch; `of_scheduler` is true for an
     input of the scheduler."""
 
@@ -45,37 +58,47 @@ class Version(NamedTuple):
     of_scheduler: bool
 
 
-def changes(versions: Sequence[Version], model: Pacemaker | None) -> Iterator[Change]:
+def cib_changes(versions: Sequence[CibVersion], model: Pacemaker | None) -> Iterator[Change]:
     """Yields a change for each version that differs from the previous one by more than automatic edits."""
     for before, (time, number, after, _) in pairwise(versions):
         old_section, new_section = before.cib.first("configuration"), after.first("configuration")
         if old_section is None or new_section is None:
             continue
-        old, new = objects(old_section), objects(new_section)
+        old, new = config_objects(old_section), config_objects(new_section)
         by_daemon = after.get("update-client") in DAEMONS
-        edits = [edit for edit in split(old, new) if not _automatic(edit, by_daemon)]
+        edits = [edit for edit in split_into_edits(old, new) if not _is_automatic(edit, by_daemon)]
         if not edits:
             continue
-        details = [quotable(describe(edit, old, new), 110) for edit in edits[:SHOWN]]
-        details += [f"and {len(edits) - SHOWN} more"] if edits[SHOWN:] else []
+        details = [quotable(describe_edit(edit, old, new), 110) for edit in edits[:EDITS_SHOWN]]
+        details += [f"and {len(edits) - EDITS_SHOWN} more"] if edits[EDITS_SHOWN:] else []
         about = dict.fromkeys(
-            subject for edit in edits for subject in _about(edit, old, new, model)
+            subject for edit in edits for subject in _affected_things(edit, old, new, model)
         )
-        author = "" if by_daemon else _author(after)
+        author = "" if by_daemon else _describe_author(after)
         # A node has inputs only from the periods in which it was the designated controller.
         gap = before.of_scheduler and number != (before.number[0], before.number[1] + 1)
         text = f"the CIB was changed{', last' if gap and author else ''}{author}"
         version = f"{number[0]}.{number[1]}"
-        yield Change(Sort.CIB, time, text, version, Topic.PACEMAKER, tuple(about), tuple(details))
+        yield Change(
+            NodeChangeKind.CIB,
+            time,
+            text,
+            version,
+            ChangeTopic.PACEMAKER,
+            tuple(about),
+            tuple(details),
+        )
 
 
-def versions(world: World, since: float, zone: int | None = None) -> list[Version] | Unknown:
+def read_versions(
+    world: World, since: float, zone: int | None = None
+) -> list[CibVersion] | Unknown:
     """Returns the stored versions of the CIB, the oldest first. `zone` is the time zone of a bundle, in
     seconds east of UTC.
 
     A backup is a link to the file that was replaced, so it still has the time at which that file was
     written. The scheduler's inputs and the copies in a bundle do not."""
-    backups = _latest(world, FOLDER, r"cib\.xml|cib-(\d{1,9})\.raw")
+    backups = _files_newest_first(world, CIB_FOLDER, r"cib\.xml|cib-(\d{1,9})\.raw")
     if isinstance(backups, Unknown):
         return backups
     times: dict[str, float] = {}
@@ -85,7 +108,7 @@ def versions(world: World, since: float, zone: int | None = None) -> list[Versio
             break
     paths, oldest = list(times), min(times.values(), default=world.now())
     if oldest >= since and len(paths) < VERSIONS_MAX:
-        inputs = _latest(world, INPUTS, INPUT)
+        inputs = _files_newest_first(world, SCHEDULER_INPUTS, SCHEDULER_INPUT_NAME)
         if isinstance(inputs, Unknown):
             return inputs
         paths += [path for path, stat in inputs if zone is not None or stat.modified < oldest][
@@ -97,52 +120,55 @@ def versions(world: World, since: float, zone: int | None = None) -> list[Versio
     parsed = []
     for path, text, written in stored:
         time = times.get(path, written) if zone is None else written
-        root = reply(path, text.decode("utf-8", "replace"))
+        root = parse_xml_output(path, text.decode("utf-8", "replace"))
         if time and root is not None:
-            parsed.append(Version(time, number_of(root), root, path not in times))
+            parsed.append(CibVersion(time, version_number(root), root, path not in times))
     return sorted(parsed, key=lambda version: (version.time, version.number))
 
 
-def _latest(world: World, folder: str, pattern: str) -> list[tuple[str, FileStat]] | Unknown:
+def _files_newest_first(
+    world: World, folder: str, pattern: str
+) -> list[tuple[str, FileStat]] | Unknown:
     """Returns the files in a folder that match `pattern`, the latest first. The pattern's group is the
     file's number."""
     names = world.names(folder)
     if isinstance(names, Unknown):
         return names if names.kind in (Missing.NO_ANSWER, Missing.NO_PERMISSION) else []
     matches = filter(None, map(re.compile(pattern).fullmatch, names))
-    numbers = {f"{folder}/{match[0]}": _count(match[1]) for match in matches}
+    numbers = {f"{folder}/{match[0]}": _parse_number(match[1]) for match in matches}
     states = zip(numbers, world.stats(list(numbers)), strict=True)
     existing = [(path, state) for path, state in states if not isinstance(state, Unknown)]
     return sorted(existing, key=lambda pair: (pair[1].modified, numbers[pair[0]]), reverse=True)
 
 
-def number_of(cib: Element) -> tuple[int, int]:
-    return _count(cib.get("admin_epoch")), _count(cib.get("epoch"))
+def version_number(cib: Element) -> tuple[int, int]:
+    return _parse_number(cib.get("admin_epoch")), _parse_number(cib.get("epoch"))
 
 
-def _count(text: str | None) -> int:
+def _parse_number(text: str | None) -> int:
     return int(text) if text and re.fullmatch(r"[0-9]{1,10}", text) else 0
 
 
-def _automatic(edit: Parts, by_daemon: bool) -> bool:
+def _is_automatic(edit: Parts, by_daemon: bool) -> bool:
     """Returns whether Pacemaker or an agent made an edit. `by_daemon` alone does not decide, as a person's
     change may be stored together with a daemon's later one."""
     return all(
-        _OWN.match(part.name) or (by_daemon and part.key.section == "nodes") for part in edit
+        _AUTOMATIC_SETTING.match(part.name) or (by_daemon and part.key.section == "nodes")
+        for part in edit
     )
 
 
-def _author(cib: Element) -> str:
+def _describe_author(cib: Element) -> str:
     parts = (("by", "update-user"), ("with", "update-client"), ("on", "update-origin"))
     return "".join(f" {word} {value[:40]}" for word, name in parts if (value := cib.get(name)))
 
 
-def _about(
+def _affected_things(
     edit: Parts, old: Objects, new: Objects, model: Pacemaker | None
 ) -> Iterator[thing.Thing]:
     """Yields the resources, nodes and options that an edit concerns."""
     for key, _, setting in edit:
-        names = named(new[key] if key in new else old[key])
+        names = referenced_ids(new[key] if key in new else old[key])
         for name in sorted(names | {key.name} if key.section == "resources" else names):
             inside = (
                 member.id
@@ -160,34 +186,46 @@ def _about(
 # them. A reported time is never earlier than the evidence shows, because repairs end old settings without
 # asking.
 
-STOPPING = 600.0
+STOP_SECONDS_MAX = 600.0
 """Seconds from a command to the stop of a daemon, which may first wait for the resources."""
 _SWITCHES = ("maintenance-mode", "stop-all-resources", "standby", "maintenance")
-_SIGNS = {"corosync": ("ring-members", "stopped"), "pacemaker": ("joined", "pacemaker-stopping")}
+_DAEMON_EVENTS = {
+    "corosync": ("ring-members", "stopped"),
+    "pacemaker": ("joined", "pacemaker-stopping"),
+}
 """The kinds of events that each daemon logs while it works, and when it stops."""
-_FORCED = ("exited", "config-version", "corosync-lost")
+_FORCED_STOP_EVENTS = ("exited", "config-version", "corosync-lost")
 _STOP_COMMAND = re.compile(
     r"\S*\b(?:(?:pcs|crm) cluster stop\b|systemctl .*(?:stop|--now) .*(?:corosync|pacemaker)"
     r"|service (?:corosync|pacemaker) stop)"
 )
 
 
-def of_settings(current: Element, versions: Sequence[Version], now: float) -> Iterator[Origin]:
+def setting_origins(
+    current: Element, versions: Sequence[CibVersion], now: float
+) -> Iterator[Origin]:
     """Yields the origin of each temporary setting in the current CIB, by following it back through
     `versions`, which must not be empty.
 
     The search stops at a missing version, in which somebody may have removed the setting for a while."""
-    if versions[-1].number != number_of(current):
-        versions = [*versions, Version(now, number_of(current), current, of_scheduler=False)]
-    latest = _settings(versions[-1].cib)
-    pending = {key: value for key, value in _settings(current).items() if latest.get(key) == value}
+    if versions[-1].number != version_number(current):
+        versions = [
+            *versions,
+            CibVersion(now, version_number(current), current, of_scheduler=False),
+        ]
+    latest = _temporary_settings(versions[-1].cib)
+    pending = {
+        key: value
+        for key, value in _temporary_settings(current).items()
+        if latest.get(key) == value
+    }
     for newer, older in pairwise(reversed(versions) if pending else ()):
-        before = _settings(older.cib)
+        before = _temporary_settings(older.cib)
         admin_epoch, epoch = older.number
         adjacent = newer.number in (older.number, (admin_epoch, epoch + 1))
         for key, value in list(pending.items()):
             if before.get(key) != value:
-                yield _first_seen(key, older, newer, now, adjacent=adjacent)
+                yield _origin_in_version(key, older, newer, now, adjacent=adjacent)
             elif adjacent:
                 continue
             else:
@@ -196,23 +234,27 @@ def of_settings(current: Element, versions: Sequence[Version], now: float) -> It
     yield from (Origin(key, versions[0].time) for key in pending)
 
 
-def _first_seen(key: str, older: Version, newer: Version, now: float, *, adjacent: bool) -> Origin:
+def _origin_in_version(
+    key: str, older: CibVersion, newer: CibVersion, now: float, *, adjacent: bool
+) -> Origin:
     """Returns the origin of a setting that first appears in `newer`. Pacemaker stores changes in quick
     succession as one version, with the last author."""
-    exact = newer.time < now and (adjacent or newer.time - older.time < ECHO)
+    exact = newer.time < now and (adjacent or newer.time - older.time < SAME_EVENT_SECONDS)
     if adjacent and newer.cib.get("update-client") not in DAEMONS:
         user, node = (newer.cib.get(name) or "" for name in ("update-user", "update-origin"))
         return Origin(key, newer.time, exact, user[:40], node[:40])
     return Origin(key, newer.time, exact)
 
 
-def _settings(cib: Element) -> dict[str, Hashable]:
+def _temporary_settings(cib: Element) -> dict[str, Hashable]:
     configuration = cib.first("configuration")
     elements = configuration.walk() if configuration is not None else ()
-    return {element.id: content(element) for element in elements if _temporary(element)}
+    return {
+        element.id: comparable_content(element) for element in elements if _is_temporary(element)
+    }
 
 
-def _temporary(element: Element) -> bool:
+def _is_temporary(element: Element) -> bool:
     if element.tag == "rsc_location":
         return element.id.startswith("cli-")
     if element.tag != "nvpair" or not element.id:
@@ -225,7 +267,7 @@ def _temporary(element: Element) -> bool:
     return name in _SWITCHES and boolean(value) is True
 
 
-def of_attributes(events: Sequence[Event], now: float) -> Iterator[Origin]:
+def attribute_origins(events: Sequence[Event], now: float) -> Iterator[Origin]:
     """Yields the origins of the transient attributes standby and maintenance.
 
     crmsh bypasses the daemon that logs them, so an old log line proves nothing. A daemon that starts logs
@@ -237,11 +279,11 @@ def of_attributes(events: Sequence[Event], now: float) -> Iterator[Origin]:
         if event.kind == "set-aside" and name in event.values
     }
     for key, (time, value) in latest.items():
-        if boolean(value) and now - time < LEFT_OVER:
+        if boolean(value) and now - time < FORGOTTEN_AFTER:
             yield Origin(key, time)
 
 
-def of_stops(node: NodeSnapshot, events: Sequence[Event], boot: float) -> Iterator[Origin]:
+def stop_origins(node: NodeSnapshot, events: Sequence[Event], boot: float) -> Iterator[Origin]:
     """Yields when corosync and Pacemaker were stopped in an orderly way, and by whom.
 
     The times come from the logs, because systemd forgets the times of a stopped unit that is not
@@ -251,32 +293,32 @@ def of_stops(node: NodeSnapshot, events: Sequence[Event], boot: float) -> Iterat
     if not isinstance(stack, Stack) or any(
         unit.active in ("failed", "activating") or unit.gave_up or unit.unmet_condition
         for unit in units
-        if unit.name in STOPS and not unit.masked
+        if unit.name in STOP_INTENTS and not unit.masked
     ):
         return
     events = [event for event in events if event.time >= boot]
     for name, process in (("corosync", stack.corosync), ("pacemaker", stack.pacemaker)):
         masked = any(unit.name == name and unit.masked for unit in units)
-        if process is None and (time := _stopped(name, events, masked=masked)):
+        if process is None and (time := _orderly_stop_time(name, events, masked=masked)):
             users = [
                 event.values["user"]
                 for event in events
                 if event.kind == "sudo"
-                and time - STOPPING < event.time < time + 1
+                and time - STOP_SECONDS_MAX < event.time < time + 1
                 and _STOP_COMMAND.match(event.values["command"])
             ]
-            yield Origin(STOPS[name].key, time, exact=True, user=users[-1] if users else "")
+            yield Origin(STOP_INTENTS[name].key, time, exact=True, user=users[-1] if users else "")
 
 
-def _stopped(name: str, events: Sequence[Event], *, masked: bool) -> float | None:
+def _orderly_stop_time(name: str, events: Sequence[Event], *, masked: bool) -> float | None:
     """Returns the time of the first stop since the daemon was last started, or None if a failure came with
     it.
 
     The stop of a masked unit always fails, as systemd then signals all of its processes at once."""
-    working, stopping = _SIGNS[name]
+    working, stopping = _DAEMON_EVENTS[name]
     stop, ordered, running, failed = None, False, name == "pacemaker", False
     for event in events:
-        about_unit = event.kind in ("unit", "unit-failed") and unit_of(event) == name
+        about_unit = event.kind in ("unit", "unit-failed") and unit_name(event) == name
         verb = event.values.get("verb") if about_unit else None
         # A daemon still works while it waits for the resources to stop.
         if verb in ("Starting", "Started") or (event.kind == working and not ordered):
@@ -285,6 +327,6 @@ def _stopped(name: str, events: Sequence[Event], *, masked: bool) -> float | Non
             running = False  # `corosync -t` logs a start and a normal exit, too.
         elif verb == "Stopping" or (event.kind == stopping and running):
             stop, ordered = stop or event.time, ordered or verb == "Stopping"
-        elif (about_unit and not verb) or (event.kind in _FORCED and stop is None):
+        elif (about_unit and not verb) or (event.kind in _FORCED_STOP_EVENTS and stop is None):
             failed = True
     return None if failed and not (masked and ordered) else stop

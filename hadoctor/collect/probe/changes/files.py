@@ -9,23 +9,33 @@ from bisect import bisect
 from collections.abc import Iterator, Sequence
 
 from hadoctor import thing
-from hadoctor.collect.probe.configuration import lines
-from hadoctor.collect.probe.file_history import SIZE_MAX, Touched, difference, touched
+from hadoctor.collect.probe.configuration import decode_lines
+from hadoctor.collect.probe.file_history import (
+    SIZE_MAX,
+    ChangedFile,
+    diff_with_copy,
+    find_changed_files,
+)
 from hadoctor.collect.probe.systemd import UNIT_FOLDERS
-from hadoctor.collect.probe.world import FileStat, Mounts, World, absent
+from hadoctor.collect.probe.world import FileStat, Mounts, World, is_absent
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.changes import Change, Sort, Topic, topic
+from hadoctor.facts.node.changes import Change, ChangeTopic, NodeChangeKind, topic_of
 from hadoctor.facts.node.files import FileState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import PATH, read_paths, service_files, units
+from hadoctor.model.pacemaker.services import (
+    ABSOLUTE_PATH,
+    input_paths,
+    service_files,
+    service_units,
+)
 
 ROOTS = (
     "/etc /usr/lib/ocf /usr/lib/systemd/system /usr/local/bin /usr/local/sbin /usr/local/etc"
     " /var/spool/cron /usr/sbin/corosync /usr/sbin/pacemakerd /usr/lib/pacemaker"
     " /usr/libexec/pacemaker"
 ).split()
-FOLDERS = {
+DAEMON_FOLDERS = {
     "/var/lib/corosync": ("root",),
     "/var/lib/pacemaker": ("hacluster",),
     "/var/log/corosync": ("root", "hacluster"),
@@ -33,17 +43,27 @@ FOLDERS = {
 }
 """The folders of the daemons, with their usual owners. The daemons write to them, so only unusual
 permissions count as a change."""
-SETTINGS = (".conf", ".cnf", ".cfg", ".ini", ".ora", ".toml", ".yaml", ".yml", ".properties")
+SETTINGS_SUFFIXES = (
+    ".conf",
+    ".cnf",
+    ".cfg",
+    ".ini",
+    ".ora",
+    ".toml",
+    ".yaml",
+    ".yml",
+    ".properties",
+)
 """The suffixes that distinguish settings from data, in a folder that a resource names."""
-REPAIRS = "/var/lib/hadoctor/repairs"
-COPIES = ("/root", "/var/backups")
+REPAIRS_FOLDER = "/var/lib/hadoctor/repairs"
+BACKUP_FOLDERS = ("/root", "/var/backups")
 """Where people keep earlier versions, apart from the file's own folder."""
 DIFFERENCES_MAX = 12
-SAME_MOMENT, SAVING = 0.05, 60.0
+SAME_MOMENT, SAVE_SECONDS = 0.05, 60.0
 """In seconds: how close two times must be to count as equal, and how long saving a file may take."""
-INSTALLING = 30.0
+INSTALL_SECONDS = 30.0
 """Seconds between the files of a package and its line in the log."""
-MANY = 20
+MANY_FILES = 20
 """If more files than this change within INSTALL_SECONDS, they come from a package, even if no log says
 so."""
 _IRRELEVANT = (
@@ -52,15 +72,19 @@ _IRRELEVANT = (
     r"|apparmor\.d/cache|udev/hwdb|multipath/(?:wwids|bindings)|cups|apt|dpkg|yum|zypp)"
     r"|/\.|\.(?:sw[a-p]|lock|tmp|rpmnew|(?:dpkg|ucf)-(?:dist|new))$|__pycache__|^/etc/(?:passwd|group)-$"
 )
-_COPY = re.compile(
+_BACKUP_NAME = re.compile(
     r"(.+?)(?:~|[._-](?:bak|backup|bkp|old|orig|save|saved|prev|good|off|disabled|rpmsave|rpmorig"
     r"|dpkg-old|ucf-old|\d{4}[\d_:.@T-]{2,})(?![a-z])[^/]*)",
     re.I,
 )
 
 
-def changes(
-    world: World, roots: Sequence[str], uses: Uses, since: float, installs: Sequence[float]
+def file_changes(
+    world: World,
+    roots: Sequence[str],
+    uses: ResourceDependencies,
+    since: float,
+    installs: Sequence[float],
 ) -> list[Change] | Unknown:
     """Returns the changes to files since the time `since`. `installs` has the times at which packages were
     changed; their files are left out."""
@@ -71,64 +95,69 @@ def changes(
     risky = map(re.escape, mounts.shared)
     skipped = "|".join((_IRRELEVANT, *(f"^{mount}(?:/|$)" for mount in risky)))
     named = {path for paths in uses.named.values() for path in paths}
-    outside = sorted(path for path in (*named, *FOLDERS) if not re.search(skipped, path))
+    outside = sorted(path for path in (*named, *DAEMON_FOLDERS) if not re.search(skipped, path))
     states = dict(zip(outside, world.stats(outside), strict=True))
     folders = {
         path: state
         for path, state in states.items()
         if not isinstance(state, Unknown) and state.kind == "folder"
     }
-    named_files = (path for path, state in states.items() if _is_setting(state))
-    inside = _settings_in(world, sorted(named & folders.keys()))
+    named_files = (path for path, state in states.items() if _is_setting_or_program(state))
+    inside = _settings_files_in(world, sorted(named & folders.keys()))
     roots = [
         *roots,
         *(path for path in sorted({*named_files, *inside}) if not path.startswith("/etc/")),
     ]
-    entries = world.on_node(touched, roots, skipped, int(since))
+    entries = world.on_node(find_changed_files, roots, skipped, int(since))
     if isinstance(entries, Unknown):
         return entries
     data_folders = [
-        Touched(path, state, 0)
+        ChangedFile(path, state, 0)
         for path, state in folders.items()
-        if not path.startswith("/etc/") and not _is_usual(path, state)
+        if not path.startswith("/etc/") and not _has_usual_permissions(path, state)
     ]
     missing = [
-        path for path in named if isinstance(states.get(path), Unknown) and absent(world, path)
+        path for path in named if isinstance(states.get(path), Unknown) and is_absent(world, path)
     ]
     candidates = [
-        *_of_files(world, _without_installation([*entries, *data_folders])),
-        *_removed(world, missing, entries),
+        *_classify_changes(world, _drop_host_setup([*entries, *data_folders])),
+        *_find_removals(world, missing, entries),
     ]
     kept = [
-        change._replace(topic=topic(change.name), about=(*change.about, *uses.of_file(change.name)))
-        for change in _without_packages(candidates, installs)
+        change._replace(
+            topic=topic_of(change.name), about=(*change.about, *uses.users_of_file(change.name))
+        )
+        for change in _drop_package_changes(candidates, installs)
         if since <= change.time <= world.now() + 1
     ]
     kept.sort(
-        key=lambda change: (change.topic is Topic.OTHER and not change.of_resources, -change.time)
+        key=lambda change: (
+            change.topic is ChangeTopic.OTHER and not change.of_resources,
+            -change.time,
+        )
     )
-    copies = _Copies(world)
+    copies = _EarlierCopies(world)
     return [
         change._replace(details=change.details or copies.diff_with_latest(change.name))
         for change in kept[:DIFFERENCES_MAX]
     ] + kept[DIFFERENCES_MAX:]
 
 
-def _settings_in(world: World, folders: Sequence[str]) -> Iterator[str]:
+def _settings_files_in(world: World, folders: Sequence[str]) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
         settings = (
             []
             if isinstance(names, Unknown)
-            else [name for name in names if name.endswith(SETTINGS)]
+            else [name for name in names if name.endswith(SETTINGS_SUFFIXES)]
         )
-        yield from (f"{folder}/{name}" for name in settings[:MANY])
+        yield from (f"{folder}/{name}" for name in settings[:MANY_FILES])
 
 
-def _is_usual(path: str, folder: FileStat) -> bool:
-    return folder.owner in FOLDERS.get(path, ()) and folder.mode & 0o700 == 0o700
+def _has_usual_permissions(path: str, folder: FileStat) -> bool:
+    return folder.owner in DAEMON_FOLDERS.get(path, ()) and folder.mode & 0o700 == 0o700
 
 
-def _is_setting(state: FileStat | Unknown) -> bool:
+def _is_setting_or_program(state: FileStat | Unknown) -> bool:
     """Returns whether a file may be a configuration file or a program. A large file holds data, which its
     service writes until it fails."""
     if isinstance(state, Unknown) or state.kind == "folder":
@@ -136,125 +165,141 @@ def _is_setting(state: FileStat | Unknown) -> bool:
     return state.size <= SIZE_MAX or bool(state.mode & 0o111)
 
 
-def _without_packages(
+def _drop_package_changes(
     candidates: Sequence[tuple[Change, bool]], installs: Sequence[float]
 ) -> Iterator[Change]:
     """Yields the changes that do not come from packages. `candidates` pairs each change with whether a
     package manager may have made it."""
     times = sorted(
-        [*(change.time for change, possible in candidates if possible), *list(installs) * MANY]
+        [
+            *(change.time for change, possible in candidates if possible),
+            *list(installs) * MANY_FILES,
+        ]
     )
     for change, possible in candidates:
-        near = bisect(times, change.time + INSTALLING) - bisect(times, change.time - INSTALLING)
-        if not possible or near <= MANY:
+        near = bisect(times, change.time + INSTALL_SECONDS) - bisect(
+            times, change.time - INSTALL_SECONDS
+        )
+        if not possible or near <= MANY_FILES:
             yield change
 
 
-def _without_installation(entries: Sequence[Touched]) -> list[Touched]:
+def _drop_host_setup(entries: Sequence[ChangedFile]) -> list[ChangedFile]:
     """Returns the entries without the files that were written when the host got its name and was set up."""
     setup_time = next(
         (entry.state.modified for entry in entries if entry.path == "/etc/hostname"), 0
     )
-    others = [entry for entry in entries if abs(_time(entry) - setup_time) > 2]
+    others = [entry for entry in entries if abs(_change_time(entry) - setup_time) > 2]
     return others if len(entries) - len(others) > 10 else list(entries)
 
 
-def _time(entry: Touched) -> float:
+def _change_time(entry: ChangedFile) -> float:
     """Returns the ctime of a file, or its mtime in a bundle, which has no ctime."""
     return entry.state.changed or entry.state.modified
 
 
-def _change(path: str, time: float, what: str, *details: str) -> Change:
+def _file_change(path: str, time: float, what: str, *details: str) -> Change:
     return Change(
-        Sort.FILE, time, f"{path} {what}", path, about=(thing.file(path),), details=details
+        NodeChangeKind.FILE,
+        time,
+        f"{path} {what}",
+        path,
+        about=(thing.file(path),),
+        details=details,
     )
 
 
-def _of_files(world: World, entries: Sequence[Touched]) -> Iterator[tuple[Change, bool]]:
+def _classify_changes(
+    world: World, entries: Sequence[ChangedFile]
+) -> Iterator[tuple[Change, bool]]:
     """Yields the changes that the times of each file show, each with whether a package manager may have
     made it."""
-    below = _below(entries)
+    below = _latest_change_below(entries)
     # If a package has replaced somebody's own settings, that is worth a line.
-    saved = {copy[1] for entry in entries if (copy := _COPY.fullmatch(entry.path))}
+    saved = {copy[1] for entry in entries if (copy := _BACKUP_NAME.fullmatch(entry.path))}
     for entry in entries:
-        path, state, time = entry.path, entry.state, _time(entry)
+        path, state, time = entry.path, entry.state, _change_time(entry)
         moved = abs(time - entry.folder) < SAME_MOMENT
         # Many programs write a new file, and then move it into place.
-        written = time - state.modified < (SAVING if moved else 1)
+        written = time - state.modified < (SAVE_SECONDS if moved else 1)
         current = FileState(path, state.kind, state.mode, state.owner, state.group)
         access = "had its permissions or timestamp changed"
         permissions = f"now {current.permissions} {current.owner}:{current.group}"
-        if copy := _COPY.fullmatch(path):
-            if moved and absent(world, copy[1]):
-                yield _change(copy[1], time, f"was renamed to {os.path.basename(path)}"), False
+        if copy := _BACKUP_NAME.fullmatch(path):
+            if moved and is_absent(world, copy[1]):
+                yield _file_change(copy[1], time, f"was renamed to {os.path.basename(path)}"), False
         elif state.kind == "folder":
             # On an overlay, the first write below a folder changes its ctime.
             if not written and time - below.get(path, 0) > 1:
-                yield _change(path, time, access, permissions), True
+                yield _file_change(path, time, access, permissions), True
         elif state.kind == "link":
-            yield _change(path, time, f"became a link to {world.real(path)}"), True
+            yield _file_change(path, time, f"became a link to {world.real(path)}"), True
         elif written or moved:
             what = "was edited" if written else "was replaced"
-            yield _change(path, time, what), not written and path not in saved
+            yield _file_change(path, time, what), not written and path not in saved
         else:
-            yield _change(path, state.modified, "was edited"), True
-            yield _change(path, time, access, permissions), True
+            yield _file_change(path, state.modified, "was edited"), True
+            yield _file_change(path, time, access, permissions), True
 
 
-def _below(entries: Sequence[Touched]) -> dict[str, float]:
+def _latest_change_below(entries: Sequence[ChangedFile]) -> dict[str, float]:
     """Returns when something below each folder last changed."""
     times: dict[str, float] = {}
-    for entry in sorted(entries, key=_time):
+    for entry in sorted(entries, key=_change_time):
         folder = entry.path
         while folder := folder.rpartition("/")[0]:
-            times[folder] = _time(entry)
+            times[folder] = _change_time(entry)
     return times
 
 
-def _removed(
-    world: World, missing: Sequence[str], entries: Sequence[Touched]
+def _find_removals(
+    world: World, missing: Sequence[str], entries: Sequence[ChangedFile]
 ) -> Iterator[tuple[Change, bool]]:
     """Yields the probable removals of files, in the form of `_classify_changes`. The only trace of a
     removed file is the time of its folder."""
     below, times = (
-        _below(entries),
-        {(os.path.dirname(entry.path), round(_time(entry))) for entry in entries},
+        _latest_change_below(entries),
+        {(os.path.dirname(entry.path), round(_change_time(entry))) for entry in entries},
     )
     folders = {path: os.path.dirname(path) for path in missing}
     for path, folder in folders.items():
         state = world.stat(folder)
         if not isinstance(state, Unknown) and (folder, round(state.modified)) not in times:
-            change = _change(path, state.modified, "is missing, and its folder changed")
-            yield change._replace(sort=Sort.FOLDER), True
+            change = _file_change(path, state.modified, "is missing, and its folder changed")
+            yield change._replace(sort=NodeChangeKind.FOLDER), True
     for path, state, parent in entries:
         # An editor removes its own files when it ends, which may be long after it has saved.
         only_folder_changed = (
-            state.kind == "folder" and state.modified > below.get(path, 0) + 10 * SAVING
+            state.kind == "folder" and state.modified > below.get(path, 0) + 10 * SAVE_SECONDS
         )
         created = abs(state.modified - parent) < SAME_MOMENT
         if (
             only_folder_changed
             and not created
-            and topic(path) is not Topic.OTHER
+            and topic_of(path) is not ChangeTopic.OTHER
             and path not in folders.values()
         ):
-            change = _change(path, state.modified, "")
-            yield change._replace(sort=Sort.FOLDER, text=f"a file in {path} was removed"), True
+            change = _file_change(path, state.modified, "")
+            yield (
+                change._replace(sort=NodeChangeKind.FOLDER, text=f"a file in {path} was removed"),
+                True,
+            )
 
 
-class _Copies:
+class _EarlierCopies:
     """The earlier versions of files: backups, and those in the journal of repairs."""
 
     def __init__(self, world: World) -> None:
         self._world = world
         self._repaired: dict[str, list[str]] = {}
-        names = world.names(REPAIRS)
+        names = world.names(REPAIRS_FOLDER)
         folders = [
-            f"{REPAIRS}/{repair}" for repair in (() if isinstance(names, Unknown) else names[-5:])
+            f"{REPAIRS_FOLDER}/{repair}"
+            for repair in (() if isinstance(names, Unknown) else names[-5:])
         ]
         entries = world.reads([f"{folder}/entry.json" for folder in folders], 1 << 20)
         for folder, data in zip(folders, entries, strict=True):
-            for path, copy in () if isinstance(data, Unknown) else _saved(data):
+            for path, copy in () if isinstance(data, Unknown) else _saved_copies(data):
                 self._repaired.setdefault(path, []).append(f"{folder}/{copy}")
 
     def diff_with_latest(self, path: str) -> tuple[str, ...]:
@@ -262,10 +307,10 @@ class _Copies:
         none."""
         folder, name = os.path.split(path)
         copies = [*self._repaired.get(path, ())]
-        folders = (folder, *COPIES)
+        folders = (folder, *BACKUP_FOLDERS)
         for place, names in zip(folders, self._world.listings(folders), strict=True):
             for other in () if isinstance(names, Unknown) else names:
-                copy = other.startswith(name) and _COPY.fullmatch(other)
+                copy = other.startswith(name) and _BACKUP_NAME.fullmatch(other)
                 if (copy and copy[1] == name) or (other == name and place != folder):
                     copies.append(f"{place}/{other}")
         states = zip(copies, self._world.stats(copies), strict=True)
@@ -275,13 +320,13 @@ class _Copies:
             if not isinstance(state, Unknown)
         ]
         # Only the latest copy says something about the latest edit.
-        diff_lines = self._world.on_node(difference, path, max(dated)[1]) if dated else ()
+        diff_lines = self._world.on_node(diff_with_copy, path, max(dated)[1]) if dated else ()
         if isinstance(diff_lines, Unknown) or not diff_lines:
             return ()
         return (*diff_lines, f"(compared with {max(dated)[1].removeprefix(f'{folder}/')})")
 
 
-def _saved(entry: bytes) -> list[tuple[str, str]]:
+def _saved_copies(entry: bytes) -> list[tuple[str, str]]:
     """Returns the files that a repair has changed, with the names of their copies. `entry` is its
     entry.json."""
     try:
@@ -294,27 +339,33 @@ def _saved(entry: bytes) -> list[tuple[str, str]]:
 
 
 _VOLATILE = re.compile(r"/(?:run|proc|sys|dev|var/(?:run|log|lock))/|.*\.(?:pid|log|sock|lock)$")
-_IN_UNIT = ("Exec", "EnvironmentFile", "WorkingDirectory", "Condition", "Assert")
+_UNIT_PATH_SETTINGS = ("Exec", "EnvironmentFile", "WorkingDirectory", "Condition", "Assert")
 
 
-class Uses:
+class ResourceDependencies:
     """The files and systemd units that each resource uses."""
 
     def __init__(self, world: World, model: Pacemaker | None) -> None:
         resources = model.primitives if model else ()
-        self._units = {resource.id: units(resource) for resource in resources}
+        self._units = {resource.id: service_units(resource) for resource in resources}
         names = sorted({unit for unit_names in self._units.values() for unit in unit_names})
         paths = [f"{folder}/{unit}" for unit in names for folder in UNIT_FOLDERS]
         in_units: dict[str, list[str]] = {}
         for path, data in zip(paths, world.reads(paths, 65536), strict=True):
-            settings = " ".join(line for line in lines(data) if line.startswith(_IN_UNIT))
-            in_units.setdefault(os.path.basename(path), []).extend(PATH.findall(settings))
+            settings = " ".join(
+                line for line in decode_lines(data) if line.startswith(_UNIT_PATH_SETTINGS)
+            )
+            in_units.setdefault(os.path.basename(path), []).extend(ABSOLUTE_PATH.findall(settings))
         self.named = {
             resource.id: {
                 os.path.normpath(path)
                 for path in (
-                    *read_paths(resource),
-                    *(unit_path for unit in units(resource) for unit_path in in_units[unit]),
+                    *input_paths(resource),
+                    *(
+                        unit_path
+                        for unit in service_units(resource)
+                        for unit_path in in_units[unit]
+                    ),
                 )
                 if not _VOLATILE.match(path)
             }
@@ -322,10 +373,11 @@ class Uses:
         }
         """The paths that each resource or its unit names, by the resource's ID."""
         self._places = {
-            resource.id: (*self.named[resource.id], *_usual(resource)) for resource in resources
+            resource.id: (*self.named[resource.id], *_usual_config_paths(resource))
+            for resource in resources
         }
 
-    def of_file(self, path: str) -> tuple[thing.Thing, ...]:
+    def users_of_file(self, path: str) -> tuple[thing.Thing, ...]:
         """Returns the resources that use a file."""
 
         def within(place: str) -> bool:
@@ -343,10 +395,10 @@ class Uses:
         )
 
 
-def _usual(resource: Resource) -> Iterator[str]:
+def _usual_config_paths(resource: Resource) -> Iterator[str]:
     """Yields the paths at which the resource's service usually has its settings."""
     yield from (path.rstrip("/") for path in service_files(resource))
-    for unit in units(resource):
+    for unit in service_units(resource):
         stem = unit.rpartition(".")[0].partition("@")[0]
         yield from (f"/etc/{folder}{stem}" for folder in ("", "default/", "sysconfig/"))
         yield from (f"{folder}/{name}" for folder in UNIT_FOLDERS for name in (unit, f"{stem}@"))

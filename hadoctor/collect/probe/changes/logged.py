@@ -10,35 +10,35 @@ from typing import Any
 
 from hadoctor import thing
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.probe.changes.files import Uses
-from hadoctor.collect.probe.file_history import discreet
+from hadoctor.collect.probe.changes.files import ResourceDependencies
+from hadoctor.collect.probe.file_history import redact_line
 from hadoctor.collect.probe.host import PACKAGE_LOGS
-from hadoctor.collect.probe.tasks import Excerpt, journal, log_file
+from hadoctor.collect.probe.tasks import LogExcerpt, read_journal, read_log_file
 from hadoctor.collect.probe.world import World
 from hadoctor.facts.logs import catalogue
-from hadoctor.facts.logs.events import ECHO, PERIOD, Event, quotable
+from hadoctor.facts.logs.events import LOOKBACK_SECONDS, SAME_EVENT_SECONDS, Event, quotable
 from hadoctor.facts.logs.records import Record
-from hadoctor.facts.node.changes import Change, Sort, Topic, topic
+from hadoctor.facts.node.changes import Change, ChangeTopic, NodeChangeKind, topic_of
 from hadoctor.facts.node.log import Log
 from hadoctor.phrase import listed
 
-LINES = 3000
-RESTART = 60.0
+JOURNAL_LINES_MAX = 3000
+RESTART_SECONDS = 60.0
 """A stop that is followed by a start within this time counts as a restart."""
-JOURNALS = (
+JOURNAL_MATCHES = (
     ["_PID=1", "SYSLOG_IDENTIFIER=systemd-logind"],
     ["SYSLOG_IDENTIFIER=sudo", "_SYSTEMD_UNIT=NetworkManager.service", "_AUDIT_TYPE=1325"],
     ["_SYSTEMD_UNIT=corosync.service", "_SYSTEMD_UNIT=pacemaker.service"],
 )
 """Groups of matches for journalctl. Each group is queried separately, so that a flood of one kind does not
 push out the others."""
-WITHOUT_JOURNAL = ("/var/log/auth.log", "/var/log/secure")
-_FROM_HISTORY = ("sudo", "ring-members", "boot", "host-stopping", "pacemaker-stopping")
-_FROM_LOG = {"corosync": "Starting", "stopped": "Stopping"}
+AUTH_LOGS = ("/var/log/auth.log", "/var/log/secure")
+_HISTORY_KINDS = ("sudo", "ring-members", "boot", "host-stopping", "pacemaker-stopping")
+_COROSYNC_VERBS = {"corosync": "Starting", "stopped": "Stopping"}
 """The verb of systemd that each event of corosync stands for. Without systemd, only these events show its
 starts and stops."""
-_DONE = {"upgrade": "upgraded", "updated": "upgraded", "downgrade": "downgraded"}
-_DONE |= {"remove": "removed", "erase": "removed"}
+_PACKAGE_VERBS = {"upgrade": "upgraded", "updated": "upgraded", "downgrade": "downgraded"}
+_PACKAGE_VERBS |= {"remove": "removed", "erase": "removed"}
 _TOOLS = re.compile(
     r"pcs|crm\w*|cibadmin|attrd_updater|stonith_admin|systemctl|service|p?kill(?:all)?|date|reboot"
     r"|shutdown|poweroff|halt|apt(?:-get)?|dpkg|dnf|yum|rpm|zypper|rm|mv|cp|ln|ch(?:mod|own|grp|attr)"
@@ -49,128 +49,143 @@ contain anything."""
 
 
 @cache
-def _kinds() -> list[catalogue.Kind]:
-    return [*catalogue.changes(), *map(catalogue.kinds(history=True).__getitem__, _FROM_HISTORY)]
-
-
-def clues() -> dict[str, int]:
-    """Returns the texts that select the log lines about changes."""
-    return {wording.clue: 0 for kind in _kinds() for wording in kind.wordings}
-
-
-def read(world: World, node: NodeSnapshot) -> list[Event]:
-    """Reads the events about changes from the node's journal or log files."""
-    log, since = node.facts.get(Log), int(node.taken - PERIOD)
-    sources = log.read if isinstance(log, Log) else ()
-    paths = [*PACKAGE_LOGS, *(() if "journalctl" in sources else (*sources, *WITHOUT_JOURNAL))]
-    calls: list[tuple[Any, ...]] = [(log_file, path, since) for path in paths]
-    calls += [
-        (journal, since, 0, matches, LINES) for matches in JOURNALS if "journalctl" in sources
+def _event_kinds() -> list[catalogue.MessageKind]:
+    return [
+        *catalogue.change_kinds(),
+        *map(catalogue.message_kinds(history=True).__getitem__, _HISTORY_KINDS),
     ]
-    results = world.each(lambda call: world.on_node(call[0], *call[1:], clues()), calls)
-    answers = (result for result in results if isinstance(result, Excerpt))
-    return events((record for answer in answers for record in answer.records), node)
 
 
-def events(records: Iterable[Record], node: NodeSnapshot) -> list[Event]:
+def change_clues() -> dict[str, int]:
+    """Returns the texts that select the log lines about changes."""
+    return {wording.clue: 0 for kind in _event_kinds() for wording in kind.wordings}
+
+
+def read_change_events(world: World, node: NodeSnapshot) -> list[Event]:
+    """Reads the events about changes from the node's journal or log files."""
+    log, since = node.facts.get(Log), int(node.taken - LOOKBACK_SECONDS)
+    sources = log.read if isinstance(log, Log) else ()
+    paths = [*PACKAGE_LOGS, *(() if "journalctl" in sources else (*sources, *AUTH_LOGS))]
+    calls: list[tuple[Any, ...]] = [(read_log_file, path, since) for path in paths]
+    calls += [
+        (read_journal, since, 0, matches, JOURNAL_LINES_MAX)
+        for matches in JOURNAL_MATCHES
+        if "journalctl" in sources
+    ]
+    results = world.each(lambda call: world.on_node(call[0], *call[1:], change_clues()), calls)
+    answers = (result for result in results if isinstance(result, LogExcerpt))
+    return extract_events((record for answer in answers for record in answer.records), node)
+
+
+def extract_events(records: Iterable[Record], node: NodeSnapshot) -> list[Event]:
     """Returns the events in `records` together with those of the fact `Log`, in order of time."""
     log = node.facts.get(Log)
     all_events = list(log.events if isinstance(log, Log) else ())
     for record in records:
-        for kind in _kinds():
+        for kind in _event_kinds():
             if (values := kind.values(record.line)) is not None:
                 all_events.append(Event(kind.event, record.time, "", "", values))
                 break
     return sorted((event for event in all_events if event.time), key=lambda event: event.time)
 
 
-def changes(all_events: Sequence[Event], uses: Uses) -> Iterator[Change]:
-    yield from _units(all_events, uses)
-    yield from _packages([event for event in all_events if event.kind == "package"], uses)
+def logged_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> Iterator[Change]:
+    yield from _unit_changes(all_events, uses)
+    yield from _package_changes([event for event in all_events if event.kind == "package"], uses)
     latest: dict[str, float] = {}
     for event in all_events:
-        change = _command(event, uses) if event.kind == "sudo" else _setting(event)
-        if change and event.time - latest.get(change.text, 0) > ECHO:
+        change = _command_change(event, uses) if event.kind == "sudo" else _setting_change(event)
+        if change and event.time - latest.get(change.text, 0) > SAME_EVENT_SECONDS:
             yield change
         if change:
             latest[change.text] = event.time
 
 
-def _setting(event: Event) -> Change | None:
-    change, get = partial(Change, Sort.SETTING, event.time), event.values.get
+def _setting_change(event: Event) -> Change | None:
+    change, get = partial(Change, NodeChangeKind.SETTING, event.time), event.values.get
     match event.kind:
         case "conf-reloaded":
-            return change("corosync was reloaded", "corosync", Topic.COROSYNC, applies=True)
+            return change("corosync was reloaded", "corosync", ChangeTopic.COROSYNC, applies=True)
         case "rules-changed":
             text = f"{get('program')} changed the firewall's rules"
-            return change(text, topic=Topic.FIREWALL, applies=True)
+            return change(text, topic=ChangeTopic.FIREWALL, applies=True)
         case "connection-changed":
             text = f"the connection '{get('name')}' was changed"
-            return change(text, topic=Topic.NETWORK, applies=True)
+            return change(text, topic=ChangeTopic.NETWORK, applies=True)
         case "clock-stepped" | "clock-set":
-            return change("the clock was stepped", topic=Topic.HOST)
+            return change("the clock was stepped", topic=ChangeTopic.HOST)
     return None
 
 
-def _command(event: Event, uses: Uses) -> Change | None:
+def _command_change(event: Event, uses: ResourceDependencies) -> Change | None:
     """Returns the change for a command that was run with sudo, or None if the command is irrelevant."""
     path, blank, arguments = event.values["command"].partition(" ")
     tool = path.rpartition("/")[2]
-    if topic(tool) is Topic.OTHER and not _TOOLS.fullmatch(tool):
+    if topic_of(tool) is ChangeTopic.OTHER and not _TOOLS.fullmatch(tool):
         return None
     if tool == "sed":
         # Its script may replace one password with another, and name neither.
         arguments = "... " + arguments.rpartition(" ")[2] if " /" in arguments else "..."
-    line = discreet(quotable(tool + blank + arguments))
-    area = topic(tool) if topic(tool) is not Topic.OTHER else topic(line)
+    line = redact_line(quotable(tool + blank + arguments))
+    area = topic_of(tool) if topic_of(tool) is not ChangeTopic.OTHER else topic_of(line)
     about = (
-        used for word in line.split() for used in (*uses.users_of_unit(word), *uses.of_file(word))
+        used
+        for word in line.split()
+        for used in (*uses.users_of_unit(word), *uses.users_of_file(word))
     )
     text = f"{event.values['user']} ran '{line}'"
-    return Change(Sort.COMMAND, event.time, text, line, area, tuple(about))
+    return Change(NodeChangeKind.COMMAND, event.time, text, line, area, tuple(about))
 
 
-def _units(all_events: Sequence[Event], uses: Uses) -> Iterator[Change]:
+def _unit_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> Iterator[Change]:
     """Yields the starts, stops and reloads of units that neither Pacemaker nor systemd caused."""
     transitions = [
-        (event.time, event.values["verb"], unit_of(event))
+        (event.time, event.values["verb"], unit_name(event))
         for event in all_events
         if event.kind == "unit"
     ]
     if not any(name == "corosync" for _, _, name in transitions):
         transitions += [
-            (event.time, _FROM_LOG[event.kind], "corosync")
+            (event.time, _COROSYNC_VERBS[event.kind], "corosync")
             for event in all_events
-            if event.kind in _FROM_LOG
+            if event.kind in _COROSYNC_VERBS
         ]
-    revived = [(event.time, unit_of(event)) for event in all_events if event.kind == "unit-revived"]
+    revived = [
+        (event.time, unit_name(event)) for event in all_events if event.kind == "unit-revived"
+    ]
     corosync_times = [time for time, _, name in transitions if name == "corosync"]
     for name, group in groupby(
         sorted(transitions, key=lambda row: (row[2], row[0])), lambda row: row[2]
     ):
-        area, about = topic(name), (thing.unit(f"{name}.service"), *uses.users_of_unit(name))
+        area, about = topic_of(name), (thing.unit(f"{name}.service"), *uses.users_of_unit(name))
         if re.search(
             r"\.(?:mount|target|slice|scope|socket|timer)$|^target |dispatcher|tmpfiles", name
         ):
             continue
-        for time, action in _actions((time, verb) for time, verb, _ in group):
-            if action in ("stopped", "restarted") and _surprises(all_events, time, about[1:]):
-                yield Change(Sort.UNIT, time, f"{name} was stopped", name, area, about)
+        for time, action in _unit_actions((time, verb) for time, verb, _ in group):
+            if action in ("stopped", "restarted") and _was_noticed_by_monitor(
+                all_events, time, about[1:]
+            ):
+                yield Change(NodeChangeKind.UNIT, time, f"{name} was stopped", name, area, about)
             # Pacemaker starts and stops its resources, and systemd what depends on corosync.
             automatic = (
                 (bool(about[1:]) and action != "reloaded")
-                or any(unit == name and abs(time - at) < ECHO for at, unit in revived)
+                or any(unit == name and abs(time - at) < SAME_EVENT_SECONDS for at, unit in revived)
                 or (
-                    area is Topic.PACEMAKER
-                    and any(abs(time - at) < RESTART for at in corosync_times)
+                    area is ChangeTopic.PACEMAKER
+                    and any(abs(time - at) < RESTART_SECONDS for at in corosync_times)
                 )
             )
-            if not automatic and (area is not Topic.OTHER or about[1:]):
+            if not automatic and (area is not ChangeTopic.OTHER or about[1:]):
                 text = f"{name} was {action}"
-                yield Change(Sort.UNIT, time, text, name, area, about, applies=action != "stopped")
+                yield Change(
+                    NodeChangeKind.UNIT, time, text, name, area, about, applies=action != "stopped"
+                )
 
 
-def _surprises(all_events: Sequence[Event], stop: float, users: Sequence[thing.Thing]) -> bool:
+def _was_noticed_by_monitor(
+    all_events: Sequence[Event], stop: float, users: Sequence[thing.Thing]
+) -> bool:
     """Returns whether a monitor noticed that a unit had stopped, which shows that Pacemaker did not stop
     it."""
     names = {user.name for user in users}
@@ -183,43 +198,43 @@ def _surprises(all_events: Sequence[Event], stop: float, users: Sequence[thing.T
     return following is not None and following.values.get("task") == "monitor"
 
 
-def unit_of(event: Event) -> str:
+def unit_name(event: Event) -> str:
     name = event.values["unit"].removesuffix(".service")
     return "corosync" if name == "Corosync Cluster Engine" else name
 
 
-def _actions(transitions: Iterable[tuple[float, str]]) -> list[tuple[float, str]]:
+def _unit_actions(transitions: Iterable[tuple[float, str]]) -> list[tuple[float, str]]:
     """Returns the time and action for one unit's transitions. A stop and a start become one restart, with
     the time of the stop."""
     actions: list[tuple[float, str]] = []
     for time, verb in transitions:
         action = {"Stopping": "stopped", "Reloading": "reloaded"}.get(verb, "started")
         last_time, last = actions[-1] if actions else (0.0, "")
-        if action == "started" and time - last_time < RESTART and last != "reloaded":
+        if action == "started" and time - last_time < RESTART_SECONDS and last != "reloaded":
             actions[-1] = last_time, "restarted" if last == "stopped" else last
-        elif action != last or time - last_time > ECHO:
+        elif action != last or time - last_time > SAME_EVENT_SECONDS:
             actions.append((time, action))
     return actions
 
 
-def _packages(all_events: Sequence[Event], uses: Uses) -> Iterator[Change]:
+def _package_changes(all_events: Sequence[Event], uses: ResourceDependencies) -> Iterator[Change]:
     """Yields one change for each run of the package manager. The change names the most relevant packages
     first."""
     runs: list[list[Event]] = []
     for event in all_events:
-        if not runs or event.time - runs[-1][-1].time > RESTART:
+        if not runs or event.time - runs[-1][-1].time > RESTART_SECONDS:
             runs.append([])
         runs[-1].append(event)
 
     def rank(event: Event) -> tuple[bool, int]:
-        return not uses.users_of_unit(event.values["name"]), list(Topic).index(
-            topic(event.values["name"])
+        return not uses.users_of_unit(event.values["name"]), list(ChangeTopic).index(
+            topic_of(event.values["name"])
         )
 
     for run in runs:
         run.sort(key=rank)
         names = list(dict.fromkeys(event.values["name"] for event in run))
-        verbs = {_DONE.get(event.values["verb"].lower(), "installed") for event in run}
+        verbs = {_PACKAGE_VERBS.get(event.values["verb"].lower(), "installed") for event in run}
         what = f"packages {listed(names, 3)} were" if names[1:] else f"package {names[0]} was"
         about = tuple(resource for name in names for resource in uses.users_of_unit(name))
         details = tuple(
@@ -229,4 +244,6 @@ def _packages(all_events: Sequence[Event], uses: Uses) -> Iterator[Change]:
         )
         text = f"the {what} {verbs.pop() if len(verbs) == 1 else 'changed'}"
         time = min(event.time for event in run)
-        yield Change(Sort.PACKAGE, time, text, names[0], topic(names[0]), about, details)
+        yield Change(
+            NodeChangeKind.PACKAGE, time, text, names[0], topic_of(names[0]), about, details
+        )

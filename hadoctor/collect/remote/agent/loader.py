@@ -6,7 +6,7 @@ import sys
 import types
 import typing
 
-_READS_TYPES = "hadoctor.facts.serialize"
+_TYPE_READING_MODULE = "hadoctor.facts.serialize"
 
 
 def main(modules: "list[tuple[str, str]]") -> None:
@@ -15,7 +15,9 @@ def main(modules: "list[tuple[str, str]]") -> None:
     gc.set_threshold(100_000)
     vars(typing).setdefault("Protocol", object)
     vars(functools).setdefault("cache", functools.lru_cache(None))
-    is_old_python = sys.hexversion < (0x030A0000 if _READS_TYPES in dict(modules) else 0x03070000)
+    is_old_python = sys.hexversion < (
+        0x030A0000 if _TYPE_READING_MODULE in dict(modules) else 0x03070000
+    )
     if is_old_python:
         vars(types).setdefault("UnionType", typing.Union)
         vars(typing).update(

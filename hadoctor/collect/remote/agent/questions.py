@@ -12,16 +12,22 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from hadoctor.collect.probe.file_history import difference, stored_cibs
+from hadoctor.collect.probe.file_history import diff_with_copy, stored_cibs
 from hadoctor.collect.probe.packets import send
-from hadoctor.collect.probe.system import ProcessList, System, children, details, measure
-from hadoctor.collect.probe.tasks import TASKS, Excerpt, OldLogs, excerpts
+from hadoctor.collect.probe.system import (
+    ProcessList,
+    System,
+    add_process_details,
+    child_pids,
+    measure,
+)
+from hadoctor.collect.probe.tasks import TASKS, LogExcerpt, OldLogs, file_excerpts
 from hadoctor.collect.probe.world import ProcessInfo
 from hadoctor.facts import Missing, Unknown
 from hadoctor.util.secrets import Masks
 
-CIBS = "/var/lib/pacemaker/cib"
-CIBS_MAX = 5
+CIB_FOLDER = "/var/lib/pacemaker/cib"
+MAX_CIBS = 5
 """Passwords are collected from the CIB and its latest backups: the logs may have an earlier one."""
 
 
@@ -30,7 +36,7 @@ class Node:
 
     def __init__(self) -> None:
         self.system = System()
-        self._processes = ProcessList(details)
+        self._processes = ProcessList(add_process_details)
         self._masks = Masks(())
         self._commands: set[int] = set()
         self._finished = False
@@ -42,12 +48,13 @@ class Node:
         This is the first remote call."""
         versions = []
         with suppress(OSError):
-            for name in os.listdir(CIBS):
-                status = self.system.stat(f"{CIBS}/{name}")
+            for name in os.listdir(CIB_FOLDER):
+                status = self.system.stat(f"{CIB_FOLDER}/{name}")
                 if not isinstance(status, Unknown) and not name.endswith((".sig", ".last")):
                     versions.append((name == "cib.xml", status.modified, name))
         cibs = (
-            self.system.read(f"{CIBS}/{version[2]}") for version in sorted(versions)[-CIBS_MAX:]
+            self.system.read(f"{CIB_FOLDER}/{version[2]}")
+            for version in sorted(versions)[-MAX_CIBS:]
         )
         self._masks = Masks((cib for cib in cibs if isinstance(cib, bytes)), vocabulary.split())
         return self.system.root, sys.version_info[:2]
@@ -100,9 +107,9 @@ class Node:
         tasks: dict[str, Callable[..., Any]] = {task.__name__: task for task in TASKS}
         with self._running():
             result = tasks[name](self.system, *arguments)
-        if tasks[name] is excerpts:
+        if tasks[name] is file_excerpts:
             return {path: self._masks.text(data) for path, data in result.items()}
-        if tasks[name] is difference:
+        if tasks[name] is diff_with_copy:
             return [self._masks.line(line) for line in result]
         if tasks[name] is stored_cibs:
             # Older versions of the CIB may have passwords that the latest ones no longer have.
@@ -111,7 +118,7 @@ class Node:
         if isinstance(result, OldLogs):
             scans = (scan._replace(text=self._masks.messages(scan.text)) for scan in result.scans)
             return result._replace(scans=tuple(scans))
-        if isinstance(result, Excerpt):
+        if isinstance(result, LogExcerpt):
             records = tuple(
                 record._replace(line=self._masks.line(record.line)) for record in result.records
             )
@@ -132,7 +139,7 @@ class Node:
         self._finished = True
         deadline = time.monotonic() + 5
         while self._commands and time.monotonic() < deadline:
-            for pid in children():
+            for pid in child_pids():
                 with suppress(OSError):
                     os.killpg(pid, signal.SIGKILL)
             time.sleep(0.02)

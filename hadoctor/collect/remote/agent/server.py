@@ -17,12 +17,12 @@ from queue import Queue
 from types import ModuleType
 from typing import Any
 
-from hadoctor.facts.wire import HEARTBEAT, decode, encode, fits
+from hadoctor.facts.wire import HEARTBEAT_SECONDS, decode, encode, is_within_limits
 
-PATIENCE = 10
+HEARTBEAT_TIMEOUT = 10
 """Seconds without a heartbeat until the agent exits. If the network is cut, sshd keeps our input open for
 much longer."""
-_ENDINGS = (signal.SIGALRM, signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
+_EXIT_SIGNALS = (signal.SIGALRM, signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
 
 
 def serve(program: ModuleType) -> None:
@@ -33,12 +33,12 @@ def serve(program: ModuleType) -> None:
     wakeup_read, wakeup_write = os.pipe()
     os.set_blocking(wakeup_write, False)
     signal.set_wakeup_fd(wakeup_write)
-    for number in _ENDINGS:
+    for number in _EXIT_SIGNALS:
         signal.signal(number, lambda *_: None)
-    signal.alarm(PATIENCE)
+    signal.alarm(HEARTBEAT_TIMEOUT)
     server = _Server(program.QUESTIONS)
     _start(server.listen, wakeup_write)
-    _start(server.beat)
+    _start(server.send_heartbeats)
     try:
         os.read(wakeup_read, 1)
         program.finish()
@@ -52,7 +52,7 @@ def _start(function: Callable[..., None], *arguments: Any) -> None:
 
 class _Server:
     def __init__(self, functions: dict[str, Callable[..., Any]]) -> None:
-        self._questions = functions
+        self._functions = functions
         self._writing = threading.Lock()
         self._requests: Queue[list[Any]] = Queue()
         self._idle = threading.Semaphore(0)
@@ -61,7 +61,7 @@ class _Server:
         """Queues the requests from standard input. Writes to `wakeup_fd` when the input ends."""
         try:
             for line in sys.stdin.buffer:
-                signal.alarm(PATIENCE)
+                signal.alarm(HEARTBEAT_TIMEOUT)
                 if line.endswith(b"]\n"):
                     self._requests.put(decode(line))
                     if not self._idle.acquire(blocking=False):
@@ -69,11 +69,11 @@ class _Server:
         finally:
             os.write(wakeup_fd, b".")
 
-    def beat(self) -> None:
+    def send_heartbeats(self) -> None:
         """Sends heartbeats."""
         while True:
             self._send(b"\n")
-            time.sleep(HEARTBEAT)
+            time.sleep(HEARTBEAT_SECONDS)
 
     def _work(self) -> None:
         """Answers requests. The thread stays for further ones, as starting a thread takes longer than most
@@ -84,10 +84,12 @@ class _Server:
 
     def _answer(self, number: int, name: str, arguments: list[Any]) -> None:
         try:
-            line = encode([number, True, self._questions[name](*arguments)])
+            line = encode([number, True, self._functions[name](*arguments)])
         except Exception as error:  # reported by the near side
             line = encode([number, False, f"{type(error).__name__}: {error}"])
-        self._send(line if fits(line) else encode([number, False, "the answer is too large"]))
+        self._send(
+            line if is_within_limits(line) else encode([number, False, "the answer is too large"])
+        )
 
     def _send(self, line: bytes) -> None:
         with self._writing, suppress(OSError):

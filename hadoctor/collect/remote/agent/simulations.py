@@ -11,10 +11,10 @@ from collections.abc import Iterator
 from functools import lru_cache
 from xml.etree.ElementTree import Element, ParseError, fromstring, tostring
 
-from hadoctor.collect.probe.system import find, run
-from hadoctor.collect.probe.world import ENVIRONMENT, SCRATCH
+from hadoctor.collect.probe.system import find_program, run_program
+from hadoctor.collect.probe.world import ENVIRONMENT, SCRATCH_VARIABLES
 from hadoctor.facts import Unknown
-from hadoctor.util.sandbox import Job, Result, Sandbox
+from hadoctor.util.sandbox import Sandbox, SandboxJob, SandboxResult
 from hadoctor.util.secrets import Masks
 
 PROGRAMS = frozenset(("crm_simulate", "crm_mon"))
@@ -47,15 +47,15 @@ class Secrets:
                 pair.set("value", real)
         return tostring(root)
 
-    def take_out(self, result: Result) -> Result:
+    def mask_result(self, result: SandboxResult) -> SandboxResult:
         """Returns the result with its secrets masked. Everything else in its files has come from the
         client."""
-        written = {option: self._from_file(data) for option, data in result.written.items()}
-        return Result(
+        written = {option: self._mask_file(data) for option, data in result.written.items()}
+        return SandboxResult(
             result.code, self._masks.text(result.out), self._masks.messages(result.err), written
         )
 
-    def _from_file(self, data: bytes) -> bytes:
+    def _mask_file(self, data: bytes) -> bytes:
         """Masks the secrets in an output file. A CIB has parameters as elements, a transition graph as
         attributes."""
         if not self._real:
@@ -93,8 +93,8 @@ def _needs_secrets(cib: bytes) -> bool:
 
 @lru_cache(maxsize=1)
 def _secrets() -> Secrets | Unknown:
-    program = find("cibadmin")
-    result = program if isinstance(program, Unknown) else run((program, "--query"), 8.0)
+    program = find_program("cibadmin")
+    result = program if isinstance(program, Unknown) else run_program((program, "--query"), 8.0)
     if isinstance(result, Unknown):
         return result
     if not result.ok:
@@ -107,8 +107,8 @@ def _secrets() -> Secrets | Unknown:
 
 def _run(
     name: str, arguments: list[str], reads: dict[str, bytes], writes: list[str], limit: float
-) -> Result | str:
-    program = find(name, PROGRAMS)
+) -> SandboxResult | str:
+    program = find_program(name, PROGRAMS)
     if isinstance(program, Unknown):
         return program.why
     secrets = _secrets()
@@ -117,10 +117,10 @@ def _run(
             return f"cannot simulate without the passwords in the CIB: {secrets.why}"
         secrets = Secrets(b"<cib/>")
     files = {option: secrets.unmask(data) for option, data in reads.items()}
-    result = _sandbox.run(Job(program, arguments, files, writes, limit))
-    return result if isinstance(result, str) else secrets.take_out(result)
+    result = _sandbox.run(SandboxJob(program, arguments, files, writes, limit))
+    return result if isinstance(result, str) else secrets.mask_result(result)
 
 
-_sandbox = Sandbox(ENVIRONMENT, SCRATCH)
+_sandbox = Sandbox(ENVIRONMENT, SCRATCH_VARIABLES)
 finish = _sandbox.close
 QUESTIONS = {"run": _run}

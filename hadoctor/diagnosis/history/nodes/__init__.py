@@ -11,38 +11,43 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.diagnosis.history.incident import ROUNDED, Incident, Seen, Step, Trigger
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, Incident, NodeEvent, Step, Trigger
 from hadoctor.diagnosis.history.nodes import absences, causes, fencing
-from hadoctor.diagnosis.history.nodes.absences import STARTS, Absence, find_absences
-from hadoctor.diagnosis.history.nodes.fencing import Case, Fate, delayed, trouble
+from hadoctor.diagnosis.history.nodes.absences import START_KINDS, Absence, find_absences
+from hadoctor.diagnosis.history.nodes.fencing import (
+    AbsenceCase,
+    AbsenceCause,
+    failure_clause,
+    format_delay,
+)
 from hadoctor.diagnosis.history.nodes.splits import (
-    FENCING,
-    Index,
-    device_lost,
-    duration,
-    named,
-    seconds,
+    FENCING_WINDOW,
+    EventIndex,
+    find_qdevice_loss,
+    format_duration,
+    format_nodes,
+    stated_seconds,
 )
 from hadoctor.diagnosis.history.nodes.suspects import near_misses
 from hadoctor.phrase import listed
 
-_EXPLANATIONS = (
-    fencing.ordered,
-    causes.stopped_or_died,
-    causes.crashed,
-    causes.stood_still,
-    causes.cut_off,
-    fencing.failed_stop,
-    causes.watchdog,
-    fencing.lost_controller,
-    causes.hung,
-    causes.last_words,
-    causes.silent,
+_EXPLAINERS = (
+    fencing.explain_ordered_fencing,
+    causes.explain_stop_or_death,
+    causes.explain_crash,
+    causes.explain_pause,
+    causes.explain_network_failure,
+    fencing.explain_failed_stop,
+    causes.explain_watchdog_reset,
+    fencing.explain_controller_exit,
+    causes.explain_hang,
+    causes.explain_by_last_messages,
+    causes.explain_silence,
 )
 """The functions that try to explain an absence. The first result that is not None is used."""
 
 
-class Loss(NamedTuple):
+class NodeLoss(NamedTuple):
     """The absence of one node, with what is needed to link resource actions to it."""
 
     incident: Incident
@@ -60,30 +65,35 @@ class Loss(NamedTuple):
     and `rejoined_at` are not those of the cluster."""
 
 
-def losses(index: Index) -> list[Loss]:
+def find_losses(index: EventIndex) -> list[NodeLoss]:
     """Returns all losses of nodes in the logs, each with its incident."""
-    explained = [_account(index, absence) for absence in find_absences(index)]
-    return [_loss(item, incident) for item, incident in shared(explained)]
+    explained = [_explain_absence(index, absence) for absence in find_absences(index)]
+    return [_build_loss(item, incident) for item, incident in merge_common_causes(explained)]
 
 
-def without_loss(index: Index, node_losses: Sequence[Loss]) -> list[Incident]:
+def incidents_without_loss(index: EventIndex, node_losses: Sequence[NodeLoss]) -> list[Incident]:
     """Returns the incidents in which no node was lost: near misses, and migrations in Proxmox VE. No
     resource actions are added to these later."""
     return [
         *near_misses(index, [loss.incident for loss in node_losses]),
-        *absences.migrations(index),
+        *absences.guest_migrations(index),
     ]
 
 
-def _account(index: Index, absence: Absence) -> Account:
+def _explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
     """Returns an absence with its cause, and an incident that describes it."""
-    node, record = absence.node, fencing.fencing(index, absence)
-    case = Case(index, absence, record, node)
-    cause = _fate(case)
-    if opening := _lead(case, cause):
+    node, record = absence.node, fencing.read_fencing(index, absence)
+    case = AbsenceCase(index, absence, record, node)
+    cause = _find_cause(case)
+    if opening := _opening_clause(case, cause):
         case = case._replace(subject="it")
-        cause = _fate(case)
-    steps = [*cause.steps, *_loss_steps(case, cause), *fencing.steps(record), *_return_steps(case)]
+        cause = _find_cause(case)
+    steps = [
+        *cause.steps,
+        *_loss_steps(case, cause),
+        *fencing.fencing_steps(record),
+        *_return_steps(case),
+    ]
     steps.sort(key=lambda step: (step.time, step.kind != "command"))
     if steps and not any(step.decisive for step in steps):
         steps = [
@@ -92,27 +102,33 @@ def _account(index: Index, absence: Absence) -> Account:
     sentence = f"{opening} {cause.conjunction} {cause.text}" if opening else cause.text
     incident = Incident(
         cause.trigger,
-        sentence + fencing.trouble(record) + _aftermath(case, cause),
+        sentence + fencing.failure_clause(record) + _closing_clause(case, cause),
         None if cause.blamed is None else cause.blamed or node,
         cause.start,
         max([absence.end, *(step.time for step in steps)]),
         tuple(steps),
         unknown=cause.unknown,
         wanted=cause.wanted,
-        advice=(*fencing.advice(record), *_advice(case, cause), *cause.advice),
+        advice=(
+            *fencing.failure_advice(record),
+            *_fencing_setup_advice(case, cause),
+            *cause.advice,
+        ),
         fenced=(node,) if _is_fenced(case, cause) else (),
     )
-    return Account(case, cause, absences.with_guests(index, absence, incident, _off(case, cause)))
+    return ExplainedAbsence(
+        case, cause, absences.with_guests(index, absence, incident, _down_by(case, cause))
+    )
 
 
-def _fate(case: Case) -> Fate:
+def _find_cause(case: AbsenceCase) -> AbsenceCause:
     """Returns the first explanation that applies to an absence."""
     return next(
-        filter(None, (explanation(case) for explanation in _EXPLANATIONS)), None
-    ) or causes.unexplained(case)
+        filter(None, (explanation(case) for explanation in _EXPLAINERS)), None
+    ) or causes.unknown_cause(case)
 
 
-def _lead(case: Case, cause: Fate) -> str:
+def _opening_clause(case: AbsenceCase, cause: AbsenceCause) -> str:
     """Returns the beginning of the incident's sentence if the node was fenced or reset, or else an empty
     string."""
     absence, node = case.absence, case.node
@@ -126,7 +142,7 @@ def _lead(case: Case, cause: Fate) -> str:
     return f"{node} was fenced" if _is_fenced(case, cause) else ""
 
 
-def _is_fenced(case: Case, cause: Fate) -> bool:
+def _is_fenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
     # Proxmox VE also takes the lock of a node that was shut down.
     if case.fencing.detail("fence-confirmed") or (
         cause.trigger is Trigger.SHUT_DOWN and case.absence.first("ha-fenced")
@@ -135,31 +151,31 @@ def _is_fenced(case: Case, cause: Fate) -> bool:
     return bool(case.fencing.success or case.absence.first("sbd", "fenced-alive"))
 
 
-def _off(case: Case, cause: Fate) -> float:
+def _down_by(case: AbsenceCase, cause: AbsenceCause) -> float:
     """Returns the time by which the node was certainly down."""
     reset = case.absence.first("watchdog-reset", "sbd")
-    times = [event.time for event in (case.fencing.success, _boot(case)) if event]
+    times = [event.time for event in (case.fencing.success, _find_boot(case)) if event]
     # The hardware watchdog has a timeout of its own.
     times += [reset.time + (0 if reset.get("sbd") else 10)] if reset else []
     return max(cause.start, cause.down_at or min(times, default=case.noticed_at))
 
 
-def _boot(case: Case) -> Seen | None:
+def _find_boot(case: AbsenceCase) -> NodeEvent | None:
     """Returns the boot of the node during its absence, if there was one."""
     until = min(case.absence.next_absence_at, max(case.log_end, case.absence.end))
     return case.events.first("boot", on=case.node, since=case.onset, until=until)
 
 
-def _loss(explained: Account, incident: Incident) -> Loss:
+def _build_loss(explained: ExplainedAbsence, incident: Incident) -> NodeLoss:
     case, cause = explained.case, explained.cause
     absence, decision = case.absence, case.fencing.decision
-    earliest, latest = max(cause.start, case.onset), _off(case, cause)
+    earliest, latest = max(cause.start, case.onset), _down_by(case, cause)
     if cause.trigger is Trigger.SHUT_DOWN:
         earliest = latest = absence.marks[0].time
     elif cause.trigger in (Trigger.WENT_SILENT, Trigger.DAEMON_DIED, Trigger.FAILURE):
         earliest = cause.start
     own_view = case.split and case.split.view(case.node)
-    return Loss(
+    return NodeLoss(
         incident,
         case.node,
         min(earliest, latest),
@@ -171,17 +187,19 @@ def _loss(explained: Account, incident: Incident) -> Loss:
     )
 
 
-def _loss_steps(case: Case, cause: Fate) -> Iterator[Step]:
+def _loss_steps(case: AbsenceCase, cause: AbsenceCause) -> Iterator[Step]:
     """Yields the steps that show how the node was lost: the token timeout, the new ring, and any reset."""
     node, split = case.node, case.split
     ordered_at = case.fencing.ordered_at
     is_effect = cause.trigger is Trigger.FAILURE or (
-        split and ordered_at and ordered_at < split.time - ROUNDED
+        split and ordered_at and ordered_at < split.time - ROUNDING_ERROR
     )
     if split and not is_effect:
         token = split.token
         if token and token.kind == "token" and cause.trigger is not Trigger.SHUT_DOWN:
-            after = f" after {duration(seconds(token))}" if seconds(token) else ""
+            after = (
+                f" after {format_duration(stated_seconds(token))}" if stated_seconds(token) else ""
+            )
             yield token.step(f"the token timed out{after}")
         view = next((view for view in split.views if node in view.lost), None)
         if view and not (view.quorum_loss and split.view(node)):
@@ -198,7 +216,7 @@ def _loss_steps(case: Case, cause: Fate) -> Iterator[Step]:
         yield reset.step(text, decisive=True)
 
 
-def _return_steps(case: Case) -> Iterator[Step]:
+def _return_steps(case: AbsenceCase) -> Iterator[Step]:
     """Yields the steps that show how the node restarted and rejoined."""
     absence, node, success = case.absence, case.node, case.fencing.announcement
     if success and case.split and case.fencing.ordered_at:
@@ -214,11 +232,11 @@ def _return_steps(case: Case) -> Iterator[Step]:
             ):
                 yield event.step("rejoined, but its fencing was still under way", node)
                 break
-    if boot := _boot(case):
+    if boot := _find_boot(case):
         # With rounded times, a boot can seem to come before the fencing that caused it.
         fenced_at = case.fencing.success.time if case.fencing.success else boot.time
         yield boot.step("booted")._replace(
-            time=fenced_at if 0 < fenced_at - boot.time < ROUNDED else boot.time
+            time=fenced_at if 0 < fenced_at - boot.time < ROUNDING_ERROR else boot.time
         )
     elif case.restart and not absence.rejoin:
         yield case.restart.step("started its cluster services")
@@ -228,28 +246,28 @@ def _return_steps(case: Case) -> Iterator[Step]:
         yield absence.rejoin.step("rejoined", node)
 
 
-def _flaps(case: Case) -> int:
+def _count_losses(case: AbsenceCase) -> int:
     """Returns how often the node was lost, not counting the losses that its fencing caused."""
     if ordered_at := case.fencing.ordered_at:
-        return sum(split.time <= ordered_at + ROUNDED for split in case.absence.splits)
-    return len(case.absence.splits) - bool(case.absence.first(*STARTS))
+        return sum(split.time <= ordered_at + ROUNDING_ERROR for split in case.absence.splits)
+    return len(case.absence.splits) - bool(case.absence.first(*START_KINDS))
 
 
-def _aftermath(case: Case, cause: Fate) -> str:
+def _closing_clause(case: AbsenceCase, cause: AbsenceCause) -> str:
     """Returns the end of the incident's sentence, which says what followed the loss. It may be empty."""
     if case.absence.first("fenced-alive"):
         if case.restart:
             return "; it was back before the fencing was reported, and stopped Pacemaker again"
         return "; it was still running when the fencing was reported, and stopped Pacemaker"
-    text = f"; it was lost {_flaps(case)} times" if _flaps(case) > 1 else ""
+    text = f"; it was lost {_count_losses(case)} times" if _count_losses(case) > 1 else ""
     is_alive = cause.trigger in (Trigger.CUT_OFF, Trigger.STOOD_STILL)
-    if is_alive and case.subject == case.node and case.absence.first(*STARTS):
+    if is_alive and case.subject == case.node and case.absence.first(*START_KINDS):
         return f"{text}; {case.node} was then reset, probably by fencing"
     views = case.split.views if case.split else ()
     inquorate = sorted(view.node for view in views if view.quorum_loss and case.node in view.lost)
     if inquorate and len(inquorate) == len([view for view in views if view.node != case.node]):
         qdevice_lost = any(
-            view.quorum_loss and device_lost(case.events, view.quorum_loss) for view in views
+            view.quorum_loss and find_qdevice_loss(case.events, view.quorum_loss) for view in views
         )
         why = ", as the quorum device was out of reach" if qdevice_lost else ""
         return f"{text}; {listed(inquorate)} lost quorum{why}"
@@ -258,7 +276,7 @@ def _aftermath(case: Case, cause: Fate) -> str:
     return f"{text}; the cluster went on without fencing it" if _is_unfenced(case, cause) else text
 
 
-def _is_unfenced(case: Case, cause: Fate) -> bool:
+def _is_unfenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
     """Returns whether Pacemaker went on without the node, and did not try to fence it."""
     split = case.split
     if not split or case.fencing.ordered_at or cause.trigger is Trigger.SHUT_DOWN:
@@ -273,10 +291,10 @@ def _is_unfenced(case: Case, cause: Fate) -> bool:
     )
 
 
-def _advice(case: Case, cause: Fate) -> Iterator[str]:
+def _fencing_setup_advice(case: AbsenceCase, cause: AbsenceCause) -> Iterator[str]:
     if case.absence.first("fenced-alive"):
         yield f"start the cluster on {case.node} again, if that has not been done"
-        if case.absence.first(*STARTS) or case.restart:
+        if case.absence.first(*START_KINDS) or case.restart:
             yield "delay corosync's start at boot until fencing is over (with SBD: SBD_DELAY_START)"
         else:
             yield f"check that the fence device really switches {case.node} off"
@@ -286,33 +304,35 @@ def _advice(case: Case, cause: Fate) -> Iterator[str]:
 
 # Absences with a common cause are one incident: a split, a power cut, or a stop of the whole cluster.
 
-TOGETHER = 60.0
+JOINT_SHUTDOWN_WINDOW = 60.0
 """The maximum seconds between the shutdowns of two nodes that count as one incident."""
 
 
-class Account(NamedTuple):
+class ExplainedAbsence(NamedTuple):
     """An absence with its cause, and the incident that describes this absence alone."""
 
-    case: Case
-    cause: Fate
+    case: AbsenceCase
+    cause: AbsenceCause
     incident: Incident
 
 
-def shared(explained: Sequence[Account]) -> Iterator[tuple[Account, Incident]]:
+def merge_common_causes(
+    explained: Sequence[ExplainedAbsence],
+) -> Iterator[tuple[ExplainedAbsence, Incident]]:
     """Yields each absence with its final incident, which absences with a common cause share."""
-    groups: list[list[Account]] = []
+    groups: list[list[ExplainedAbsence]] = []
     for item in explained:
-        group = next((recent for recent in groups[:-4:-1] if _belongs(recent, item)), None)
+        group = next((recent for recent in groups[:-4:-1] if _has_same_cause(recent, item)), None)
         if group:
             group.append(item)
         else:
             groups.append([item])
     for group in groups:
-        incident = _joint(group) if len(group) > 1 else _race(group[0])
+        incident = _joint_incident(group) if len(group) > 1 else _with_fence_race(group[0])
         yield from ((item, incident) for item in group)
 
 
-def _belongs(group: Sequence[Account], candidate: Account) -> bool:
+def _has_same_cause(group: Sequence[ExplainedAbsence], candidate: ExplainedAbsence) -> bool:
     """Returns whether `candidate` has the same cause as the absences in `group`."""
     first, case = group[0], candidate.case
     if first.cause.trigger is not candidate.cause.trigger or any(
@@ -323,7 +343,10 @@ def _belongs(group: Sequence[Account], candidate: Account) -> bool:
         return True
     if candidate.cause.trigger is Trigger.SHUT_DOWN:
         rejoin = first.case.absence.rejoin
-        near = case.absence.marks[0].time - group[-1].case.absence.marks[0].time < TOGETHER
+        near = (
+            case.absence.marks[0].time - group[-1].case.absence.marks[0].time
+            < JOINT_SHUTDOWN_WINDOW
+        )
         return near and not (rejoin and rejoin.time < case.absence.marks[0].time)
     # Nodes that went down together had no time to miss each other.
     return (
@@ -333,10 +356,10 @@ def _belongs(group: Sequence[Account], candidate: Account) -> bool:
     )
 
 
-def _joint(group: Sequence[Account]) -> Incident:
+def _joint_incident(group: Sequence[ExplainedAbsence]) -> Incident:
     """Returns one incident for several absences with a common cause."""
     incidents = [item.incident for item in group]
-    names = named(sorted(item.case.node for item in group))
+    names = format_nodes(sorted(item.case.node for item in group))
     trigger, first = incidents[0].trigger, group[0]
     fenced = tuple(node for incident in incidents for node in incident.fenced)
     unknown = tuple(dict.fromkeys(text for incident in incidents for text in incident.unknown))
@@ -347,7 +370,7 @@ def _joint(group: Sequence[Account]) -> Incident:
     )
     start, node = min(incident.start for incident in incidents), None
     if trigger is Trigger.CUT_OFF:
-        cause, node = _split(group, names)
+        cause, node = _describe_split(group, names)
         if len(group) == 2 and all(item.case.fencing.ordered_at for item in group):
             advice = ("give one node a head start in fencing, with pcmk_delay_base", *advice)
         if node is None and len(group) > 2:
@@ -367,7 +390,7 @@ def _joint(group: Sequence[Account]) -> Incident:
     else:
         cause = "; ".join(incident.cause for incident in incidents)
     if trigger in (Trigger.CUT_OFF, Trigger.WENT_SILENT, Trigger.UNKNOWN):
-        cause += _consequence(group, fenced) + trouble(first.case.fencing)
+        cause += _describe_consequence(group, fenced) + failure_clause(first.case.fencing)
     return Incident(
         trigger,
         cause,
@@ -384,7 +407,7 @@ def _joint(group: Sequence[Account]) -> Incident:
     )
 
 
-def _split(group: Sequence[Account], names: str) -> tuple[str, str | None]:
+def _describe_split(group: Sequence[ExplainedAbsence], names: str) -> tuple[str, str | None]:
     """Returns the sentence for a network split, and the node on which it probably began, if known."""
     split, nodes = group[0].case.split, {item.case.node for item in group}
     views = [view for view in (split.views if split else ()) if view.node in nodes]
@@ -392,7 +415,7 @@ def _split(group: Sequence[Account], names: str) -> tuple[str, str | None]:
     if lost & nodes:
         text = f"{names} lost each other on the network while they were running"
     else:
-        text = f"{names} lost contact with {named(sorted(lost)) or 'the others'}"
+        text = f"{names} lost contact with {format_nodes(sorted(lost)) or 'the others'}"
     suspects = {item.cause.suspect for item in group if item.cause.suspect}
     if len(suspects) == 1:
         (suspect,) = suspects
@@ -400,7 +423,7 @@ def _split(group: Sequence[Account], names: str) -> tuple[str, str | None]:
     return text, None
 
 
-def _consequence(group: Sequence[Account], fenced: Sequence[str]) -> str:
+def _describe_consequence(group: Sequence[ExplainedAbsence], fenced: Sequence[str]) -> str:
     """Returns the end of the sentence for a common incident: what happened to quorum, and which nodes were
     fenced."""
     reset = [item.case.node for item in group if item.case.absence.first("watchdog-reset")]
@@ -411,7 +434,7 @@ def _consequence(group: Sequence[Account], fenced: Sequence[str]) -> str:
     if fenced:
         return f"{text}; {listed(fenced)} {'was' if len(fenced) == 1 else 'were'} fenced"
     if not text and split and {view.node for view in split.views} <= split.lost:
-        if all(item.case.absence.first(*STARTS) for item in group):
+        if all(item.case.absence.first(*START_KINDS) for item in group):
             return "; all of them were then reset, so they probably fenced each other"
         if any(item.case.fencing.ordered_at for item in group):
             return "; both sides kept quorum and ordered fencing, but the logs show no success"
@@ -419,7 +442,7 @@ def _consequence(group: Sequence[Account], fenced: Sequence[str]) -> str:
     return text
 
 
-def _race(explained: Account) -> Incident:
+def _with_fence_race(explained: ExplainedAbsence) -> Incident:
     """Returns the incident of an absence, reworded if the node lost a fence race.
 
     Two nodes that both keep quorum try to fence each other, and the healthy one may lose."""
@@ -427,7 +450,7 @@ def _race(explained: Account) -> Incident:
     view = case.split.view(case.node) if case.split else None
     if not view or view.quorum_loss or incident.trigger is not Trigger.CUT_OFF:
         return incident
-    until = min(case.log_end, view.event.time + FENCING)
+    until = min(case.log_end, view.event.time + FENCING_WINDOW)
     kinds = ("decided", "fence-requested", "fence-delayed")
     attempts = case.events.find(*kinds, on=case.node, since=view.event.time, until=until)
     attempts = [attempt for attempt in attempts if attempt.get("target") in view.lost]
@@ -435,7 +458,7 @@ def _race(explained: Account) -> Incident:
         return incident
     node, other = case.node, attempts[0].get("target")
     delay = next((attempt for attempt in attempts if attempt.kind == "fence-delayed"), None)
-    text = f"tried to fence {other}" + (f", with a delay of {delayed(delay)}" if delay else "")
+    text = f"tried to fence {other}" + (f", with a delay of {format_delay(delay)}" if delay else "")
     steps = sorted((*incident.steps, (delay or attempts[0]).step(text)), key=lambda step: step.time)
     cause = (
         f"{node} was fenced because it lost the fence race against {other}: "

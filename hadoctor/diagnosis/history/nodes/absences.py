@@ -11,42 +11,48 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.diagnosis.history.incident import (
-    ROUNDED,
+    ROUNDING_ERROR,
     Incident,
+    NodeEvent,
     Outage,
-    Seen,
     Step,
     Trigger,
-    between,
+    events_between,
 )
 from hadoctor.diagnosis.history.nodes.splits import (
-    FENCING,
-    NEVER,
-    TOGETHER,
-    Index,
+    FENCING_WINDOW,
+    INF,
+    SAME_CHANGE_WINDOW,
+    EventIndex,
     Split,
-    returns,
-    splits,
-    victims,
+    dropped_nodes,
+    find_splits,
+    rejoin_events,
 )
 
-STOPS = ("host-stopping", "ha-shutdown", "pacemaker-stopping", "peer-stopping", "corosync-ending")
-DEATHS = ("out-of-memory", "killed", "corosync-expelled", "daemon-died", "corosync-lost")
+STOP_KINDS = (
+    "host-stopping",
+    "ha-shutdown",
+    "pacemaker-stopping",
+    "peer-stopping",
+    "corosync-ending",
+)
+DEATH_KINDS = ("out-of-memory", "killed", "corosync-expelled", "daemon-died", "corosync-lost")
 """The kinds of events that show the death of a daemon, the most informative first."""
-RESETS = ("kernel-panic", "watchdog-reset", "sbd")
-DECISIONS = ("decided", "fence-scheduled", "ha-fencing")
-SUCCESSES = ("fenced", "fence-announced", "ha-fenced")
-ATTEMPTS = (*DECISIONS, "fence-requested", "fence-device-result", "not fenced")
-STARTS = ("boot", "corosync", "pacemakerd")
+RESET_KINDS = ("kernel-panic", "watchdog-reset", "sbd")
+FENCE_DECISIONS = ("decided", "fence-scheduled", "ha-fencing")
+FENCE_SUCCESSES = ("fenced", "fence-announced", "ha-fenced")
+FENCE_ATTEMPTS = (*FENCE_DECISIONS, "fence-requested", "fence-device-result", "not fenced")
+START_KINDS = ("boot", "corosync", "pacemakerd")
 """The kinds of events that show a start. A start is a mark only if no orderly stop came before it."""
-AFTERMATH = 15.0
+RESTART_GRACE = 15.0
 """Seconds after a restart in which the other nodes may still notice the loss."""
-RESPAWN = 10.0
+RESPAWN_WINDOW = 10.0
 """Seconds after the death of a daemon in which further marks still belong to it, if the node stays a
 member."""
-UNSTEADY = 120.0
+FLAPPING_WINDOW = 120.0
 """A node that is lost again within this many seconds is assumed to have the same fault."""
-_LAYERS = (
+_DAEMON_LIFECYCLES = (
     (
         "corosync",
         ("ring", "link", "token", "token-late", "retransmits", "paused"),
@@ -62,10 +68,10 @@ _LAYERS = (
 kinds that announce its end."""
 
 
-class Mark(NamedTuple):
+class AbsenceMark(NamedTuple):
     """An event that shows that a node has left the cluster, or is about to."""
 
-    event: Seen
+    event: NodeEvent
     until: float
     """Marks before this time belong to the same absence, even if the node has rejoined in between."""
     split: Split | None = None
@@ -86,8 +92,8 @@ class Absence(NamedTuple):
     """One period in which a node was out of the cluster or in trouble."""
 
     node: str
-    marks: tuple[Mark, ...]
-    rejoin: Seen | None
+    marks: tuple[AbsenceMark, ...]
+    rejoin: NodeEvent | None
     """The event that shows the node as a member again, if there is one."""
     next_absence_at: float
     """The start of the node's next absence, or infinity."""
@@ -100,40 +106,46 @@ class Absence(NamedTuple):
     def end(self) -> float:
         return max(self.marks[-1].time, self.rejoin.time if self.rejoin else 0)
 
-    def find(self, *kinds: str) -> list[Seen]:
+    def find(self, *kinds: str) -> list[NodeEvent]:
         """Returns the events of the marks of these kinds."""
         return [mark.event for mark in self.marks if mark.kind in kinds]
 
-    def first(self, *kinds: str) -> Seen | None:
+    def first(self, *kinds: str) -> NodeEvent | None:
         return next(iter(self.find(*kinds)), None)
 
 
-def find_absences(index: Index) -> list[Absence]:
+def find_absences(index: EventIndex) -> list[Absence]:
     """Returns the absences of all nodes, in order of time."""
-    rejoins = returns(index)
-    marks: dict[str, list[Mark]] = defaultdict(list)
+    rejoins = rejoin_events(index)
+    marks: dict[str, list[AbsenceMark]] = defaultdict(list)
     for node, mark in sorted(
-        [*_announced(index), *_restarts(index)], key=lambda pair: pair[1].time
+        [*_logged_marks(index), *_restart_marks(index)], key=lambda pair: pair[1].time
     ):
         marks[node].append(mark)
-    lost: list[tuple[str, Mark]] = []
+    lost: list[tuple[str, AbsenceMark]] = []
     ignored: set[int] = set()
-    for split in splits(index):
+    for split in find_splits(index):
         expected = {
             node
             for node in split.lost
-            if _is_expected(index, node, marks[node], rejoins.get(node, ()), split)
+            if _is_loss_expected(index, node, marks[node], rejoins.get(node, ()), split)
         }
-        gone = victims(index, split, expected)
+        gone = dropped_nodes(index, split, expected)
         for node in sorted(gone):
-            lost.append((node, Mark(split.views[0].event, split.time, split)))
-            rejoined = between(rejoins.get(node, ()), split.time, split.time + FENCING)
-            until = rejoined[0].time + TOGETHER if rejoined else split.time + FENCING
+            lost.append((node, AbsenceMark(split.views[0].event, split.time, split)))
+            rejoined = events_between(
+                rejoins.get(node, ()), split.time, split.time + FENCING_WINDOW
+            )
+            until = (
+                rejoined[0].time + SAME_CHANGE_WINDOW if rejoined else split.time + FENCING_WINDOW
+            )
             # Ignore the attempts of a node that dropped out to fence the others: it does not act for the
             # cluster.
             ignored |= {
                 id(attempt)
-                for attempt in index.find(*ATTEMPTS, since=split.time - ROUNDED, until=until)
+                for attempt in index.find(
+                    *FENCE_ATTEMPTS, since=split.time - ROUNDING_ERROR, until=until
+                )
                 if (attempt.get("asker") or attempt.node) == node
                 and attempt.get("target") not in gone
             }
@@ -143,36 +155,43 @@ def find_absences(index: Index) -> list[Absence]:
     for node, all_marks in marks.items():
         valid = [mark for mark in all_marks if id(mark.event) not in ignored]
         # With time stamps in whole seconds, a request and its result can have the same time.
-        valid.sort(key=lambda mark: (mark.time, mark.kind in ("fence-device-result", *SUCCESSES)))
-        absences += _absences(index, node, valid, rejoins.get(node, ()))
+        valid.sort(
+            key=lambda mark: (mark.time, mark.kind in ("fence-device-result", *FENCE_SUCCESSES))
+        )
+        absences += _group_marks(index, node, valid, rejoins.get(node, ()))
     return sorted(absences, key=lambda absence: absence.marks[0].time)
 
 
-def _announced(index: Index) -> Iterator[tuple[str, Mark]]:
+def _logged_marks(index: EventIndex) -> Iterator[tuple[str, AbsenceMark]]:
     """Yields the marks for logged stops, deaths, resets and fencing, each with the node that it is
     about."""
-    for event in index.find("fenced-alive", *DEATHS, *STOPS, *RESETS, "ha-node-unknown"):
-        grace = AFTERMATH if event.kind in ("fenced-alive", "corosync-lost") else 0
-        yield event.get("peer") or event.node, Mark(event, event.time + grace)
+    for event in index.find(
+        "fenced-alive", *DEATH_KINDS, *STOP_KINDS, *RESET_KINDS, "ha-node-unknown"
+    ):
+        grace = RESTART_GRACE if event.kind in ("fenced-alive", "corosync-lost") else 0
+        yield event.get("peer") or event.node, AbsenceMark(event, event.time + grace)
     results: dict[str, float] = {}
-    for event in reversed(index.find(*ATTEMPTS, *SUCCESSES)):
+    for event in reversed(index.find(*FENCE_ATTEMPTS, *FENCE_SUCCESSES)):
         target = event.get("target")
-        if event.kind in (*SUCCESSES, "not fenced"):
+        if event.kind in (*FENCE_SUCCESSES, "not fenced"):
             results[target] = event.time
         # A fencing that has been ordered goes ahead even if the node returns.
-        result = results.get(target, NEVER)
+        result = results.get(target, INF)
         yield (
             target,
-            Mark(event, (result if result - event.time < FENCING else event.time) + ROUNDED),
+            AbsenceMark(
+                event,
+                (result if result - event.time < FENCING_WINDOW else event.time) + ROUNDING_ERROR,
+            ),
         )
 
 
-def _restarts(index: Index) -> Iterator[tuple[str, Mark]]:
+def _restart_marks(index: EventIndex) -> Iterator[tuple[str, AbsenceMark]]:
     """Yields a mark, with its node, for each start of a daemon or host that was running and had not
     announced a stop.
 
     Each log of a node is read separately, because they may not go back equally far."""
-    for start, running_kinds, end_kinds in _LAYERS:
+    for start, running_kinds, end_kinds in _DAEMON_LIFECYCLES:
         running: dict[tuple[str, str], bool] = {}
         for node, log in index.logs.items():
             # A log that is only a selection of lines may lack the stop, so it is skipped.
@@ -180,34 +199,46 @@ def _restarts(index: Index) -> Iterator[tuple[str, Mark]]:
                 key = (node, event.origin)
                 # The journal also starts when only journald is restarted.
                 if event.kind == start or (event.kind == "boot" and event.program == "kernel"):
-                    if running.pop(key, False) and not _took_over(index, node, event.time):
-                        yield node, Mark(Seen(node, event), event.time + AFTERMATH)
+                    if running.pop(key, False) and not _adopted_running_daemons(
+                        index, node, event.time
+                    ):
+                        yield node, AbsenceMark(NodeEvent(node, event), event.time + RESTART_GRACE)
                 elif event.kind in running_kinds:
                     running.setdefault(key, True)
                 elif event.kind in end_kinds:
                     running[key] = False
 
 
-def _took_over(index: Index, node: str, start: float) -> bool:
+def _adopted_running_daemons(index: EventIndex, node: str, start: float) -> bool:
     """Returns whether a new pacemakerd found the other daemons running."""
-    deaths = index.find("daemon-died", on=node, since=start, until=start + ROUNDED)
+    deaths = index.find("daemon-died", on=node, since=start, until=start + ROUNDING_ERROR)
     return any(death.get("daemon") == "pacemakerd" for death in deaths)
 
 
-def _is_expected(
-    index: Index, node: str, marks: Sequence[Mark], rejoins: Sequence[Seen], split: Split
+def _is_loss_expected(
+    index: EventIndex,
+    node: str,
+    marks: Sequence[AbsenceMark],
+    rejoins: Sequence[NodeEvent],
+    split: Split,
 ) -> bool:
     """Returns whether the node was being stopped or fenced, or had died, before it was lost."""
     begin, end = (
         bisect_left(marks, time, key=lambda mark: mark.time)
-        for time in (split.time - FENCING, split.time - 0.001)
+        for time in (split.time - FENCING_WINDOW, split.time - 0.001)
     )
     for mark in marks[begin:end]:
-        if mark.kind in (*ATTEMPTS, *SUCCESSES):
-            is_relevant = mark.time < split.onset + TOGETHER and mark.time < split.time - ROUNDED
+        if mark.kind in (*FENCE_ATTEMPTS, *FENCE_SUCCESSES):
+            is_relevant = (
+                mark.time < split.onset + SAME_CHANGE_WINDOW
+                and mark.time < split.time - ROUNDING_ERROR
+            )
         else:
-            is_relevant = mark.kind in (*STOPS, *DEATHS, *RESETS) and mark.kind != "daemon-died"
-        is_over = between(rejoins, mark.time, split.time - 2) or _has_started(
+            is_relevant = (
+                mark.kind in (*STOP_KINDS, *DEATH_KINDS, *RESET_KINDS)
+                and mark.kind != "daemon-died"
+            )
+        is_over = events_between(rejoins, mark.time, split.time - 2) or _has_started(
             index, node, mark.time, split.time
         )
         if is_relevant and (mark.until >= split.time or not is_over):
@@ -215,23 +246,23 @@ def _is_expected(
     return False
 
 
-def _absences(
-    index: Index, node: str, marks: Sequence[Mark], rejoins: Sequence[Seen]
+def _group_marks(
+    index: EventIndex, node: str, marks: Sequence[AbsenceMark], rejoins: Sequence[NodeEvent]
 ) -> Iterator[Absence]:
     """Yields the absences of one node, by grouping its marks. Both `marks` and `rejoins` are in order of
     time."""
-    groups: list[list[Mark]] = []
+    groups: list[list[AbsenceMark]] = []
     kinds: set[str] = set()
-    until = -NEVER
+    until = -INF
     for mark in marks:
-        if groups and _is_lost_anew(groups[-1], mark, rejoins):
-            until = -NEVER
+        if groups and _is_new_loss(groups[-1], mark, rejoins):
+            until = -INF
         if (
             not groups
             or _dies_after_restart(index, node, groups[-1], mark)
             or (
                 mark.time > until
-                and not _goes_on(index, node, kinds, groups[-1][-1], mark, rejoins)
+                and not _continues_absence(index, node, kinds, groups[-1][-1], mark, rejoins)
             )
         ):
             groups.append([])
@@ -240,89 +271,115 @@ def _absences(
         kinds.add(mark.kind)
         until = max(until, mark.until)
     limits = [group[0].time for group in groups[1:]]
-    for group, limit in zip(groups, [*limits, NEVER], strict=False):
-        gone = [mark.time for mark in group if mark.kind in ("split", *STOPS, *DEATHS, *RESETS)]
-        restart = next((mark.time for mark in group if mark.kind in STARTS), -NEVER)
+    for group, limit in zip(groups, [*limits, INF], strict=False):
+        gone = [
+            mark.time
+            for mark in group
+            if mark.kind in ("split", *STOP_KINDS, *DEATH_KINDS, *RESET_KINDS)
+        ]
+        restart = next((mark.time for mark in group if mark.kind in START_KINDS), -INF)
         since = max(restart, gone[-1] if gone else group[0].time)
-        yield Absence(node, tuple(group), next(iter(between(rejoins, since, limit)), None), limit)
+        yield Absence(
+            node, tuple(group), next(iter(events_between(rejoins, since, limit)), None), limit
+        )
 
 
-def _is_lost_anew(group: Sequence[Mark], mark: Mark, rejoins: Sequence[Seen]) -> bool:
+def _is_new_loss(
+    group: Sequence[AbsenceMark], mark: AbsenceMark, rejoins: Sequence[NodeEvent]
+) -> bool:
     """Returns whether a loss soon after a restart began only after the node had rejoined, and so is a new
     absence."""
     last, split = group[-1], mark.split
-    if not split or last.kind not in STARTS:
+    if not split or last.kind not in START_KINDS:
         return False
-    return bool(between(rejoins, last.time, split.onset if split.token else split.time - TOGETHER))
+    return bool(
+        events_between(
+            rejoins, last.time, split.onset if split.token else split.time - SAME_CHANGE_WINDOW
+        )
+    )
 
 
-def _dies_after_restart(index: Index, node: str, group: Sequence[Mark], mark: Mark) -> bool:
+def _dies_after_restart(
+    index: EventIndex, node: str, group: Sequence[AbsenceMark], mark: AbsenceMark
+) -> bool:
     """Returns whether `mark` is the death of a corosync that was started after an orderly stop. The stop
     cannot explain that death."""
-    if mark.kind not in DEATHS:
+    if mark.kind not in DEATH_KINDS:
         return False
     # Pacemaker may be the first to notice.
     kills = index.find(
-        "killed", "out-of-memory", on=node, since=mark.time, until=mark.time + ROUNDED
+        "killed", "out-of-memory", on=node, since=mark.time, until=mark.time + ROUNDING_ERROR
     )
     if not any(kill.get("daemon") == "corosync" for kill in kills):
         return False
     stop = next((earlier for earlier in reversed(group) if earlier.kind == "corosync-ending"), None)
     return bool(
-        stop and index.first("corosync", on=node, since=stop.time, until=mark.time - ROUNDED)
+        stop and index.first("corosync", on=node, since=stop.time, until=mark.time - ROUNDING_ERROR)
     )
 
 
-def _goes_on(
-    index: Index, node: str, kinds: set[str], last: Mark, mark: Mark, rejoins: Sequence[Seen]
+def _continues_absence(
+    index: EventIndex,
+    node: str,
+    kinds: set[str],
+    last: AbsenceMark,
+    mark: AbsenceMark,
+    rejoins: Sequence[NodeEvent],
 ) -> bool:
     """Returns whether `mark` continues the absence that has these `kinds` of marks, and ends with
     `last`."""
     gap = mark.time - last.time
-    if gap <= ROUNDED:
+    if gap <= ROUNDING_ERROR:
         return True
-    if kinds <= {"daemon-died", *ATTEMPTS} and "not fenced" not in kinds:
+    if kinds <= {"daemon-died", *FENCE_ATTEMPTS} and "not fenced" not in kinds:
         # Nothing says that the node has left, so nothing will say that it is back.
-        if kinds == {"daemon-died"} and mark.kind not in STARTS:
+        if kinds == {"daemon-died"} and mark.kind not in START_KINDS:
             same_daemon = mark.event.get("daemon") == last.event.get("daemon")
-            return gap < (UNSTEADY / 2 if same_daemon else RESPAWN)
-        return gap < (FENCING if mark.kind in STARTS else UNSTEADY) / 2
+            return gap < (FLAPPING_WINDOW / 2 if same_daemon else RESPAWN_WINDOW)
+        return gap < (FENCING_WINDOW if mark.kind in START_KINDS else FLAPPING_WINDOW) / 2
     if mark.kind == "fenced-alive":
-        return gap < FENCING
-    if not between(rejoins, last.time, mark.time - ROUNDED):
-        is_retry = mark.kind in (*ATTEMPTS, *SUCCESSES) and not kinds & set(SUCCESSES)
-        if is_retry and kinds & set(ATTEMPTS):
+        return gap < FENCING_WINDOW
+    if not events_between(rejoins, last.time, mark.time - ROUNDING_ERROR):
+        is_retry = mark.kind in (*FENCE_ATTEMPTS, *FENCE_SUCCESSES) and not kinds & set(
+            FENCE_SUCCESSES
+        )
+        if is_retry and kinds & set(FENCE_ATTEMPTS):
             return True
-        is_new = gap > FENCING and mark.kind in kinds
+        is_new = gap > FENCING_WINDOW and mark.kind in kinds
         return not is_new and not _has_started(index, node, last.time, mark.time)
     return (
-        gap < UNSTEADY
+        gap < FLAPPING_WINDOW
         and "split" in kinds
-        and mark.kind in ("split", "fence-device-result", *STARTS, *RESETS, *SUCCESSES)
-        and not kinds & {*STARTS, *STOPS, *SUCCESSES}
+        and mark.kind
+        in ("split", "fence-device-result", *START_KINDS, *RESET_KINDS, *FENCE_SUCCESSES)
+        and not kinds & {*START_KINDS, *STOP_KINDS, *FENCE_SUCCESSES}
         and not (mark.split and mark.split.orderly)
         and not _has_started(index, node, last.time, mark.time)
     )
 
 
-def _has_started(index: Index, node: str, since: float, until: float) -> bool:
+def _has_started(index: EventIndex, node: str, since: float, until: float) -> bool:
     """Returns whether corosync or Pacemaker started on the node in this period, early enough for its peers
     to notice."""
-    return bool(index.find("corosync", "pacemakerd", on=node, since=since, until=until - AFTERMATH))
+    return bool(
+        index.find("corosync", "pacemakerd", on=node, since=since, until=until - RESTART_GRACE)
+    )
 
 
 # The guests that the HA manager of Proxmox VE recovers and moves.
 
-RECOVERY = 600.0
+GUEST_RECOVERY_WINDOW = 600.0
 """Seconds within which the HA manager recovers a guest and the guest starts."""
-REQUEST = 60.0
+MIGRATION_REQUEST_WINDOW = 60.0
 """The maximum seconds from a migration request to the round of the HA manager that carries it out."""
 
 
-def with_guests(index: Index, absence: Absence, incident: Incident, down_by: float) -> Incident:
+def with_guests(
+    index: EventIndex, absence: Absence, incident: Incident, down_by: float
+) -> Incident:
     """Returns the incident with the steps and outages of the node's guests. `down_by` is the time by which
     the node was certainly down."""
-    node, until = absence.node, min(absence.next_absence_at, absence.end + RECOVERY)
+    node, until = absence.node, min(absence.next_absence_at, absence.end + GUEST_RECOVERY_WINDOW)
     steps: list[Step] = []
     outages: dict[str, Outage] = {}
     if shutdown := absence.first("ha-shutdown"):
@@ -339,7 +396,7 @@ def with_guests(index: Index, absence: Absence, incident: Incident, down_by: flo
             if event.get("to"):
                 steps.append(event.step(f"moved '{guest}' to {event.get('to')}"))
     for guest, outage in outages.items():
-        if started := _started(index, guest, outage.latest, until):
+        if started := _find_guest_start(index, guest, outage.latest, until):
             outages[guest] = outage._replace(end=started.time, after=started.node)
             steps.append(started.step(f"started '{guest}'"))
     # The log of the node that took a guest over may be missing.
@@ -356,11 +413,13 @@ def with_guests(index: Index, absence: Absence, incident: Incident, down_by: flo
     )
 
 
-def migrations(index: Index) -> Iterator[Incident]:
+def guest_migrations(index: EventIndex) -> Iterator[Incident]:
     """Yields an incident for each migration of a guest that a user requested."""
     for move in index.find("guest-moving"):
         guest, target = move.get("guest"), move.get("to")
-        tasks = index.find("pve-task", since=move.time - REQUEST, until=move.time + 1)
+        tasks = index.find(
+            "pve-task", since=move.time - MIGRATION_REQUEST_WINDOW, until=move.time + 1
+        )
         number = guest.partition(":")[2]
         task = next(
             (
@@ -377,7 +436,7 @@ def migrations(index: Index) -> Iterator[Incident]:
             move.step(f"began to move '{guest}' to {target}"),
         ]
         outages = []
-        started = _started(index, guest, move.time, move.time + RECOVERY)
+        started = _find_guest_start(index, guest, move.time, move.time + GUEST_RECOVERY_WINDOW)
         if started and started.node == target:
             steps.append(started.step(f"started '{guest}'"))
             outages.append(Outage(guest, move.time, started.time, started.time, task.node, target))
@@ -393,6 +452,8 @@ def migrations(index: Index) -> Iterator[Incident]:
         )
 
 
-def _started(index: Index, guest: str, since: float, until: float) -> Seen | None:
+def _find_guest_start(
+    index: EventIndex, guest: str, since: float, until: float
+) -> NodeEvent | None:
     starts = index.find("guest-started", since=since, until=until)
     return next((start for start in starts if start.get("guest") == guest), None)

@@ -8,26 +8,26 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import ceil
 
-from hadoctor.diagnosis.history.incident import ROUNDED, Seen, Step, Trigger
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent, Step, Trigger
 from hadoctor.diagnosis.history.nodes import suspects
-from hadoctor.diagnosis.history.nodes.absences import DEATHS, STOPS
-from hadoctor.diagnosis.history.nodes.fencing import Case, Fate, last_line
+from hadoctor.diagnosis.history.nodes.absences import DEATH_KINDS, STOP_KINDS
+from hadoctor.diagnosis.history.nodes.fencing import AbsenceCase, AbsenceCause, last_line_time
 from hadoctor.diagnosis.history.nodes.splits import (
-    NEVER,
-    TOGETHER,
-    device_lost,
-    duration,
-    named,
-    pause,
-    seconds,
-    some,
+    INF,
+    SAME_CHANGE_WINDOW,
+    find_pause,
+    find_qdevice_loss,
+    format_duration,
+    format_nodes,
+    stated_seconds,
+    tuple_if_set,
 )
 from hadoctor.phrase import listed
 
-_SECOND_LINK = "give corosync a second link, on another switch"
+_SECOND_LINK_ADVICE = "give corosync a second link, on another switch"
 
 
-def crashed(case: Case) -> Fate | None:
+def explain_crash(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by a kernel panic, or by a command that resets the node at once."""
     node, index = case.node, case.events
     if panic := case.absence.first("kernel-panic"):
@@ -35,32 +35,42 @@ def crashed(case: Case) -> Fate | None:
         steps = (panic.step(f"the kernel panicked{quote}", decisive=True),)
         advice = (f"look for a crash dump in /var/crash on {node}",)
         text = f"the kernel {case.where} panicked{quote}"
-        return Fate(Trigger.CRASHED, text, panic.time, steps, (), advice, down_at=panic.time)
-    since, until = case.onset - suspects.BEFORE, min(case.onset + TOGETHER, case.log_end)
-    if command := suspects.last_command(index, suspects.resets, since, until, node):
+        return AbsenceCause(
+            Trigger.CRASHED, text, panic.time, steps, (), advice, down_at=panic.time
+        )
+    since, until = (
+        case.onset - suspects.COMMAND_WINDOW,
+        min(case.onset + SAME_CHANGE_WINDOW, case.log_end),
+    )
+    if command := suspects.last_command(index, suspects.is_reset_command, since, until, node):
         text = f"{case.subject} went down, just after {command.user} ran '{command.text}'"
-        return Fate(Trigger.COMMAND, text, command.time, (command.step(),), down_at=case.onset)
+        return AbsenceCause(
+            Trigger.COMMAND, text, command.time, (command.step(),), down_at=case.onset
+        )
     return None
 
 
-def stood_still(case: Case) -> Fate | None:
+def explain_pause(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by a pause of corosync or a soft lockup of the kernel."""
     node, split = case.node, case.split
     if not split:
         return None
-    signs = suspects.strain(case.events, node, split.onset, case.log_end)
+    signs = suspects.overload_steps(case.events, node, split.onset, case.log_end)
     signs = [sign for sign in signs if sign.kind != "retransmits"]
     stuck = case.events.first("kernel-stalled", on=node, since=split.onset, until=case.log_end)
     advice = [f"check the hypervisor, the memory and the storage of {node} at that time"]
-    if paused := pause(case.events, node, split):
-        start, length = paused.time - seconds(paused), duration(seconds(paused))
+    if paused := find_pause(case.events, node, split):
+        start, length = (
+            paused.time - stated_seconds(paused),
+            format_duration(stated_seconds(paused)),
+        )
         text = f"corosync {case.where} stood still for {length}"
         step = paused.step(f"corosync froze (logged {length} later)", decisive=True)
-        if seconds(paused) < 30:
-            token = ceil(seconds(paused) * 1.2) * 1000
+        if stated_seconds(paused) < 30:
+            token = ceil(stated_seconds(paused) * 1.2) * 1000
             advice.append(f"'token: {token}' would ride this out, but slows every failover")
     elif stuck:
-        start, length = split.onset, duration(float(stuck.get("seconds")))
+        start, length = split.onset, format_duration(float(stuck.get("seconds")))
         text = f"{case.subject} stood still: a CPU was stuck for {length} (soft lockup)"
         step = stuck.step("a CPU got stuck", decisive=True)
         signs = [sign for sign in signs if sign.kind != stuck.kind]
@@ -68,10 +78,10 @@ def stood_still(case: Case) -> Fate | None:
         return None
     unknown = ("why it stood still; typical causes are a snapshot, a live migration or swapping",)
     steps = (step._replace(time=start), *signs)
-    return Fate(Trigger.STOOD_STILL, text, start, steps, unknown, tuple(advice))
+    return AbsenceCause(Trigger.STOOD_STILL, text, start, steps, unknown, tuple(advice))
 
 
-def cut_off(case: Case) -> Fate | None:
+def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by a network failure: the lost node kept running, and noticed the loss of its
     peers."""
     node, index, split = case.node, case.events, case.split
@@ -89,27 +99,29 @@ def cut_off(case: Case) -> Fate | None:
         view and not view.quorum_loss and len(view.lost) == 1 and not split.lost - {node, *peers}
     )
     steps = [
-        sign.step(f"lost its links to {named(peers)}") for sign in signs if sign.kind == "link"
+        sign.step(f"lost its links to {format_nodes(peers)}")
+        for sign in signs
+        if sign.kind == "link"
     ][:1]
     if view:
         text = (
             "formed a ring without them" if len(peers) > 1 else f"formed a ring without {peers[0]}"
         )
-        text = text if steps else f"lost contact with {named(peers)}"
+        text = text if steps else f"lost contact with {format_nodes(peers)}"
         steps.append(view.event.step(text + (", and lost quorum" if view.quorum_loss else "")))
     steps = steps or [signs[0].step("waited for the token")]
     steps[-1] = steps[-1]._replace(decisive=True)
-    text = f"{case.subject} was alive but cut off from {named(peers)} on the network"
+    text = f"{case.subject} was alive but cut off from {format_nodes(peers)} on the network"
     unknown = ["whether a cable, a switch or a filter dropped the packets, and in which direction"]
-    advice, blamed = [_SECOND_LINK], ""
+    advice, blamed = [_SECOND_LINK_ADVICE], ""
     if len({sign.get("link") for sign in signs if sign.kind == "link"}) > 1:
         advice = [f"all links failed together: check what they share on {node} (firewall, card)"]
     without_logs = [peer for peer in peers if not index.covers(peer, split.time)]
     if without_logs == peers and view:
-        text = f"{case.subject} lost contact with {named(peers)}"
+        text = f"{case.subject} lost contact with {format_nodes(peers)}"
         unknown = ["whether the network or the other side failed"]
     if view and view.quorum_loss:
-        vote = _vote(case, view.quorum_loss)
+        vote = _qdevice_steps(case, view.quorum_loss)
         steps += vote
         if vote:
             text += f", and {vote[0].text}"
@@ -122,18 +134,18 @@ def cut_off(case: Case) -> Fate | None:
         advice.append("add a quorum device, so that the node that still has a network wins")
     noticed = split.token.time if split.token else split.time
     start = split.onset
-    if suspect := suspects.of_cut(
+    if suspect := suspects.find_network_suspect(
         index, [node, *peers] if is_fence_race else [node], start, noticed
     ):
         text += f"; it probably began when {suspect.text}"
         steps += suspect.steps
         start, blamed = min(start, suspect.steps[0].time), suspect.node if is_fence_race else ""
         unknown = ["whether this was the cause: only the timing links it to the loss"]
-        advice = list(some(suspect.advice)) or advice
+        advice = list(tuple_if_set(suspect.advice)) or advice
     else:
         if split.token:
             steps.append(Step(start, node, "onset", "was cut off at about this time", ()))
-        load = suspects.strain(index, node, split.onset, noticed)
+        load = suspects.overload_steps(index, node, split.onset, noticed)
         steps += load
         text += ", after packet loss" if any(step.kind == "retransmits" for step in load) else ""
     wanted = (
@@ -141,7 +153,9 @@ def cut_off(case: Case) -> Fate | None:
         if without_logs == peers and not suspect
         else ()
     )
-    cause = Fate(Trigger.CUT_OFF, text, start, tuple(steps), tuple(unknown), tuple(advice), wanted)
+    cause = AbsenceCause(
+        Trigger.CUT_OFF, text, start, tuple(steps), tuple(unknown), tuple(advice), wanted
+    )
     is_undecided = without_logs == peers and not (
         suspect or case.restart or case.absence.first("watchdog-reset")
     )
@@ -150,19 +164,21 @@ def cut_off(case: Case) -> Fate | None:
     return cause._replace(blamed=blamed, suspect=suspect)
 
 
-def _vote(case: Case, quorum_loss: Seen) -> list[Step]:
+def _qdevice_steps(case: AbsenceCase, quorum_loss: NodeEvent) -> list[Step]:
     """Returns a step on the quorum device's part in a loss of quorum, or an empty list if it had none."""
-    if lost := device_lost(case.events, quorum_loss):
+    if lost := find_qdevice_loss(case.events, quorum_loss):
         return [lost.step("could not reach the quorum device", decisive=True)]
     kinds, time = ("qdevice-lost", "qdevice-asked"), quorum_loss.time
-    events = case.events.find(*kinds, on=case.node, since=case.onset - 60, until=time + TOGETHER)
+    events = case.events.find(
+        *kinds, on=case.node, since=case.onset - 60, until=time + SAME_CHANGE_WINDOW
+    )
     return [quorum_loss.step("did not get the vote of the quorum device")] if events else []
 
 
-def watchdog(case: Case) -> Fate | None:
+def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by a reset through sbd or the watchdog that no loss of membership preceded."""
     node, index = case.node, case.events
-    since = min(case.onset, case.log_end) - suspects.STRAIN
+    since = min(case.onset, case.log_end) - suspects.OVERLOAD_WINDOW
     if poison_pill := case.absence.first("sbd"):
         text = f"{poison_pill.get('by')} wrote a request to its SBD disk"
         wanted = (
@@ -171,46 +187,53 @@ def watchdog(case: Case) -> Fate | None:
             else (poison_pill.get("by"),)
         )
         unknown = ("why the fencing was ordered",)
-        return Fate(
+        return AbsenceCause(
             Trigger.UNKNOWN, text, poison_pill.time, (), unknown, (), wanted, conjunction="after"
         )
     signs = index.find(
         "watchdog-warning", "watchdog-reset", on=node, since=since, until=case.log_end
     )
-    if not signs or not (signs[-1].kind == "watchdog-reset" or _ends_with(case, signs[-1])):
+    if not signs or not (signs[-1].kind == "watchdog-reset" or _log_ends_with(case, signs[-1])):
         return None
     last = signs[-1]
     if disk := index.first("sbd-disk-lost", on=node, since=since, until=last.time):
         text = f"sbd {case.where} lost its disk and reset the node"
         steps = (disk.step("sbd could not read its disk", decisive=True),)
         advice = (f"check the path from {node} to the SBD disk, and add more disks",)
-        return Fate(Trigger.CRASHED, text, disk.time, steps, ("why the disk failed",), advice)
+        return AbsenceCause(
+            Trigger.CRASHED, text, disk.time, steps, ("why the disk failed",), advice
+        )
     probably = "" if last.kind == "watchdog-reset" else "probably "
     text = f"{case.subject} was {probably}reset by its watchdog"
-    signs_of_load = suspects.strain(index, node, last.time, last.time)
+    signs_of_load = suspects.overload_steps(index, node, last.time, last.time)
     step = signs[0].step("the watchdog was no longer updated", decisive=True)
     unknown = ("why the watchdog was no longer updated",)
     warning = [step] if signs[0].kind == "watchdog-warning" else []
     advice = (f"check the load and the storage of {node} at that time",)
-    return Fate(Trigger.CRASHED, text, step.time, (*warning, *signs_of_load), unknown, advice)
+    return AbsenceCause(
+        Trigger.CRASHED, text, step.time, (*warning, *signs_of_load), unknown, advice
+    )
 
 
-def _ends_with(case: Case, event: Seen) -> bool:
+def _log_ends_with(case: AbsenceCase, event: NodeEvent) -> bool:
     """Returns whether the node's log ends soon after `event`, and the node then restarts."""
-    return bool(case.restart) and (last_line(case) or event.time) - event.time < suspects.BEFORE
+    return (
+        bool(case.restart)
+        and (last_line_time(case) or event.time) - event.time < suspects.COMMAND_WINDOW
+    )
 
 
-def hung(case: Case) -> Fate | None:
+def explain_hang(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by a hung corosync: the node kept logging, but corosync did not notice that it
     was alone."""
     split = case.split
     if not split or not case.restart:
         return None
     origins = case.events.origins(case.node, "corosync", "ring", "pacemakerd")
-    last = last_line(case, origins & case.events.origins(case.node, "boot") or origins)
+    last = last_line_time(case, origins & case.events.origins(case.node, "boot") or origins)
     with_corosync = split.token and case.events.origins(case.node, "corosync", "ring")
     loss_due_at = split.token.time if split.token and with_corosync else split.time
-    if last is None or last < loss_due_at + ROUNDED:
+    if last is None or last < loss_due_at + ROUNDING_ERROR:
         return None
     text = f"corosync {case.where} probably stood still: the node was running, but did not respond"
     unknown = ("why corosync logged nothing; it reports a pause only when the pause is over",)
@@ -218,16 +241,19 @@ def hung(case: Case) -> Fate | None:
     step = Step(
         last, case.node, "last-line", "logged its last line, but nothing about the loss", ()
     )
-    signs = suspects.strain(case.events, case.node, split.onset, last)
-    return Fate(Trigger.STOOD_STILL, text, split.onset, (step, *signs), unknown, advice)
+    signs = suspects.overload_steps(case.events, case.node, split.onset, last)
+    return AbsenceCause(Trigger.STOOD_STILL, text, split.onset, (step, *signs), unknown, advice)
 
 
-def last_words(case: Case) -> Fate | None:
+def explain_by_last_messages(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by the last messages of the node. This applies if only its own log is available,
     and that ends before a new ring was formed."""
     if case.split or not case.restart:
         return None
-    since, until = case.onset - suspects.BEFORE, min(case.onset + ROUNDED, case.log_end)
+    since, until = (
+        case.onset - suspects.COMMAND_WINDOW,
+        min(case.onset + ROUNDING_ERROR, case.log_end),
+    )
     # Trouble before the last new ring had been resolved by then.
     rings = case.events.find("ring", on=case.node, since=since, until=min(until, case.onset))
     since = max([since, *(ring.time + 0.001 for ring in rings)])
@@ -239,13 +265,15 @@ def last_words(case: Case) -> Fate | None:
             text = f"{case.subject} {description}"
             steps, unknown = (sign.step(description, decisive=True),), ("who or what reset it",)
             wanted = tuple(sorted(case.events.peers(case.node) - case.events.logs.keys()))
-            return Fate(trigger, text, sign.time - seconds(sign), steps, unknown, (), wanted)
+            return AbsenceCause(
+                trigger, text, sign.time - stated_seconds(sign), steps, unknown, (), wanted
+            )
     return None
 
 
-def silent(case: Case) -> Fate | None:
+def explain_silence(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence as a sudden stop: the node's log ends without any reason."""
-    node, last, restart = case.node, last_line(case), case.restart
+    node, last, restart = case.node, last_line_time(case), case.restart
     if not restart and not (last and case.split and case.events.covers(node, case.onset)):
         return None
     if case.missing_logs or (not restart and last and last > case.noticed_at):
@@ -254,7 +282,7 @@ def silent(case: Case) -> Fate | None:
     start = case.onset if onset_known or last is None else last
     if case.split and not onset_known and last is not None:
         start = last if case.split.time - 60 < last < case.split.time else case.onset
-    signs = suspects.strain(case.events, node, start, case.log_end)
+    signs = suspects.overload_steps(case.events, node, start, case.log_end)
     text = f"{case.subject} stopped responding, and its log ends without a reason"
     causes = "a power loss, a kernel panic, a frozen machine or corosync, and a reset from outside"
     if last is None:
@@ -278,12 +306,12 @@ def silent(case: Case) -> Fate | None:
     # If the end of its log was lost, it may have been running until it was fenced.
     down = None if case.split else min(case.noticed_at, case.log_end)
     steps = (step, *signs)
-    return Fate(
+    return AbsenceCause(
         Trigger.WENT_SILENT, text, start, steps, tuple(unknown), advice, tuple(others), down
     )
 
 
-def unexplained(case: Case) -> Fate:
+def unknown_cause(case: AbsenceCase) -> AbsenceCause:
     """Returns what can be said about an absence whose cause the logs do not show."""
     fencing, split, wanted = case.fencing, case.split, case.missing_logs
     follows_loss = fencing.decision or (
@@ -294,13 +322,13 @@ def unexplained(case: Case) -> Fate:
         requester = () if fencing.requester in ("", *case.events.logs) else (fencing.requester,)
         text, start = "a reason that these logs do not show", min(case.onset, case.absence.end)
         unknown: tuple[str, ...] = ("whether it failed first, or left because it was fenced",)
-        return Fate(
+        return AbsenceCause(
             Trigger.UNKNOWN, text, start, (), unknown, (), (*wanted, *requester), conjunction="for"
         )
     stated_reason = fencing.decision.get("cause") if fencing.decision else ""
     if stated_reason and not split and not fencing.reason_part("absent"):
         text = f'the scheduler declared {case.subject} unclean: "{stated_reason.removeprefix("because ")}"'
-        return Fate(Trigger.UNKNOWN, text, case.onset, wanted=wanted)
+        return AbsenceCause(Trigger.UNKNOWN, text, case.onset, wanted=wanted)
     text = f"{case.subject} dropped out of the cluster; these logs do not show why"
     unknown = (f"whether {case.node} crashed, stood still or was cut off",)
     observers = sorted({view.node for view in split.views}) if split else []
@@ -313,7 +341,9 @@ def unexplained(case: Case) -> Fate:
         and not fencing.ordered_at
         and (is_pair or all(view.quorum_loss for view in split.views))
     )
-    cause = Fate(Trigger.UNKNOWN, text, case.onset, (), unknown, (), wanted, conjunction="after")
+    cause = AbsenceCause(
+        Trigger.UNKNOWN, text, case.onset, (), unknown, (), wanted, conjunction="after"
+    )
     return (
         cause._replace(blamed=None)
         if is_undecided or not case.events.is_real_name(case.node)
@@ -323,52 +353,56 @@ def unexplained(case: Case) -> Fate:
 
 # Cluster software that was stopped, or that died.
 
-_CRASHES = {"4", "6", "7", "8", "11", "ILL", "ABRT", "BUS", "FPE", "SEGV"}
+_CRASH_SIGNALS = {"4", "6", "7", "8", "11", "ILL", "ABRT", "BUS", "FPE", "SEGV"}
 
 
-def stopped_or_died(case: Case) -> Fate | None:
+def explain_stop_or_death(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by an orderly stop of the node or its cluster software, or by the death of a
     daemon."""
-    first = next(iter(case.early_events(*STOPS, *DEATHS)), None)
+    first = next(iter(case.early_events(*STOP_KINDS, *DEATH_KINDS)), None)
     alive = case.absence.first("fenced-alive")
-    if first and alive and alive.time <= first.time + ROUNDED:
+    if first and alive and alive.time <= first.time + ROUNDING_ERROR:
         return None
     # Pacemaker shuts down when corosync dies, and may be the first to say so.
     sudden = [
         death
-        for death in case.early_events(*DEATHS)
-        if first and death.time <= first.time + ROUNDED
+        for death in case.early_events(*DEATH_KINDS)
+        if first and death.time <= first.time + ROUNDING_ERROR
     ]
     ending = next(iter(case.early_events("corosync-ending")), None)
     if sudden and ending and {death.kind for death in sudden} <= {"corosync-lost", "daemon-died"}:
-        if ending.time <= sudden[0].time + ROUNDED:
-            return _stopped(case, ending)
-    elif first and first.kind in STOPS and not sudden:
-        return _stopped(case, first)
+        if ending.time <= sudden[0].time + ROUNDING_ERROR:
+            return _describe_stop(case, ending)
+    elif first and first.kind in STOP_KINDS and not sudden:
+        return _describe_stop(case, first)
     if first:
-        return _died(case, _root(case.early_events(*DEATHS)), first)
+        return _describe_death(case, _root_death(case.early_events(*DEATH_KINDS)), first)
     if case.split and case.split.orderly:
         text = f"{case.subject} left the cluster in an orderly way"
         unknown = (f"who or what stopped corosync on {case.node}",)
-        return Fate(Trigger.SHUT_DOWN, text, case.split.time, (), unknown, wanted=case.missing_logs)
+        return AbsenceCause(
+            Trigger.SHUT_DOWN, text, case.split.time, (), unknown, wanted=case.missing_logs
+        )
     return None
 
 
-def _root(deaths: Sequence[Seen]) -> Seen:
+def _root_death(deaths: Sequence[NodeEvent]) -> NodeEvent:
     """Returns the death that caused the others. Pacemaker's daemons exit when they lose corosync, so those
     exits do not count."""
-    lost = min((death.time for death in deaths if death.kind == "corosync-lost"), default=NEVER)
+    lost = min((death.time for death in deaths if death.kind == "corosync-lost"), default=INF)
     independent = [
-        death for death in deaths if death.kind != "daemon-died" or death.time < lost - ROUNDED
+        death
+        for death in deaths
+        if death.kind != "daemon-died" or death.time < lost - ROUNDING_ERROR
     ]
-    return min(independent, key=lambda death: DEATHS.index(death.kind))
+    return min(independent, key=lambda death: DEATH_KINDS.index(death.kind))
 
 
-def _stopped(case: Case, first: Seen) -> Fate:
+def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
     """Describes an orderly stop, and who or what requested it. `first` is its earliest sign."""
     node, index, absence = case.node, case.events, case.absence
     host, restart = absence.first("host-stopping", "ha-shutdown"), case.restart
-    restarted_soon = restart and restart.time - absence.find(*STOPS)[-1].time < 30
+    restarted_soon = restart and restart.time - absence.find(*STOP_KINDS)[-1].time < 30
     advice = f"put {node} on standby, or use maintenance mode, before restarts and upgrades"
     if case.early_events("corosync-lost") and first.kind == "corosync-ending":
         text = f"corosync {case.where} was stopped while Pacemaker was running"
@@ -391,9 +425,9 @@ def _stopped(case: Case, first: Seen) -> Fate:
     beginning = host or absence.first("pacemaker-stopping") or first
     software = {"corosync-ending": "corosync"}.get(beginning.kind, "Pacemaker")
     steps = [beginning.step("began to shut down" if host else f"{software} began to stop", node)]
-    since, until = first.time - 2 * suspects.BEFORE, first.time + ROUNDED
+    since, until = first.time - 2 * suspects.COMMAND_WINDOW, first.time + ROUNDING_ERROR
     unknown: tuple[str, ...] = ()
-    if command := suspects.last_command(index, suspects.stops(node), since, until):
+    if command := suspects.last_command(index, suspects.stop_command_matcher(node), since, until):
         text += f", after {command.user} ran '{command.text}'"
         steps.append(command.step())
     elif key := index.first("power-key", on=node, since=since, until=until):
@@ -409,16 +443,16 @@ def _stopped(case: Case, first: Seen) -> Fate:
     wanted = case.missing_logs if unknown and beginning.node != node else ()
     if beginning.kind != "corosync-ending" and (ending := absence.first("corosync-ending")):
         steps.append(ending.step("corosync stopped"))
-    cause = Fate(Trigger.SHUT_DOWN, text, start, tuple(steps), unknown, advised, wanted)
+    cause = AbsenceCause(Trigger.SHUT_DOWN, text, start, tuple(steps), unknown, advised, wanted)
     return cause if case.early_events("corosync-lost") else cause._replace(conjunction="after")
 
 
-def _died(case: Case, death: Seen, first: Seen) -> Fate:
+def _describe_death(case: AbsenceCase, death: NodeEvent, first: NodeEvent) -> AbsenceCause:
     """Describes the death of a daemon. `death` is the most informative event about it, and `first` the
     earliest."""
     daemon, signal = death.get("daemon") or "corosync", death.get("signal")
     daemon = "pacemakerd" if daemon == "pacemaker" else daemon
-    node, since = case.node, first.time - suspects.BEFORE
+    node, since = case.node, first.time - suspects.COMMAND_WINDOW
     unknown, advice = f"why {daemon} ended", f"read what {daemon} logged last on {node}"
     if death.kind == "out-of-memory":
         how, unknown = "was killed by the kernel, which was out of memory", ""
@@ -426,7 +460,7 @@ def _died(case: Case, death: Seen, first: Seen) -> Fate:
     elif death.kind == "corosync-expelled":
         how = f"was told to exit by {case.events.node_names(death.get('id'))[0]} (corosync-cfgtool -k)"
         unknown, advice = "who requested it", ""
-    elif signal in _CRASHES:
+    elif signal in _CRASH_SIGNALS:
         how, unknown = f"crashed (signal {signal})", f"why {daemon} crashed"
         advice = f"look for a core dump on {node} (coredumpctl list), and for an update"
     elif signal:
@@ -435,20 +469,26 @@ def _died(case: Case, death: Seen, first: Seen) -> Fate:
     elif death.get("fatal"):
         how = "had a fatal error, so Pacemaker shut itself down"
         if error := case.events.first(
-            "fatal-error", on=node, since=since, until=death.time + ROUNDED
+            "fatal-error", on=node, since=since, until=death.time + ROUNDING_ERROR
         ):
             how, death, unknown = f'{how}: "{error.get("text")}"', error, ""
             advice = f"correct that, and start Pacemaker on {node} again"
     elif death.get("hung"):
         how, unknown = "hung", f"why {daemon} hung"
-    elif failed := case.events.first("exited", on=node, since=since, until=first.time + TOGETHER):
+    elif failed := case.events.first(
+        "exited", on=node, since=since, until=first.time + SAME_CHANGE_WINDOW
+    ):
         how, death = "exited with an error", failed
     else:
         how = "exited with an error" if death.get("status") else "ended unexpectedly"
     steps = [death.step(f"{daemon} {how}", decisive=True)]
     text = f"{daemon} {case.where} {how}"
-    if command := suspects.last_command(case.events, suspects.kills, since, first.time + 1, node):
+    if command := suspects.last_command(
+        case.events, suspects.is_kill_command, since, first.time + 1, node
+    ):
         text, unknown, advice = f"{text}, after {command.user} ran '{command.text}'", "", ""
         steps.append(command.step())
     start = min(first.time, *(step.time for step in steps))
-    return Fate(Trigger.DAEMON_DIED, text, start, tuple(steps), some(unknown), some(advice))
+    return AbsenceCause(
+        Trigger.DAEMON_DIED, text, start, tuple(steps), tuple_if_set(unknown), tuple_if_set(advice)
+    )

@@ -9,36 +9,43 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.command import sh
-from hadoctor.diagnosis.history.incident import ROUNDED, Seen, Step, Trigger
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, NodeEvent, Step, Trigger
 from hadoctor.diagnosis.history.nodes import suspects
 from hadoctor.diagnosis.history.nodes.absences import (
-    ATTEMPTS,
-    DECISIONS,
-    STARTS,
-    SUCCESSES,
+    FENCE_ATTEMPTS,
+    FENCE_DECISIONS,
+    FENCE_SUCCESSES,
+    START_KINDS,
     Absence,
 )
-from hadoctor.diagnosis.history.nodes.splits import FENCING, NEVER, TOGETHER, Index, Split, duration
+from hadoctor.diagnosis.history.nodes.splits import (
+    FENCING_WINDOW,
+    INF,
+    SAME_CHANGE_WINDOW,
+    EventIndex,
+    Split,
+    format_duration,
+)
 
-CONTROLLERS = ("pacemaker-controld", "crmd", "")
+CONTROLLER_CLIENTS = ("pacemaker-controld", "crmd", "")
 """The clients of the fencer that act for the scheduler."""
 
 
-class Fencing(NamedTuple):
+class FencingRecord(NamedTuple):
     """The log events about the fencing of a node during one absence. All are empty if it was not fenced."""
 
     target: str
-    decision: Seen | None
+    decision: NodeEvent | None
     """The scheduler's decision to fence the node."""
-    reason: Seen | None
+    reason: NodeEvent | None
     """The line of `decision` as an event of kind `fence-reason`, if it gives a known reason."""
-    request: Seen | None
-    announcement: Seen | None
+    request: NodeEvent | None
+    announcement: NodeEvent | None
     """The announcement of the success, which may come much later than `device_success`."""
-    device_success: Seen | None
+    device_success: NodeEvent | None
     """The fence device's own report of its success."""
-    failures: tuple[Seen, ...]
-    details: tuple[Seen, ...]
+    failures: tuple[NodeEvent, ...]
+    details: tuple[NodeEvent, ...]
     """Further events, such as a delay, a manual confirmation or the agent's error message."""
 
     @property
@@ -48,7 +55,7 @@ class Fencing(NamedTuple):
         return first.time if first else None
 
     @property
-    def success(self) -> Seen | None:
+    def success(self) -> NodeEvent | None:
         return self.device_success or self.announcement
 
     @property
@@ -56,7 +63,7 @@ class Fencing(NamedTuple):
         """Returns the program that requested the fencing, or an empty string if that was the scheduler."""
         first = self.request or self.announcement
         client = first.get("client") if first else ""
-        return "" if client in CONTROLLERS else client
+        return "" if client in CONTROLLER_CLIENTS else client
 
     @property
     def requester(self) -> str:
@@ -69,20 +76,20 @@ class Fencing(NamedTuple):
         reason is of that kind."""
         return self.reason.get(field) if self.reason else ""
 
-    def detail(self, kind: str) -> Seen | None:
+    def detail(self, kind: str) -> NodeEvent | None:
         return next((detail for detail in self.details if detail.kind == kind), None)
 
 
-def fencing(index: Index, absence: Absence) -> Fencing:
+def read_fencing(index: EventIndex, absence: Absence) -> FencingRecord:
     """Returns the events about the fencing of a node during an absence."""
-    node, since = absence.node, absence.marks[0].time - ROUNDED
-    announcement = absence.first("fenced") or absence.first(*SUCCESSES)
+    node, since = absence.node, absence.marks[0].time - ROUNDING_ERROR
+    announcement = absence.first("fenced") or absence.first(*FENCE_SUCCESSES)
     until = (
-        announcement.time + ROUNDED
+        announcement.time + ROUNDING_ERROR
         if announcement
-        else min(absence.next_absence_at, absence.end + FENCING)
+        else min(absence.next_absence_at, absence.end + FENCING_WINDOW)
     )
-    attempts = [attempt for attempt in absence.find(*ATTEMPTS) if attempt.time <= until]
+    attempts = [attempt for attempt in absence.find(*FENCE_ATTEMPTS) if attempt.time <= until]
     results = [attempt for attempt in attempts if attempt.kind == "fence-device-result"]
     device_success = next(
         (result for result in reversed(results) if result.get("status") == "0"), None
@@ -100,12 +107,12 @@ def fencing(index: Index, absence: Absence) -> Fencing:
         if event.get("target") == node
     ]
     for failure in failures[:1]:
-        messages = index.find("fence-agent", since=since, until=failure.time + ROUNDED)
+        messages = index.find("fence-agent", since=since, until=failure.time + ROUNDING_ERROR)
         details += [
             message for message in messages if message.node != node and message.get("text")
         ][-1:]
-    decision = absence.first("decided") or absence.first(*DECISIONS)
-    decided_at = decision.time if decision else NEVER
+    decision = absence.first("decided") or absence.first(*FENCE_DECISIONS)
+    decided_at = decision.time if decision else INF
     reason = next(
         (
             detail
@@ -117,7 +124,7 @@ def fencing(index: Index, absence: Absence) -> Fencing:
     request = absence.first("fence-requested")
     # With fencing levels, one device may succeed although the fencing fails.
     device_success = device_success if announcement or not absence.first("not fenced") else None
-    return Fencing(
+    return FencingRecord(
         node,
         decision,
         reason,
@@ -129,7 +136,7 @@ def fencing(index: Index, absence: Absence) -> Fencing:
     )
 
 
-def steps(record: Fencing) -> Iterator[Step]:
+def fencing_steps(record: FencingRecord) -> Iterator[Step]:
     """Yields the steps of a fencing: the decision, the request, any failures, and the result."""
     target = record.target
     if record.decision:
@@ -143,7 +150,7 @@ def steps(record: Fencing) -> Iterator[Step]:
     if record.failures:
         failure, agent_message = record.failures[0], record.detail("fence-agent")
         results = sum(failure.kind == "fence-device-result" for failure in record.failures)
-        text = f"could not fence {target}{_device(failure)}{_complaint(record)}"
+        text = f"could not fence {target}{_device_clause(failure)}{_failure_reason(record)}"
         step = failure.step(text + (f"; {results} attempts failed" if results > 1 else ""))
         yield step._replace(lines=((agent_message or failure).line,), decisive=True)
     if given_up := record.detail("fence-abandoned"):
@@ -156,34 +163,34 @@ def steps(record: Fencing) -> Iterator[Step]:
         yield record.success.step(f"considered {target} fenced by its watchdog")
     elif record.success:
         delay = record.detail("fence-delayed")
-        timing = f", after a delay of {delayed(delay)}" if delay else ""
+        timing = f", after a delay of {format_delay(delay)}" if delay else ""
         if record.failures and record.ordered_at:
-            timing = (
-                f", {duration(record.success.time - record.ordered_at)} after the first attempt"
-            )
+            timing = f", {format_duration(record.success.time - record.ordered_at)} after the first attempt"
         actor = record.device_success.node if record.device_success else record.success.get("by")
-        yield record.success.step(f"fenced {target}{_device(record.success)}{timing}", actor)
+        yield record.success.step(f"fenced {target}{_device_clause(record.success)}{timing}", actor)
 
 
-def delayed(delay: Seen) -> str:
+def format_delay(delay: NodeEvent) -> str:
     """Returns the length of a fencing delay as text."""
-    return duration(float(delay.get("seconds") or 0) + float(delay.get("ms") or 0) / 1000)
+    return format_duration(float(delay.get("seconds") or 0) + float(delay.get("ms") or 0) / 1000)
 
 
-def trouble(record: Fencing) -> str:
+def failure_clause(record: FencingRecord) -> str:
     """Returns the end of the incident's sentence if the fencing failed at least once, or else an empty
     string."""
     if record.failures and record.success:
-        elapsed = duration(record.success.time - (record.ordered_at or record.failures[0].time))
+        elapsed = format_duration(
+            record.success.time - (record.ordered_at or record.failures[0].time)
+        )
         if record.detail("fence-confirmed"):
-            return f"; fencing failed{_complaint(record)} until it was confirmed by hand after {elapsed}"
-        return f"; fencing failed at first{_complaint(record)}"
+            return f"; fencing failed{_failure_reason(record)} until it was confirmed by hand after {elapsed}"
+        return f"; fencing failed at first{_failure_reason(record)}"
     if record.failures:
-        return f"; fencing failed{_complaint(record)}"
+        return f"; fencing failed{_failure_reason(record)}"
     return ""
 
 
-def advice(record: Fencing) -> Iterator[str]:
+def failure_advice(record: FencingRecord) -> Iterator[str]:
     """Yields advice for a fencing that failed."""
     if any(failure.get("missing") for failure in record.failures):
         listing = sh("stonith_admin --list {}", record.target)
@@ -195,11 +202,11 @@ def advice(record: Fencing) -> Iterator[str]:
         yield f"if recovery is still blocked, switch {record.target} off, and only then run: {confirm}"
 
 
-def _device(event: Seen) -> str:
+def _device_clause(event: NodeEvent) -> str:
     return f" with '{event.get('device')}'" if event.get("device") else ""
 
 
-def _complaint(record: Fencing) -> str:
+def _failure_reason(record: FencingRecord) -> str:
     """Returns the reason for a failed fencing in parentheses, or an empty string if none was logged."""
     if agent_message := record.detail("fence-agent"):
         return f' ("{agent_message.get("text")}")'
@@ -213,7 +220,7 @@ def _complaint(record: Fencing) -> str:
 # The input and the result of the functions that explain an absence.
 
 
-class Fate(NamedTuple):
+class AbsenceCause(NamedTuple):
     """The cause of an absence. `unknown`, `advice` and `wanted` have the same meaning as in `Incident`."""
 
     trigger: Trigger
@@ -232,15 +239,15 @@ class Fate(NamedTuple):
     """The word that joins `text` to "node1 was fenced"."""
     reason: str = ""
     """The scheduler's probable reason for the fencing, if the log of the DC is missing."""
-    suspect: suspects.Suspect | None = None
+    suspect: suspects.NetworkSuspect | None = None
 
 
-class Case(NamedTuple):
+class AbsenceCase(NamedTuple):
     """An absence that is to be explained, with its fencing and all log events."""
 
-    events: Index
+    events: EventIndex
     absence: Absence
-    fencing: Fencing
+    fencing: FencingRecord
     subject: str
     """How a clause refers to the node: by name, or as "it" if the sentence has already named it."""
 
@@ -261,7 +268,7 @@ class Case(NamedTuple):
     def noticed_at(self) -> float:
         """Returns when the cluster noticed the loss. Whatever the node logs later is an effect, not the
         cause."""
-        return self.split.time + ROUNDED if self.split else self.absence.end
+        return self.split.time + ROUNDING_ERROR if self.split else self.absence.end
 
     @property
     def onset(self) -> float:
@@ -269,26 +276,26 @@ class Case(NamedTuple):
         first = self.absence.marks[0]
         if self.split:
             return self.split.onset
-        if first.kind in STARTS:
+        if first.kind in START_KINDS:
             resumed = self.events.boot_start(self.node, first.time)
             return self.events.last_line_before(self.node, resumed, None) or first.time
         return first.time
 
     @property
-    def restart(self) -> Seen | None:
+    def restart(self) -> NodeEvent | None:
         """Returns the first start of the host or its cluster software after the onset, if there is one."""
         until = min(
             self.absence.next_absence_at,
-            self.absence.end + TOGETHER if self.absence.rejoin else NEVER,
+            self.absence.end + SAME_CHANGE_WINDOW if self.absence.rejoin else INF,
         )
         since = min(self.onset, self.absence.marks[0].time)
-        return self.events.first(*STARTS, on=self.node, since=since, until=until)
+        return self.events.first(*START_KINDS, on=self.node, since=since, until=until)
 
     @property
     def log_end(self) -> float:
         """Returns the end of the relevant part of the node's log: its restart, or else the end of the
         absence."""
-        return self.restart.time if self.restart else self.absence.end + ROUNDED
+        return self.restart.time if self.restart else self.absence.end + ROUNDING_ERROR
 
     @property
     def is_self_fenced(self) -> bool:
@@ -298,7 +305,7 @@ class Case(NamedTuple):
         signs = ("ha-lockless", "watchdog-warning")
         warned = self.events.first(*signs, on=self.node, since=self.onset, until=self.log_end)
         awaited = self.absence.first("ha-fenced") or self.fencing.detail("self-fence-awaited")
-        reset = warned and self.absence.first(*STARTS) and not self.fencing.success
+        reset = warned and self.absence.first(*START_KINDS) and not self.fencing.success
         return bool(self.absence.first("watchdog-reset") or awaited or reset)
 
     @property
@@ -307,15 +314,15 @@ class Case(NamedTuple):
         logs, node, time = self.events, self.node, self.onset
         return () if logs.covers(node, time) and logs.is_log_complete(node, time) else (node,)
 
-    def early_events(self, *kinds: str) -> list[Seen]:
+    def early_events(self, *kinds: str) -> list[NodeEvent]:
         """Returns the events of these kinds from before the cluster noticed the loss."""
         return [event for event in self.absence.find(*kinds) if event.time <= self.noticed_at]
 
 
-def last_line(case: Case, origins: set[str] | None = None) -> float | None:
+def last_line_time(case: AbsenceCase, origins: set[str] | None = None) -> float | None:
     """Returns the time of the node's last line before its restart, or of its very last line if it did not
     restart. `origins` limits the search to these logs."""
-    until = case.events.boot_start(case.node, case.restart.time) if case.restart else NEVER
+    until = case.events.boot_start(case.node, case.restart.time) if case.restart else INF
     return case.events.last_line_before(case.node, until, origins)
 
 
@@ -325,7 +332,7 @@ _STOP_TO_RESET = 60.0
 """Seconds from a failed stop to the end of the log, if the node is fenced for it."""
 
 
-def ordered(case: Case) -> Fate | None:
+def explain_ordered_fencing(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by fencing that a failed resource, the start of the cluster or an explicit
     request triggered."""
     fencing, node, split = case.fencing, case.node, case.split
@@ -333,44 +340,50 @@ def ordered(case: Case) -> Fate | None:
     if time is None:
         return None
     if resource := fencing.reason_part("resource"):
-        if not split or time < split.time - ROUNDED:
-            return Fate(Trigger.FAILURE, f"'{resource}' failed {case.where}", time)
+        if not split or time < split.time - ROUNDING_ERROR:
+            return AbsenceCause(Trigger.FAILURE, f"'{resource}' failed {case.where}", time)
     elif fencing.reason_part("unseen"):
         text = f"{case.subject} was missing when the cluster started"
         advice = (f"start all nodes together, or find out why {node} did not join",)
-        return Fate(Trigger.UNKNOWN, text, time, (), (f"why {node} was missing",), advice)
+        return AbsenceCause(Trigger.UNKNOWN, text, time, (), (f"why {node} was missing",), advice)
     elif fencing.reason_part("attribute"):
-        return _requested(case, time, "its node attribute 'terminate' was set")
+        return _describe_request(case, time, "its node attribute 'terminate' was set")
     elif fencing.client and not fencing.detail("fence-confirmed"):
         # The result of fencing a running node is announced together with its loss.
-        latest = split.onset + TOGETHER if split and fencing.request else case.noticed_at + ROUNDED
+        latest = (
+            split.onset + SAME_CHANGE_WINDOW
+            if split and fencing.request
+            else case.noticed_at + ROUNDING_ERROR
+        )
         if time <= latest and not (split and fencing.request and time >= split.time):
             where = fencing.requester and f" on {fencing.requester}"
-            return _requested(case, time, f"{fencing.client}{where} requested it")
+            return _describe_request(case, time, f"{fencing.client}{where} requested it")
     return None
 
 
-def _requested(case: Case, time: float, text: str) -> Fate:
+def _describe_request(case: AbsenceCase, time: float, text: str) -> AbsenceCause:
     """Describes an explicit request for fencing. `text` is used unless the sudo command behind it is
     found."""
     requester = case.fencing.requester if case.fencing.client else ""
-    since = min(time, case.onset) - suspects.BEFORE
-    if command := suspects.last_command(case.events, suspects.fences, since, time + 1, requester):
+    since = min(time, case.onset) - suspects.COMMAND_WINDOW
+    if command := suspects.last_command(
+        case.events, suspects.is_fence_command, since, time + 1, requester
+    ):
         text = f"{command.user} ran '{command.text}' on {command.node}"
-        return Fate(Trigger.COMMAND, text, command.time, (command.step(),))
+        return AbsenceCause(Trigger.COMMAND, text, command.time, (command.step(),))
     wanted = () if requester in ("", *case.events.logs) else (requester,)
     unknown = ("which person or program was behind the request",)
-    return Fate(Trigger.COMMAND, text, min(time, case.onset), (), unknown, (), wanted)
+    return AbsenceCause(Trigger.COMMAND, text, min(time, case.onset), (), unknown, (), wanted)
 
 
-def lost_controller(case: Case) -> Fate | None:
+def explain_controller_exit(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by the exit of Pacemaker's controller, if that is the scheduler's reason for the
     fencing. This applies if the node's own log does not say more."""
     if not case.fencing.reason_part("controller") or case.fencing.ordered_at is None:
         return None
     text = f"Pacemaker's controller {case.where} ended unexpectedly"
     wanted = () if case.node in case.events.logs else (case.node,)
-    return Fate(
+    return AbsenceCause(
         Trigger.DAEMON_DIED,
         text,
         case.fencing.ordered_at,
@@ -381,13 +394,13 @@ def lost_controller(case: Case) -> Fate | None:
     )
 
 
-def failed_stop(case: Case) -> Fate | None:
+def explain_failed_stop(case: AbsenceCase) -> AbsenceCause | None:
     """Explains an absence by a failed stop at the end of the node's log. This applies if the log of the DC
     is missing."""
     if case.fencing.decision or not case.restart:
         return None
-    end = min(last_line(case) or case.log_end, case.noticed_at)
-    failures = case.events.find("failed", since=end - _STOP_TO_RESET, until=end + ROUNDED)
+    end = min(last_line_time(case) or case.log_end, case.noticed_at)
+    failures = case.events.find("failed", since=end - _STOP_TO_RESET, until=end + ROUNDING_ERROR)
     for failure in failures:
         if failure.get("task") == "stop" and failure.get("where") == case.node:
             resource = failure.get("resource")
@@ -395,7 +408,7 @@ def failed_stop(case: Case) -> Fate | None:
             if not case.fencing.success:
                 text = f"{case.node} was probably fenced because '{resource}' could not be stopped"
             step = failure.step(f"could not stop '{resource}'", case.node, decisive=True)
-            cause = Fate(
+            cause = AbsenceCause(
                 Trigger.FAILURE, text, failure.time, (step,), conjunction="probably because"
             )
             return cause._replace(reason=f"{resource} failed there")

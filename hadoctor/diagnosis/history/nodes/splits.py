@@ -9,19 +9,26 @@ from collections import defaultdict
 from collections.abc import Container, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.diagnosis.history.clocks import by_id, unnamed
-from hadoctor.diagnosis.history.incident import ROUNDED, Seen, Typed, between, commands, merged
+from hadoctor.diagnosis.history.clocks import node_names_by_id, placeholder_name
+from hadoctor.diagnosis.history.incident import (
+    ROUNDING_ERROR,
+    NodeEvent,
+    SudoCommand,
+    events_between,
+    merge_events,
+    sudo_commands,
+)
 from hadoctor.facts.logs.events import NodeLog
 from hadoctor.phrase import listed
 
-NEVER = float("inf")
-QUIET = 900.0
+INF = float("inf")
+MAX_SILENCE = 900.0
 """The longest time in seconds for which a running node is assumed to log nothing."""
-BOOTING = 60.0
+BOOT_WINDOW = 60.0
 """The maximum seconds from the first line of a boot to the first line that is a known event."""
 
 
-class Index:
+class EventIndex:
     """Finds the log events of all nodes by kind, node and time.
 
     A stretch is a period in which a log has lines of any kind. Between two stretches the log is silent."""
@@ -30,15 +37,15 @@ class Index:
         self.logs = {log.node: log for log in logs}
         self.resources: set[str] = set()
         """The names of the resources that appear in the logs."""
-        self._names = by_id(logs)
-        self._commands = commands(logs)
+        self._names = node_names_by_id(logs)
+        self._commands = sudo_commands(logs)
         self._stretches = {
             log.node: sorted(log.covered, key=lambda stretch: stretch.last) for log in logs
         }
         self._stretch_starts = {
             log.node: sorted(stretch.first for stretch in log.covered) for log in logs
         }
-        self._merged: dict[str, list[Seen]] = {}
+        self._merged: dict[str, list[NodeEvent]] = {}
         self._by_kind: dict[str, list[NodeLog]] = defaultdict(list)
         self._origins: dict[tuple[str, str], set[str]] = defaultdict(set)
         for log in logs:
@@ -52,26 +59,26 @@ class Index:
                 self._by_kind[kind].append(log._replace(events=tuple(of_kind)))
 
     def find(
-        self, *kinds: str, on: str = "", since: float = -NEVER, until: float = NEVER
-    ) -> list[Seen]:
+        self, *kinds: str, on: str = "", since: float = -INF, until: float = INF
+    ) -> list[NodeEvent]:
         """Returns the events of these kinds in order of time. `on` limits them to the logs of one node."""
-        events: list[Seen] = []
+        events: list[NodeEvent] = []
         for kind in kinds:
             if kind not in self._merged:
-                self._merged[kind] = merged(self._by_kind[kind], {kind})
+                self._merged[kind] = merge_events(self._by_kind[kind], {kind})
             events += (
                 event
-                for event in between(self._merged[kind], since, until)
+                for event in events_between(self._merged[kind], since, until)
                 if on in ("", event.node)
             )
         return sorted(events, key=lambda event: event.time)
 
     def first(
-        self, *kinds: str, on: str = "", since: float = -NEVER, until: float = NEVER
-    ) -> Seen | None:
+        self, *kinds: str, on: str = "", since: float = -INF, until: float = INF
+    ) -> NodeEvent | None:
         return next(iter(self.find(*kinds, on=on, since=since, until=until)), None)
 
-    def commands(self, since: float, until: float) -> list[Typed]:
+    def commands(self, since: float, until: float) -> list[SudoCommand]:
         """Returns the sudo commands in this period."""
         begin, end = (
             bisect_left(self._commands, limit, key=lambda command: command.time)
@@ -81,7 +88,7 @@ class Index:
 
     def node_names(self, ids: str) -> list[str]:
         """Returns the node names for a space-separated list of node IDs."""
-        return [self._names.get(number) or unnamed(number) for number in ids.split()]
+        return [self._names.get(number) or placeholder_name(number) for number in ids.split()]
 
     def origins(self, node: str, *kinds: str) -> set[str]:
         """Returns the names of the logs of a node that have events of these kinds."""
@@ -103,7 +110,7 @@ class Index:
     def boot_start(self, node: str, time: float) -> float:
         """Returns when the node's log resumed for a boot or daemon start that was logged at `time`."""
         starts = self._stretch_starts.get(node, [])
-        near = starts[bisect_left(starts, time - BOOTING) : bisect_right(starts, time)]
+        near = starts[bisect_left(starts, time - BOOT_WINDOW) : bisect_right(starts, time)]
         return near[-1] if near else time
 
     def covers(self, node: str, time: float) -> bool:
@@ -114,18 +121,18 @@ class Index:
         )[:1]
         times += [stretch.last for stretch in self._stretches.get(node, [])[-1:]]
         # The log of a quiet node may begin with the boot that follows, or end long before.
-        return bool(times) and min(times) - QUIET <= time <= max(times) + QUIET
+        return bool(times) and min(times) - MAX_SILENCE <= time <= max(times) + MAX_SILENCE
 
     def is_log_complete(self, node: str, time: float) -> bool:
         """Returns whether silence in a node's log is meaningful: the log is not a selection of lines, and
         it goes back to `time` or as far as the other logs."""
         node_starts = self._stretch_starts.get(node)
         others = [starts[0] for starts in self._stretch_starts.values() if starts]
-        return bool(node_starts and (node_starts[0] <= time or min(others) > time - QUIET))
+        return bool(node_starts and (node_starts[0] <= time or min(others) > time - MAX_SILENCE))
 
     def is_real_name(self, name: str) -> bool:
         """Returns whether `name` is the name of a node, and not a placeholder for an ID."""
-        return not name.startswith(unnamed(""))
+        return not name.startswith(placeholder_name(""))
 
     def peers(self, node: str) -> set[str]:
         return set(self._names.values()) - {node}
@@ -133,28 +140,28 @@ class Index:
 
 # Finding the splits. Each side of a split logs that the other side left, but only one side is the cluster.
 
-TOGETHER = 5.0
+SAME_CHANGE_WINDOW = 5.0
 """Seconds within which the nodes log the same change of the membership."""
-VOTE_AWAITED = 35.0
+QDEVICE_WAIT = 35.0
 """Seconds for which corosync waits for a quorum device before it announces a new ring."""
-RECONNECT = 12.0
+QDEVICE_RETRY_INTERVAL = 12.0
 """Seconds between two messages that the quorum device is unreachable. Its return is not logged."""
-DETECTION = 300.0
+MAX_DETECTION_TIME = 300.0
 """The maximum seconds from a lost token to the new ring."""
-USUAL_DETECTION = 10.0
+DEFAULT_DETECTION_TIME = 10.0
 """Seconds from a failure to the new ring, with the default timeouts."""
-CONSENSUS = 1.2
+CONSENSUS_FACTOR = 1.2
 """The default of corosync's `consensus`, as a multiple of the token timeout."""
-FENCING = 600.0
+FENCING_WINDOW = 600.0
 """Seconds after a loss within which its fencing is expected."""
 
 
-class View(NamedTuple):
+class SplitView(NamedTuple):
     """What one node logged about a split: the peers that it lost, and whether it lost quorum."""
 
-    event: Seen
+    event: NodeEvent
     lost: frozenset[str]
-    quorum_loss: Seen | None = None
+    quorum_loss: NodeEvent | None = None
     """The message that the node lost quorum, if it did."""
 
     @property
@@ -165,10 +172,10 @@ class View(NamedTuple):
 class Split(NamedTuple):
     """One change of the membership in which nodes were lost, as logged by each node."""
 
-    views: tuple[View, ...]
+    views: tuple[SplitView, ...]
     onset: float
     """When the token stopped circulating. It is an estimate if `token` is None."""
-    token: Seen | None
+    token: NodeEvent | None
     """The message about the lost or late token, if there is one."""
     orderly: bool
     """Whether corosync on the lost nodes announced that it was leaving."""
@@ -181,24 +188,26 @@ class Split(NamedTuple):
     def lost(self) -> set[str]:
         return {node for view in self.views for node in view.lost}
 
-    def view(self, node: str) -> View | None:
+    def view(self, node: str) -> SplitView | None:
         """Returns what `node` logged about this split, if anything."""
         return next((view for view in self.views if view.node == node), None)
 
 
-def splits(index: Index) -> list[Split]:
+def find_splits(index: EventIndex) -> list[Split]:
     """Returns all splits in the logs, in order of time."""
-    groups: list[list[View]] = []
-    for view in sorted(_views(index), key=lambda view: view.event.time):
-        group = next((group for group in groups[:-4:-1] if _same_split(index, group, view)), None)
+    groups: list[list[SplitView]] = []
+    for view in sorted(_find_views(index), key=lambda view: view.event.time):
+        group = next(
+            (group for group in groups[:-4:-1] if _is_same_split(index, group, view)), None
+        )
         if group:
             group.append(view)
         else:
             groups.append([view])
-    return [_split(index, group) for group in groups]
+    return [_build_split(index, group) for group in groups]
 
 
-def victims(index: Index, split: Split, expected: set[str]) -> set[str]:
+def dropped_nodes(index: EventIndex, split: Split, expected: set[str]) -> set[str]:
     """Returns the nodes that dropped out of the cluster in a split. `expected` names the nodes that were
     being stopped or fenced."""
     if split.orderly:
@@ -209,12 +218,12 @@ def victims(index: Index, split: Split, expected: set[str]) -> set[str]:
         if view.node not in expected
     ]
     remainder = split._replace(views=tuple(view for view in views if view.lost))
-    return expected | (_unexpected(index, remainder) if remainder.views else set())
+    return expected | (_unexpectedly_dropped(index, remainder) if remainder.views else set())
 
 
-def returns(index: Index) -> dict[str, list[Seen]]:
+def rejoin_events(index: EventIndex) -> dict[str, list[NodeEvent]]:
     """Returns for each node the events that show it in contact with other nodes."""
-    by_node: dict[str, list[Seen]] = {}
+    by_node: dict[str, list[NodeEvent]] = {}
     for event in index.find("ring", "joined", "ha-node-online", "quorum"):
         peers = {*index.node_names(event.get("joined")), event.get("peer")} - {event.node, ""}
         if peers or event.kind == "quorum":
@@ -224,89 +233,97 @@ def returns(index: Index) -> dict[str, list[Seen]]:
     return by_node
 
 
-def _views(index: Index) -> Iterator[View]:
+def _find_views(index: EventIndex) -> Iterator[SplitView]:
     """Yields each loss of peers that a node logged. The messages of corosync and Pacemaker about one loss
     are merged."""
     for node in index.logs:
-        views: list[View] = []
+        views: list[SplitView] = []
         for event in index.find("ring", "lost", on=node):
             lost = frozenset({*index.node_names(event.get("left")), event.get("peer")} - {node, ""})
             # A remote or guest node comes and goes with its resource.
             lost -= index.resources if event.kind == "lost" else set()
-            gap = event.time - views[-1].event.time if views else NEVER
-            if event.kind == "lost" and gap < VOTE_AWAITED and lost <= views[-1].lost:
-                since = views[-1].event.time + ROUNDED
-                joined = index.find("joined", on=node, since=since, until=event.time - ROUNDED)
+            gap = event.time - views[-1].event.time if views else INF
+            if event.kind == "lost" and gap < QDEVICE_WAIT and lost <= views[-1].lost:
+                since = views[-1].event.time + ROUNDING_ERROR
+                joined = index.find(
+                    "joined", on=node, since=since, until=event.time - ROUNDING_ERROR
+                )
                 if not any(join.get("peer") in lost for join in joined):
                     continue
-            if lost and gap <= 2 * ROUNDED and "lost" in (event.kind, views[-1].event.kind):
+            if lost and gap <= 2 * ROUNDING_ERROR and "lost" in (event.kind, views[-1].event.kind):
                 all_lost = views[-1].lost | lost
                 main_event = event if event.kind == "ring" else views[-1].event
-                views[-1] = View(main_event, frozenset(filter(index.is_real_name, all_lost)))
+                views[-1] = SplitView(main_event, frozenset(filter(index.is_real_name, all_lost)))
             elif lost:
-                views.append(View(event, lost))
+                views.append(SplitView(event, lost))
         uses_qdevice = index.origins(node, "qdevice-asked", "qdevice-lost")
         for view, following in zip(
-            views, [*(view.event.time for view in views[1:]), NEVER], strict=False
+            views, [*(view.event.time for view in views[1:]), INF], strict=False
         ):
             time = view.event.time
-            until = min(following - 0.1, time + (VOTE_AWAITED if uses_qdevice else TOGETHER))
+            until = min(
+                following - 0.1, time + (QDEVICE_WAIT if uses_qdevice else SAME_CHANGE_WINDOW)
+            )
             quorum_loss = index.first("minority", "no quorum", on=node, since=time - 1, until=until)
             yield view._replace(quorum_loss=quorum_loss)
 
 
-def _same_split(index: Index, group: Sequence[View], view: View) -> bool:
+def _is_same_split(index: EventIndex, group: Sequence[SplitView], view: SplitView) -> bool:
     """Returns whether `view` describes the same split as the views in `group`."""
     since, until = group[0].event.time, view.event.time
-    if until - since <= TOGETHER:
+    if until - since <= SAME_CHANGE_WINDOW:
         return True
     # The other side may notice much later, for instance after a pause.
     return (
-        until - since < FENCING
+        until - since < FENCING_WINDOW
         and any(view.node in other.lost and other.node in view.lost for other in group)
         and not any(
             view.node in (event.get("peer"), *index.node_names(event.get("joined")))
             or event.node == view.node
-            for event in index.find("ring", "joined", since=since + ROUNDED, until=until - TOGETHER)
+            for event in index.find(
+                "ring", "joined", since=since + ROUNDING_ERROR, until=until - SAME_CHANGE_WINDOW
+            )
             if event.get("joined") or event.get("peer")
         )
     )
 
 
-def _split(index: Index, views: Sequence[View]) -> Split:
+def _build_split(index: EventIndex, views: Sequence[SplitView]) -> Split:
     """Returns the split that `views` describe, with its onset and whether it was orderly."""
     time, tokens = views[0].event.time, []
     for view in views:
         recent = index.find(
-            "token", "token-late", "ring", on=view.node, since=time - DETECTION, until=time
+            "token", "token-late", "ring", on=view.node, since=time - MAX_DETECTION_TIME, until=time
         )
-        recent = [event for event in recent if event.kind != "ring" or event.time < time - ROUNDED]
+        recent = [
+            event for event in recent if event.kind != "ring" or event.time < time - ROUNDING_ERROR
+        ]
         # The warning about a late token and the timeout after it belong together, so only the last message
         # counts.
         tokens += [event for event in recent[-1:] if event.kind != "ring"]
     token = min(tokens, key=lambda event: (event.kind != "token", -event.time), default=None)
     if token:
-        waited = float(token.get("ms") or 0) / 1000 or (time - token.time) / CONSENSUS
+        waited = float(token.get("ms") or 0) / 1000 or (time - token.time) / CONSENSUS_FACTOR
         onset = token.time - waited
     else:
-        onset = time - USUAL_DETECTION
-    near = index.find("ring", "left", since=time - ROUNDED, until=time + TOGETHER)
+        onset = time - DEFAULT_DETECTION_TIME
+    near = index.find("ring", "left", since=time - ROUNDING_ERROR, until=time + SAME_CHANGE_WINDOW)
     orderly = (
         {event.kind for event in near} == {"ring"}
         and not (token and token.kind == "token")
         and len(views[0].lost) == 1
         and not views[0].event.get("joined")
-        and not index.find("link", since=onset, until=time - ROUNDED)
+        and not index.find("link", since=onset, until=time - ROUNDING_ERROR)
         and not any(view.node in other.lost for view in views for other in views)
-        and not index.find("decided", "fenced", since=time, until=time + FENCING)
+        and not index.find("decided", "fenced", since=time, until=time + FENCING_WINDOW)
     )
     return Split(tuple(views), onset, token, orderly)
 
 
-def _unexpected(index: Index, split: Split) -> set[str]:
+def _unexpectedly_dropped(index: EventIndex, split: Split) -> set[str]:
     """Returns the nodes that dropped out in a split that no stop or fencing announced."""
     observers = {view.node for view in split.views}
-    paused = {node for node in observers if pause(index, node, split)}
+    paused = {node for node in observers if find_pause(index, node, split)}
     if paused and (observers - paused or not split.lost & index.logs.keys()):
         return paused | {
             node for view in split.views if view.node not in paused for node in view.lost
@@ -323,73 +340,80 @@ def _unexpected(index: Index, split: Split) -> set[str]:
         return mutual | failed or (observers if observers_isolated else split.lost)
     if not mutual:
         # With two nodes, the loser of the race for fencing keeps quorum to the end.
-        losers = {node for node in observers if _lost_race(index, node, split)}
+        losers = {node for node in observers if _lost_fence_race(index, node, split)}
         return losers or {node for view in quorate for node in view.lost}
     fewest = min(len(view.lost) for view in quorate)
     dropped = {node for view in quorate if len(view.lost) == fewest for node in view.lost}
     if dropped < mutual or not dropped >= {view.node for view in quorate}:
         return dropped
     return (
-        dropped & _fenced(index, split)
+        dropped & _first_fenced(index, split)
         or {node for node in dropped if was_reset(index, node, split)}
         or dropped
     )
 
 
-def pause(index: Index, node: str, split: Split) -> Seen | None:
+def find_pause(index: EventIndex, node: str, split: Split) -> NodeEvent | None:
     """Returns the message about the longest pause of corosync on `node` that can explain the split."""
     pauses = [
         event
-        for event in index.find("paused", on=node, since=split.onset, until=split.time + FENCING)
-        if event.time - seconds(event) <= min(split.time, split.onset + TOGETHER + USUAL_DETECTION)
+        for event in index.find(
+            "paused", on=node, since=split.onset, until=split.time + FENCING_WINDOW
+        )
+        if event.time - stated_seconds(event)
+        <= min(split.time, split.onset + SAME_CHANGE_WINDOW + DEFAULT_DETECTION_TIME)
         # A short pause cannot explain the loss, unless it is all that the log has.
-        and (not split.token or seconds(event) >= 0.7 * (split.token.time - split.onset))
+        and (not split.token or stated_seconds(event) >= 0.7 * (split.token.time - split.onset))
     ]
-    return max(pauses, key=seconds, default=None)
+    return max(pauses, key=stated_seconds, default=None)
 
 
-def device_lost(index: Index, quorum_loss: Seen) -> Seen | None:
+def find_qdevice_loss(index: EventIndex, quorum_loss: NodeEvent) -> NodeEvent | None:
     """Returns the message that the quorum device was unreachable when a node lost quorum, if there is
     one."""
-    since, until = quorum_loss.time - RECONNECT, quorum_loss.time + TOGETHER
+    since, until = quorum_loss.time - QDEVICE_RETRY_INTERVAL, quorum_loss.time + SAME_CHANGE_WINDOW
     return index.first("qdevice-lost", on=quorum_loss.node, since=since, until=until)
 
 
-def seconds(event: Seen) -> float:
+def stated_seconds(event: NodeEvent) -> float:
     """Returns the duration that an event states, in seconds, or 0."""
     return float(event.get("ms") or 0) / 1000
 
 
-def was_reset(index: Index, node: str, split: Split) -> bool:
+def was_reset(index: EventIndex, node: str, split: Split) -> bool:
     """Returns whether the node's log shows a reset before anything that would have ended the split."""
     reset_kinds = ("watchdog-reset", "watchdog-warning", "sbd", "boot", "corosync", "pacemakerd")
     other_kinds = ("joined", "quorum", "pacemaker-stopping", "corosync-ending", "host-stopping")
     first = index.first(
-        *reset_kinds, *other_kinds, on=node, since=split.time + 0.1, until=split.time + FENCING
+        *reset_kinds,
+        *other_kinds,
+        on=node,
+        since=split.time + 0.1,
+        until=split.time + FENCING_WINDOW,
     )
     return bool(first and first.kind in reset_kinds)
 
 
-def _fenced(index: Index, split: Split) -> set[str]:
+def _first_fenced(index: EventIndex, split: Split) -> set[str]:
     """Returns the node that was fenced first after a split, and any that were fenced at about the same
     time."""
     successes = index.find(
-        "fenced", "fence-announced", since=split.time, until=split.time + FENCING
+        "fenced", "fence-announced", since=split.time, until=split.time + FENCING_WINDOW
     )
     return {
         success.get("target")
         for success in successes
-        if success.time <= successes[0].time + TOGETHER
+        if success.time <= successes[0].time + SAME_CHANGE_WINDOW
     }
 
 
-def _lost_race(index: Index, node: str, split: Split) -> bool:
+def _lost_fence_race(index: EventIndex, node: str, split: Split) -> bool:
     """Returns whether `node` lost a fence race, if its log is the only one: it lost its only peer and was
     then reset."""
     return (
         len(split.lost) == 1
         and not any(index.covers(peer, split.time) for peer in split.lost)
-        and not split.lost & _fenced(index, split)
+        and not split.lost & _first_fenced(index, split)
         and len(split.views) == 1
         and was_reset(index, node, split)
     )
@@ -398,18 +422,22 @@ def _lost_race(index: Index, node: str, split: Split) -> bool:
 # Helpers for the sentences about nodes.
 
 
-def duration(seconds: float) -> str:
+def format_duration(seconds: float) -> str:
     if seconds >= 180:
         return f"{seconds / 60:.0f} min"
     return f"{round(max(seconds, 0), 1 if seconds < 20 else 0):g} s"
 
 
-def named(nodes: Sequence[str]) -> str:
+def format_nodes(nodes: Sequence[str]) -> str:
     """Returns a list of nodes as text: `ash and elm`, or `the nodes with IDs 1 and 2`."""
-    ids = [node.removeprefix(unnamed("")) for node in nodes if node.startswith(unnamed(""))]
+    ids = [
+        node.removeprefix(placeholder_name(""))
+        for node in nodes
+        if node.startswith(placeholder_name(""))
+    ]
     return f"the nodes with IDs {listed(ids)}" if len(ids) == len(nodes) > 1 else listed(nodes)
 
 
-def some(text: str) -> tuple[str, ...]:
+def tuple_if_set(text: str) -> tuple[str, ...]:
     """Returns `(text,)`, or an empty tuple if the text is empty."""
     return (text,) if text else ()

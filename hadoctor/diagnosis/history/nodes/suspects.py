@@ -10,23 +10,23 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import accumulate
 from typing import NamedTuple
 
-from hadoctor.diagnosis.history.incident import Incident, Seen, Step, Trigger, Typed
-from hadoctor.diagnosis.history.nodes.absences import STARTS, UNSTEADY
+from hadoctor.diagnosis.history.incident import Incident, NodeEvent, Step, SudoCommand, Trigger
+from hadoctor.diagnosis.history.nodes.absences import FLAPPING_WINDOW, START_KINDS
 from hadoctor.diagnosis.history.nodes.splits import (
-    DETECTION,
-    NEVER,
-    TOGETHER,
-    Index,
-    duration,
-    seconds,
+    INF,
+    MAX_DETECTION_TIME,
+    SAME_CHANGE_WINDOW,
+    EventIndex,
+    format_duration,
+    stated_seconds,
 )
 from hadoctor.phrase import listed
 
-BEFORE = 15.0
+COMMAND_WINDOW = 15.0
 """The maximum seconds from a command to its effect."""
-STRAIN = 120.0
+OVERLOAD_WINDOW = 120.0
 """Seconds before a loss in which signs of overload count."""
-_FILTERS = {
+_FIREWALL_TOOLS = {
     "nft",
     "iptables",
     "ip6tables",
@@ -35,16 +35,37 @@ _FILTERS = {
     "ufw",
     "firewall-cmd",
 }
-_FILTERING = {"-A", "-I", "-P", "-f", "add", "insert", "enable", "reload", "deny", "--reload"}
-_NETWORK = {"ip", "tc", "nmcli", "netplan", "ifconfig", "networkctl"}
-_CHANGING = {"down", "del", "delete", "flush", "add", "replace", "set", "apply", "disconnect"}
-_OF_GUESTS = ("veth", "tap", "vnet", "fwbr", "fwln", "fwpr", "docker")
-_CLUSTER = ("corosync", "pacemaker", "sbd")
-_POWER = {"reboot", "shutdown", "poweroff", "halt"}
-_UPGRADES = {"apt", "apt-get", "dpkg", "dnf", "yum", "zypper", "needrestart"}
+_FIREWALL_CHANGE_WORDS = {
+    "-A",
+    "-I",
+    "-P",
+    "-f",
+    "add",
+    "insert",
+    "enable",
+    "reload",
+    "deny",
+    "--reload",
+}
+_NETWORK_TOOLS = {"ip", "tc", "nmcli", "netplan", "ifconfig", "networkctl"}
+_NETWORK_CHANGE_WORDS = {
+    "down",
+    "del",
+    "delete",
+    "flush",
+    "add",
+    "replace",
+    "set",
+    "apply",
+    "disconnect",
+}
+_GUEST_INTERFACES = ("veth", "tap", "vnet", "fwbr", "fwln", "fwpr", "docker")
+_CLUSTER_DAEMONS = ("corosync", "pacemaker", "sbd")
+_POWER_COMMANDS = {"reboot", "shutdown", "poweroff", "halt"}
+_UPGRADE_TOOLS = {"apt", "apt-get", "dpkg", "dnf", "yum", "zypper", "needrestart"}
 
 
-class Suspect(NamedTuple):
+class NetworkSuspect(NamedTuple):
     """An action or event that probably caused a network failure."""
 
     node: str
@@ -54,19 +75,25 @@ class Suspect(NamedTuple):
     advice: str = ""
 
 
-def of_cut(index: Index, nodes: Collection[str], onset: float, noticed: float) -> Suspect | None:
+def find_network_suspect(
+    index: EventIndex, nodes: Collection[str], onset: float, noticed: float
+) -> NetworkSuspect | None:
     """Returns what probably caused a network failure between `onset` and `noticed`, or None.
 
     `nodes` are the nodes whose own connection may have failed."""
-    since = onset - BEFORE
+    since = onset - COMMAND_WINDOW
     units = index.find("network-unit", since=since, until=noticed)
     unit = next((unit for unit in reversed(units) if unit.node in nodes), None)
     if unit:
-        return _unit(index, unit)
-    if command := last_command(index, lambda command: cuts(command.text), since, noticed):
-        return _ran(command, _allow(command.node) if command.tool in _FILTERS else "")
+        return _unit_suspect(index, unit)
+    if command := last_command(
+        index, lambda command: may_cut_network(command.text), since, noticed
+    ):
+        return _command_suspect(
+            command, _firewall_advice(command.node) if command.tool in _FIREWALL_TOOLS else ""
+        )
     downs = index.find("nic-down", since=onset - 5, until=noticed)
-    downs = [down for down in downs if not down.get("interface").startswith(_OF_GUESTS)]
+    downs = [down for down in downs if not down.get("interface").startswith(_GUEST_INTERFACES)]
     if down := next((down for down in downs if down.node in nodes), None):
         interface = (
             f"interface {down.get('interface')}" if down.get("interface") else "the interface"
@@ -75,29 +102,33 @@ def of_cut(index: Index, nodes: Collection[str], onset: float, noticed: float) -
         check = "the driver and firmware" if down.get("hung") else "the cable and the switch port"
         step = down.step(f"{interface} {how}", decisive=True)
         advice = f"check {check} of {interface} on {down.node}"
-        return Suspect(down.node, f"{interface} on {down.node} {how}", (step,), advice)
+        return NetworkSuspect(down.node, f"{interface} on {down.node} {how}", (step,), advice)
     # Packets of another cluster may have been rejected all along.
-    rejected = index.first("key-differs", since=onset - STRAIN, until=noticed)
+    rejected = index.first("key-differs", since=onset - OVERLOAD_WINDOW, until=noticed)
     if rejected and rejected.time >= onset - 1:
         step = rejected.step("could not authenticate packets", decisive=True)
         advice = "compare the authkey and the crypto settings of all nodes"
-        return Suspect(rejected.node, f"{rejected.node} {step.text}", (step,), advice)
+        return NetworkSuspect(rejected.node, f"{rejected.node} {step.text}", (step,), advice)
     return None
 
 
-def strain(index: Index, node: str, onset: float, until: float) -> list[Step]:
+def overload_steps(index: EventIndex, node: str, onset: float, until: float) -> list[Step]:
     """Returns the signs of overload on a node, or of a lossy network: the first one of each kind."""
     kinds = ("kernel-stalled", "task-hung", "oom-kill", "pve-task", "retransmits")
     by_kind: dict[str, Step] = {}
-    for event in index.find(*kinds, on=node, since=onset - STRAIN, until=until):
-        if text := _strain(event):
+    for event in index.find(*kinds, on=node, since=onset - OVERLOAD_WINDOW, until=until):
+        if text := _describe_overload(event):
             by_kind.setdefault(event.kind, event.step(text))
     return list(by_kind.values())
 
 
 def last_command(
-    index: Index, matches: Callable[[Typed], bool], since: float, until: float, on: str = ""
-) -> Typed | None:
+    index: EventIndex,
+    matches: Callable[[SudoCommand], bool],
+    since: float,
+    until: float,
+    on: str = "",
+) -> SudoCommand | None:
     """Returns the last sudo command in this period that `matches` accepts. `on` limits the search to one
     node."""
     commands = reversed(index.commands(since, until))
@@ -106,60 +137,62 @@ def last_command(
     )
 
 
-def stops(node: str) -> Callable[[Typed], bool]:
+def stop_command_matcher(node: str) -> Callable[[SudoCommand], bool]:
     """Returns a test for commands that stop or restart `node`, or its cluster software."""
 
-    def matches(command: Typed) -> bool:
+    def matches(command: SudoCommand) -> bool:
         words = command.text.split()
         ending = {"stop", "restart"} & set(words)
         if command.tool in ("pcs", "crm") and "cluster" in words and ending:
             named_nodes = [word for word in words[3:] if not word.startswith("-")]
             return "--all" in words or node in (named_nodes or [command.node])
         return command.node == node and bool(
-            _POWER & {command.tool, *words[1:2]}
-            or command.tool in (*_UPGRADES, "corosync-cfgtool" if "-H" in words else "")
-            or (ending and any(word.startswith(_CLUSTER) for word in words))
+            _POWER_COMMANDS & {command.tool, *words[1:2]}
+            or command.tool in (*_UPGRADE_TOOLS, "corosync-cfgtool" if "-H" in words else "")
+            or (ending and any(word.startswith(_CLUSTER_DAEMONS) for word in words))
         )
 
     return matches
 
 
-def fences(command: Typed) -> bool:
+def is_fence_command(command: SudoCommand) -> bool:
     words = set(command.text.split())
     if command.tool == "stonith_admin":
         return any(word.startswith(("-B", "-F", "--reboot", "--fence")) for word in words)
     return (command.tool in ("pcs", "crm") and "fence" in words) or "terminate" in words
 
 
-def kills(command: Typed) -> bool:
+def is_kill_command(command: SudoCommand) -> bool:
     """Returns whether a command kills a cluster daemon."""
     words = command.text.split()
-    named = any(word.startswith(_CLUSTER) for word in words)
+    named = any(word.startswith(_CLUSTER_DAEMONS) for word in words)
     return named and (command.tool in ("pkill", "killall") or "kill" in words[:2])
 
 
-def resets(command: Typed) -> bool:
+def is_reset_command(command: SudoCommand) -> bool:
     """Returns whether a command resets the host without an orderly shutdown."""
     words = set(command.text.split())
-    return "sysrq-trigger" in command.text or bool(_POWER & words and {"-f", "-ff"} & words)
+    return "sysrq-trigger" in command.text or bool(
+        _POWER_COMMANDS & words and {"-f", "-ff"} & words
+    )
 
 
-def cuts(command: str) -> bool:
+def may_cut_network(command: str) -> bool:
     """Returns whether a command line may cut a node off from the network."""
     tool, words = command.partition(" ")[0], set(command.split())
     return bool(
         tool in ("ifdown", "ifreload", "iptables-restore")
-        or (tool in _FILTERS and words & _FILTERING)
-        or (tool in _NETWORK and words & _CHANGING)
+        or (tool in _FIREWALL_TOOLS and words & _FIREWALL_CHANGE_WORDS)
+        or (tool in _NETWORK_TOOLS and words & _NETWORK_CHANGE_WORDS)
     )
 
 
-def _ran(command: Typed, advice: str) -> Suspect:
+def _command_suspect(command: SudoCommand, advice: str) -> NetworkSuspect:
     text = f"{command.user} ran '{command.text}' on {command.node}"
-    return Suspect(command.node, text, (command.step(),), advice)
+    return NetworkSuspect(command.node, text, (command.step(),), advice)
 
 
-def _unit(index: Index, event: Seen) -> Suspect:
+def _unit_suspect(index: EventIndex, event: NodeEvent) -> NetworkSuspect:
     """Returns the suspect for a start, stop or reload of a firewall or network unit."""
     name = event.get("firewall") or event.get("network")
     # Before release 250, systemd logs the description of a unit instead of its name.
@@ -169,26 +202,26 @@ def _unit(index: Index, event: Seen) -> Suspect:
     )
     unit = f"the firewall ({name})" if event.get("firewall") else name
     advice = f"use maintenance mode before changing the network of {event.node}"
-    advice = _allow(event.node) if event.get("firewall") else advice
+    advice = _firewall_advice(event.node) if event.get("firewall") else advice
     step = event.step(f"{unit} was {verb}", decisive=True)
     command = last_command(
         index, lambda candidate: name in candidate.text, event.time - 5, event.time + 1, event.node
     )
     if command:
         text = f"{command.user} {verb} {unit} on {event.node}"
-        return Suspect(event.node, text, (command.step(),), advice)
-    return Suspect(event.node, f"{unit} on {event.node} was {verb}", (step,), advice)
+        return NetworkSuspect(event.node, text, (command.step(),), advice)
+    return NetworkSuspect(event.node, f"{unit} on {event.node} was {verb}", (step,), advice)
 
 
-def _allow(node: str) -> str:
+def _firewall_advice(node: str) -> str:
     return f"allow corosync's ports (by default UDP 5405) in the firewall rules of {node}"
 
 
-def _strain(event: Seen) -> str:
+def _describe_overload(event: NodeEvent) -> str:
     """Returns a description of a sign of overload, or an empty string if the event is not one."""
     if event.kind == "pve-task":
         return "began a backup" if event.get("task") == "vzdump" else ""
-    time = duration(float(event.get("seconds") or 0))
+    time = format_duration(float(event.get("seconds") or 0))
     return {
         "kernel-stalled": f"a CPU was stuck for {time}",
         "task-hung": f"{event.get('process')} was blocked for more than {time}",
@@ -199,40 +232,46 @@ def _strain(event: Seen) -> str:
 
 # Near misses.
 
-CALM = 600.0
+NEAR_MISS_GAP = 600.0
 """Seconds without trouble that end an incident."""
-_SIGNS = ("token", "link", "link-faulty", "qdevice-lost", "minority")
+_NEAR_MISS_KINDS = ("token", "link", "link-faulty", "qdevice-lost", "minority")
 
 
-def near_misses(index: Index, losses: Sequence[Incident]) -> Iterator[Incident]:
+def near_misses(index: EventIndex, losses: Sequence[Incident]) -> Iterator[Incident]:
     """Yields the incidents in which the token, a link or the quorum device was lost, but no node. Trouble
     during one of `losses` is left out."""
-    periods = sorted((loss.start - TOGETHER, loss.end + TOGETHER) for loss in losses)
+    periods = sorted(
+        (loss.start - SAME_CHANGE_WINDOW, loss.end + SAME_CHANGE_WINDOW) for loss in losses
+    )
     ends = list(accumulate((end for _, end in periods), max))
-    groups: list[list[Seen]] = []
-    for sign in index.find(*_SIGNS):
-        at = bisect_right(periods, (sign.time, NEVER))
+    groups: list[list[NodeEvent]] = []
+    for sign in index.find(*_NEAR_MISS_KINDS):
+        at = bisect_right(periods, (sign.time, INF))
         if (at and sign.time <= ends[at - 1]) or _is_routine(index, sign):
             continue
-        if not groups or sign.time - groups[-1][-1].time > CALM:
+        if not groups or sign.time - groups[-1][-1].time > NEAR_MISS_GAP:
             groups.append([])
         groups[-1].append(sign)
-    return (_incident(index, group) for group in groups)
+    return (_near_miss_incident(index, group) for group in groups)
 
 
-def _is_routine(index: Index, sign: Seen) -> bool:
+def _is_routine(index: EventIndex, sign: NodeEvent) -> bool:
     """Returns whether a sign of trouble is normal: links go down after a node has left, and a starting node
     has to wait for the quorum device."""
     if sign.kind == "qdevice-lost" and not sign.get("connected"):
-        return bool(index.find(*STARTS, on=sign.node, since=sign.time - UNSTEADY, until=sign.time))
-    rings = index.find("ring", on=sign.node, since=sign.time - UNSTEADY / 4, until=sign.time)
+        return bool(
+            index.find(
+                *START_KINDS, on=sign.node, since=sign.time - FLAPPING_WINDOW, until=sign.time
+            )
+        )
+    rings = index.find("ring", on=sign.node, since=sign.time - FLAPPING_WINDOW / 4, until=sign.time)
     return sign.kind == "link" and any(sign.get("id") in ring.get("left").split() for ring in rings)
 
 
-def _incident(index: Index, signs: Sequence[Seen]) -> Incident:
+def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incident:
     """Returns the incident for the signs of one near miss."""
-    first = min(signs, key=lambda sign: _SIGNS.index(sign.kind))
-    start, end = first.time - seconds(first), signs[-1].time
+    first = min(signs, key=lambda sign: _NEAR_MISS_KINDS.index(sign.kind))
+    start, end = first.time - stated_seconds(first), signs[-1].time
     link_ends = {
         frozenset((sign.node, *index.node_names(sign.get("id"))))
         for sign in signs
@@ -262,20 +301,24 @@ def _incident(index: Index, signs: Sequence[Seen]) -> Incident:
         text = f"corosync's link {first.get('link')} {where} went down"
         advice = f"check the interfaces, cables and switch of link {first.get('link')}"
     steps = [first.step(text, decisive=True)]
-    pauses = index.find("paused", since=start, until=first.time + 2 * TOGETHER)
-    pauses = [pause for pause in pauses if pause.time - seconds(pause) <= first.time]
-    if paused := max(pauses, key=seconds, default=None):
-        trigger, node, start = Trigger.STOOD_STILL, paused.node, paused.time - seconds(paused)
-        text = f"corosync on {node} stood still for {duration(seconds(paused))}"
+    pauses = index.find("paused", since=start, until=first.time + 2 * SAME_CHANGE_WINDOW)
+    pauses = [pause for pause in pauses if pause.time - stated_seconds(pause) <= first.time]
+    if paused := max(pauses, key=stated_seconds, default=None):
+        trigger, node, start = (
+            Trigger.STOOD_STILL,
+            paused.node,
+            paused.time - stated_seconds(paused),
+        )
+        text = f"corosync on {node} stood still for {format_duration(stated_seconds(paused))}"
         step = paused.step("corosync froze", decisive=True)
         steps.append(step._replace(time=start))
         advice, unknown = f"check the hypervisor and the memory of {node}", "why it stood still"
-    elif suspect := of_cut(index, list(index.logs), start, first.time + 1):
+    elif suspect := find_network_suspect(index, list(index.logs), start, first.time + 1):
         trigger, node = Trigger.CUT_OFF, suspect.node
         text, advice = f"{text}; it probably began when {suspect.text}", suspect.advice or advice
         unknown = "whether this was the cause: only the timing links it to the loss"
         steps += suspect.steps
-    ups = index.find("link-up", on=first.node, since=end, until=end + CALM)
+    ups = index.find("link-up", on=first.node, since=end, until=end + NEAR_MISS_GAP)
     if up := next((event for event in ups if event.get("link") == first.get("link")), None):
         steps.append(up.step(f"link {up.get('link')} was up again"))
     times = sum(
@@ -283,7 +326,7 @@ def _incident(index: Index, signs: Sequence[Seen]) -> Incident:
     )
     text += f" ({times} times)" if times > 1 and first.kind != "qdevice-lost" else ""
     outcome = "no node was lost"
-    silent = not index.find("ring", since=first.time, until=end + DETECTION)
+    silent = not index.find("ring", since=first.time, until=end + MAX_DETECTION_TIME)
     # Saved facts and pasted text have only some of the lines, so their silence proves nothing.
     if silent and (first.kind == "token" or not index.logs[first.node].covered):
         outcome = "the logs do not show what followed"

@@ -14,49 +14,65 @@ from itertools import pairwise
 
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.history.incident import Incident, Outage, Trigger
-from hadoctor.diagnosis.history.nodes import Loss
+from hadoctor.diagnosis.history.nodes import NodeLoss
 from hadoctor.diagnosis.history.resources import steps
-from hadoctor.diagnosis.history.resources.chains import Chain
-from hadoctor.diagnosis.history.resources.changes import SLOW, Change, Changes, Sort, constrained
-from hadoctor.diagnosis.history.resources.evidence import Services, Witnesses, may_have_hung
-from hadoctor.diagnosis.history.resources.operations import NOT_RUNNING, TIMED_OUT, Operation
-from hadoctor.diagnosis.history.resources.steps import steps_of_chain, threshold
-from hadoctor.facts.logs.catalogue import explained
+from hadoctor.diagnosis.history.resources.chains import CausalChain
+from hadoctor.diagnosis.history.resources.changes import (
+    LONG_DELAY,
+    ChangeIndex,
+    LoggedChange,
+    LoggedChangeKind,
+    moved_resource,
+)
+from hadoctor.diagnosis.history.resources.evidence import (
+    FailureEvidence,
+    ServiceTimeline,
+    may_have_hung,
+)
+from hadoctor.diagnosis.history.resources.operations import NOT_RUNNING, TIMED_OUT, LoggedOperation
+from hadoctor.diagnosis.history.resources.steps import find_threshold_ban, steps_of_chain
+from hadoctor.facts.logs.catalogue import explain_message
 from hadoctor.facts.logs.events import quotable
 from hadoctor.phrase import listed, quoted
 
-_PERSONAL = (Sort.CONFIGURATION, Sort.COMMAND, Sort.CLEANUP)
-_NO_EFFECT = "resources were to be stopped"
+_MANUAL_CHANGES = (
+    LoggedChangeKind.CONFIGURATION,
+    LoggedChangeKind.COMMAND,
+    LoggedChangeKind.CLEANUP,
+)
+_DEFAULT_EFFECT = "resources were to be stopped"
 
 
 @dataclass
-class Teller:
+class IncidentFormatter:
     """Turns a causal chain into an incident."""
 
-    services: Services
-    failure_evidence: Witnesses
+    services: ServiceTimeline
+    failure_evidence: FailureEvidence
     adviser: Adviser
     groups: dict[str, str]
     """The group or clone of each resource, where the logs name it."""
     nodes_with_logs: frozenset[str]
 
-    def to_incident(self, chain: Chain) -> Incident | None:
+    def to_incident(self, chain: CausalChain) -> Incident | None:
         """Returns the incident for a chain, or None if nothing failed and its plans had no effect."""
-        root, effect = chain.root, steps.effect(chain, self.services)
+        root, effect = chain.root, steps.describe_effect(chain, self.services)
         if not (chain.losses or chain.failures or effect):
             return None
         timeline = steps_of_chain(chain, self.services, self.failure_evidence)
-        if isinstance(root, Loss):
+        if isinstance(root, NodeLoss):
             moved = f"; {effect}" if effect and (chain.changes or not root.incident.fenced) else ""
-            incident = root.incident._replace(cause=root.incident.cause + _setback(chain) + moved)
-        elif isinstance(root, Operation):
+            incident = root.incident._replace(
+                cause=root.incident.cause + _later_failure_clause(chain) + moved
+            )
+        elif isinstance(root, LoggedOperation):
             incident = self._incident_of_failure(root, chain, effect)
         elif root:
-            incident = _of_change(root, chain, effect)
+            incident = _incident_of_change(root, chain, effect)
         else:
-            incident = _unexplained(chain, effect)
-        if not isinstance(root, Loss | Operation):
-            incident = _gone_wrong(incident, chain)
+            incident = _unexplained_incident(chain, effect)
+        if not isinstance(root, NodeLoss | LoggedOperation):
+            incident = _with_later_failures(incident, chain)
         outages, unknown_outages = self.services.outages(chain)
         losses = [loss.incident for loss in chain.losses]
         unknown = [*incident.unknown, *self.adviser.open_questions(chain)]
@@ -76,7 +92,7 @@ class Teller:
             unknown=tuple(dict.fromkeys(unknown)),
             advice=tuple(
                 dict.fromkeys(
-                    node_advice + advice if isinstance(root, Loss) else advice + node_advice
+                    node_advice + advice if isinstance(root, NodeLoss) else advice + node_advice
                 )
             ),
             fenced=tuple(dict.fromkeys(node for loss in losses for node in loss.fenced)),
@@ -85,7 +101,9 @@ class Teller:
             ),
         )
 
-    def _incident_of_failure(self, first: Operation, chain: Chain, effect: str) -> Incident:
+    def _incident_of_failure(
+        self, first: LoggedOperation, chain: CausalChain, effect: str
+    ) -> Incident:
         """Returns the incident, still without steps, for a chain that began with the failure `first`."""
         repeats = [
             failure
@@ -95,7 +113,7 @@ class Teller:
         times = sum(failure.node == first.node for failure in repeats)
         others = dict.fromkeys(failure.node for failure in repeats if failure.node != first.node)
         nodes = {action.source for action in chain.actions} | {loss.node for loss in chain.losses}
-        node, cause = first.node, _failure(first)
+        node, cause = first.node, _failure_with_reason(first)
         # The connection to a remote node is a resource with the name of that node.
         if first.resource in nodes:
             node, cause = (
@@ -107,8 +125,8 @@ class Teller:
         clues = [clue for clue in self.failure_evidence.host_clues(first) if clue.cause_text]
         if clues:
             cause += f", probably because {clues[0].cause_text}"
-        cause += _setback(chain)
-        banned = threshold(chain)
+        cause += _later_failure_clause(chain)
+        banned = find_threshold_ban(chain)
         if banned and not any(failure.task == "start" for failure in chain.failures):
             cause += f"; '{banned.get('resource')}' reached its migration-threshold"
             cause += f", so {effect}" if effect else ""
@@ -119,32 +137,32 @@ class Teller:
             Trigger.FAILURE, cause, node, first.end_time, first.end_time, (), wanted=wanted
         )
 
-    def _affected_resources(self, chain: Chain, outages: list[Outage]) -> Iterator[str]:
+    def _affected_resources(self, chain: CausalChain, outages: list[Outage]) -> Iterator[str]:
         """Yields the resources of an incident: the failed ones, the others that were affected, and then
         their groups and clones."""
         root = chain.root
         touched = [operation.resource for operation in (*chain.failures, *chain.operations)]
         touched += [outage.resource for outage in outages]
-        named = root.names if isinstance(root, Change) else frozenset()
+        named = root.names if isinstance(root, LoggedChange) else frozenset()
         yield from (failure.resource for failure in chain.failures)
         services = (name for name in touched if name not in self.services.devices)
         yield from sorted(services, key=lambda name: name not in named)
         yield from (self.groups[name] for name in touched if name in self.groups)
-        if isinstance(root, Change):
+        if isinstance(root, LoggedChange):
             yield from filter(None, (event.get("resource") for event in root.events))
 
 
-def _failure(operation: Operation) -> str:
-    return steps.failure(operation) + (
+def _failure_with_reason(operation: LoggedOperation) -> str:
+    return steps.describe_failure(operation) + (
         f': "{quotable(operation.reason, 120)}"' if operation.reason else ""
     )
 
 
-def _setback(chain: Chain) -> str:
+def _later_failure_clause(chain: CausalChain) -> str:
     """Returns the end of the incident's sentence if a further operation failed or a node was fenced, or
     else an empty string."""
     root = chain.root
-    task = root.task if isinstance(root, Operation) else ""
+    task = root.task if isinstance(root, LoggedOperation) else ""
     # A primary that has died cannot be demoted, which does no further harm.
     later = [
         failure for failure in chain.failures if failure.task not in ("monitor", "demote", task)
@@ -152,43 +170,45 @@ def _setback(chain: Chain) -> str:
     worst = next(
         (failure for failure in later if failure.task == "stop"), later[0] if later else None
     )
-    text = f"; then {_failure(worst)}" if worst else ""
+    text = f"; then {_failure_with_reason(worst)}" if worst else ""
     fenced = [node for loss in chain.losses if loss is not root for node in loss.incident.fenced]
-    if isinstance(root, Loss):
+    if isinstance(root, NodeLoss):
         fenced = [node for node in fenced if node not in root.incident.fenced]
     if fenced:
         return f"{text}, so {listed(dict.fromkeys(fenced))} was fenced"
     ordered = [
-        loss.node for loss in chain.losses if loss.fencing_ordered_at and not isinstance(root, Loss)
+        loss.node
+        for loss in chain.losses
+        if loss.fencing_ordered_at and not isinstance(root, NodeLoss)
     ]
     return text + (f", so the fencing of {ordered[0]} was ordered" if ordered else "")
 
 
-def _gone_wrong(incident: Incident, chain: Chain) -> Incident:
+def _with_later_failures(incident: Incident, chain: CausalChain) -> Incident:
     """Returns the incident of a change with the failures that followed. A failed stop replaces the cause,
     because it matters more than why the stop was planned."""
     stop = next((failure for failure in chain.failures if failure.task == "stop"), None)
     if not stop:
-        return incident._replace(cause=incident.cause + _setback(chain))
-    cause = _failure(stop)
+        return incident._replace(cause=incident.cause + _later_failure_clause(chain))
+    cause = _failure_with_reason(stop)
     if any(stop.node in loss.incident.fenced for loss in chain.losses):
         cause = f"{stop.node} was fenced because {cause}"
-    if isinstance(chain.root, Change):
-        cause += f"; it was being stopped{_because(chain.root)}"
+    if isinstance(chain.root, LoggedChange):
+        cause += f"; it was being stopped{_because_clause(chain.root)}"
     return incident._replace(trigger=Trigger.FAILURE, cause=cause, node=stop.node)
 
 
-def _because(change: Change) -> str:
-    return f"{'' if change.certain else ', probably'} because {steps.change(change)}"
+def _because_clause(change: LoggedChange) -> str:
+    return f"{'' if change.certain else ', probably'} because {steps.describe_change(change)}"
 
 
-def _of_change(change: Change, chain: Chain, effect: str) -> Incident:
+def _incident_of_change(change: LoggedChange, chain: CausalChain, effect: str) -> Incident:
     """Returns the incident, still without steps, for a chain that began with a change."""
-    standby = emptied(change, chain)
-    if standby and change.kind is Sort.CONFIGURATION:
+    standby = standby_node(change, chain)
+    if standby and change.kind is LoggedChangeKind.CONFIGURATION:
         change = change._replace(text=f"put {standby} on standby")
-    cause = (effect or _NO_EFFECT) + _because(change)
-    by_person = change.command or change.kind in _PERSONAL or "standby" in change.names
+    cause = (effect or _DEFAULT_EFFECT) + _because_clause(change)
+    by_person = change.command or change.kind in _MANUAL_CHANGES or "standby" in change.names
     if by_person and not chain.failures:
         cause += "; nothing failed"
     start = change.command.time if change.command else change.time
@@ -197,11 +217,11 @@ def _of_change(change: Change, chain: Chain, effect: str) -> Incident:
     return Incident(trigger, cause, node or None, start, start, ())
 
 
-def _unexplained(chain: Chain, effect: str) -> Incident:
+def _unexplained_incident(chain: CausalChain, effect: str) -> Incident:
     """Returns the incident for a chain without a known trigger. Only the scheduler's own messages can hint
     at the cause."""
     plan = chain.plans[0]
-    effect = effect or _NO_EFFECT
+    effect = effect or _DEFAULT_EFFECT
     incident = Incident(Trigger.UNKNOWN, effect, None, plan.time, plan.time, ())
     disturbed = {action.resource: action for action in plan.actions if action.disturbs}
     notes = (note for later in chain.plans for note in later.notes)
@@ -241,17 +261,19 @@ def _unexplained(chain: Chain, effect: str) -> Incident:
 
 # Advice after a failure or a change, and the questions that the logs leave open.
 
-_STICKY = "to keep resources where they are, set resource-stickiness above their location scores"
-_BY_SORT = {
-    Sort.JOIN: _STICKY,
-    Sort.EXPIRED: _STICKY,
-    Sort.CLEANUP: _STICKY,
-    Sort.TIMER: "look for rules with dates, moves with a lifetime, and failure-timeout",
-    Sort.TICKET: "read the log of booth, or find out who ran crm_ticket",
+_STICKINESS_ADVICE = (
+    "to keep resources where they are, set resource-stickiness above their location scores"
+)
+_ADVICE_BY_CHANGE_KIND = {
+    LoggedChangeKind.JOIN: _STICKINESS_ADVICE,
+    LoggedChangeKind.EXPIRED: _STICKINESS_ADVICE,
+    LoggedChangeKind.CLEANUP: _STICKINESS_ADVICE,
+    LoggedChangeKind.TIMER: "look for rules with dates, moves with a lifetime, and failure-timeout",
+    LoggedChangeKind.TICKET: "read the log of booth, or find out who ran crm_ticket",
 }
 
 
-def emptied(change: Change, chain: Chain) -> str:
+def standby_node(change: LoggedChange, chain: CausalChain) -> str:
     """Returns the node that the change put on standby, or an empty string."""
     return next(
         (action.source for action in chain.actions if action.source and change.begins_standby), ""
@@ -262,12 +284,12 @@ def emptied(change: Change, chain: Chain) -> str:
 class Adviser:
     """Says what to do after an incident, and what its logs cannot show."""
 
-    changes: Changes
-    failure_evidence: Witnesses
+    changes: ChangeIndex
+    failure_evidence: FailureEvidence
     shell: str
     """`pcs` or `crm`, if the logs show which one people use."""
 
-    def advice(self, chain: Chain) -> Iterator[str]:
+    def advice(self, chain: CausalChain) -> Iterator[str]:
         last = {
             (failure.resource, failure.node, failure.task): failure for failure in chain.failures
         }
@@ -275,13 +297,13 @@ class Adviser:
             yield from self._advice_on_failure(failure)
         yield from self._advice_on_fail_counts(chain)
         for change in (chain.root, *chain.changes):
-            if isinstance(change, Change):
+            if isinstance(change, LoggedChange):
                 yield from self._advice_on_change(change, chain)
 
-    def open_questions(self, chain: Chain) -> Iterator[str]:
+    def open_questions(self, chain: CausalChain) -> Iterator[str]:
         """Yields what the logs cannot show about the trigger of a chain."""
         root = chain.root
-        if isinstance(root, Operation):
+        if isinstance(root, LoggedOperation):
             agent_message = root.reason or self.failure_evidence.agent_error(root)
             if any(clue.cause_text for clue in self.failure_evidence.host_clues(root)):
                 yield "only the timing links the failure to what happened just before it"
@@ -293,18 +315,23 @@ class Adviser:
                 yield f"why '{root.resource}' failed: these logs have no message from its agent"
             if root.task == "monitor" and (not root.interval or may_have_hung(root)):
                 setting = "timeout" if root.interval else "interval"
-                yield f"the {setting} of the monitor; the outage assumes at most {SLOW:g} s"
-        elif isinstance(root, Change) and root.kind is Sort.COMMAND:
+                yield f"the {setting} of the monitor; the outage assumes at most {LONG_DELAY:g} s"
+        elif isinstance(root, LoggedChange) and root.kind is LoggedChangeKind.COMMAND:
             yield "what the command changed; only pacemaker.log has the changes to the CIB"
-        elif isinstance(root, Change) and root.kind is Sort.CONFIGURATION and not root.command:
+        elif (
+            isinstance(root, LoggedChange)
+            and root.kind is LoggedChangeKind.CONFIGURATION
+            and not root.command
+        ):
             remark = "; pcs and crm also appear as cibadmin" if root.tool == "cibadmin" else ""
             yield f"who made the change: no sudo line matches it{remark}"
 
-    def _advice_on_failure(self, failure: Operation) -> Iterator[str]:
+    def _advice_on_failure(self, failure: LoggedOperation) -> Iterator[str]:
         agent_message = self.failure_evidence.agent_error(failure)
         texts = filter(None, (failure.reason, agent_message and agent_message.get("text")))
         known = next(
-            filter(None, (explained(text, failure.resource, failure.node) for text in texts)), None
+            filter(None, (explain_message(text, failure.resource, failure.node) for text in texts)),
+            None,
         )
         if known and known.do:
             yield known.do
@@ -329,8 +356,8 @@ class Adviser:
                 f"read its own log and the system log of {failure.node}"
             )
 
-    def _advice_on_fail_counts(self, chain: Chain) -> Iterator[str]:
-        banned = threshold(chain)
+    def _advice_on_fail_counts(self, chain: CausalChain) -> Iterator[str]:
+        banned = find_threshold_ban(chain)
         # A node that leaves loses its fail counts.
         lost_nodes = {loss.node for loss in chain.losses}
         last = {
@@ -349,13 +376,13 @@ class Adviser:
             else:
                 yield f"then reset the fail count: {cleanup}"
 
-    def _advice_on_change(self, change: Change, chain: Chain) -> Iterator[str]:
+    def _advice_on_change(self, change: LoggedChange, chain: CausalChain) -> Iterator[str]:
         words = change.words
         moved = [after for word, after in pairwise(words) if word in ("move", "ban", "migrate")]
         if change.constraints:
             for name in change.constraints:
                 if not self.changes.was_undone(name, after=change.time):
-                    clear = self._clear_command(constrained(name))
+                    clear = self._clear_command(moved_resource(name))
                     yield f"the constraint '{name}' is still in place; to remove it: {clear}"
         elif moved:
             yield (
@@ -364,17 +391,17 @@ class Adviser:
             )
         elif any(action.due_to == "resource definition change" for action in chain.actions):
             yield "preview changes of parameters with hadoctor plan, and make them in a maintenance window"
-        elif node := emptied(change, chain):
+        elif node := standby_node(change, chain):
             yield f"if {node} is still on standby, bring it back with: {self._online_command(node)}"
         elif "standby" in change.names or {"unstandby", "online"} & set(words):
-            yield _STICKY
+            yield _STICKINESS_ADVICE
         elif "target-role" in change.names or {"disable", "stop"} & set(words):
             if not any(operation.task == "start" for operation in chain.operations):
                 yield "if it should run again, remove its target-role=Stopped"
-        elif change.kind is Sort.ATTRIBUTE:
+        elif change.kind is LoggedChangeKind.ATTRIBUTE:
             yield f"find out why {min(change.names)} changed on {change.node}: read the log of its agent"
-        elif change.kind in _BY_SORT:
-            yield _BY_SORT[change.kind]
+        elif change.kind in _ADVICE_BY_CHANGE_KIND:
+            yield _ADVICE_BY_CHANGE_KIND[change.kind]
 
     def _cleanup_command(self, resource: str, node: str) -> Command:
         if self.shell == "pcs":

@@ -11,64 +11,75 @@ from collections.abc import Callable, Container, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from hadoctor.diagnosis.history.incident import ROUNDED, Trigger
-from hadoctor.diagnosis.history.nodes import Loss
-from hadoctor.diagnosis.history.resources.changes import PROMPT, SLOW, Change, Changes, Moment, Sort
-from hadoctor.diagnosis.history.resources.operations import Action, Operation, Plan
+from hadoctor.diagnosis.history.incident import ROUNDING_ERROR, Trigger
+from hadoctor.diagnosis.history.nodes import NodeLoss
+from hadoctor.diagnosis.history.resources.changes import (
+    LONG_DELAY,
+    SHORT_DELAY,
+    ChangeIndex,
+    LoggedChange,
+    LoggedChangeKind,
+    PlanTiming,
+)
+from hadoctor.diagnosis.history.resources.operations import (
+    LoggedOperation,
+    SchedulerAction,
+    SchedulerPlan,
+)
 
-LINKED = 900.0
+INCIDENT_GAP = 900.0
 """Seconds without activity after which the next failure or failback is a separate incident."""
-_SETTLING = 5.0
+_SETTLING_TIME = 5.0
 """A resource that fails within this many seconds of its recovery had not really recovered."""
-_NEW = 300.0
+_SETUP_WINDOW = 300.0
 """Seconds after its first start in which a resource is still being set up."""
-_ALIVE = (Trigger.CUT_OFF, Trigger.STOOD_STILL, Trigger.UNKNOWN)
-_UNEXPLAINED = (Trigger.UNKNOWN, Trigger.WENT_SILENT, Trigger.CRASHED, Trigger.FAILURE)
+_SURVIVABLE_TRIGGERS = (Trigger.CUT_OFF, Trigger.STOOD_STILL, Trigger.UNKNOWN)
+_UNEXPLAINED_TRIGGERS = (Trigger.UNKNOWN, Trigger.WENT_SILENT, Trigger.CRASHED, Trigger.FAILURE)
 
 
 @dataclass(eq=False)
-class Chain:
+class CausalChain:
     """A trigger, and everything that followed from it."""
 
-    root: Loss | Operation | Change | None
+    root: NodeLoss | LoggedOperation | LoggedChange | None
     """The trigger. None if the logs do not show why the first plan was made."""
     last_activity: float
     """The time of the latest event in the chain."""
-    losses: list[Loss] = field(default_factory=list)
-    failures: list[Operation] = field(default_factory=list)
-    changes: list[Change] = field(default_factory=list)
+    losses: list[NodeLoss] = field(default_factory=list)
+    failures: list[LoggedOperation] = field(default_factory=list)
+    changes: list[LoggedChange] = field(default_factory=list)
     """The changes after the trigger that moved resources again."""
-    plans: list[Plan] = field(default_factory=list)
+    plans: list[SchedulerPlan] = field(default_factory=list)
     """The plans, reduced to the actions and operations that belong to this chain."""
 
     @property
-    def operations(self) -> list[Operation]:
+    def operations(self) -> list[LoggedOperation]:
         return [operation for plan in self.plans for operation in plan.operations]
 
     @property
-    def actions(self) -> list[Action]:
+    def actions(self) -> list[SchedulerAction]:
         return [action for plan in self.plans for action in plan.actions]
 
 
-def chains(
-    losses: Sequence[Loss],
-    operations: Sequence[Operation],
-    plans: Sequence[Plan],
-    changes: Changes,
+def build_chains(
+    losses: Sequence[NodeLoss],
+    operations: Sequence[LoggedOperation],
+    plans: Sequence[SchedulerPlan],
+    changes: ChangeIndex,
     devices: Container[str],
-) -> list[Chain]:
+) -> list[CausalChain]:
     """Returns the causal chains. `devices` are the fence devices, whose moves do not affect any service."""
     failures = sorted(
         (operation for operation in operations if operation.failure),
         key=lambda operation: operation.end_time,
     )
-    builder = _Joiner(failures, changes, devices)
+    builder = _ChainBuilder(failures, changes, devices)
     # The inputs are added in order of time. The second key puts causes before their effects if the time
     # stamps, in whole seconds, are equal.
     schedule: list[tuple[float, int, Callable[[], object]]] = []
     for loss in losses:
-        blamed = _blamed(loss, failures)
-        time = blamed.end_time if blamed else loss.earliest - 2 * ROUNDED
+        blamed = _failure_behind_fencing(loss, failures)
+        time = blamed.end_time if blamed else loss.earliest - 2 * ROUNDING_ERROR
         schedule.append((time, 4 if blamed else 1, partial(builder.add_loss, loss, blamed)))
     schedule += [
         (failure.end_time, 3 if failure.began else 0, partial(builder.add_failure, failure))
@@ -80,29 +91,33 @@ def chains(
     return builder.chains
 
 
-def _moment(plan: Plan, previous: Plan | None, timing: Moment) -> Moment:
+def _plan_timing(
+    plan: SchedulerPlan, previous: SchedulerPlan | None, timing: PlanTiming
+) -> PlanTiming:
     """Returns the timing of `plan`, given the previous plan and the timing of that."""
     if not previous:
-        return Moment(plan.time, 0, plan.time, 0)
+        return PlanTiming(plan.time, 0, plan.time, 0)
     ended = previous.finished or max(
         [previous.time, *(operation.end_time for operation in previous.operations)]
     )
-    if plan.time - ended > (ROUNDED if previous.finished else PROMPT):
-        return Moment(plan.time, previous.time, plan.time, previous.time)
+    if plan.time - ended > (ROUNDING_ERROR if previous.finished else SHORT_DELAY):
+        return PlanTiming(plan.time, previous.time, plan.time, previous.time)
     return timing._replace(
         time=plan.time, settled_at=previous.time if previous.finished else timing.settled_at
     )
 
 
-def _blamed(loss: Loss, failures: Sequence[Operation]) -> Operation | None:
+def _failure_behind_fencing(
+    loss: NodeLoss, failures: Sequence[LoggedOperation]
+) -> LoggedOperation | None:
     """Returns the failed operation for which the node was fenced, if there is one."""
     time = loss.fencing_ordered_at or loss.latest
-    last = bisect_right(failures, time + 2 * ROUNDED, key=lambda failure: failure.end_time)
-    first = bisect_right(failures, time - 2 * SLOW, key=lambda failure: failure.end_time)
+    last = bisect_right(failures, time + 2 * ROUNDING_ERROR, key=lambda failure: failure.end_time)
+    first = bisect_right(failures, time - 2 * LONG_DELAY, key=lambda failure: failure.end_time)
     if loss.incident.trigger is Trigger.SHUT_DOWN:
         return None
     named = {word.partition(":")[0] for word in loss.reason.split()}
-    unexplained = not loss.reason and loss.incident.trigger in _UNEXPLAINED
+    unexplained = not loss.reason and loss.incident.trigger in _UNEXPLAINED_TRIGGERS
     for failure in reversed(failures[first:last]):
         # Pacemaker 1.1.16 says only "because of resource failure(s)".
         reason = {failure.resource, "failed"} <= named or "failure(s)" in named
@@ -114,38 +129,40 @@ def _blamed(loss: Loss, failures: Sequence[Operation]) -> Operation | None:
     return None
 
 
-class _Joiner:
+class _ChainBuilder:
     """Builds the chains from losses, failures and plans, which must be added in order of time."""
 
-    def __init__(self, failures: Sequence[Operation], changes: Changes, devices: Container[str]):
-        self.chains: list[Chain] = []
+    def __init__(
+        self, failures: Sequence[LoggedOperation], changes: ChangeIndex, devices: Container[str]
+    ):
+        self.chains: list[CausalChain] = []
         self._changes, self._devices = changes, devices
-        self._pending_failures: dict[str, deque[Operation]] = defaultdict(deque)
+        self._pending_failures: dict[str, deque[LoggedOperation]] = defaultdict(deque)
         """For each resource, the failures that are not yet in a chain."""
         for failure in failures:
             self._pending_failures[failure.resource].append(failure)
-        self._assigned_failures: set[Operation] = set()
-        self._last_plan_failures: list[Operation] = []
-        self._chain_of: dict[object, Chain] = {}
+        self._assigned_failures: set[LoggedOperation] = set()
+        self._last_plan_failures: list[LoggedOperation] = []
+        self._chain_of: dict[object, CausalChain] = {}
         """The chain of each operation, command, change, and incident of a lost node."""
-        self._losses: dict[str, tuple[Loss, Chain]] = {}
+        self._losses: dict[str, tuple[NodeLoss, CausalChain]] = {}
         """The latest loss of each node, with its chain."""
-        self._latest_chain: dict[str, Chain] = {}
+        self._latest_chain: dict[str, CausalChain] = {}
         """The latest chain of each resource."""
-        self._unhandled_failures: dict[str, Operation] = {}
+        self._unhandled_failures: dict[str, LoggedOperation] = {}
         """For each resource, the failure that no plan has dealt with yet."""
-        self._unfinished: dict[str, Chain] = {}
+        self._unfinished: dict[str, CausalChain] = {}
         """The chain of each resource in the last plan, if that plan was interrupted."""
         self._down: set[str] = set()
         self._demoted: set[str] = set()
         self._last_started_on: dict[str, str] = {}
         self._first_start: dict[str, float] = {}
-        self._timing = Moment(0, 0, 0, 0)
-        self._previous_plan: Plan | None = None
-        self._active_chain: Chain | None = None
+        self._timing = PlanTiming(0, 0, 0, 0)
+        self._previous_plan: SchedulerPlan | None = None
+        self._active_chain: CausalChain | None = None
         """The chain that was extended last."""
 
-    def add_loss(self, loss: Loss, blamed: Operation | None) -> None:
+    def add_loss(self, loss: NodeLoss, blamed: LoggedOperation | None) -> None:
         """Adds the loss of a node. `blamed` is the failure for which the node was fenced, if any."""
         chain = self.add_failure(blamed) if blamed else self._chain_of.get(loss.incident)
         chain = self._chain_of[loss.incident] = chain or self._start_chain(loss, loss.latest)
@@ -153,7 +170,7 @@ class _Joiner:
         chain.last_activity = max(chain.last_activity, loss.latest)
         self._losses.update(dict.fromkeys((loss.node, *loss.minority_nodes), (loss, chain)))
 
-    def add_failure(self, failure: Operation) -> Chain:
+    def add_failure(self, failure: LoggedOperation) -> CausalChain:
         """Adds a failure, after any earlier failures of the same resource, and returns its chain."""
         waiting = self._pending_failures[failure.resource]
         while failure not in self._assigned_failures:
@@ -173,7 +190,7 @@ class _Joiner:
             )
         return self._chain_of[failure]
 
-    def _chain_continued_by(self, failure: Operation) -> Chain | None:
+    def _chain_continued_by(self, failure: LoggedOperation) -> CausalChain | None:
         """Returns the existing chain that a failure belongs to, or None if it is a new incident."""
         if chain := self._chain_of_absent_node(
             failure.node, failure.end_time
@@ -184,13 +201,17 @@ class _Joiner:
             self._latest_chain.get(failure.resource),
             self._latest_chain.get(failure.node),
         ):
-            if chain and failure.time - failure.timeout - chain.last_activity <= _SETTLING:
+            if chain and failure.time - failure.timeout - chain.last_activity <= _SETTLING_TIME:
                 return chain
         for other in self._active_chain.failures[-1:] if self._active_chain else ():
-            if other.node == failure.node and failure.end_time - other.end_time <= _SETTLING:
+            if other.node == failure.node and failure.end_time - other.end_time <= _SETTLING_TIME:
                 return self._active_chain
         chain = self._latest_chain.get(failure.resource)
-        if not chain or not chain.failures or failure.time - chain.failures[-1].end_time > LINKED:
+        if (
+            not chain
+            or not chain.failures
+            or failure.time - chain.failures[-1].end_time > INCIDENT_GAP
+        ):
             return None
         before = chain.failures[-1]
         is_repeat = (before.resource, before.node) == (
@@ -199,7 +220,7 @@ class _Joiner:
         ) and failure.fail_count != "1"
         return chain if is_repeat or failure.resource in self._down else None
 
-    def add_plan(self, plan: Plan) -> None:
+    def add_plan(self, plan: SchedulerPlan) -> None:
         # With time stamps in whole seconds, a plan, its failure and the next plan can have the same time.
         """Adds a plan, dividing its actions and operations among the chains that they belong to."""
         for failure in self._last_plan_failures:
@@ -209,7 +230,7 @@ class _Joiner:
         if plan.dc_event and self._in_minority(plan.dc_event.node, plan.time):
             lost = self._losses[plan.dc_event.node][1]
             for operation in plan.operations:
-                self._append_plan(lost, Plan(operation.time, None, operations=[operation]))
+                self._append_plan(lost, SchedulerPlan(operation.time, None, operations=[operation]))
                 # If no partition has quorum, no other plan says that the resource is down.
                 if (
                     operation.task == "stop"
@@ -221,7 +242,7 @@ class _Joiner:
         if plan.dc_event:
             plan = self._with_sources(plan)
             self._timing, self._previous_plan = (
-                _moment(plan, self._previous_plan, self._timing),
+                _plan_timing(plan, self._previous_plan, self._timing),
                 plan,
             )
         triggered = {
@@ -239,7 +260,7 @@ class _Joiner:
         default_chain = next(iter(triggered.values()), None) or self._chain_of_change(
             unassigned, plan, ongoing
         )
-        parts: dict[Chain, Plan] = {}
+        parts: dict[CausalChain, SchedulerPlan] = {}
         for action in plan.actions:
             if chain := owners.get(action.resource, default_chain):
                 owners[action.resource] = self._latest_chain[action.resource] = chain
@@ -274,13 +295,13 @@ class _Joiner:
                 if name not in owners
             }
 
-    def _with_sources(self, plan: Plan) -> Plan:
+    def _with_sources(self, plan: SchedulerPlan) -> SchedulerPlan:
         """Returns the plan with a fenced node as the source of the resources that ran there.
 
         If a node is fenced before any plan is made, the next plan shows its resources as merely stopped."""
         since = self._previous_plan.time if self._previous_plan else 0
         for loss, _ in self._losses.values():
-            is_next = since < loss.earliest and 0 <= plan.time - loss.latest < SLOW
+            is_next = since < loss.earliest and 0 <= plan.time - loss.latest < LONG_DELAY
             if (
                 is_next
                 and loss.incident.fenced
@@ -293,13 +314,13 @@ class _Joiner:
                 return replace(plan, actions=actions)
         return plan
 
-    def _ran_on(self, action: Action, node: str) -> bool:
+    def _ran_on(self, action: SchedulerAction, node: str) -> bool:
         """Returns whether `action` starts a resource that, as far as is known, was last running on
         `node`."""
         is_new = action.verb == "Start" and not action.clone and action.resource not in self._down
         return is_new and self._last_started_on.get(action.resource, node) == node
 
-    def _append_plan(self, chain: Chain, plan: Plan) -> None:
+    def _append_plan(self, chain: CausalChain, plan: SchedulerPlan) -> None:
         chain.plans.append(plan)
         self._chain_of.update(dict.fromkeys(plan.operations, chain))
         chain.last_activity = max(
@@ -307,7 +328,7 @@ class _Joiner:
         )
         self._active_chain = chain
 
-    def _chain_of_trigger(self, action: Action, plan: Plan) -> Chain | None:
+    def _chain_of_trigger(self, action: SchedulerAction, plan: SchedulerPlan) -> CausalChain | None:
         """Returns the chain of the loss or failure that `action` reacts to, if there is one."""
         waiting = self._pending_failures[action.resource]
         early = action.verb == "Recover" and action.resource not in self._unhandled_failures
@@ -315,7 +336,7 @@ class _Joiner:
         if (
             early
             and waiting
-            and waiting[0].end_time <= plan.time + ROUNDED
+            and waiting[0].end_time <= plan.time + ROUNDING_ERROR
             and waiting[0] not in plan.operations
         ):
             self.add_failure(waiting[0])
@@ -325,44 +346,46 @@ class _Joiner:
         twice = ("too-active", action.resource) in (
             (note.kind, note.get("resource")) for note in plan.notes
         )
-        if twice and (lost := self._chain_of_healed_split(plan.time, PROMPT)):
+        if twice and (lost := self._chain_of_healed_split(plan.time, SHORT_DELAY)):
             return lost
         if action.due_to == "no quorum" and self._losses:
             return max(self._losses.values(), key=lambda entry: entry[0].earliest)[1]
         if failed := self._unhandled_failures.get(action.resource):
             return (
                 self._chain_of[failed]
-                if plan.time - failed.end_time < (LINKED if plan.dc_event else SLOW)
+                if plan.time - failed.end_time < (INCIDENT_GAP if plan.dc_event else LONG_DELAY)
                 else None
             )
         chain = self._latest_chain.get(action.resource)
         recovers = chain and action.verb == "Recover" and chain.failures
-        return chain if chain and recovers and plan.time - chain.last_activity < LINKED else None
+        return (
+            chain if chain and recovers and plan.time - chain.last_activity < INCIDENT_GAP else None
+        )
 
-    def _ongoing_chain(self, action: Action, plan: Plan) -> Chain | None:
+    def _ongoing_chain(self, action: SchedulerAction, plan: SchedulerPlan) -> CausalChain | None:
         """Returns the chain that has already begun to deal with the resource of `action`, if there is
         one."""
         chain = self._latest_chain.get(action.resource)
         if not chain:
             return None
         idle = plan.time - chain.last_activity
-        if action.resource in self._unfinished and idle < LINKED:
+        if action.resource in self._unfinished and idle < INCIDENT_GAP:
             return chain
         if action.disturbs:
-            return chain if not plan.dc_event and idle < _SETTLING else None
-        if idle < _SETTLING:
+            return chain if not plan.dc_event and idle < _SETTLING_TIME else None
+        if idle < _SETTLING_TIME:
             return chain
         # A start that fails much later has a cause of its own. Without the DC's log, the resource
         # may have run elsewhere in the meantime.
         late = not plan.dc_event or (
-            idle > LINKED and any(operation.failure for operation in plan.operations)
+            idle > INCIDENT_GAP and any(operation.failure for operation in plan.operations)
         )
         waiting = self._demoted if action.verb == "Promote" else self._down
         return chain if action.resource in waiting and not late else None
 
     def _chain_of_change(
-        self, actions: list[Action], plan: Plan, ongoing: dict[str, Chain]
-    ) -> Chain | None:
+        self, actions: list[SchedulerAction], plan: SchedulerPlan, ongoing: dict[str, CausalChain]
+    ) -> CausalChain | None:
         """Returns the chain for actions that react to neither a loss nor a failure.
 
         That may be a new chain for the change that caused them. Returns None if the actions are not an
@@ -381,8 +404,12 @@ class _Joiner:
             if plan.dc_event
             else changes.reason_by_timing(actions, plan.time)
         )
-        if ongoing_chain and not (change and change.kind is Sort.CONFIGURATION):
-            if change and change.kind is Sort.JOIN and change not in ongoing_chain.changes[-1:]:
+        if ongoing_chain and not (change and change.kind is LoggedChangeKind.CONFIGURATION):
+            if (
+                change
+                and change.kind is LoggedChangeKind.JOIN
+                and change not in ongoing_chain.changes[-1:]
+            ):
                 ongoing_chain.changes.append(change)
             return ongoing_chain
         if self._is_initial_setup(disturbed, actions, change, plan.time):
@@ -398,37 +425,46 @@ class _Joiner:
         self._chain_of[key] = chain
         return chain
 
-    def _chain_before_failback(self, change: Change, actions: Sequence[Action]) -> Chain | None:
+    def _chain_before_failback(
+        self, change: LoggedChange, actions: Sequence[SchedulerAction]
+    ) -> CausalChain | None:
         """Returns the incident that drove a resource away, if `change` makes the resource fail back. The
         failback belongs to that incident."""
         # A node that was cut off logs that the other nodes joined, so the name in `change` cannot be used.
-        if change.kind is Sort.JOIN and (
-            lost := self._chain_of_healed_split(change.time, _SETTLING)
+        if change.kind is LoggedChangeKind.JOIN and (
+            lost := self._chain_of_healed_split(change.time, _SETTLING_TIME)
         ):
             return lost
         chain = self._latest_chain.get(actions[0].resource)
-        if not chain or change.command or change.time - chain.last_activity > LINKED:
+        if not chain or change.command or change.time - chain.last_activity > INCIDENT_GAP:
             return None
-        if change.kind is Sort.EXPIRED:
+        if change.kind is LoggedChangeKind.EXPIRED:
             return chain if chain.failures else None
         returned = any(loss.node == change.node for loss in chain.losses)
         is_promotion_score = any(name.startswith("master-") for name in change.names)
-        settling = is_promotion_score and change.time - chain.last_activity < PROMPT
+        settling = is_promotion_score and change.time - chain.last_activity < SHORT_DELAY
         return (
             chain
-            if settling or (returned and (is_promotion_score or change.kind is Sort.JOIN))
+            if settling
+            or (returned and (is_promotion_score or change.kind is LoggedChangeKind.JOIN))
             else None
         )
 
     def _is_initial_setup(
-        self, disturbed: list[Action], actions: list[Action], change: Change | None, time: float
+        self,
+        disturbed: list[SchedulerAction],
+        actions: list[SchedulerAction],
+        change: LoggedChange | None,
+        time: float,
     ) -> bool:
         """Returns whether the actions only rearrange resources that have just been created, as further
         resources or nodes are added."""
-        if any(time - self._first_start.get(action.resource, 0) > _NEW for action in disturbed):
+        if any(
+            time - self._first_start.get(action.resource, 0) > _SETUP_WINDOW for action in disturbed
+        ):
             return False
-        if change and change.kind is not Sort.COMMAND:
-            first_join = change.kind is Sort.JOIN and change.node not in self._losses
+        if change and change.kind is not LoggedChangeKind.COMMAND:
+            first_join = change.kind is LoggedChangeKind.JOIN and change.node not in self._losses
             return change.adds_resources or first_join
         if change and change.command:
             return bool(
@@ -439,14 +475,14 @@ class _Joiner:
             for action in actions
         )
 
-    def _nearest_chain(self, plan: Plan, *, starts: bool) -> Chain | None:
+    def _nearest_chain(self, plan: SchedulerPlan, *, starts: bool) -> CausalChain | None:
         """Returns the chain for an operation if the DC's log is missing: the chain that is under way, or
         the one that moved resources to this node. `starts` is true if the plan stops nothing."""
         active, node = self._active_chain, plan.operations[0].node
         if (
             active
-            and plan.time - active.last_activity < _SETTLING
-            and not isinstance(active.root, Change)
+            and plan.time - active.last_activity < _SETTLING_TIME
+            and not isinstance(active.root, LoggedChange)
         ):
             return active
         senders = [chain for _, chain in self._losses.values()]
@@ -455,22 +491,30 @@ class _Joiner:
         recent = (
             sender
             for sender in reversed(senders)
-            if starts and plan.time - sender.last_activity < SLOW
+            if starts and plan.time - sender.last_activity < LONG_DELAY
         )
-        following = active if active and plan.time - active.last_activity < 2 * ROUNDED else None
+        following = (
+            active if active and plan.time - active.last_activity < 2 * ROUNDING_ERROR else None
+        )
         return next(recent, following)
 
-    def _chain_of_absent_node(self, node: str, time: float) -> Chain | None:
+    def _chain_of_absent_node(self, node: str, time: float) -> CausalChain | None:
         """Returns the chain of the node's loss, if the node was absent at `time`."""
         loss, chain = self._losses.get(node, (None, None))
         return chain if loss and (loss.rejoined_at is None or time <= loss.rejoined_at) else None
 
-    def _chain_of_healed_split(self, time: float, within: float) -> Chain | None:
+    def _chain_of_healed_split(self, time: float, within: float) -> CausalChain | None:
         """Returns the chain of a split that ended at most `within` seconds before `time`, and that the node
         survived."""
         for loss, chain in self._losses.values():
-            kept_running = loss.incident.trigger in _ALIVE and not loss.incident.fenced
-            if kept_running and loss.rejoined_at and -ROUNDED <= time - loss.rejoined_at < within:
+            kept_running = (
+                loss.incident.trigger in _SURVIVABLE_TRIGGERS and not loss.incident.fenced
+            )
+            if (
+                kept_running
+                and loss.rejoined_at
+                and -ROUNDING_ERROR <= time - loss.rejoined_at < within
+            ):
                 return chain
         return None
 
@@ -481,6 +525,8 @@ class _Joiner:
         loss = self._losses[node][0]
         return node in loss.minority_nodes and time >= loss.earliest
 
-    def _start_chain(self, root: Loss | Operation | Change | None, time: float) -> Chain:
-        self.chains.append(Chain(root, time))
+    def _start_chain(
+        self, root: NodeLoss | LoggedOperation | LoggedChange | None, time: float
+    ) -> CausalChain:
+        self.chains.append(CausalChain(root, time))
         return self.chains[-1]

@@ -9,23 +9,37 @@ from collections.abc import Iterator, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
-from hadoctor.diagnosis.history.incident import ROUNDED, Seen, Typed, changes_cluster, merged
-from hadoctor.diagnosis.history.resources.operations import Action
+from hadoctor.diagnosis.history.incident import (
+    ROUNDING_ERROR,
+    NodeEvent,
+    SudoCommand,
+    merge_events,
+    modifies_cluster,
+)
+from hadoctor.diagnosis.history.resources.operations import SchedulerAction
 from hadoctor.facts.logs.events import NodeLog
 from hadoctor.phrase import listed
 
-SLOW = 60.0
+LONG_DELAY = 60.0
 """The maximum seconds from a slow cause to its plan: a command, a join or a dampened attribute. It also
 serves as the assumed length of a monitor interval or timeout that is not logged."""
-PROMPT = 10.0
+SHORT_DELAY = 10.0
 """The maximum seconds from a change that reaches the scheduler at once to its plan."""
-_BOOKKEEPING = ("dc-version", "cluster-infrastructure", "have-watchdog", "last-lrm-refresh")
-_BUILDING = ("primitive", "group", "clone", "master", "bundle", "rsc_colocation", "rsc_order")
-_PLACING = ("standby", "#health", "ping", "ethmonitor", "azName")
+_INTERNAL_PROPERTIES = ("dc-version", "cluster-infrastructure", "have-watchdog", "last-lrm-refresh")
+_STRUCTURAL_ELEMENTS = (
+    "primitive",
+    "group",
+    "clone",
+    "master",
+    "bundle",
+    "rsc_colocation",
+    "rsc_order",
+)
+_PLACEMENT_ATTRIBUTES = ("standby", "#health", "ping", "ethmonitor", "azName")
 """The prefixes of node attributes that usually decide where resources run."""
 
 
-class Sort(Enum):
+class LoggedChangeKind(Enum):
     """The kinds of changes, in order of precedence: if several changes fit a plan, the first kind explains
     it."""
 
@@ -41,23 +55,23 @@ class Sort(Enum):
     ATTRIBUTE = auto()
 
 
-class Change(NamedTuple):
+class LoggedChange(NamedTuple):
     """A logged change that may have made the scheduler act."""
 
-    kind: Sort
+    kind: LoggedChangeKind
     time: float
     node: str
     """The node on which the change was made, or that it is about; empty if that is not known."""
     text: str
     """The description. For a change by a person it has no subject: "set nic=eth0 on 'vip'"."""
-    events: tuple[Seen, ...] = ()
+    events: tuple[NodeEvent, ...] = ()
     names: frozenset[str] = frozenset()
     """The resources and settings that the change mentions."""
     tool: str = ""
     """The program that changed the CIB."""
     version: str = ""
     """The version of the CIB after the change."""
-    command: Typed | None = None
+    command: SudoCommand | None = None
     certain: bool = True
     """False if only the timing links the change, or its command, to the plan."""
 
@@ -74,7 +88,7 @@ class Change(NamedTuple):
             for event in self.events
             if event.get("sign") != "--"
         )
-        return [name for name in dict.fromkeys(names) if constrained(name)]
+        return [name for name in dict.fromkeys(names) if moved_resource(name)]
 
     @property
     def begins_standby(self) -> bool:
@@ -84,10 +98,10 @@ class Change(NamedTuple):
     @property
     def adds_resources(self) -> bool:
         """Returns whether the change adds resources, or constraints between them."""
-        return any(event.get("new") in _BUILDING for event in self.events)
+        return any(event.get("new") in _STRUCTURAL_ELEMENTS for event in self.events)
 
 
-class Moment(NamedTuple):
+class PlanTiming(NamedTuple):
     """The time of a plan, and of the plans before it. These limit which changes can have caused the
     plan."""
 
@@ -101,20 +115,20 @@ class Moment(NamedTuple):
     """The time of the last plan before that series."""
 
 
-class Changes:
+class ChangeIndex:
     """All changes in the logs, each with the sudo command that made it, if known."""
 
-    def __init__(self, logs: Sequence[NodeLog], commands: Sequence[Typed]) -> None:
-        self._commands = [command for command in commands if changes_cluster(command.text)]
+    def __init__(self, logs: Sequence[NodeLog], commands: Sequence[SudoCommand]) -> None:
+        self._commands = [command for command in commands if modifies_cluster(command.text)]
         changes = []
-        first_change_at: dict[Typed, float] = {}
-        for change in _once([*of_configuration(logs), *_others(logs)]):
+        first_change_at: dict[SudoCommand, float] = {}
+        for change in _deduplicate([*configuration_changes(logs), *_other_changes(logs)]):
             with_command = self._with_command(change)
             # One command can make several changes, but a much later change has another origin.
             late = (
                 with_command.command
                 and change.time - first_change_at.setdefault(with_command.command, change.time)
-                > PROMPT
+                > SHORT_DELAY
             )
             changes.append(change if late else with_command)
         # The journal logs a change only if it aborts a running transition. So it may lack the command's own
@@ -123,12 +137,14 @@ class Changes:
         for command in self._commands:
             if command not in accounted_for:
                 changes.append(
-                    Change(Sort.COMMAND, command.time, command.node, "", command=command)
+                    LoggedChange(
+                        LoggedChangeKind.COMMAND, command.time, command.node, "", command=command
+                    )
                 )
         self._changes = sorted(changes, key=lambda change: change.time)
         self._undone_at: dict[tuple[str, str], float] = {}
         for change in self._changes:
-            if change.kind in (Sort.CLEANUP, Sort.EXPIRED):
+            if change.kind in (LoggedChangeKind.CLEANUP, LoggedChangeKind.EXPIRED):
                 self._undone_at[min(change.names), change.node] = change.time
             for event in change.events:
                 if name := event.get("id") if event.get("sign") == "--" else event.get("removed"):
@@ -139,13 +155,19 @@ class Changes:
         removed after the given time."""
         return self._undone_at.get((name, node), 0) > after
 
-    def reason_for(self, actions: Sequence[Action], timing: Moment) -> Change | None:
+    def reason_for(
+        self, actions: Sequence[SchedulerAction], timing: PlanTiming
+    ) -> LoggedChange | None:
         """Returns the change that best explains the actions of a plan, or None."""
-        oldest = max(timing.busy_since, min(timing.settled_at, timing.time - SLOW)) - SLOW
+        oldest = (
+            max(timing.busy_since, min(timing.settled_at, timing.time - LONG_DELAY)) - LONG_DELAY
+        )
         first = bisect_left(self._changes, oldest, key=lambda change: change.time)
-        last = bisect_right(self._changes, timing.time + ROUNDED, key=lambda change: change.time)
+        last = bisect_right(
+            self._changes, timing.time + ROUNDING_ERROR, key=lambda change: change.time
+        )
         fitting = (
-            _fitted(change, actions, timing) for change in reversed(self._changes[first:last])
+            _match_change(change, actions, timing) for change in reversed(self._changes[first:last])
         )
         return min(
             filter(None, fitting),
@@ -158,65 +180,94 @@ class Changes:
             default=None,
         )
 
-    def reason_by_timing(self, actions: Sequence[Action], time: float) -> Change | None:
+    def reason_by_timing(
+        self, actions: Sequence[SchedulerAction], time: float
+    ) -> LoggedChange | None:
         """Returns the change just before `time` that best explains the actions. This is used if the DC's
         log is missing, so that only the timing points to the reason."""
-        for seconds in (2 * ROUNDED, PROMPT):
+        for seconds in (2 * ROUNDING_ERROR, SHORT_DELAY):
             if change := self.reason_for(
-                actions, Moment(time, time - seconds, time, time - seconds)
+                actions, PlanTiming(time, time - seconds, time, time - seconds)
             ):
-                return change._replace(certain=change.certain and seconds < PROMPT)
+                return change._replace(certain=change.certain and seconds < SHORT_DELAY)
         return None
 
-    def _with_command(self, change: Change) -> Change:
+    def _with_command(self, change: LoggedChange) -> LoggedChange:
         """Returns the change with the sudo command that probably made it, if there is one."""
-        by_person = change.kind in (Sort.CONFIGURATION, Sort.TICKET, Sort.CLEANUP)
+        by_person = change.kind in (
+            LoggedChangeKind.CONFIGURATION,
+            LoggedChangeKind.TICKET,
+            LoggedChangeKind.CLEANUP,
+        )
         if not by_person and "standby" not in change.names:
             return change
-        first = bisect_left(self._commands, change.time - SLOW, key=lambda command: command.time)
-        last = bisect_right(self._commands, change.time + ROUNDED, key=lambda command: command.time)
+        first = bisect_left(
+            self._commands, change.time - LONG_DELAY, key=lambda command: command.time
+        )
+        last = bisect_right(
+            self._commands, change.time + ROUNDING_ERROR, key=lambda command: command.time
+        )
         before = [
             command
             for command in self._commands[first:last]
             if command.node == change.node or not change.tool
         ]
-        words = {"cleanup", "refresh", "--cleanup"} if change.kind is Sort.CLEANUP else change.names
-        if matching := [command for command in before if words & _words(command)]:
+        words = (
+            {"cleanup", "refresh", "--cleanup"}
+            if change.kind is LoggedChangeKind.CLEANUP
+            else change.names
+        )
+        if matching := [command for command in before if words & _command_words(command)]:
             return change._replace(command=matching[-1])
-        if change.kind is Sort.CONFIGURATION and before and change.time - before[-1].time < PROMPT:
+        if (
+            change.kind is LoggedChangeKind.CONFIGURATION
+            and before
+            and change.time - before[-1].time < SHORT_DELAY
+        ):
             return change._replace(command=before[-1], certain=False)
         return change
 
 
-def _fitted(change: Change, actions: Sequence[Action], timing: Moment) -> Change | None:
+def _match_change(
+    change: LoggedChange, actions: Sequence[SchedulerAction], timing: PlanTiming
+) -> LoggedChange | None:
     """Returns the change if it can have caused the actions, or else None. The result is marked as uncertain
     if only the timing links the two."""
     resources = {action.resource for action in actions}
     targets = {action.target for action in actions}
     sources = {action.source for action in actions}
     unhandled = (
-        change.time > timing.settled_at or timing.time - ROUNDED <= timing.settled_at == change.time
+        change.time > timing.settled_at
+        or timing.time - ROUNDING_ERROR <= timing.settled_at == change.time
     )
     delay = timing.busy_since - change.time
     # Only a time stamp in whole seconds can put a plan before its reason.
     if change.time > timing.time and (
-        timing.time % 1 or change.kind in (Sort.ATTRIBUTE, Sort.COMMAND)
+        timing.time % 1 or change.kind in (LoggedChangeKind.ATTRIBUTE, LoggedChangeKind.COMMAND)
     ):
         return None
-    if change.kind in (Sort.CONFIGURATION, Sort.TICKET, Sort.TIMER):
-        return change if unhandled and delay < PROMPT else None
-    if change.kind in (Sort.EXPIRED, Sort.CLEANUP, Sort.JOIN):
+    if change.kind in (
+        LoggedChangeKind.CONFIGURATION,
+        LoggedChangeKind.TICKET,
+        LoggedChangeKind.TIMER,
+    ):
+        return change if unhandled and delay < SHORT_DELAY else None
+    if change.kind in (LoggedChangeKind.EXPIRED, LoggedChangeKind.CLEANUP, LoggedChangeKind.JOIN):
         # The plan directly after such a change may only run probes, so a later plan counts too.
-        about = change.node not in sources if change.kind is Sort.JOIN else change.names & resources
+        about = (
+            change.node not in sources
+            if change.kind is LoggedChangeKind.JOIN
+            else change.names & resources
+        )
         return (
             change
             if change.time >= timing.plan_before_busy and change.node in targets and about
             else None
         )
-    if change.command and change.kind is Sort.COMMAND:
-        named = bool(_words(change.command) & (resources | sources | targets))
-        near = (unhandled and delay < PROMPT * (3 if named else 1)) or (
-            named and delay < PROMPT / 2
+    if change.command and change.kind is LoggedChangeKind.COMMAND:
+        named = bool(_command_words(change.command) & (resources | sources | targets))
+        near = (unhandled and delay < SHORT_DELAY * (3 if named else 1)) or (
+            named and delay < SHORT_DELAY / 2
         )
         return change._replace(certain=named) if near else None
     name = min(change.names)
@@ -225,59 +276,64 @@ def _fitted(change: Change, actions: Sequence[Action], timing: Moment) -> Change
     if name.startswith("master-"):
         verbs = {action.verb for action in actions if action.promotable}
         return change if verbs and verbs <= {"Promote", "Demote"} else None
-    if name.startswith(_PLACING):
+    if name.startswith(_PLACEMENT_ATTRIBUTES):
         return change
-    return change._replace(certain=False) if delay < 2 * ROUNDED else None
+    return change._replace(certain=False) if delay < 2 * ROUNDING_ERROR else None
 
 
-def _words(command: Typed) -> set[str]:
+def _command_words(command: SudoCommand) -> set[str]:
     """Returns the words of a command, plus `standby` if it changes that attribute without naming it."""
     words = set(command.words)
     return words | {"standby"} if words & {"unstandby", "online", "crm_standby"} else words
 
 
-def _once(changes: list[Change]) -> Iterator[Change]:
+def _deduplicate(changes: list[LoggedChange]) -> Iterator[LoggedChange]:
     """Yields each change once. Every node logs the same change, and the DC may also log it as the reason
     for aborting a transition."""
     latest: dict[object, float] = {}
     ordered = sorted(
-        changes, key=lambda change: change.time + (ROUNDED if _is_abort(change) else 0)
+        changes, key=lambda change: change.time + (ROUNDING_ERROR if _is_abort(change) else 0)
     )
     for change in ordered:
         key = change.kind if _is_abort(change) else (change.kind, change.version or change.text)
-        if change.time - latest.get(key, 0) > 2 * ROUNDED:
+        if change.time - latest.get(key, 0) > 2 * ROUNDING_ERROR:
             latest[key] = latest[change.kind] = change.time
             yield change
 
 
-def _is_abort(change: Change) -> bool:
+def _is_abort(change: LoggedChange) -> bool:
     """Returns whether a change is only known as the reason for an aborted transition."""
     return change.events[0].kind == "aborted"
 
 
-def of_configuration(logs: Sequence[NodeLog]) -> Iterator[Change]:
+def configuration_changes(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
     """Yields the changes of the configuration and of tickets, from the CIB differences that Pacemaker
     logs."""
-    pending: dict[str, list[Seen]] = defaultdict(list)
-    for event in merged(logs, ("cib-difference", "cib-written")):
+    pending: dict[str, list[NodeEvent]] = defaultdict(list)
+    for event in merge_events(logs, ("cib-difference", "cib-written")):
         lines = pending[event.node]
-        if lines and event.time - lines[-1].time > ROUNDED:
-            yield from _written(pending.pop(event.node), None)
+        if lines and event.time - lines[-1].time > ROUNDING_ERROR:
+            yield from _change_of_diff(pending.pop(event.node), None)
         if event.kind == "cib-written":
-            yield from _written(pending.pop(event.node, []), event)
+            yield from _change_of_diff(pending.pop(event.node, []), event)
         elif event.get("ticket"):
             verb = "granted" if event.get("value") == "true" else "revoked"
             text = f"the ticket '{event.get('ticket')}' was {verb}"
-            yield Change(
-                Sort.TICKET, event.time, "", text, (event,), frozenset([event.get("ticket")])
+            yield LoggedChange(
+                LoggedChangeKind.TICKET,
+                event.time,
+                "",
+                text,
+                (event,),
+                frozenset([event.get("ticket")]),
             )
-        elif _setting(event) not in _BOOKKEEPING:
-            pending[event.node].append(_placed(event, pending[event.node]))
+        elif _setting_name(event) not in _INTERNAL_PROPERTIES:
+            pending[event.node].append(_with_owner(event, pending[event.node]))
     for lines in pending.values():
-        yield from _written(lines, None)
+        yield from _change_of_diff(lines, None)
 
 
-def _placed(line: Seen, before: Sequence[Seen]) -> Seen:
+def _with_owner(line: NodeEvent, before: Sequence[NodeEvent]) -> NodeEvent:
     """Returns a line of a CIB difference with the owner of the line before it, if it has no path. That is
     the case for a setting in a new attribute set."""
     if line.get("section") or not before:
@@ -286,22 +342,22 @@ def _placed(line: Seen, before: Sequence[Seen]) -> Seen:
     return line._replace(event=line.event._replace(values={**owners, **line.event.values}))
 
 
-def _written(lines: list[Seen], end: Seen | None) -> Iterator[Change]:
+def _change_of_diff(lines: list[NodeEvent], end: NodeEvent | None) -> Iterator[LoggedChange]:
     # Settings without a path belong to the element before them, which may be in the status section.
     """Yields the change that the lines of one CIB difference describe, if it affects the configuration.
     `end` is the message that completes the update, if it was logged."""
     if not lines or not any(line.get("section") for line in lines):
         return
-    if any(line.get("new") in _BUILDING for line in lines):
+    if any(line.get("new") in _STRUCTURAL_ELEMENTS for line in lines):
         lines = [line for line in lines if line.get("section")]
-    lines = [line for line in lines if _described(line)] or lines
-    text = listed(dict.fromkeys(filter(None, map(_described, lines))), 3)
+    lines = [line for line in lines if _describe_diff_line(line)] or lines
+    text = listed(dict.fromkeys(filter(None, map(_describe_diff_line, lines))), 3)
     names = {
         line.get(key) for line in lines for key in ("parent", "owner", "resource", "newid", "id")
     }
-    names |= {_setting(line) for line in lines} | {constrained(name) for name in names}
-    yield Change(
-        Sort.CONFIGURATION,
+    names |= {_setting_name(line) for line in lines} | {moved_resource(name) for name in names}
+    yield LoggedChange(
+        LoggedChangeKind.CONFIGURATION,
         lines[0].time,
         end.get("where") if end else "",
         text or "changed the configuration",
@@ -312,7 +368,7 @@ def _written(lines: list[Seen], end: Seen | None) -> Iterator[Change]:
     )
 
 
-def constrained(constraint: str) -> str:
+def moved_resource(constraint: str) -> str:
     """Returns the resource of a constraint that a move or ban created, or an empty string for other
     constraints."""
     if constraint.startswith("cli-ban-"):
@@ -320,7 +376,7 @@ def constrained(constraint: str) -> str:
     return constraint.removeprefix("cli-prefer-") if constraint.startswith("cli-prefer-") else ""
 
 
-def _setting(line: Seen) -> str:
+def _setting_name(line: NodeEvent) -> str:
     """Returns the name of the setting in a line of a CIB difference, or an empty string.
 
     If the line has only the ID, the name is taken from that: tools build the ID from the ID of the set and
@@ -333,63 +389,76 @@ def _setting(line: Seen) -> str:
     return name.split("-", 2)[-1] if name.startswith("nodes-") else name
 
 
-def _described(line: Seen) -> str:
+def _describe_diff_line(line: NodeEvent) -> str:
     """Returns a line of a CIB difference in words, or an empty string if it is not worth mentioning."""
     owner = line.get("owner") or line.get("parent")
     name = line.get("newid") or line.get("id") or owner
-    if setting := _setting(line):
+    if setting := _setting_name(line):
         if line.get("sign") == "--":
             return f"removed {setting}" + (f" from '{owner}'" if owner else "")
-        return _assignment(setting, line.get("value")) + (f" on '{owner}'" if owner else "")
+        return _describe_assignment(setting, line.get("value")) + (
+            f" on '{owner}'" if owner else ""
+        )
     if not name or line.get("sign") == "+~" or line.get("new").endswith("_attributes"):
         return ""
     verb = {"++": "added", "--": "removed"}.get(line.get("sign"), "changed")
     return f"{verb} {'the constraint ' if line.get('section') == 'constraints' else ''}'{name}'"
 
 
-def _assignment(name: str, value: str) -> str:
+def _describe_assignment(name: str, value: str) -> str:
     """Returns the words for setting a value. A value that is empty or masked is left out."""
     return f"changed {name}" if not value.strip("*") else f"set {name}={value}"
 
 
-def _others(logs: Sequence[NodeLog]) -> Iterator[Change]:
+def _other_changes(logs: Sequence[NodeLog]) -> Iterator[LoggedChange]:
     """Yields the changes that are not logged as CIB differences: attributes, cleanups, timers, joins and
     aborted transitions."""
     kinds = ("attribute", "fail-count", "failure-expired", "rechecked", "joined", "aborted")
-    for event in merged(logs, kinds):
+    for event in merge_events(logs, kinds):
         node, name = event.get("where"), event.get("resource") or event.get("name")
         about = ((event,), frozenset([name]))
         if event.kind == "attribute":
             text = f"the attribute {name} of {node} changed from {event.get('old')} to {event.get('value')}"
-            yield Change(Sort.ATTRIBUTE, event.time, node, text, *about)
+            yield LoggedChange(LoggedChangeKind.ATTRIBUTE, event.time, node, text, *about)
         elif event.kind == "fail-count" and event.get("value") in ("", "0"):
             text = f"the fail count of '{name}' on {node} was cleared"
-            yield Change(Sort.CLEANUP, event.time, node, text, *about)
+            yield LoggedChange(LoggedChangeKind.CLEANUP, event.time, node, text, *about)
         elif event.kind == "failure-expired":
             text = f"the failure-timeout of '{name}' on {node} expired"
-            yield Change(Sort.EXPIRED, event.time, node, text, *about)
+            yield LoggedChange(LoggedChangeKind.EXPIRED, event.time, node, text, *about)
         elif event.kind == "rechecked":
             text = "a time-based rule or a failure-timeout took effect"
-            yield Change(Sort.TIMER, event.time, "", text, (event,), certain=False)
+            yield LoggedChange(
+                LoggedChangeKind.TIMER, event.time, "", text, (event,), certain=False
+            )
         elif event.kind == "joined":
             text = f"{event.get('peer')} joined the cluster"
-            yield Change(Sort.JOIN, event.time, event.get("peer"), text, (event,))
+            yield LoggedChange(LoggedChangeKind.JOIN, event.time, event.get("peer"), text, (event,))
         elif event.get("reason").startswith("Ticket"):
-            yield Change(Sort.TICKET, event.time, "", "a ticket changed", (event,))
+            yield LoggedChange(
+                LoggedChangeKind.TICKET, event.time, "", "a ticket changed", (event,)
+            )
         elif event.get("reason").startswith(("Configuration", "Non-status")):
-            yield from _abort(event)
+            yield from _change_of_abort(event)
 
 
-def _abort(event: Seen) -> Iterator[Change]:
+def _change_of_abort(event: NodeEvent) -> Iterator[LoggedChange]:
     """Yields the change of the configuration that aborted a transition, unless Pacemaker made it itself."""
     name, element = event.get("name"), event.get("removed") or event.get("id")
     text = "changed the configuration"
     if name:
-        text = _assignment(name, event.get("value"))
-    elif constrained(element):
+        text = _describe_assignment(name, event.get("value"))
+    elif moved_resource(element):
         text = f"{'removed' if event.get('removed') else 'added'} the constraint '{element}'"
-    if name not in _BOOKKEEPING:
-        names = frozenset({name, element, constrained(element)} - {""})
-        yield Change(
-            Sort.CONFIGURATION, event.time, "", text, (event,), names, "", event.get("version")
+    if name not in _INTERNAL_PROPERTIES:
+        names = frozenset({name, element, moved_resource(element)} - {""})
+        yield LoggedChange(
+            LoggedChangeKind.CONFIGURATION,
+            event.time,
+            "",
+            text,
+            (event,),
+            names,
+            "",
+            event.get("version"),
         )

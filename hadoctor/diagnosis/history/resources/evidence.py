@@ -8,31 +8,36 @@ from collections.abc import Container, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.diagnosis.history.incident import (
-    ROUNDED,
+    ROUNDING_ERROR,
+    NodeEvent,
     Outage,
-    Seen,
     Step,
+    SudoCommand,
     Trigger,
-    Typed,
-    between,
-    merged,
+    events_between,
+    merge_events,
 )
-from hadoctor.diagnosis.history.resources.chains import Chain
-from hadoctor.diagnosis.history.resources.changes import SLOW
-from hadoctor.diagnosis.history.resources.operations import NOT_RUNNING, TIMED_OUT, Operation, Plan
+from hadoctor.diagnosis.history.resources.chains import CausalChain
+from hadoctor.diagnosis.history.resources.changes import LONG_DELAY
+from hadoctor.diagnosis.history.resources.operations import (
+    NOT_RUNNING,
+    TIMED_OUT,
+    LoggedOperation,
+    SchedulerPlan,
+)
 from hadoctor.facts.logs.events import NodeLog
 
-_AGENT = ("agent-logged", "agent-error")
-_HOST = ("oom-kill", "unit-died", "nic-down")
-_PIPED = 0.05
+_AGENT_KINDS = ("agent-logged", "agent-error")
+_HOST_KINDS = ("oom-kill", "unit-died", "nic-down")
+_AGENT_LOG_DELAY = 0.05
 """Seconds that an agent's message may take to reach the log."""
-_KILLING = ("kill", "pkill", "killall", "umount", "ifdown")
-_MANAGING = {"systemctl", "service", "ip", "nmcli", "docker", "podman", "virsh", "drbdadm"}
-_MANAGING |= {"pg_ctl", "pg_ctlcluster", "mysqladmin", "apachectl"}
-_ENDING = {"stop", "kill", "restart", "del", "delete", "flush", "down", "destroy", "shutdown"}
+_KILL_TOOLS = ("kill", "pkill", "killall", "umount", "ifdown")
+_MANAGEMENT_TOOLS = {"systemctl", "service", "ip", "nmcli", "docker", "podman", "virsh", "drbdadm"}
+_MANAGEMENT_TOOLS |= {"pg_ctl", "pg_ctlcluster", "mysqladmin", "apachectl"}
+_STOP_WORDS = {"stop", "kill", "restart", "del", "delete", "flush", "down", "destroy", "shutdown"}
 
 
-class Testimony(NamedTuple):
+class HostClue(NamedTuple):
     """Something that happened on the host just before an operation failed."""
 
     step: Step
@@ -41,49 +46,55 @@ class Testimony(NamedTuple):
     down."""
 
 
-class Witnesses:
+class FailureEvidence:
     """Finds what the agent, systemd, the kernel and sudo logged just before an operation failed."""
 
-    def __init__(self, logs: Sequence[NodeLog], commands: Sequence[Typed]) -> None:
-        self._agent_events, self._host_events = merged(logs, _AGENT), merged(logs, _HOST)
-        self._commands = [command for command in commands if _ends_something(command)]
+    def __init__(self, logs: Sequence[NodeLog], commands: Sequence[SudoCommand]) -> None:
+        self._agent_events, self._host_events = (
+            merge_events(logs, _AGENT_KINDS),
+            merge_events(logs, _HOST_KINDS),
+        )
+        self._commands = [command for command in commands if _is_stop_command(command)]
 
-    def agent_error(self, failure: Operation) -> Seen | None:
+    def agent_error(self, failure: LoggedOperation) -> NodeEvent | None:
         """Returns the agent's last error message during the failed operation. Other messages are ignored,
         because agents also log errors when they succeed."""
-        began = failure.began or failure.end_time - (failure.timeout or 3 * ROUNDED)
-        ended = failure.end_time + (_PIPED if failure.end_time % 1 else ROUNDED)
-        for event in reversed(between(self._agent_events, began - ROUNDED, ended)):
+        began = failure.began or failure.end_time - (failure.timeout or 3 * ROUNDING_ERROR)
+        ended = failure.end_time + (_AGENT_LOG_DELAY if failure.end_time % 1 else ROUNDING_ERROR)
+        for event in reversed(events_between(self._agent_events, began - ROUNDING_ERROR, ended)):
             same = (event.node, event.get("resource")) == (failure.node, failure.resource)
             if same and event.get("action") in ("", failure.task.replace("probe", "monitor")):
                 return event
         return None
 
-    def host_clues(self, failure: Operation) -> list[Testimony]:
+    def host_clues(self, failure: LoggedOperation) -> list[HostClue]:
         """Returns what happened on the node during the failed operation, or since the monitor last
         succeeded. The most informative clue comes first."""
-        lookback = failure.timeout + (failure.interval or SLOW) + ROUNDED
+        lookback = failure.timeout + (failure.interval or LONG_DELAY) + ROUNDING_ERROR
         first = failure.began or failure.end_time - lookback
         begin = bisect_left(self._commands, first, key=lambda command: command.time)
         end = bisect_right(self._commands, failure.end_time, key=lambda command: command.time)
         clues = [
-            Testimony(command.step(), f"{command.user} ran `{command.text}`")
+            HostClue(command.step(), f"{command.user} ran `{command.text}`")
             for command in self._commands[begin:end]
             if command.node == failure.node
         ][-1:]
         host_events = [
             event
-            for event in between(self._host_events, first, failure.end_time)
+            for event in events_between(self._host_events, first, failure.end_time)
             if event.node == failure.node
         ]
-        return [*clues, *_of_host({event.kind: event for event in host_events}, failure.resource)]
+        return [
+            *clues,
+            *_clues_of_events({event.kind: event for event in host_events}, failure.resource),
+        ]
 
 
-def _of_host(last: dict[str, Seen], resource: str) -> Iterator[Testimony]:
+def _clues_of_events(last: dict[str, NodeEvent], resource: str) -> Iterator[HostClue]:
     """Yields the clues for the last host event of each kind."""
     if event := last.get("oom-kill"):
         text = f"ran out of memory, and the kernel killed {event.get('process')}"
-        yield Testimony(event.step(text, decisive=True), f"the node {text}")
+        yield HostClue(event.step(text, decisive=True), f"the node {text}")
     if event := last.get("unit-died"):
         text = (
             f"the main process of {event.get('unit')}.service ended "
@@ -91,25 +102,25 @@ def _of_host(last: dict[str, Seen], resource: str) -> Iterator[Testimony]:
         )
         # The logs do not say which unit a resource manages.
         is_resource_unit = event.get("unit").partition("@")[0].lower() in resource.lower()
-        yield Testimony(
+        yield HostClue(
             event.step(text, decisive=is_resource_unit), text if is_resource_unit else ""
         )
     if event := last.get("nic-down"):
-        yield Testimony(event.step("a network interface went down"), "")
+        yield HostClue(event.step("a network interface went down"), "")
 
 
-def _ends_something(command: Typed) -> bool:
+def _is_stop_command(command: SudoCommand) -> bool:
     """Returns whether a command stops a process or service, or removes something that one depends on."""
-    managing = command.tool in _MANAGING and bool(_ENDING & set(command.words))
-    return managing or command.tool in _KILLING
+    managing = command.tool in _MANAGEMENT_TOOLS and bool(_STOP_WORDS & set(command.words))
+    return managing or command.tool in _KILL_TOOLS
 
 
 # Calculating the outages.
 
-_RUNS = ("start", "monitor", "probe", "migrate_from")
+_TASKS_PROVING_SERVICE = ("start", "monitor", "probe", "migrate_from")
 
 
-class _Break(NamedTuple):
+class _Interruption(NamedTuple):
     """A sign that a resource was out of service. It went down between `earliest` and `latest`."""
 
     resource: str
@@ -119,25 +130,30 @@ class _Break(NamedTuple):
     noticed_at: float
 
 
-class Services:
+class ServiceTimeline:
     """Records when each resource was known to work, and derives the outages from that."""
 
     def __init__(
-        self, operations: Sequence[Operation], plans: Sequence[Plan], devices: Container[str]
+        self,
+        operations: Sequence[LoggedOperation],
+        plans: Sequence[SchedulerPlan],
+        devices: Container[str],
     ):
         self.devices = devices
         actions = [action for plan in plans for action in plan.actions]
         self.promotable = {action.resource for action in actions if action.promotable}
         self.clones = self.promotable | {action.resource for action in actions if action.clone}
-        self._successes: dict[tuple[str, str], list[Operation]] = defaultdict(list)
+        self._successes: dict[tuple[str, str], list[LoggedOperation]] = defaultdict(list)
         for operation in sorted(operations, key=lambda operation: operation.end_time):
-            tasks = ("promote",) if operation.resource in self.promotable else _RUNS
+            tasks = (
+                ("promote",) if operation.resource in self.promotable else _TASKS_PROVING_SERVICE
+            )
             if operation.succeeded and operation.task in tasks:
                 self._successes[self._service_key(operation.resource, operation.node)].append(
                     operation
                 )
 
-    def outages(self, chain: Chain) -> tuple[list[Outage], list[str]]:
+    def outages(self, chain: CausalChain) -> tuple[list[Outage], list[str]]:
         """Returns the outages in a chain, and the resources whose recovery only the missing log of the DC
         would show."""
         outages: dict[tuple[tuple[str, str], float | None], Outage] = {}
@@ -147,7 +163,9 @@ class Services:
             successes = self._successes[self._service_key(sign.resource, sign.node)]
             index = bisect_left(successes, sign.noticed_at, key=lambda success: success.end_time)
             later = (successes[at] for at in range(index, len(successes)))
-            recovery = next((success for success in later if not _came_before(success, sign)), None)
+            recovery = next(
+                (success for success in later if not _is_check_before_stop(success, sign)), None
+            )
             if not has_dc_log and (
                 only_fail_count or not recovery or recovery.end_time > chain.last_activity
             ):
@@ -178,7 +196,7 @@ class Services:
         separate service, but a promotable clone is one service: its primary."""
         return resource, node if resource in self.clones and resource not in self.promotable else ""
 
-    def _interruptions(self, chain: Chain) -> Iterator[_Break]:
+    def _interruptions(self, chain: CausalChain) -> Iterator[_Interruption]:
         """Yields the signs that services were down. Fence devices, replicas and unaffected clone instances
         are left out."""
         primaries = {(action.resource, action.source) for action in chain.actions if action.primary}
@@ -191,7 +209,7 @@ class Services:
             (action.resource, action.target) for action in chain.actions if action.disturbs
         }
         restarted |= {(failure.resource, failure.node) for failure in chain.failures}
-        for sign in (*_of_operations(chain), *_of_losses(chain)):
+        for sign in (*_operation_interruptions(chain), *_loss_interruptions(chain)):
             if sign.resource in self.promotable:
                 is_service = (sign.resource, sign.node) in primaries
             else:
@@ -202,14 +220,14 @@ class Services:
                 yield sign
 
 
-def _came_before(success: Operation, sign: _Break) -> bool:
+def _is_check_before_stop(success: LoggedOperation, sign: _Interruption) -> bool:
     """Returns whether a successful monitor came just before the stop in `sign`, and so is not a recovery.
     With time stamps in whole seconds, both can have the same time."""
     is_check = success.task in ("monitor", "probe")
     return is_check and (success.node, success.end_time) == (sign.node, sign.noticed_at)
 
 
-def may_have_hung(failure: Operation) -> bool:
+def may_have_hung(failure: LoggedOperation) -> bool:
     """Returns whether a failed operation may have timed out although the logs do not say how long it ran.
     The DC logs a timeout as a plain error."""
     if failure.timeout or failure.reason or failure.failure == NOT_RUNNING:
@@ -217,24 +235,24 @@ def may_have_hung(failure: Operation) -> bool:
     return failure.failure == TIMED_OUT or failure.evidence.kind != "result"
 
 
-def _of_operations(chain: Chain) -> Iterator[_Break]:
+def _operation_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
     # A live migration ends with a stop on the old node.
     """Yields the interruptions that failed operations, stops and demotions show."""
     migrated = {
         (operation.resource, operation.plan_event and operation.plan_event.time)
         for operation in chain.operations
-        if _migrated(operation)
+        if _is_live_migration(operation)
     }
-    failing: _Break | None = None
+    failing: _Interruption | None = None
     for operation in sorted(
         {*chain.failures, *chain.operations},
         key=lambda operation: (operation.time, not operation.failure),
     ):
         if operation.failure and operation.task == "monitor":
             latest = operation.end_time - operation.timeout
-            possible_hang = SLOW if may_have_hung(operation) else 0
-            earliest = latest - possible_hang - (operation.interval or SLOW)
-            failing = _Break(
+            possible_hang = LONG_DELAY if may_have_hung(operation) else 0
+            earliest = latest - possible_hang - (operation.interval or LONG_DELAY)
+            failing = _Interruption(
                 operation.resource, operation.node, earliest, latest, operation.end_time
             )
             yield failing
@@ -246,16 +264,16 @@ def _of_operations(chain: Chain) -> Iterator[_Break]:
             # A resource that is stopped before the failed one depends on it, and was down together with it.
             depends = (
                 failing
-                and operation.time - failing.noticed_at < SLOW
+                and operation.time - failing.noticed_at < LONG_DELAY
                 and operation.node == failing.node
             )
             earliest = failing.earliest if failing and depends else operation.time
-            yield _Break(
+            yield _Interruption(
                 operation.resource, operation.node, earliest, operation.end_time, operation.time
             )
             failing = None if failing and operation.resource == failing.resource else failing
         elif operation.failure and operation.task in ("start", "promote"):
-            yield _Break(
+            yield _Interruption(
                 operation.resource,
                 operation.node,
                 operation.time,
@@ -264,11 +282,11 @@ def _of_operations(chain: Chain) -> Iterator[_Break]:
             )
 
 
-def _migrated(operation: Operation) -> bool:
+def _is_live_migration(operation: LoggedOperation) -> bool:
     return operation.task.startswith("migrate") and not operation.failure
 
 
-def _of_losses(chain: Chain) -> Iterator[_Break]:
+def _loss_interruptions(chain: CausalChain) -> Iterator[_Interruption]:
     """Yields the interruptions of the resources that ran on lost nodes."""
     operations = chain.operations
     stopped = {
@@ -290,7 +308,7 @@ def _of_losses(chain: Chain) -> Iterator[_Break]:
             action.resource: plan.time
             for plan in reversed(chain.plans)
             for action in plan.actions
-            if action.source == loss.node and loss.earliest <= plan.time + SLOW
+            if action.source == loss.node and loss.earliest <= plan.time + LONG_DELAY
             if plan.time <= (loss.rejoined_at or plan.time)
         }
         if not any(plan.dc_event for plan in chain.plans):
@@ -310,4 +328,6 @@ def _of_losses(chain: Chain) -> Iterator[_Break]:
                 for failure in chain.failures
                 if failure.resource == loss.node
             ]
-            yield _Break(resource, loss.node, min([loss.earliest, *disconnects]), latest, noticed)
+            yield _Interruption(
+                resource, loss.node, min([loss.earliest, *disconnects]), latest, noticed
+            )

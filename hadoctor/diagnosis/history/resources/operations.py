@@ -11,15 +11,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from hadoctor.diagnosis.history.incident import Seen, merged
+from hadoctor.diagnosis.history.incident import NodeEvent, merge_events
 from hadoctor.facts.logs.events import NodeLog
 
 TIMED_OUT, NOT_RUNNING = "timed out", "not running"
 _TASKS = ("start", "stop", "monitor", "probe", "promote", "demote", "migrate_to", "migrate_from")
-_HEALTHY = ("ok", "master", "promoted", "ocf_degraded", "service is ")
-_NOT_HERE = (NOT_RUNNING, "not installed", "invalid parameter")
+_SUCCESS_RESULTS = ("ok", "master", "promoted", "ocf_degraded", "service is ")
+_NORMAL_PROBE_RESULTS = (NOT_RUNNING, "not installed", "invalid parameter")
 """The normal results of a probe on a node that does not run the resource."""
-_BY_CODE = {
+_RESULT_BY_EXIT_CODE = {
     "0": "ok",
     "2": "invalid parameter",
     "5": "not installed",
@@ -27,15 +27,15 @@ _BY_CODE = {
     "7": NOT_RUNNING,
     "8": "promoted",
 }
-_SECONDS = {"d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 0.001}
-_ECHO = 5.0
+_SECONDS_PER_UNIT = {"d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 0.001}
+_SAME_RESULT_WINDOW = 5.0
 """Seconds within which other nodes log the same result."""
-_SYNCING = 60.0
+_FAIL_COUNT_SYNC_TIME = 60.0
 """Seconds after a join in which a node learns the old fail counts."""
 
 
 @dataclass(eq=False)
-class Operation:
+class LoggedOperation:
     """One start, stop, monitor or other action of a resource."""
 
     resource: str
@@ -52,9 +52,9 @@ class Operation:
     interval: float = 0.0
     fail_count: str = ""
     """The fail count after the operation."""
-    plan_event: Seen | None = None
+    plan_event: NodeEvent | None = None
     """The log line that announced the operation's transition."""
-    events: list[Seen] = field(default_factory=list)
+    events: list[NodeEvent] = field(default_factory=list)
 
     @property
     def time(self) -> float:
@@ -69,15 +69,15 @@ class Operation:
         return self.ended is not None and not self.failure
 
     @property
-    def evidence(self) -> Seen:
+    def evidence(self) -> NodeEvent:
         """Returns the log line that says most about the result."""
         order = ("result", "recalled", "confirmed", "fail-count", "initiated")
         return min(self.events, key=lambda event: order.index(event.kind))
 
 
-def operations(logs: Sequence[NodeLog]) -> list[Operation]:
+def read_operations(logs: Sequence[NodeLog]) -> list[LoggedOperation]:
     """Returns the operations in order of time. Probes that did not find their resource are left out."""
-    reader = _Reader()
+    reader = _OperationReader()
     handlers = {
         "initiated": reader.on_initiated,
         "result": reader.on_result,
@@ -90,7 +90,7 @@ def operations(logs: Sequence[NodeLog]) -> list[Operation]:
         "joined": reader.on_joined,
         "pacemakerd": reader.on_joined,
     }
-    for event in merged(logs, handlers):
+    for event in merge_events(logs, handlers):
         handlers[event.kind](event)
     for operation in reader.operations:
         if operation.task == "monitor" and not operation.interval:
@@ -98,38 +98,38 @@ def operations(logs: Sequence[NodeLog]) -> list[Operation]:
     return sorted(reader.operations, key=lambda operation: operation.time)
 
 
-class _Reader:
+class _OperationReader:
     """Assembles operations from log events, which must be passed in order of time."""
 
     def __init__(self) -> None:
-        self.operations: list[Operation] = []
+        self.operations: list[LoggedOperation] = []
         self.intervals: dict[str, float] = {}
-        self._latest: dict[tuple[str, str, str], Operation] = {}
-        self._plan_events: dict[str, Seen] = {}
-        self._running: dict[str, dict[tuple[str, str], Operation]] = defaultdict(dict)
+        self._latest: dict[tuple[str, str, str], LoggedOperation] = {}
+        self._plan_events: dict[str, NodeEvent] = {}
+        self._running: dict[str, dict[tuple[str, str], LoggedOperation]] = defaultdict(dict)
         """For each DC, the operations that it has started and is waiting for, by resource and node."""
         self._joined_at: dict[str, float] = {}
 
-    def on_calculated(self, event: Seen) -> None:
+    def on_calculated(self, event: NodeEvent) -> None:
         self._plan_events[event.node] = event
 
-    def on_joined(self, event: Seen) -> None:
+    def on_joined(self, event: NodeEvent) -> None:
         if event.get("peer") in ("", event.node):
             self._plan_events.pop(event.node, None)
             self._running.pop(event.node, None)
         self._joined_at[event.node] = event.time
 
-    def on_lost(self, event: Seen) -> None:
+    def on_lost(self, event: NodeEvent) -> None:
         running = self._running[event.node]
         for key in [key for key in running if key[1] == event.get("peer")]:
             del running[key]
 
-    def on_transition_ended(self, event: Seen) -> None:
+    def on_transition_ended(self, event: NodeEvent) -> None:
         for operation in self._running.pop(event.node, {}).values():
             operation.ended = operation.ended or event.time
 
-    def on_initiated(self, event: Seen) -> None:
-        resource, task, node = key = _operations_key(event)
+    def on_initiated(self, event: NodeEvent) -> None:
+        resource, task, node = key = _operation_key(event)
         by_dc = bool(event.get("interval"))
         if task not in _TASKS or task == "probe":
             return
@@ -138,10 +138,14 @@ class _Reader:
         if by_dc and (before := self._running[event.node].pop((resource, node), None)):
             before.ended = before.ended or event.time
         if task == "monitor":
-            self.intervals[resource] = _interval(event)
+            self.intervals[resource] = _interval_seconds(event)
             return
         operation = self._latest.get(key)
-        if not operation or _has(operation, event) or event.time - operation.end_time > _ECHO:
+        if (
+            not operation
+            or _has_such_event(operation, event)
+            or event.time - operation.end_time > _SAME_RESULT_WINDOW
+        ):
             operation = self._add_operation(key)
         operation.events.append(event)
         operation.began = operation.began or min(event.time, operation.ended or event.time)
@@ -149,12 +153,16 @@ class _Reader:
             operation.plan_event = self._plan_events.get(event.node)
             self._running[event.node][resource, node] = operation
 
-    def on_result(self, event: Seen) -> None:
-        task = _operations_key(event)[1]
-        result = (event.get("result") or _BY_CODE.get(event.get("rc"), "error")).lower().strip()
+    def on_result(self, event: NodeEvent) -> None:
+        task = _operation_key(event)[1]
+        result = (
+            (event.get("result") or _RESULT_BY_EXIT_CODE.get(event.get("rc"), "error"))
+            .lower()
+            .strip()
+        )
         if task not in _TASKS or result in ("cancelled", "pending"):
             return
-        if task == "probe" and result in _NOT_HERE:
+        if task == "probe" and result in _NORMAL_PROBE_RESULTS:
             return
         if (
             event.kind == "confirmed"
@@ -162,63 +170,63 @@ class _Reader:
             and not event.get("expected") + event.get("rc")
         ):
             return
-        failure = "" if result.startswith(_HEALTHY) and "failed" not in result else result
+        failure = "" if result.startswith(_SUCCESS_RESULTS) and "failed" not in result else result
         if event.get("expected") and task == "monitor":
             failure = failure or "in the wrong role"
         operation = self._operation_ended_by(event, bool(failure)) or self._add_operation(
-            _operations_key(event)
+            _operation_key(event)
         )
         if event.kind == "result" or not any(seen.kind == "result" for seen in operation.events):
             operation.ended, operation.failure = event.time, failure
-        _add(operation, event)
+        _add_event(operation, event)
 
-    def on_fail_count(self, event: Seen) -> None:
+    def on_fail_count(self, event: NodeEvent) -> None:
         """Records a raised fail count, which may be the only sign of a failure on another node."""
         if event.get("value") in ("", "0"):
             return
         operation = self._operation_ended_by(event, failed=True)
         if not operation:
             if (
-                _operations_key(event)[1] not in _TASKS
-                or event.time - self._joined_at.get(event.node, 0) < _SYNCING
+                _operation_key(event)[1] not in _TASKS
+                or event.time - self._joined_at.get(event.node, 0) < _FAIL_COUNT_SYNC_TIME
             ):
                 return
-            operation = self._add_operation(_operations_key(event))
+            operation = self._add_operation(_operation_key(event))
         operation.ended = operation.ended or event.time
         operation.failure, operation.fail_count = operation.failure or "failed", event.get("value")
-        _add(operation, event)
+        _add_event(operation, event)
 
-    def on_recalled(self, event: Seen) -> None:
+    def on_recalled(self, event: NodeEvent) -> None:
         """Adds the details from a line in which the scheduler repeats an earlier failure."""
-        operation = self._latest.get(_operations_key(event))
-        if operation and operation.failure and not _has(operation, event):
+        operation = self._latest.get(_operation_key(event))
+        if operation and operation.failure and not _has_such_event(operation, event):
             if operation.failure == "failed":
                 operation.failure = event.get("result").lower().strip()
-            _add(operation, event)
+            _add_event(operation, event)
 
-    def _operation_ended_by(self, event: Seen, failed: bool) -> Operation | None:
+    def _operation_ended_by(self, event: NodeEvent, failed: bool) -> LoggedOperation | None:
         """Returns the known operation whose end this event reports, or None if it is about a new one."""
-        operation = self._latest.get(_operations_key(event))
-        if not operation or _has(operation, event):
+        operation = self._latest.get(_operation_key(event))
+        if not operation or _has_such_event(operation, event):
             return None
         if operation.ended is None:
             return operation
         same = operation.began is not None or failed == bool(operation.failure)
-        return operation if same and event.time - operation.ended <= _ECHO else None
+        return operation if same and event.time - operation.ended <= _SAME_RESULT_WINDOW else None
 
-    def _add_operation(self, key: tuple[str, str, str]) -> Operation:
-        self._latest[key] = Operation(*key)
+    def _add_operation(self, key: tuple[str, str, str]) -> LoggedOperation:
+        self._latest[key] = LoggedOperation(*key)
         self.operations.append(self._latest[key])
         return self._latest[key]
 
 
-def _operations_key(event: Seen) -> tuple[str, str, str]:
+def _operation_key(event: NodeEvent) -> tuple[str, str, str]:
     """Returns the resource, task and node of the operation that an event is about."""
     probe = event.get("task") == "monitor" and event.get("interval") == "0"
     return event.get("resource"), "probe" if probe else event.get("task"), event.get("where")
 
 
-def _has(operation: Operation, event: Seen) -> bool:
+def _has_such_event(operation: LoggedOperation, event: NodeEvent) -> bool:
     """Returns whether the operation already has such an event from the same node. The event is then about
     another operation."""
     return any(
@@ -228,13 +236,13 @@ def _has(operation: Operation, event: Seen) -> bool:
     )
 
 
-def _add(operation: Operation, event: Seen) -> None:
+def _add_event(operation: LoggedOperation, event: NodeEvent) -> None:
     """Adds an event to an operation, with the interval, timeout and exit reason that it states."""
     operation.events.append(event)
-    operation.interval = operation.interval or _interval(event)
+    operation.interval = operation.interval or _interval_seconds(event)
     parts = re.findall(r"(\d{1,9}(?:\.\d+)?)(ms|[dhms])", event.get("timeout"))
     timeout = (
-        sum(float(amount) * _SECONDS[unit] for amount, unit in parts)
+        sum(float(amount) * _SECONDS_PER_UNIT[unit] for amount, unit in parts)
         or int(event.get("ms") or 0) / 1000
     )
     if operation.failure and (timeout or "time" in operation.failure):
@@ -244,22 +252,22 @@ def _add(operation: Operation, event: Seen) -> None:
         operation.reason = event.get("reason")
 
 
-def _interval(event: Seen) -> float:
+def _interval_seconds(event: NodeEvent) -> float:
     return int(event.get("interval") or 0) / 1000
 
 
 # The transitions that the scheduler calculated, with the operations that carried them out.
 
-_PRIMARY = ("Master", "Promoted")
-_REPLICA = ("Slave", "Unpromoted")
-_ROLES = ("Started", "Stopped", *_REPLICA, *_PRIMARY)
-_NOTES = ("threshold", "recalled", "too-active")
-_VERBS = {"migrate_to": "Migrate", "migrate_from": "Start"}
-_CALCULATING = 30.0
+_PRIMARY_ROLES = ("Master", "Promoted")
+_REPLICA_ROLES = ("Slave", "Unpromoted")
+_ROLES = ("Started", "Stopped", *_REPLICA_ROLES, *_PRIMARY_ROLES)
+_FAILURE_NOTE_KINDS = ("threshold", "recalled", "too-active")
+_VERB_BY_TASK = {"migrate_to": "Migrate", "migrate_from": "Start"}
+_MAX_SCHEDULER_TIME = 30.0
 """Seconds that the scheduler may take for one plan."""
 
 
-class Action(NamedTuple):
+class SchedulerAction(NamedTuple):
     """One action in a plan of the scheduler, such as "Move vip ( node1 -> node2 )"."""
 
     verb: str
@@ -272,16 +280,16 @@ class Action(NamedTuple):
     clone: bool = False
     role: str = ""
     """The current role of the resource, if the log line states it."""
-    event: Seen | None = None
+    event: NodeEvent | None = None
     blocked: bool = False
 
     @property
     def primary(self) -> bool:
-        return self.role in _PRIMARY
+        return self.role in _PRIMARY_ROLES
 
     @property
     def promotable(self) -> bool:
-        return self.verb == "Promote" or self.role in (*_PRIMARY, *_REPLICA)
+        return self.verb == "Promote" or self.role in (*_PRIMARY_ROLES, *_REPLICA_ROLES)
 
     @property
     def disturbs(self) -> bool:
@@ -290,36 +298,42 @@ class Action(NamedTuple):
 
 
 @dataclass(eq=False)
-class Plan:
+class SchedulerPlan:
     """One transition of the scheduler."""
 
     time: float
-    dc_event: Seen | None
+    dc_event: NodeEvent | None
     """The DC's message that it calculated the transition. None if the DC's log is missing; the plan is then
     inferred from a single operation."""
-    actions: list[Action] = field(default_factory=list)
-    notes: list[Seen] = field(default_factory=list)
+    actions: list[SchedulerAction] = field(default_factory=list)
+    notes: list[NodeEvent] = field(default_factory=list)
     """The scheduler's messages about failures."""
-    operations: list[Operation] = field(default_factory=list)
+    operations: list[LoggedOperation] = field(default_factory=list)
     finished: float | None = None
     """When the transition was completed. None if it was interrupted, or replaced before it began."""
 
 
-def plans(logs: Sequence[NodeLog], operations: Sequence[Operation]) -> list[Plan]:
+def read_plans(
+    logs: Sequence[NodeLog], operations: Sequence[LoggedOperation]
+) -> list[SchedulerPlan]:
     """Returns the plans in order of time, from every node that was the DC or believed that it was."""
-    by_identity: dict[int, Plan] = {}
-    by_line: dict[tuple[str, float, str], Plan] = {}
-    latest: dict[str, Plan] = {}
-    pending: dict[str, list[Seen]] = defaultdict(list)
-    for event in merged(logs, ("action", "calculated", "transition-ended", *_NOTES)):
+    by_identity: dict[int, SchedulerPlan] = {}
+    by_line: dict[tuple[str, float, str], SchedulerPlan] = {}
+    latest: dict[str, SchedulerPlan] = {}
+    pending: dict[str, list[NodeEvent]] = defaultdict(list)
+    for event in merge_events(
+        logs, ("action", "calculated", "transition-ended", *_FAILURE_NOTE_KINDS)
+    ):
         if event.kind == "calculated":
             lines = [
-                old for old in pending.pop(event.node, ()) if event.time - old.time < _CALCULATING
+                old
+                for old in pending.pop(event.node, ())
+                if event.time - old.time < _MAX_SCHEDULER_TIME
             ]
-            actions = [_action(line) for line in lines if line.kind == "action"]
+            actions = [_parse_action(line) for line in lines if line.kind == "action"]
             notes = [line for line in lines if line.kind != "action"]
-            plan = Plan(event.time, event, [action for action in actions if action], notes)
-            by_identity[id(plan)] = latest[event.node] = by_line[_plans_key(event)] = plan
+            plan = SchedulerPlan(event.time, event, [action for action in actions if action], notes)
+            by_identity[id(plan)] = latest[event.node] = by_line[_plan_key(event)] = plan
         elif event.kind != "transition-ended":
             pending[event.node].append(event)
         elif event.node in latest and (event.get("status"), event.get("incomplete")) == (
@@ -332,25 +346,27 @@ def plans(logs: Sequence[NodeLog], operations: Sequence[Operation]) -> list[Plan
     for operation in operations:
         if operation.task not in ("monitor", "probe"):
             plan = (
-                by_line[_plans_key(operation.plan_event)]
+                by_line[_plan_key(operation.plan_event)]
                 if operation.plan_event
-                else Plan(operation.time, None)
+                else SchedulerPlan(operation.time, None)
             )
             by_identity.setdefault(id(plan), plan).operations.append(operation)
     for plan in by_identity.values():
         listed = {action.resource for action in plan.actions}
         plan.actions += [
-            _implied(operation) for operation in plan.operations if operation.resource not in listed
+            _implied_action(operation)
+            for operation in plan.operations
+            if operation.resource not in listed
         ]
     return sorted(by_identity.values(), key=lambda plan: plan.time)
 
 
-def _plans_key(calculated: Seen) -> tuple[str, float, str]:
+def _plan_key(calculated: NodeEvent) -> tuple[str, float, str]:
     """Returns a key for a transition. Its number alone is not unique, as each new DC counts from 0."""
     return calculated.node, calculated.time, calculated.get("number")
 
 
-def _action(event: Seen) -> Action | None:
+def _parse_action(event: NodeEvent) -> SchedulerAction | None:
     """Returns the action in a line of the scheduler, or None if it has no node or is a blocked start."""
     words, verb = event.get("places").split(), event.get("verb").capitalize()
     nodes = [word for word in words if word not in (*_ROLES, "->", "-", "blocked")]
@@ -361,11 +377,15 @@ def _action(event: Seen) -> Action | None:
     target = "" if verb in ("Stop", "Demote") else nodes[-1]
     why, clone = event.get("why").removeprefix("due to "), bool(event.get("instance"))
     role = words[0] if words[0] in _ROLES else ""
-    return Action(verb, event.get("resource"), source, target, why, clone, role, event, blocked)
+    return SchedulerAction(
+        verb, event.get("resource"), source, target, why, clone, role, event, blocked
+    )
 
 
-def _implied(operation: Operation) -> Action:
+def _implied_action(operation: LoggedOperation) -> SchedulerAction:
     """Returns the action that an operation implies, for when the scheduler's line is missing."""
-    verb = _VERBS.get(operation.task, operation.task.capitalize())
+    verb = _VERB_BY_TASK.get(operation.task, operation.task.capitalize())
     places = ("", operation.node) if verb in ("Start", "Promote") else (operation.node, "")
-    return Action(verb, operation.resource, *places, role="Promoted" if verb == "Demote" else "")
+    return SchedulerAction(
+        verb, operation.resource, *places, role="Promoted" if verb == "Demote" else ""
+    )

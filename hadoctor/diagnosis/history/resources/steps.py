@@ -5,32 +5,34 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Container, Iterator, Sequence
 
-from hadoctor.diagnosis.history.incident import Seen, Step
-from hadoctor.diagnosis.history.resources.chains import Chain
-from hadoctor.diagnosis.history.resources.changes import Change, Sort
-from hadoctor.diagnosis.history.resources.evidence import Services, Witnesses
+from hadoctor.diagnosis.history.incident import NodeEvent, Step
+from hadoctor.diagnosis.history.resources.chains import CausalChain
+from hadoctor.diagnosis.history.resources.changes import LoggedChange, LoggedChangeKind
+from hadoctor.diagnosis.history.resources.evidence import FailureEvidence, ServiceTimeline
 from hadoctor.diagnosis.history.resources.operations import (
     NOT_RUNNING,
     TIMED_OUT,
-    Action,
-    Operation,
-    Plan,
+    LoggedOperation,
+    SchedulerAction,
+    SchedulerPlan,
 )
 from hadoctor.phrase import listed, quoted
 
 
-def steps_of_chain(chain: Chain, services: Services, evidence: Witnesses) -> list[Step]:
+def steps_of_chain(
+    chain: CausalChain, services: ServiceTimeline, evidence: FailureEvidence
+) -> list[Step]:
     """Returns the important steps of a chain, in order of time."""
     steps = [
         step
         for trigger in (chain.root, *chain.changes)
-        if isinstance(trigger, Change)
-        for step in _changed(trigger, first=trigger is chain.root)
+        if isinstance(trigger, LoggedChange)
+        for step in _change_steps(trigger, first=trigger is chain.root)
     ]
     for number, failed in enumerate(chain.failures):
         first = not number and (failed is chain.root or not chain.losses)
-        steps += _failed(failed, evidence, decisive=first or failed.task == "stop")
-    if banned := threshold(chain):
+        steps += _failure_steps(failed, evidence, decisive=first or failed.task == "stop")
+    if banned := find_threshold_ban(chain):
         limit = f" of {banned.get('threshold')}" if banned.get("threshold") else ""
         why = f"it reached its migration-threshold{limit}"
         if any(failure.task == "start" for failure in chain.failures):
@@ -42,10 +44,10 @@ def steps_of_chain(chain: Chain, services: Services, evidence: Witnesses) -> lis
     for plan in chain.plans:
         # Only plans that were carried out are shown. The recovery after a node loss is obvious without its
         # plan.
-        text = plan_wording(plan.actions, services.devices)
-        worth_showing = any(action.disturbs for action in plan.actions) and not _after_loss(
-            chain, plan
-        )
+        text = describe_plan(plan.actions, services.devices)
+        worth_showing = any(
+            action.disturbs for action in plan.actions
+        ) and not _is_recovery_from_loss(chain, plan)
         if (
             plan.dc_event
             and text
@@ -54,20 +56,20 @@ def steps_of_chain(chain: Chain, services: Services, evidence: Witnesses) -> lis
             and (plan.operations or plan is chain.plans[-1])
         ):
             described.add(text)
-            steps.append(_planned(plan, plan.dc_event, text, decisive=chain.root is None))
-    steps += _outcomes(chain, services)
+            steps.append(_plan_step(plan, plan.dc_event, text, decisive=chain.root is None))
+    steps += _success_steps(chain, services)
     for loss in chain.losses:
         # If a failure led to the fencing, what corosync logged then is only an effect.
         since = (
             loss.fencing_ordered_at - 1
-            if loss.fencing_ordered_at and isinstance(chain.root, Operation)
+            if loss.fencing_ordered_at and isinstance(chain.root, LoggedOperation)
             else 0
         )
         steps += [step for step in loss.incident.steps if step.time >= since and step not in steps]
     return sorted(steps, key=lambda step: step.time)
 
 
-def threshold(chain: Chain) -> Seen | None:
+def find_threshold_ban(chain: CausalChain) -> NodeEvent | None:
     """Returns the scheduler's first message that a failure in this chain has banned a resource from a
     node."""
     failed = {
@@ -90,26 +92,26 @@ def threshold(chain: Chain) -> Seen | None:
     return None
 
 
-def _after_loss(chain: Chain, plan: Plan) -> bool:
+def _is_recovery_from_loss(chain: CausalChain, plan: SchedulerPlan) -> bool:
     """Returns whether a plan only recovers the resources of a lost node."""
     return any(
         action.source == loss.node for loss in chain.losses for action in plan.actions
     ) and not any(
         operation.task == "stop"
         for operation in plan.operations
-        if isinstance(chain.root, Operation | Change)
+        if isinstance(chain.root, LoggedOperation | LoggedChange)
     )
 
 
-def _changed(change: Change, *, first: bool) -> Iterator[Step]:
+def _change_steps(change: LoggedChange, *, first: bool) -> Iterator[Step]:
     """Yields the steps for a change and its command. `first` is true if the change began the chain."""
     if change.command:
         yield change.command.step()
     # The steps of the node's loss already say that it rejoined.
-    if not change.events or (change.kind is Sort.JOIN and not first):
+    if not change.events or (change.kind is LoggedChangeKind.JOIN and not first):
         return
     text = change.text
-    if change.kind is Sort.CONFIGURATION:
+    if change.kind is LoggedChangeKind.CONFIGURATION:
         details = [
             change.tool and f"with {change.tool}",
             change.version and f"CIB {change.version}.0",
@@ -122,10 +124,12 @@ def _changed(change: Change, *, first: bool) -> Iterator[Step]:
     )
 
 
-def _failed(operation: Operation, evidence: Witnesses, *, decisive: bool) -> Iterator[Step]:
+def _failure_steps(
+    operation: LoggedOperation, evidence: FailureEvidence, *, decisive: bool
+) -> Iterator[Step]:
     """Yields the step for a failed operation, after those for what happened on its node just before."""
     yield from (clue.step for clue in evidence.host_clues(operation))
-    text, lines = failure(operation, where=False), [operation.evidence.line]
+    text, lines = describe_failure(operation, where=False), [operation.evidence.line]
     agent_message = evidence.agent_error(operation)
     if operation.fail_count.isdigit() and 1 < int(operation.fail_count) < 1000000:
         text += f" (fail count {operation.fail_count})"
@@ -139,7 +143,7 @@ def _failed(operation: Operation, evidence: Witnesses, *, decisive: bool) -> Ite
     yield Step(operation.end_time, operation.node, "failed", text, tuple(lines), decisive)
 
 
-def _planned(plan: Plan, calculated: Seen, text: str, *, decisive: bool) -> Step:
+def _plan_step(plan: SchedulerPlan, calculated: NodeEvent, text: str, *, decisive: bool) -> Step:
     names = ", ".join(
         filter(None, (f"transition {calculated.get('number')}", calculated.get("file")))
     )
@@ -149,7 +153,7 @@ def _planned(plan: Plan, calculated: Seen, text: str, *, decisive: bool) -> Step
     )
 
 
-def _outcomes(chain: Chain, services: Services) -> Iterator[Step]:
+def _success_steps(chain: CausalChain, services: ServiceTimeline) -> Iterator[Step]:
     """Yields one step for each series of successful operations of one kind on one node. A stop is only
     shown if it was the last operation of its resource."""
     succeeded = [
@@ -158,7 +162,7 @@ def _outcomes(chain: Chain, services: Services) -> Iterator[Step]:
         if operation.succeeded and operation.resource not in services.devices
     ]
     last = {operation.resource: operation for operation in succeeded}
-    series: dict[tuple[str, str, object], list[Operation]] = defaultdict(list)
+    series: dict[tuple[str, str, object], list[LoggedOperation]] = defaultdict(list)
     failures = iter(failure.end_time for failure in chain.failures)
     next_failure = next(failures, None)
     for operation in sorted(succeeded, key=lambda operation: operation.end_time):
@@ -187,7 +191,7 @@ def _outcomes(chain: Chain, services: Services) -> Iterator[Step]:
                 operations[-1].end_time,
                 node,
                 task,
-                outcome(task, names),
+                describe_success(task, names),
                 lines,
                 not chain.root and not operations[0].plan_event,
             )
@@ -195,47 +199,51 @@ def _outcomes(chain: Chain, services: Services) -> Iterator[Step]:
 
 # Phrases for failures, changes and their effects.
 
-_VAGUE = ("failed", "error", "unknown error", "error occurred")
-_TASKS = {
+_GENERIC_FAILURES = ("failed", "error", "unknown error", "error occurred")
+_TASK_NOUNS = {
     "promote": "promotion",
     "demote": "demotion",
     "migrate_to": "live migration",
     "migrate_from": "live migration",
 }
-_ARRIVALS = {"start": "started", "promote": "promoted", "migrate_from": "migrated"}
-_PLANNED = {"Recover": "Restart", "Re-promote": "Restart"}
+_START_VERBS = {"start": "started", "promote": "promoted", "migrate_from": "migrated"}
+_PLAIN_VERBS = {"Recover": "Restart", "Re-promote": "Restart"}
 
 
-def failure(operation: Operation, *, where: bool = True) -> str:
+def describe_failure(operation: LoggedOperation, *, where: bool = True) -> str:
     """Returns a failure in words: `the monitor of 'db' on node2 timed out after 30 s`. The node is only
     named if `where` is true."""
     place = f" on {operation.node}" if where else ""
     if operation.task == "monitor" and operation.failure == NOT_RUNNING:
         return f"'{operation.resource}' was found not running{place}"
-    subject = f"the {_TASKS.get(operation.task, operation.task)} of '{operation.resource}'{place}"
+    subject = (
+        f"the {_TASK_NOUNS.get(operation.task, operation.task)} of '{operation.resource}'{place}"
+    )
     if operation.failure == TIMED_OUT:
         return f"{subject} timed out" + (
             f" after {operation.timeout:g} s" if operation.timeout else ""
         )
-    return f"{subject} failed" + ("" if operation.failure in _VAGUE else f" ({operation.failure})")
+    return f"{subject} failed" + (
+        "" if operation.failure in _GENERIC_FAILURES else f" ({operation.failure})"
+    )
 
 
-def change(change: Change) -> str:
+def describe_change(change: LoggedChange) -> str:
     """Returns a change as a clause that can follow "because"."""
     if change.command:
         return f"{change.command.user} ran `{change.command.text}` on {change.command.node}"
-    if change.kind is not Sort.CONFIGURATION:
+    if change.kind is not LoggedChangeKind.CONFIGURATION:
         return change.text
     return f"someone {change.text}" + (
         f" (with {change.tool} on {change.node})" if change.tool else ""
     )
 
 
-def effect(chain: Chain, services: Services) -> str:
+def describe_effect(chain: CausalChain, services: ServiceTimeline) -> str:
     """Returns the effect of a chain in words: `'vip' and 'db' moved from node1 to node2`. The result is
     empty if the logs show no effect."""
-    succeeded: dict[str, list[Operation]] = defaultdict(list)
-    planned: dict[str, list[Action]] = defaultdict(list)
+    succeeded: dict[str, list[LoggedOperation]] = defaultdict(list)
+    planned: dict[str, list[SchedulerAction]] = defaultdict(list)
     for operation in chain.operations:
         succeeded[operation.resource] += [operation] if operation.succeeded else []
     for action in chain.actions:
@@ -245,8 +253,8 @@ def effect(chain: Chain, services: Services) -> str:
     by_result: dict[tuple[str, str], list[str]] = defaultdict(list)
     for name, actions in planned.items():
         is_lost_instance = name in services.clones and bool(chain.losses)
-        result = _promotion(actions, succeeded[name]) or (
-            not is_lost_instance and _fate(chain, actions, succeeded[name])
+        result = _promotion_phrase(actions, succeeded[name]) or (
+            not is_lost_instance and _result_phrase(chain, actions, succeeded[name])
         )
         if result and name not in services.devices:
             by_result[result].append(name)
@@ -262,7 +270,9 @@ def effect(chain: Chain, services: Services) -> str:
     )
 
 
-def _promotion(actions: Sequence[Action], succeeded: Sequence[Operation]) -> tuple[str, str] | None:
+def _promotion_phrase(
+    actions: Sequence[SchedulerAction], succeeded: Sequence[LoggedOperation]
+) -> tuple[str, str] | None:
     """Returns the verb and the rest of the sentence for a resource that was promoted, or else None."""
     before = next((action.source for action in actions if action.primary), "")
     after = next(
@@ -272,18 +282,18 @@ def _promotion(actions: Sequence[Action], succeeded: Sequence[Operation]) -> tup
     return ("was promoted", f"on {after}{instead}") if after else None
 
 
-def _fate(
-    chain: Chain, actions: Sequence[Action], succeeded: Sequence[Operation]
+def _result_phrase(
+    chain: CausalChain, actions: Sequence[SchedulerAction], succeeded: Sequence[LoggedOperation]
 ) -> tuple[str, str] | None:
     """Returns the verb and the rest of the sentence for what happened to a resource, or None if nothing
     did."""
     source = next((action.source for action in actions if action.source), "")
-    starts = [operation for operation in succeeded if operation.task in _ARRIVALS]
+    starts = [operation for operation in succeeded if operation.task in _START_VERBS]
     stops = [operation for operation in succeeded if operation.task in ("stop", "demote")]
     moves = [start for start in starts if start.node != source]
     # The start that follows an intended stop has a reason of its own.
     root = chain.root
-    requested = root is None or (isinstance(root, Change) and "restart" not in root.words)
+    requested = root is None or (isinstance(root, LoggedChange) and "restart" not in root.words)
     intended = requested and actions[0].event and actions[0].verb == "Stop"
     if (
         not starts
@@ -296,13 +306,13 @@ def _fate(
         or not starts
         or (succeeded[-1].task, succeeded[-1].node) == ("stop", starts[-1].node)
     ):
-        return "was stopped" if stops[-1].task == "stop" else "was demoted", _on(stops)
+        return "was stopped" if stops[-1].task == "stop" else "was demoted", _on_nodes(stops)
     if not starts:
         return None
     if not source:
-        return "started", _on(starts[-1:])
+        return "started", _on_nodes(starts[-1:])
     if not moves or actions[0].clone:
-        return "was restarted", _on(starts)
+        return "was restarted", _on_nodes(starts)
     verb = "migrated live" if moves[-1].task == "migrate_from" else "moved"
     return (
         verb,
@@ -310,18 +320,20 @@ def _fate(
     )
 
 
-def _on(operations: Sequence[Operation]) -> str:
+def _on_nodes(operations: Sequence[LoggedOperation]) -> str:
     return f"on {listed(dict.fromkeys(operation.node for operation in operations))}"
 
 
-def plan_wording(actions: Sequence[Action], devices: Container[str]) -> str:
+def describe_plan(actions: Sequence[SchedulerAction], devices: Container[str]) -> str:
     """Returns the actions of a plan in words: `move 'vip' and 'db' to node2`."""
     by_action: dict[tuple[str, str], list[str]] = defaultdict(list)
     dependents = []
     for action in actions:
         moves = action.source and action.target and action.source != action.target
         verb = (
-            "Move" if moves and action.verb == "Recover" else _PLANNED.get(action.verb, action.verb)
+            "Move"
+            if moves and action.verb == "Recover"
+            else _PLAIN_VERBS.get(action.verb, action.verb)
         )
         if action.verb == "Restart" and action.due_to.startswith("required"):
             dependents.append(action.resource)
@@ -337,9 +349,9 @@ def plan_wording(actions: Sequence[Action], devices: Container[str]) -> str:
     return text or (f"restart {quoted(dependents)}" if dependents else "")
 
 
-def outcome(task: str, resources: Sequence[str]) -> str:
+def describe_success(task: str, resources: Sequence[str]) -> str:
     """Returns successful operations in words: `started 'vip' and 'db'`."""
     if task == "migrate_from":
         return f"took over {quoted(resources)} by live migration"
-    verb = {"stop": "stopped", "demote": "demoted", **_ARRIVALS}[task]
+    verb = {"stop": "stopped", "demote": "demoted", **_START_VERBS}[task]
     return f"{verb} {quoted(resources, 4)}"

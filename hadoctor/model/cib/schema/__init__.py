@@ -15,9 +15,9 @@ from typing import NamedTuple
 
 from hadoctor.finding import Note
 from hadoctor.model.cib.schema import shape
-from hadoctor.model.cib.schema.grammar import Form, forms_of
-from hadoctor.model.cib.schema.shape import BLANK, Nearest, eithers, is_ncname
-from hadoctor.model.refusal import MOST_REFUSALS, Refusal, Stage, Topic
+from hadoctor.model.cib.schema.grammar import ElementForm, forms_of
+from hadoctor.model.cib.schema.shape import XML_WHITESPACE, NameSuggester, check_eithers, is_ncname
+from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, Stage, Topic
 from hadoctor.phrase import must_be
 from hadoctor.source import Span, suggest
 from hadoctor.syntax.element import Element
@@ -34,7 +34,7 @@ SCHEMAS = (
 """The known schemas, oldest first."""
 
 
-def validate(configuration: Element, schema: str = "3.9") -> Iterator[Refusal]:
+def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefusal]:
     """Yields the errors that `schema` finds in a `<configuration>` or a whole `<cib>`.
 
     They come in the order of the text, except that duplicate ids and dangling references come last. Raises
@@ -45,10 +45,10 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[Refusal]:
     forms = forms_of(version)
     if configuration.tag not in forms or configuration.tag not in ("cib", "configuration"):
         message = f"<{configuration.tag}> instead of <configuration>"
-        yield Refusal(Stage.SCHEMA, message, configuration.span)
+        yield ConfigRefusal(Stage.SCHEMA, message, configuration.span)
         return
-    suggester = Nearest()
-    cache = Memory()
+    suggester = NameSuggester()
+    cache = ValidElementCache()
     first_by_id: dict[str, Element] = {}
     repeated: list[Element] = []
     references: list[Reference] = []
@@ -57,55 +57,58 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[Refusal]:
     while todo:
         element, shape_name = todo.pop()
         form, attributes = forms[shape_name], element.attributes
-        signature = likeness(element, shape_name)
+        signature = element_signature(element, shape_name)
         checks = cache.find(signature)
         if checks is not None and cache.good(checks, element):
             if form.check is not None:
                 yield from form.check(element, version)
         else:
-            refusals = list(islice(faults(element, form, version, suggester), MOST_REFUSALS))
+            refusals = list(islice(check_element(element, form, version, suggester), MAX_REFUSALS))
             if not refusals and form.attributes.keys() >= attributes.keys():
                 cache.keep(signature, element, form)
             yield from refusals
         element_id = attributes.get("id") if form.identified else None
         if (
             element_id is not None
-            and first_by_id.setdefault(element_id.text.strip(BLANK), element) is not element
+            and first_by_id.setdefault(element_id.text.strip(XML_WHITESPACE), element)
+            is not element
         ):
             repeated.append(element)
         if not form.references.isdisjoint(attributes):
             for name, value in attributes.items():
                 if name in form.references:
-                    references.append(Reference(element, name, value.text.strip(BLANK)))
+                    references.append(Reference(element, name, value.text.strip(XML_WHITESPACE)))
         for child in reversed(element.children) if element.children else ():
             spec = form.children.get(child.tag)
             if spec is None:
                 misplaced_ids.update(part.id for part in child.walk())
             elif not forms[spec.shape].open:
                 todo.append((child, spec.shape))
-    yield from duplicates(repeated, first_by_id)
-    yield from dangling(references, first_by_id, misplaced_ids)
+    yield from check_duplicate_ids(repeated, first_by_id)
+    yield from check_references(references, first_by_id, misplaced_ids)
 
 
 # The check of one element: unknown, missing, invalid and conflicting attributes and children.
 
 
-def faults(element: Element, form: Form, schema: Release, suggester: Nearest) -> Iterator[Refusal]:
+def check_element(
+    element: Element, form: ElementForm, schema: Release, suggester: NameSuggester
+) -> Iterator[ConfigRefusal]:
     """Yields the errors of `element` itself. Of its children, it checks only whether they are allowed
     here."""
-    check = _Check(element, form, schema, suggester)
+    check = _ElementChecker(element, form, schema, suggester)
     yield from check.attributes()
     if element.children or form.least:
         yield from check.children()
     if form.eithers:
         present = check.meant.union(element.attributes)
         present.update(f"<{child.tag}>" for child in element.children)
-        yield from eithers(element, present, form.eithers, lenient=check.foreign)
+        yield from check_eithers(element, present, form.eithers, lenient=check.foreign)
     if form.check is not None:
         yield from form.check(element, schema)
 
 
-class _Check:
+class _ElementChecker:
     """Checks the attributes and children of one element, and keeps state so that no error is reported
     twice.
 
@@ -113,7 +116,9 @@ class _Check:
     reported as missing too. `foreign` is true once an attribute or child of another schema version was
     found."""
 
-    def __init__(self, element: Element, form: Form, schema: Release, nearest: Nearest) -> None:
+    def __init__(
+        self, element: Element, form: ElementForm, schema: Release, nearest: NameSuggester
+    ) -> None:
         self.element = element
         self.form = form
         self.schema = schema
@@ -121,16 +126,16 @@ class _Check:
         self.meant: set[str] = set()
         self.foreign = False
 
-    def attributes(self) -> Iterator[Refusal]:
+    def attributes(self) -> Iterator[ConfigRefusal]:
         """Yields the errors about invalid, unknown and missing attributes."""
         element, form = self.element, self.form
         for name, value in element.attributes.items():
             spec = form.attributes.get(name)
             if spec is not None:
                 if spec.type is not shape.TEXT:
-                    invalid = shape.check(spec.type, value.text)
+                    invalid = shape.check_attribute_value(spec.type, value.text)
                     if invalid is not None:
-                        yield _bad(element, name, invalid, spec.type)
+                        yield _invalid_value_refusal(element, name, invalid, spec.type)
             elif not name.startswith("xmlns:") and (name != "xmlns" or value.text):
                 yield self.unknown(name)
         for name in form.required:
@@ -138,14 +143,14 @@ class _Check:
                 message = f"<{element.tag}> without '{name}'"
                 yield _refusal(message, element.span)
 
-    def unknown(self, name: str) -> Refusal:
+    def unknown(self, name: str) -> ConfigRefusal:
         """Returns the error for an attribute that this version of the schema does not allow here."""
         element, form = self.element, self.form
-        at = name_place(element, name)
+        at = attribute_name_span(element, name)
         spec = form.other_attributes.get(name)
         if spec is not None:
             self.foreign = True
-            when = _when(spec.since, spec.until, self.schema)
+            when = _format_versions(spec.since, spec.until, self.schema)
             return _refusal(f"'{name}' is not allowed in <{element.tag}> {when}", at)
         message = f"unknown attribute '{name}' in <{element.tag}>"
         unused = tuple(
@@ -159,7 +164,7 @@ class _Check:
         self.meant.add(suggestion)
         return _refusal(message, at, near=suggestion)
 
-    def children(self) -> Iterator[Refusal]:
+    def children(self) -> Iterator[ConfigRefusal]:
         """Yields the errors about unknown, repeated, misordered and missing children."""
         element, form = self.element, self.form
         first_by_tag: dict[str, Element] = {}
@@ -186,13 +191,13 @@ class _Check:
             if required.tag not in first_by_tag and f"<{required.tag}>" not in self.meant:
                 yield _refusal(f"<{element.tag}> without <{required.tag}>", element.span)
 
-    def unknown_child(self, child: Element) -> Refusal:
+    def unknown_child(self, child: Element) -> ConfigRefusal:
         """Returns the error for a child that this version of the schema does not allow here."""
         element, form, tag = self.element, self.form, child.tag
         spec = form.other_children.get(tag)
         if spec is not None:
             self.foreign = True
-            when = _when(spec.since, spec.until, self.schema)
+            when = _format_versions(spec.since, spec.until, self.schema)
             message = f"<{tag}> is not allowed in <{element.tag}> {when}"
             return _refusal(message, child.span)
         suggestion = self.nearest(tag, tuple(form.children))
@@ -203,11 +208,13 @@ class _Check:
         return _refusal(message, child.span, near=f"<{suggestion}>")
 
 
-def _refusal(message: str, at: Span, *notes: Note, near: str = "") -> Refusal:
-    return Refusal(Stage.SCHEMA, message, at, "", notes, near=near)
+def _refusal(message: str, at: Span, *notes: Note, near: str = "") -> ConfigRefusal:
+    return ConfigRefusal(Stage.SCHEMA, message, at, "", notes, near=near)
 
 
-def _bad(element: Element, name: str, invalid: shape.Bad, value_type: shape.Type) -> Refusal:
+def _invalid_value_refusal(
+    element: Element, name: str, invalid: shape.RejectedValue, value_type: shape.AttributeType
+) -> ConfigRefusal:
     text = element.attributes[name].text
     message = (
         f"{name} '{text}' {invalid.reason}"
@@ -215,10 +222,10 @@ def _bad(element: Element, name: str, invalid: shape.Bad, value_type: shape.Type
         else must_be(name, invalid.wanted, text)
     )
     about = Topic.ID if value_type is shape.ID else None
-    return Refusal(Stage.SCHEMA, message, element.place(name), about=about)
+    return ConfigRefusal(Stage.SCHEMA, message, element.place(name), about=about)
 
 
-def name_place(element: Element, name: str) -> Span:
+def attribute_name_span(element: Element, name: str) -> Span:
     """Returns the span of an attribute's name, or else of its value, or else of the element."""
     value = element.attributes[name]
     if value.name_start < 0:
@@ -227,37 +234,37 @@ def name_place(element: Element, name: str) -> Span:
     return Span(element.source, value.name_start, value.name_start + length)
 
 
-def _when(since: Release, until: Release, schema: Release) -> str:
+def _format_versions(since: Release, until: Release, schema: Release) -> str:
     """Returns the end of a message that says which schemas lack an attribute or child: `since schema
     4.0`."""
     if schema < since:
-        return f"before schema {_dotted(since)} (this one is {_dotted(schema)})"
-    return f"since schema {_dotted(until)}"
+        return f"before schema {_format_version(since)} (this one is {_format_version(schema)})"
+    return f"since schema {_format_version(until)}"
 
 
-def _dotted(schema: Release) -> str:
+def _format_version(schema: Release) -> str:
     return ".".join(map(str, schema))
 
 
 # Ids must be unique in a configuration, and every reference must name an existing id.
 
-SHORTEST_GUESS = 4
+MIN_LENGTH_FOR_SUGGESTION = 4
 """The shortest id that gets a suggestion. Shorter ids all resemble each other."""
-MAX_COMPARED = 2_000
+MAX_COMPARED_IDS = 2_000
 MAX_SUGGESTIONS = 10
 """Limits that keep suggestions fast: how many ids are compared with a misspelt id, and how many references
 get a suggestion."""
 
-_RESOURCES = ("primitive", "group", "clone", "master", "bundle", "tag")
+_RESOURCE_TAGS = ("primitive", "group", "clone", "master", "bundle", "tag")
 # The tags that a reference can point to. The key is the attribute that holds the reference, or `<tag>` if
 # that attribute is `id`.
-_MEANT = {
+_TARGET_TAGS = {
     "template": ("template",),
-    "rsc": _RESOURCES,
-    "with-rsc": _RESOURCES,
-    "first": _RESOURCES,
-    "then": _RESOURCES,
-    "<resource_ref>": _RESOURCES,
+    "rsc": _RESOURCE_TAGS,
+    "with-rsc": _RESOURCE_TAGS,
+    "first": _RESOURCE_TAGS,
+    "then": _RESOURCE_TAGS,
+    "<resource_ref>": _RESOURCE_TAGS,
     "<role>": ("acl_role",),
     "<role_ref>": ("acl_role",),
 }
@@ -271,9 +278,9 @@ class Reference(NamedTuple):
     text: str
 
 
-def duplicates(
+def check_duplicate_ids(
     repeated: Iterable[Element], first_by_id: Mapping[str, Element]
-) -> Iterator[Refusal]:
+) -> Iterator[ConfigRefusal]:
     """Yields an error for each element in `repeated`, whose id is already in use.
 
     `first_by_id` holds the first element with each id. If an element was copied with its content, only its
@@ -281,7 +288,7 @@ def duplicates(
     ids_inside: dict[int, frozenset[str]] = {}
     copied: set[int] = set()
     for element in repeated:
-        text = element.id.strip(BLANK)
+        text = element.id.strip(XML_WHITESPACE)
         if not is_ncname(text):
             continue
         original = first_by_id[text]
@@ -294,12 +301,12 @@ def duplicates(
         if id(element) not in copied:
             note = Note(original.place("id"), f"<{original.tag}> with the same id")
             message = f"duplicate id '{text}'"
-            yield Refusal(Stage.SCHEMA, message, element.place("id"), "", (note,), Topic.ID)
+            yield ConfigRefusal(Stage.SCHEMA, message, element.place("id"), "", (note,), Topic.ID)
 
 
-def dangling(
+def check_references(
     references: Iterable[Reference], ids: Mapping[str, Element], misplaced_ids: set[str]
-) -> Iterator[Refusal]:
+) -> Iterator[ConfigRefusal]:
     """Yields an error for each reference to an unknown id.
 
     `misplaced_ids` are the ids of elements that are not allowed where they are. Those elements have been
@@ -309,64 +316,66 @@ def dangling(
         text = reference.text
         if text in ids or text in misplaced_ids or not is_ncname(text):
             continue
-        suggestion = _near(reference, ids) if reported < MAX_SUGGESTIONS else None
+        suggestion = _suggest_id(reference, ids) if reported < MAX_SUGGESTIONS else None
         reported += 1
         owner = f"<{reference.element.tag}>" if reference.attribute == "id" else reference.attribute
         message = f"{owner} refers to unknown id '{text}'"
         at = reference.element.place(reference.attribute)
-        about = Topic.CONSTRAINT if _meant(reference) is _RESOURCES else Topic.REFERENCE
-        yield Refusal(Stage.SCHEMA, message, at, about=about, near=suggestion or "", missing=True)
+        about = Topic.CONSTRAINT if _target_tags(reference) is _RESOURCE_TAGS else Topic.REFERENCE
+        yield ConfigRefusal(
+            Stage.SCHEMA, message, at, about=about, near=suggestion or "", missing=True
+        )
 
 
-def _meant(reference: Reference) -> tuple[str, ...] | None:
+def _target_tags(reference: Reference) -> tuple[str, ...] | None:
     """Returns the tags that the reference can point to; None means any tag."""
     if reference.attribute == "id-ref":
         return (reference.element.tag,)
     key = f"<{reference.element.tag}>" if reference.attribute == "id" else reference.attribute
-    return _MEANT.get(key)
+    return _TARGET_TAGS.get(key)
 
 
-def _near(reference: Reference, ids: Mapping[str, Element]) -> str | None:
+def _suggest_id(reference: Reference, ids: Mapping[str, Element]) -> str | None:
     """Returns the id that was probably meant, among the elements that the reference can point to."""
-    if len(reference.text) < SHORTEST_GUESS:
+    if len(reference.text) < MIN_LENGTH_FOR_SUGGESTION:
         return None
-    tags = _meant(reference)
+    tags = _target_tags(reference)
     candidates = (text for text, element in ids.items() if tags is None or element.tag in tags)
-    return suggest(reference.text, list(islice(candidates, MAX_COMPARED)))
+    return suggest(reference.text, list(islice(candidates, MAX_COMPARED_IDS)))
 
 
 # A cache of valid elements, as most elements of a configuration resemble an earlier one.
 
-Likeness = tuple[str | None, ...]
+ElementSignature = tuple[str | None, ...]
 """The name of an element's shape, the names of its attributes and the tags of its children."""
 
 
-Like = tuple[tuple[str, shape.Type, set[str]], ...]
+ValueChecks = tuple[tuple[str, shape.AttributeType, set[str]], ...]
 """The checks that remain for an element with the signature of a valid one: for each attribute with
 restricted values its name, its type, and the values already known to be valid."""
 
 
-class Memory:
+class ValidElementCache:
     """Remembers the signatures of valid elements and valid attribute values. It never stores rejections."""
 
     def __init__(self) -> None:
-        self._likes: dict[Likeness, Like] = {}
-        self._good: dict[shape.Type, set[str]] = {}
+        self._checks_by_signature: dict[ElementSignature, ValueChecks] = {}
+        self._valid_values: dict[shape.AttributeType, set[str]] = {}
 
-    def find(self, signature: Likeness) -> Like | None:
+    def find(self, signature: ElementSignature) -> ValueChecks | None:
         """Returns the remaining checks if a valid element with this signature is known; otherwise None."""
-        return self._likes.get(signature)
+        return self._checks_by_signature.get(signature)
 
-    def keep(self, signature: Likeness, element: Element, form: Form) -> None:
+    def keep(self, signature: ElementSignature, element: Element, form: ElementForm) -> None:
         """Records that `element` is valid. Other elements with its signature can only have invalid
         values."""
-        self._likes[signature] = tuple(
-            (name, value_type, self._good.setdefault(value_type, set()))
+        self._checks_by_signature[signature] = tuple(
+            (name, value_type, self._valid_values.setdefault(value_type, set()))
             for name in element.attributes
             if (value_type := form.attributes[name].type) is not shape.TEXT
         )
 
-    def good(self, checks: Like, element: Element) -> bool:
+    def good(self, checks: ValueChecks, element: Element) -> bool:
         """Returns whether the schema accepts the attribute values of an element."""
         for name, value_type, valid_values in checks:
             text = element.attributes[name].text
@@ -378,13 +387,13 @@ class Memory:
                 ):  # It may be valid with surrounding spaces; the full check decides.
                     return False
                 continue  # Ids are unique, so caching them is useless.
-            if shape.check(value_type, text) is not None:
+            if shape.check_attribute_value(value_type, text) is not None:
                 return False
             valid_values.add(text)
         return True
 
 
-def likeness(element: Element, shape_name: str) -> Likeness:
+def element_signature(element: Element, shape_name: str) -> ElementSignature:
     if not element.children:
         return (shape_name, *element.attributes)
     return (shape_name, *element.attributes, None, *[child.tag for child in element.children])

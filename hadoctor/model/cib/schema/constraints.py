@@ -10,46 +10,46 @@ from hadoctor.model.cib.schema.shape import (
     IDREF,
     MANY,
     SCORE,
-    Attribute,
+    AttributeSpec,
     Shape,
     attribute,
     child,
-    collapsed,
+    collapse_whitespace,
+    either_of,
+    enumeration,
     group,
-    quoted,
-    shape_either,
-    words,
+    quote_member,
 )
-from hadoctor.model.refusal import Refusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, Stage
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release
 
 # Constraints: location, colocation, order and tickets, with their resource sets.
 
-_ACTIONS = words("start promote demote stop")
+_ACTIONS = enumeration("start promote demote stop")
 _ROLES = "Stopped Started Master Slave"
-_KINDS = words("Optional Mandatory Serialize")
-_NAMED = attribute("id", ID, required=True)
+_ORDER_KINDS = enumeration("Optional Mandatory Serialize")
+_REQUIRED_ID = attribute("id", ID, required=True)
 
 
-def _role(name: str, since: str = "1.0") -> tuple[Attribute, ...]:
+def _role_attribute(name: str, since: str = "1.0") -> tuple[AttributeSpec, ...]:
     """Returns a role attribute for all schemas: 3.7 added the values Promoted and Unpromoted."""
     return (
-        attribute(name, words(_ROLES), since=since, until="3.7"),
-        attribute(name, words(_ROLES + " Promoted Unpromoted"), since="3.7"),
+        attribute(name, enumeration(_ROLES), since=since, until="3.7"),
+        attribute(name, enumeration(_ROLES + " Promoted Unpromoted"), since="3.7"),
     )
 
 
 _LOCATION = Shape(
     "rsc_location",
     (
-        _NAMED,
+        _REQUIRED_ID,
         attribute("rsc", IDREF),
         attribute("rsc-pattern", since="2.6"),
-        *_role("role", "1.2"),
+        *_role_attribute("role", "1.2"),
         attribute("score", SCORE),
         attribute("node"),
-        attribute("resource-discovery", words("always never exclusive"), since="2.2"),
+        attribute("resource-discovery", enumeration("always never exclusive"), since="2.2"),
     ),
     (
         child("resource_set", most=MANY, since="1.2"),
@@ -58,19 +58,19 @@ _LOCATION = Shape(
         child("lifetime", until="4.0"),
     ),
     (
-        shape_either(
+        either_of(
             group("rsc", allows="role"),
             group("rsc-pattern", allows="role"),
             group("<resource_set>"),
         ),
-        shape_either(group("score node"), group("<rule>")),
+        either_of(group("score node"), group("<rule>")),
     ),
     order=("resource_set", "rule", "lifetime"),
 )
 _COLOCATION = Shape(
     "rsc_colocation",
     (
-        _NAMED,
+        _REQUIRED_ID,
         attribute("score", SCORE),
         attribute("score-attribute", until="3.0"),
         attribute("score-attribute-mangle", until="3.0"),
@@ -78,16 +78,16 @@ _COLOCATION = Shape(
         attribute("rsc", IDREF),
         attribute("with-rsc", IDREF),
         attribute("node-attribute"),
-        *_role("rsc-role"),
-        *_role("with-rsc-role"),
+        *_role_attribute("rsc-role"),
+        *_role_attribute("with-rsc-role"),
     ),
     (child("lifetime", until="4.0"), child("resource_set", most=MANY)),
     (
-        shape_either(
+        either_of(
             group("<resource_set>"),
             group("rsc with-rsc", allows="node-attribute rsc-role with-rsc-role"),
         ),
-        shape_either(
+        either_of(
             group("score"),
             group("score-attribute"),
             group("score-attribute-mangle"),
@@ -99,11 +99,11 @@ _COLOCATION = Shape(
 _ORDER = Shape(
     "rsc_order",
     (
-        _NAMED,
+        _REQUIRED_ID,
         attribute("symmetrical", BOOLEAN),
         attribute("require-all", BOOLEAN, since="2.3"),
         attribute("score", SCORE),
-        attribute("kind", _KINDS),
+        attribute("kind", _ORDER_KINDS),
         attribute("first", IDREF),
         attribute("then", IDREF),
         attribute("first-action", _ACTIONS),
@@ -111,27 +111,25 @@ _ORDER = Shape(
     ),
     (child("lifetime", until="4.0"), child("resource_set", most=MANY)),
     (
-        shape_either(
-            group("<resource_set>"), group("first then", allows="first-action then-action")
-        ),
-        shape_either(group("score"), group("kind"), required=False),
+        either_of(group("<resource_set>"), group("first then", allows="first-action then-action")),
+        either_of(group("score"), group("kind"), required=False),
     ),
     order=("lifetime", "resource_set"),
 )
 _TICKET = Shape(
     "rsc_ticket",
     (
-        _NAMED,
+        _REQUIRED_ID,
         attribute("rsc", IDREF),
-        *_role("rsc-role"),
+        *_role_attribute("rsc-role"),
         attribute("ticket", required=True),
-        attribute("loss-policy", words("stop demote fence freeze")),
+        attribute("loss-policy", enumeration("stop demote fence freeze")),
     ),
     (child("resource_set", most=MANY),),
-    (shape_either(group("<resource_set>"), group("rsc", allows="rsc-role")),),
+    (either_of(group("<resource_set>"), group("rsc", allows="rsc-role")),),
 )
 
-CONSTRAINTS_SHAPES = (
+CONSTRAINT_SHAPES = (
     Shape(
         "constraints",
         (),
@@ -153,22 +151,22 @@ CONSTRAINTS_SHAPES = (
             attribute("id-ref", IDREF),
             attribute("sequential", BOOLEAN),
             attribute("require-all", BOOLEAN, since="1.2"),
-            attribute("ordering", words("group listed"), since="2.1"),
+            attribute("ordering", enumeration("group listed"), since="2.1"),
             attribute("action", _ACTIONS),
-            *_role("role"),
+            *_role_attribute("role"),
             attribute("score", SCORE),
-            attribute("kind", _KINDS, since="3.0"),
+            attribute("kind", _ORDER_KINDS, since="3.0"),
         ),
         (child("resource_ref", most=MANY),),
         (
-            shape_either(
+            either_of(
                 group("id-ref"),
                 group(
                     "id <resource_ref>",
                     allows="sequential require-all ordering action role score kind",
                 ),
             ),
-            shape_either(group("score"), group("kind"), required=False),
+            either_of(group("score"), group("kind"), required=False),
         ),
     ),
     Shape("resource_ref", (attribute("id", IDREF, required=True),)),
@@ -178,10 +176,10 @@ CONSTRAINTS_SHAPES = (
 
 # Rules, which decide when a set of name-value pairs or a location constraint applies.
 
-_PARTS = "<expression> <date_expression> <rsc_expression> <op_expression> <rule>"
+_RULE_PARTS = "<expression> <date_expression> <rsc_expression> <op_expression> <rule>"
 # The parts that each operation of a date expression requires besides its id. `start` and `end` are
 # attributes.
-_DATES = {
+_REQUIRED_DATE_PARTS = {
     "in_range": (),
     "gt": ("start",),
     "lt": ("end",),
@@ -189,57 +187,59 @@ _DATES = {
 }
 
 
-def _date(expression: Element, schema: Release) -> Iterator[Refusal]:
+def _check_date_expression(expression: Element, schema: Release) -> Iterator[ConfigRefusal]:
     """Yields an error for each part that the operation of a date expression lacks or does not allow."""
-    operation = collapsed(expression.get("operation") or "")
-    if operation not in _DATES:
+    operation = collapse_whitespace(expression.get("operation") or "")
+    if operation not in _REQUIRED_DATE_PARTS:
         return
-    required = _DATES[operation]
+    required = _REQUIRED_DATE_PARTS[operation]
     allowed = set(required)
     present = {attribute for attribute in expression.attributes if attribute in ("start", "end")}
     present |= {f"<{part.tag}>" for part in expression.children}
     if operation == "in_range":
         allowed |= {"start", "end", "<duration>"}
-        yield from _in_range(expression, schema, present)
+        yield from _check_date_range(expression, schema, present)
     for name in required:
         if name not in present:
-            message = f"operation '{operation}' without {quoted(name)}"
-            yield Refusal(Stage.SCHEMA, message, expression.span)
+            message = f"operation '{operation}' without {quote_member(name)}"
+            yield ConfigRefusal(Stage.SCHEMA, message, expression.span)
     for name in ("start", "end", "<duration>", "<date_spec>"):
         if name in present - allowed:
-            message = f"{quoted(name)} cannot be combined with operation '{operation}'"
+            message = f"{quote_member(name)} cannot be combined with operation '{operation}'"
             part = expression.first(name.strip("<>"))
             at = part.span if name.startswith("<") and part else expression.place(name)
-            yield Refusal(Stage.SCHEMA, message, at)
+            yield ConfigRefusal(Stage.SCHEMA, message, at)
 
 
-def _in_range(expression: Element, schema: Release, present: set[str]) -> Iterator[Refusal]:
+def _check_date_range(
+    expression: Element, schema: Release, present: set[str]
+) -> Iterator[ConfigRefusal]:
     """Yields the errors of a date range. Before schema 3.9 a duration replaced the end; since then a range
     may have both."""
     if schema < (3, 9):
         if "<duration>" in present:
             if "start" not in present:
                 message = "range with a duration but without 'start'"
-                yield Refusal(Stage.SCHEMA, message, expression.span)
+                yield ConfigRefusal(Stage.SCHEMA, message, expression.span)
             if "end" in present:
                 message = "range with both 'end' and a duration"
-                yield Refusal(Stage.SCHEMA, message, expression.place("end"))
+                yield ConfigRefusal(Stage.SCHEMA, message, expression.place("end"))
         elif "end" not in present:
             message = "range without 'end' or a duration"
-            yield Refusal(Stage.SCHEMA, message, expression.span)
+            yield ConfigRefusal(Stage.SCHEMA, message, expression.span)
     elif not present & {"start", "end"}:
-        yield Refusal(Stage.SCHEMA, "range without 'start' or 'end'", expression.span)
+        yield ConfigRefusal(Stage.SCHEMA, "range without 'start' or 'end'", expression.span)
 
 
-def _fields(names: str, since: str = "0", until: str = "99") -> tuple[Attribute, ...]:
+def _date_fields(names: str, since: str = "0", until: str = "99") -> tuple[AttributeSpec, ...]:
     """Returns an optional attribute for each of the space-separated `names`."""
     return tuple(attribute(name, since=since, until=until) for name in names.split())
 
 
-_COMMON = "hours monthdays weekdays yearsdays months weeks years weekyears"
+_COMMON_DATE_FIELDS = "hours monthdays weekdays yearsdays months weeks years weekyears"
 
 
-def _rule(suffix: str, source_since: str, parts_since: str) -> tuple[Shape, Shape]:
+def _rule_shapes(suffix: str, source_since: str, parts_since: str) -> tuple[Shape, Shape]:
     """Returns the shapes of a rule and of its expression in one context.
 
     Recent schemas allow the same rules everywhere, but the contexts gained features at different times.
@@ -251,7 +251,7 @@ def _rule(suffix: str, source_since: str, parts_since: str) -> tuple[Shape, Shap
         (
             attribute("id", ID),
             attribute("id-ref", IDREF),
-            attribute("boolean-op", words("or and")),
+            attribute("boolean-op", enumeration("or and")),
             attribute("role"),
             attribute("score", SCORE),
             attribute("score-attribute"),
@@ -264,12 +264,12 @@ def _rule(suffix: str, source_since: str, parts_since: str) -> tuple[Shape, Shap
             child("rule", f"rule{suffix}", most=MANY),
         ),
         (
-            shape_either(
+            either_of(
                 group("id-ref"),
-                group("id", some=_PARTS, allows="boolean-op role score score-attribute"),
+                group("id", some=_RULE_PARTS, allows="boolean-op role score score-attribute"),
             ),
-            shape_either(group("id-ref"), group("score"), group("score-attribute"), until="3.9"),
-            shape_either(group("score"), group("score-attribute"), required=False, since="3.9"),
+            either_of(group("id-ref"), group("score"), group("score-attribute"), until="3.9"),
+            either_of(group("score"), group("score-attribute"), required=False, since="3.9"),
         ),
     )
     expression = Shape(
@@ -279,32 +279,32 @@ def _rule(suffix: str, source_since: str, parts_since: str) -> tuple[Shape, Shap
             attribute("attribute", required=True),
             attribute(
                 "operation",
-                words("lt gt lte gte eq ne defined not_defined"),
+                enumeration("lt gt lte gte eq ne defined not_defined"),
                 required=True,
             ),
             attribute("value"),
-            attribute("type", words("string number version"), until="3.5"),
-            attribute("type", words("string integer number version"), since="3.5"),
-            attribute("value-source", words("literal param meta"), since=source_since),
+            attribute("type", enumeration("string number version"), until="3.5"),
+            attribute("type", enumeration("string integer number version"), since="3.5"),
+            attribute("value-source", enumeration("literal param meta"), since=source_since),
         ),
     )
     return rule, expression
 
 
-RULES_SHAPES = (
-    *_rule("", "2.9", "3.4"),
-    *_rule(":options", "3.0", "3.4"),
-    *_rule(":late", "2.9", "3.5"),
+RULE_SHAPES = (
+    *_rule_shapes("", "2.9", "3.4"),
+    *_rule_shapes(":options", "3.0", "3.4"),
+    *_rule_shapes(":late", "2.9", "3.5"),
     Shape(
         "date_expression",
         (
             attribute("id", ID, required=True),
-            attribute("operation", words("in_range gt lt date_spec"), required=True),
+            attribute("operation", enumeration("in_range gt lt date_spec"), required=True),
             attribute("start"),
             attribute("end"),
         ),
         (child("duration"), child("date_spec")),
-        check=_date,
+        check=_check_date_expression,
     ),
     Shape(
         "rsc_expression",
@@ -327,17 +327,17 @@ RULES_SHAPES = (
         "duration",
         (
             attribute("id", ID, required=True),
-            *_fields(_COMMON + " moon"),
-            *_fields("days minutes seconds", since="3.9"),
+            *_date_fields(_COMMON_DATE_FIELDS + " moon"),
+            *_date_fields("days minutes seconds", since="3.9"),
         ),
     ),
     Shape(
         "date_spec",
         (
             attribute("id", ID, required=True),
-            *_fields(_COMMON),
-            *_fields("moon", until="4.0"),
-            *_fields("minutes seconds yeardays", since="3.9"),
+            *_date_fields(_COMMON_DATE_FIELDS),
+            *_date_fields("moon", until="4.0"),
+            *_date_fields("minutes seconds yeardays", since="3.9"),
         ),
     ),
 )

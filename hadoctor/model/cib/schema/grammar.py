@@ -20,21 +20,21 @@ from hadoctor.model.cib.schema.shape import (
     NOT_NEGATIVE,
     POSITIVE,
     SCORE,
-    Attribute,
-    Check,
-    Child,
+    AttributeSpec,
+    ChildSpec,
     Either,
-    Group,
+    ElementCheck,
+    SchemaGroup,
     Shape,
     attribute,
     child,
+    either_of,
+    enumeration,
     group,
-    shape_either,
-    words,
 )
 from hadoctor.target import Release
 
-_NAMED = attribute("id", ID, required=True)
+_REQUIRED_ID = attribute("id", ID, required=True)
 
 
 _CIB = (
@@ -92,11 +92,11 @@ _NODES = (
             # Not an ordinary id: it may be a number and need not be unique.
             attribute("id", required=True),
             attribute("uname", required=True),
-            attribute("type", words("normal member ping"), required=True, until="1.2"),
-            attribute("type", words("normal member ping"), since="1.2", until="1.3"),
-            attribute("type", words("normal member ping remote"), since="1.3", until="3.0"),
-            attribute("type", words("member ping remote"), since="3.0", until="4.0"),
-            attribute("type", words("member remote"), since="4.0"),
+            attribute("type", enumeration("normal member ping"), required=True, until="1.2"),
+            attribute("type", enumeration("normal member ping"), since="1.2", until="1.3"),
+            attribute("type", enumeration("normal member ping remote"), since="1.3", until="3.0"),
+            attribute("type", enumeration("member ping remote"), since="3.0", until="4.0"),
+            attribute("type", enumeration("member remote"), since="4.0"),
             attribute("description"),
             attribute("score", SCORE, since="1.2"),
         ),
@@ -106,7 +106,7 @@ _NODES = (
         ),
     ),
 )
-_TARGETS = (
+_FENCING_TARGETS = (
     attribute("target"),
     attribute("target-pattern"),
     attribute("target-attribute", since="2.4"),
@@ -117,15 +117,15 @@ _FENCING = (
     Shape(
         "fencing-level",
         (
-            _NAMED,
-            *_TARGETS,
+            _REQUIRED_ID,
+            *_FENCING_TARGETS,
             attribute("index", POSITIVE, required=True, until="4.0"),
             attribute("index", LEVEL, required=True, since="4.0"),
             attribute("devices", DEVICES, required=True),
         ),
         (),
         (
-            shape_either(
+            either_of(
                 group("target"),
                 group("target-pattern"),
                 group("target-attribute target-value"),
@@ -147,12 +147,12 @@ _ACLS = (
     ),
     Shape(
         "acl_user",
-        (_NAMED,),
+        (_REQUIRED_ID,),
         (
             child("role_ref", "acl-role-reference", most=MANY),
             *(child(tag, "acl-entry", most=MANY) for tag in _PERMISSIONS),
         ),
-        (shape_either(group("<role_ref>"), group(some="<read> <write> <deny>"), required=False),),
+        (either_of(group("<role_ref>"), group(some="<read> <write> <deny>"), required=False),),
     ),
     Shape(
         "acl_target",
@@ -161,13 +161,13 @@ _ACLS = (
     ),
     Shape(
         "acl_group",
-        (_NAMED, attribute("name", since="3.8")),
+        (_REQUIRED_ID, attribute("name", since="3.8")),
         (child("role", "acl-role-reference", most=MANY),),
     ),
     Shape("acl-role-reference", (attribute("id", IDREF, required=True),)),
     Shape(
         "acl_role",
-        (_NAMED, attribute("description", since="2.0")),
+        (_REQUIRED_ID, attribute("description", since="2.0")),
         (
             child("acl_permission", most=MANY, since="2.0"),
             *(child(tag, "acl-entry", most=MANY, until="2.0") for tag in _PERMISSIONS),
@@ -176,20 +176,20 @@ _ACLS = (
     Shape(
         "acl-entry",
         (
-            _NAMED,
+            _REQUIRED_ID,
             attribute("tag"),
             attribute("ref", IDREF),
             attribute("xpath"),
             attribute("attribute"),
         ),
         (),
-        (shape_either(group("tag", allows="ref"), group("ref", allows="tag"), group("xpath")),),
+        (either_of(group("tag", allows="ref"), group("ref", allows="tag"), group("xpath")),),
     ),
     Shape(
         "acl_permission",
         (
-            _NAMED,
-            attribute("kind", words("read write deny"), required=True),
+            _REQUIRED_ID,
+            attribute("kind", enumeration("read write deny"), required=True),
             attribute("xpath"),
             attribute("reference", IDREF),
             attribute("object-type"),
@@ -198,7 +198,7 @@ _ACLS = (
         ),
         (),
         (
-            shape_either(
+            either_of(
                 group("xpath"),
                 group("reference"),
                 group("object-type", allows="attribute"),
@@ -206,26 +206,26 @@ _ACLS = (
         ),
     ),
 )
-_LISTS = (
+_ALERT_NVSETS = (
     child("meta_attributes", "nvset:alert", most=MANY),
     child("instance_attributes", "nvset:alert", most=MANY),
 )
-_ALERT = (_NAMED, attribute("description"), attribute("path", required=True))
+_ALERT_ATTRIBUTES = (_REQUIRED_ID, attribute("description"), attribute("path", required=True))
 _RECIPIENT = child("recipient", most=MANY)
 _ALERTS = (
     Shape("alerts", (), (child("alert", most=MANY),)),
     Shape(
         "alert",
-        _ALERT,
-        (*_LISTS, _RECIPIENT),
+        _ALERT_ATTRIBUTES,
+        (*_ALERT_NVSETS, _RECIPIENT),
         order=("meta_attributes instance_attributes", "recipient"),
         until=(2, 10),
     ),
-    Shape("alert", _ALERT, (*_LISTS, _RECIPIENT, child("select")), since=(2, 10)),
+    Shape("alert", _ALERT_ATTRIBUTES, (*_ALERT_NVSETS, _RECIPIENT, child("select")), since=(2, 10)),
     Shape(
         "recipient",
-        (_NAMED, attribute("description"), attribute("value", required=True)),
-        _LISTS,
+        (_REQUIRED_ID, attribute("description"), attribute("value", required=True)),
+        _ALERT_NVSETS,
     ),
     Shape(
         "select",
@@ -238,12 +238,12 @@ _ALERTS = (
         ),
     ),
     Shape("select_attributes", (), (child("attribute", most=MANY),)),
-    Shape("attribute", (_NAMED, attribute("name", required=True))),
+    Shape("attribute", (_REQUIRED_ID, attribute("name", required=True))),
     Shape("empty"),
 )
 _TAGS = (
     Shape("tags", (), (child("tag", most=MANY),)),
-    Shape("tag", (_NAMED,), (child("obj_ref", least=1, most=MANY),)),
+    Shape("tag", (_REQUIRED_ID,), (child("obj_ref", least=1, most=MANY),)),
     Shape(
         "obj_ref",
         (
@@ -253,37 +253,37 @@ _TAGS = (
     ),
 )
 
-SECTIONS_SHAPES = _CIB + _OPTIONS + _NODES + _FENCING + _ACLS + _ALERTS + _TAGS
+SECTION_SHAPES = _CIB + _OPTIONS + _NODES + _FENCING + _ACLS + _ALERTS + _TAGS
 
 
-GRAMMAR_SHAPES: tuple[Shape, ...] = (
-    SECTIONS_SHAPES
-    + resources.NVSETS_SHAPES
-    + constraints.RULES_SHAPES
-    + resources.RESOURCES_SHAPES
-    + constraints.CONSTRAINTS_SHAPES
+ALL_SHAPES: tuple[Shape, ...] = (
+    SECTION_SHAPES
+    + resources.NVSET_SHAPES
+    + constraints.RULE_SHAPES
+    + resources.RESOURCE_SHAPES
+    + constraints.CONSTRAINT_SHAPES
 )
 
 
-class Form(NamedTuple):
+class ElementForm(NamedTuple):
     """A `Shape` reduced to one version of the schema, with its attributes by name and its children by tag.
 
     `required` names the required attributes, and `least` holds the required children. `ranks` gives the
     position of each tag if the order of the children is fixed. `limited` is true if the order is fixed or a
     child may occur only once. `eithers`, `check` and `open` are as in `Shape`."""
 
-    attributes: Mapping[str, Attribute]
+    attributes: Mapping[str, AttributeSpec]
     required: tuple[str, ...]
-    children: Mapping[str, Child]
-    least: tuple[Child, ...]
+    children: Mapping[str, ChildSpec]
+    least: tuple[ChildSpec, ...]
     limited: bool
     eithers: tuple[Either, ...]
     ranks: Mapping[str, int]
-    check: Check | None
+    check: ElementCheck | None
     open: bool
-    other_attributes: Mapping[str, Attribute]
+    other_attributes: Mapping[str, AttributeSpec]
     """The attributes that only other versions of the schema allow here."""
-    other_children: Mapping[str, Child]
+    other_children: Mapping[str, ChildSpec]
     identified: bool
     """Whether the attribute `id` is the id of the element, rather than an ordinary name."""
     references: frozenset[str]
@@ -291,16 +291,16 @@ class Form(NamedTuple):
 
 
 @cache
-def forms_of(schema: Release) -> Mapping[str, Form]:
+def forms_of(schema: Release) -> Mapping[str, ElementForm]:
     """Returns the form of each shape in one version of the schema, by the name of the shape."""
     return {
-        shape.name: _form(shape, schema)
-        for shape in GRAMMAR_SHAPES
+        shape.name: _build_form(shape, schema)
+        for shape in ALL_SHAPES
         if shape.since <= schema < shape.until
     }
 
 
-def _form(shape: Shape, schema: Release) -> Form:
+def _build_form(shape: Shape, schema: Release) -> ElementForm:
     attributes = {
         attribute.name: attribute
         for attribute in shape.attributes
@@ -310,11 +310,11 @@ def _form(shape: Shape, schema: Release) -> Form:
     ranks = {tag: rank for rank, tags in enumerate(shape.order) for tag in tags.split()}
     known = attributes.keys() | {f"<{tag}>" for tag in children}
     eithers = tuple(
-        either._replace(groups=_groups(either.groups, known))
+        either._replace(groups=_possible_groups(either.groups, known))
         for either in shape.eithers
         if either.since <= schema < either.until
     )
-    return Form(
+    return ElementForm(
         attributes,
         tuple(spec.name for spec in attributes.values() if spec.required),
         children,
@@ -335,13 +335,13 @@ def _form(shape: Shape, schema: Release) -> Form:
     )
 
 
-def _groups(groups: tuple[Group, ...], known: set[str]) -> tuple[Group, ...]:
+def _possible_groups(groups: tuple[SchemaGroup, ...], known: set[str]) -> tuple[SchemaGroup, ...]:
     """Returns the groups that are possible with the `known` attributes and children, without their unknown
     members."""
-    possible: list[Group] = []
+    possible: list[SchemaGroup] = []
     for candidate in groups:
         any_of = tuple(name for name in candidate.some if name in known)
         if known.issuperset(candidate.needs) and bool(any_of) == bool(candidate.some):
             allows = tuple(name for name in candidate.allows if name in known)
-            possible.append(Group(candidate.needs, allows, any_of))
+            possible.append(SchemaGroup(candidate.needs, allows, any_of))
     return tuple(possible)

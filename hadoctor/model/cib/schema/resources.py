@@ -14,44 +14,46 @@ from hadoctor.model.cib.schema.shape import (
     RANGE,
     SCORE,
     TEXT,
-    Attribute,
-    Check,
-    Child,
+    AttributeSpec,
+    ChildSpec,
+    ElementCheck,
     Shape,
     attribute,
     child,
-    collapsed,
+    collapse_whitespace,
+    either_of,
+    enumeration,
     group,
-    shape_either,
-    words,
 )
-from hadoctor.model.refusal import Refusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, Stage
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release, release
 
 # Resources: primitives, templates, groups, clones and bundles.
 
-_FEW_CLASSES = words("ocf lsb heartbeat stonith upstart")
+_EARLY_CLASSES = enumeration("ocf lsb heartbeat stonith upstart")
 _CLASSES = "ocf lsb heartbeat stonith upstart service systemd nagios"
 _ON_FAIL = "ignore block stop restart standby fence"
 _ON_FAIL_IN_CONTAINERS = _ON_FAIL + " restart-container"
 
 
-def _class(resource: Element, _schema: Release) -> Iterator[Refusal]:
+def _check_provider(resource: Element, _schema: Release) -> Iterator[ConfigRefusal]:
     """Yields an error if an agent of class ocf has no provider, or an agent of another class has one."""
     agent_class, provider = resource.get("class"), resource.get("provider")
     if agent_class is None:
         return
-    if collapsed(agent_class) == "ocf":
+    if collapse_whitespace(agent_class) == "ocf":
         if provider is None:
             message = "class 'ocf' without a provider"
-            yield Refusal(Stage.SCHEMA, message, resource.place("class"), "ocf:PROVIDER:TYPE")
+            yield ConfigRefusal(Stage.SCHEMA, message, resource.place("class"), "ocf:PROVIDER:TYPE")
     elif provider is not None:
         message = f"class '{agent_class}' cannot have a provider"
-        yield Refusal(Stage.SCHEMA, message, resource.place("provider"))
+        yield ConfigRefusal(Stage.SCHEMA, message, resource.place("provider"))
 
 
-def _sets(instance: str = "nvset", meta: str = "nvset:resource-meta") -> tuple[Child, ...]:
+def _nvset_children(
+    instance: str = "nvset", meta: str = "nvset:resource-meta"
+) -> tuple[ChildSpec, ...]:
     """Returns the children `<meta_attributes>` and `<instance_attributes>`; the arguments name their
     shapes."""
     return (
@@ -60,47 +62,55 @@ def _sets(instance: str = "nvset", meta: str = "nvset:resource-meta") -> tuple[C
     )
 
 
-_DESCRIBED = (attribute("id", ID, required=True), attribute("description"))
-_AGENT = (
+_ID_AND_DESCRIPTION = (attribute("id", ID, required=True), attribute("description"))
+_PROVIDER_AND_TYPE = (
     attribute("provider"),
     attribute("type"),
 )
-_CLASS = (
-    attribute("class", _FEW_CLASSES, until="1.2"),
-    attribute("class", words(_CLASSES), since="1.2", until="4.0"),
+_CLASS_BEFORE_4 = (
+    attribute("class", _EARLY_CLASSES, until="1.2"),
+    attribute("class", enumeration(_CLASSES), since="1.2", until="4.0"),
 )
-_CLASS_4 = attribute("class", words("ocf lsb heartbeat stonith service systemd"), since="4.0")
-_PRIMITIVE_PARTS = (
-    *_sets("nvset:primitive-instance", "nvset:primitive-meta"),
+_CLASS_SINCE_4 = attribute(
+    "class", enumeration("ocf lsb heartbeat stonith service systemd"), since="4.0"
+)
+_PRIMITIVE_CHILDREN = (
+    *_nvset_children("nvset:primitive-instance", "nvset:primitive-meta"),
     child("operations"),
     child("utilization", "nvset", most=MANY, since="1.2"),
 )
-_ONE_INSIDE = (
-    *_sets(),
+_CLONE_CHILDREN = (
+    *_nvset_children(),
     child("primitive"),
     child("group"),
 )
 
 _PRIMITIVE = Shape(
     "primitive",
-    (*_DESCRIBED, *_AGENT, *_CLASS, _CLASS_4, attribute("template", IDREF, since="1.2")),
-    _PRIMITIVE_PARTS,
-    (shape_either(group("class type", allows="provider"), group("template")),),
-    check=_class,
+    (
+        *_ID_AND_DESCRIPTION,
+        *_PROVIDER_AND_TYPE,
+        *_CLASS_BEFORE_4,
+        _CLASS_SINCE_4,
+        attribute("template", IDREF, since="1.2"),
+    ),
+    _PRIMITIVE_CHILDREN,
+    (either_of(group("class type", allows="provider"), group("template")),),
+    check=_check_provider,
 )
 _TEMPLATE = Shape(
     "template",
     (
-        *_DESCRIBED,
-        *_AGENT,
+        *_ID_AND_DESCRIPTION,
+        *_PROVIDER_AND_TYPE,
         # For a while, templates supported fewer classes than primitives.
-        attribute("class", _FEW_CLASSES, until="2.7"),
-        attribute("class", words(_CLASSES), since="2.7", until="4.0"),
-        _CLASS_4,
+        attribute("class", _EARLY_CLASSES, until="2.7"),
+        attribute("class", enumeration(_CLASSES), since="2.7", until="4.0"),
+        _CLASS_SINCE_4,
     ),
-    _PRIMITIVE_PARTS,
-    (shape_either(group("class type", allows="provider")),),
-    check=_class,
+    _PRIMITIVE_CHILDREN,
+    (either_of(group("class type", allows="provider")),),
+    check=_check_provider,
 )
 _OPERATION = Shape(
     "op",
@@ -114,20 +124,24 @@ _OPERATION = Shape(
         attribute("timeout"),
         attribute("enabled", BOOLEAN),
         attribute("record-pending", BOOLEAN),
-        attribute("role", words("Stopped Started Slave Master"), until="3.7"),
-        attribute("role", words("Stopped Started Promoted Unpromoted Slave Master"), since="3.7"),
-        attribute("requires", words("nothing quorum fencing"), until="1.3"),
-        attribute("requires", words("nothing quorum fencing unfencing"), since="1.3", until="3.0"),
-        attribute("on-fail", words(_ON_FAIL), until="1.2"),
-        attribute("on-fail", words(_ON_FAIL_IN_CONTAINERS), since="1.2", until="3.4"),
-        attribute("on-fail", words(_ON_FAIL_IN_CONTAINERS + " demote"), since="3.4"),
+        attribute("role", enumeration("Stopped Started Slave Master"), until="3.7"),
+        attribute(
+            "role", enumeration("Stopped Started Promoted Unpromoted Slave Master"), since="3.7"
+        ),
+        attribute("requires", enumeration("nothing quorum fencing"), until="1.3"),
+        attribute(
+            "requires", enumeration("nothing quorum fencing unfencing"), since="1.3", until="3.0"
+        ),
+        attribute("on-fail", enumeration(_ON_FAIL), until="1.2"),
+        attribute("on-fail", enumeration(_ON_FAIL_IN_CONTAINERS), since="1.2", until="3.4"),
+        attribute("on-fail", enumeration(_ON_FAIL_IN_CONTAINERS + " demote"), since="3.4"),
     ),
-    _sets("nvset:op-instance", "nvset:op-meta"),
-    (shape_either(group("start-delay"), group("interval-origin"), required=False),),
+    _nvset_children("nvset:op-instance", "nvset:op-meta"),
+    (either_of(group("start-delay"), group("interval-origin"), required=False),),
 )
 
 
-def _container() -> tuple[Attribute, ...]:
+def _container_attributes() -> tuple[AttributeSpec, ...]:
     return (
         attribute("image", required=True),
         attribute("replicas", INTEGER),
@@ -140,13 +154,13 @@ def _container() -> tuple[Attribute, ...]:
     )
 
 
-_PROMOTED = (shape_either(group("masters"), group("promoted-max"), required=False),)
+_MASTERS_OR_PROMOTED_MAX = (either_of(group("masters"), group("promoted-max"), required=False),)
 _BUNDLE = (
     Shape(
         "bundle",
-        _DESCRIBED,
+        _ID_AND_DESCRIPTION,
         (
-            *_sets(),
+            *_nvset_children(),
             child("docker", "container"),
             child("rkt", "container", since="2.10", until="4.0"),
             child("podman", "container", since="3.2"),
@@ -154,9 +168,9 @@ _BUNDLE = (
             child("storage"),
             child("primitive"),
         ),
-        (shape_either(group("<docker>"), group("<rkt>"), group("<podman>")),),
+        (either_of(group("<docker>"), group("<rkt>"), group("<podman>")),),
     ),
-    Shape("container", _container(), (), _PROMOTED),
+    Shape("container", _container_attributes(), (), _MASTERS_OR_PROMOTED_MAX),
     Shape(
         "network",
         (
@@ -177,7 +191,7 @@ _BUNDLE = (
             attribute("range", RANGE),
         ),
         (),
-        (shape_either(group("port", allows="internal-port"), group("range")),),
+        (either_of(group("port", allows="internal-port"), group("range")),),
     ),
     Shape("storage", (), (child("storage-mapping", most=MANY),)),
     Shape(
@@ -190,12 +204,12 @@ _BUNDLE = (
             attribute("options"),
         ),
         (),
-        (shape_either(group("source-dir"), group("source-dir-root")),),
+        (either_of(group("source-dir"), group("source-dir-root")),),
     ),
 )
-_ONE = (shape_either(group("<primitive>"), group("<group>")),)
+_PRIMITIVE_OR_GROUP = (either_of(group("<primitive>"), group("<group>")),)
 
-RESOURCES_SHAPES = (
+RESOURCE_SHAPES = (
     Shape(
         "resources",
         (),
@@ -210,9 +224,11 @@ RESOURCES_SHAPES = (
     ),
     _PRIMITIVE,
     _TEMPLATE,
-    Shape("group", _DESCRIBED, (*_sets(), child("primitive", least=1, most=MANY))),
-    Shape("clone", _DESCRIBED, _ONE_INSIDE, _ONE),
-    Shape("master", _DESCRIBED, _ONE_INSIDE, _ONE),
+    Shape(
+        "group", _ID_AND_DESCRIPTION, (*_nvset_children(), child("primitive", least=1, most=MANY))
+    ),
+    Shape("clone", _ID_AND_DESCRIPTION, _CLONE_CHILDREN, _PRIMITIVE_OR_GROUP),
+    Shape("master", _ID_AND_DESCRIPTION, _CLONE_CHILDREN, _PRIMITIVE_OR_GROUP),
     Shape(
         "operations",
         (attribute("id", ID), attribute("id-ref", IDREF)),
@@ -226,7 +242,7 @@ RESOURCES_SHAPES = (
 # Sets of name-value pairs ("nvsets"): every element that contains `<nvpair>` elements.
 
 
-class Forbidden(NamedTuple):
+class ForbiddenNames(NamedTuple):
     """Names that a pair may not have in schemas from `since` up to, but not including, `until`.
 
     `what` is the term for such a name in messages, e.g. "property"."""
@@ -237,13 +253,13 @@ class Forbidden(NamedTuple):
     until: Release
 
 
-def _forbidden(what: str, since: str, until: str, names: str) -> Forbidden:
-    return Forbidden(what, tuple(names.split()), release(since), release(until))
+def _forbidden(what: str, since: str, until: str, names: str) -> ForbiddenNames:
+    return ForbiddenNames(what, tuple(names.split()), release(since), release(until))
 
 
 # Schema 3.0 removed the names that an upgrade of the CIB translates; 4.0 allows these again and
 # removed others.
-_PROPERTIES = (
+_FORBIDDEN_PROPERTIES = (
     _forbidden(
         "property",
         "3.0",
@@ -265,12 +281,14 @@ _PROPERTIES = (
         remove-after-stop""",
     ),
 )
-_RESOURCE_META = _forbidden("resource meta attribute", "4.0", "99", "restart-type")
-_OPERATION_META = _forbidden("operation meta attribute", "4.0", "99", "can_fail role_after_failure")
-_CONTEXTS: dict[str, tuple[Forbidden, ...]] = {
+_FORBIDDEN_RESOURCE_META = _forbidden("resource meta attribute", "4.0", "99", "restart-type")
+_FORBIDDEN_OPERATION_META = _forbidden(
+    "operation meta attribute", "4.0", "99", "can_fail role_after_failure"
+)
+_FORBIDDEN_BY_CONTEXT: dict[str, tuple[ForbiddenNames, ...]] = {
     "": (),
     "alert": (),
-    "resource-meta": (_RESOURCE_META,),
+    "resource-meta": (_FORBIDDEN_RESOURCE_META,),
     "primitive-meta": (
         _forbidden(
             "resource meta attribute",
@@ -278,7 +296,7 @@ _CONTEXTS: dict[str, tuple[Forbidden, ...]] = {
             "4.0",
             "isolation isolation-host isolation-instance isolation-wrapper",
         ),
-        _RESOURCE_META,
+        _FORBIDDEN_RESOURCE_META,
     ),
     "primitive-instance": (
         _forbidden(
@@ -291,7 +309,7 @@ _CONTEXTS: dict[str, tuple[Forbidden, ...]] = {
     ),
     "op-meta": (
         _forbidden("operation meta attribute", "3.0", "4.0", "requires"),
-        _OPERATION_META,
+        _FORBIDDEN_OPERATION_META,
     ),
     "op-instance": (
         _forbidden(
@@ -304,16 +322,16 @@ _CONTEXTS: dict[str, tuple[Forbidden, ...]] = {
     ),
 }
 # The defaults, like the properties, got the newer features of rules and pairs later than resources did.
-_DEFAULTS: dict[str, tuple[Forbidden, ...]] = {
-    "rsc-defaults": (_RESOURCE_META,),
-    "op-defaults": (_OPERATION_META,),
+_FORBIDDEN_IN_DEFAULTS: dict[str, tuple[ForbiddenNames, ...]] = {
+    "rsc-defaults": (_FORBIDDEN_RESOURCE_META,),
+    "op-defaults": (_FORBIDDEN_OPERATION_META,),
 }
 
 # Values of cluster-infrastructure that schema 3.0 rejects. Its other values stay valid.
 _OLD_STACKS = ("heartbeat", "openais", "classic openais", "classic openais (with plugin)", "cman")
 
 # The replacement of a removed property.
-_MOVED = {
+_REPLACEMENTS = {
     "default-action-timeout": "'timeout' in op_defaults",
     "default-migration-threshold": "'migration-threshold' in rsc_defaults",
     "default-resource-failure-stickiness": "'migration-threshold' in rsc_defaults",
@@ -326,73 +344,77 @@ _MOVED = {
     "crmd-transition-delay": "'transition-delay'",
     "requires": "the meta attribute 'requires' of the resource",
 }
-_GONE = ("expected-quorum-votes", "transition-idle-timeout")
+_WITHOUT_REPLACEMENT = ("expected-quorum-votes", "transition-idle-timeout")
 
 
-def _instead(name: str) -> str:
+def _replacement(name: str) -> str:
     """Returns what to write instead of a removed name; empty if there is no replacement."""
     dashed = name.replace("_", "-")
-    if dashed in _MOVED:
-        return _MOVED[dashed]
-    return f"'{dashed}'" if dashed != name and dashed not in _GONE else ""
+    if dashed in _REPLACEMENTS:
+        return _REPLACEMENTS[dashed]
+    return f"'{dashed}'" if dashed != name and dashed not in _WITHOUT_REPLACEMENT else ""
 
 
-def _forbids(forbidden: tuple[Forbidden, ...]) -> Check:
+def _make_name_check(forbidden: tuple[ForbiddenNames, ...]) -> ElementCheck:
     """Returns a check that rejects pairs with one of the forbidden names."""
 
-    def check(pair: Element, schema: Release) -> Iterator[Refusal]:
+    def check(pair: Element, schema: Release) -> Iterator[ConfigRefusal]:
         # A reference to another pair takes its name from there; its own name is ignored.
         name = pair.get("name")
         if name is None or "id-ref" in pair.attributes:
             return
-        normalized = collapsed(name)
+        normalized = collapse_whitespace(name)
         for entry in forbidden:
             if entry.since <= schema < entry.until and normalized in entry.names:
                 message = f"{entry.what} '{name}' was removed in schema "
                 message += ".".join(map(str, entry.since))
                 at, dated = pair.place("name"), entry.since < (4,)
-                yield Refusal(Stage.SCHEMA, message, at, _instead(normalized), dated=dated)
+                yield ConfigRefusal(
+                    Stage.SCHEMA, message, at, _replacement(normalized), dated=dated
+                )
 
     return check
 
 
-def _property_pair(pair: Element, schema: Release) -> Iterator[Refusal]:
+def _check_property(pair: Element, schema: Release) -> Iterator[ConfigRefusal]:
     """Yields an error if the name or the value of a cluster property was removed from the schema."""
-    yield from _forbids(_PROPERTIES)(pair, schema)
+    yield from _make_name_check(_FORBIDDEN_PROPERTIES)(pair, schema)
     name = pair.get("name")
     if name is None or "id-ref" in pair.attributes:
         return
-    normalized = collapsed(name)
+    normalized = collapse_whitespace(name)
     if normalized == "cluster-infrastructure" and (3,) <= schema < (4,):
-        yield from _infrastructure(pair, name)
+        yield from _check_infrastructure(pair, name)
     elif normalized == "stonith-action" and schema >= (4,):
-        yield from _fencing_action(pair, name)
+        yield from _check_fencing_action(pair, name)
 
 
-def _infrastructure(pair: Element, name: str) -> Iterator[Refusal]:
+def _check_infrastructure(pair: Element, name: str) -> Iterator[ConfigRefusal]:
     value = pair.get("value")
     if name != "cluster-infrastructure":
         # White space matters here: only the exact name can have a value.
         message, at = f"unknown property '{name}'", pair.place("name")
-        yield Refusal(Stage.SCHEMA, message, at, near="cluster-infrastructure")
+        yield ConfigRefusal(Stage.SCHEMA, message, at, near="cluster-infrastructure")
     elif value is None:
         message = "'cluster-infrastructure' without a value"
-        yield Refusal(Stage.SCHEMA, message, pair.span, "'corosync'")
-    elif collapsed(value) in _OLD_STACKS:
+        yield ConfigRefusal(Stage.SCHEMA, message, pair.span, "'corosync'")
+    elif collapse_whitespace(value) in _OLD_STACKS:
         message = f"cluster infrastructure '{value}' was removed in schema 3.0"
-        yield Refusal(Stage.SCHEMA, message, pair.place("value"), "'corosync'", dated=True)
+        yield ConfigRefusal(Stage.SCHEMA, message, pair.place("value"), "'corosync'", dated=True)
 
 
-def _fencing_action(pair: Element, name: str) -> Iterator[Refusal]:
+def _check_fencing_action(pair: Element, name: str) -> Iterator[ConfigRefusal]:
     if name != "stonith-action":
         message, at = f"unknown property '{name}'", pair.place("name")
-        yield Refusal(Stage.SCHEMA, message, at, near="stonith-action")
-    elif collapsed(pair.get("value") or "") == "poweroff":
+        yield ConfigRefusal(Stage.SCHEMA, message, at, near="stonith-action")
+    elif collapse_whitespace(pair.get("value") or "") == "poweroff":
         message = "the value 'poweroff' of stonith-action was removed in schema 4.0"
-        yield Refusal(Stage.SCHEMA, message, pair.place("value"), "'off'")
+        yield ConfigRefusal(Stage.SCHEMA, message, pair.place("value"), "'off'")
 
 
-def _context(name: str, check: Check | None, rule: str, references_since: str) -> Iterator[Shape]:
+def _context_shapes(
+    name: str, check: ElementCheck | None, rule: str, references_since: str
+) -> Iterator[Shape]:
     """Yields the shapes of a set and of its pairs in the context `name`.
 
     `check` checks each pair, and `rule` names the shape of the set's rule. `references_since` is the first
@@ -402,7 +424,7 @@ def _context(name: str, check: Check | None, rule: str, references_since: str) -
         f"nvset{suffix}",
         (attribute("id", ID), attribute("id-ref", IDREF), attribute("score", SCORE)),
         (child("rule", rule), child("nvpair", f"nvpair{suffix}", most=MANY)),
-        (shape_either(group("id-ref"), group("id", allows="<rule> <nvpair> score")),),
+        (either_of(group("id-ref"), group("id", allows="<rule> <nvpair> score")),),
     )
     pair_attributes = (
         attribute("id", ID),
@@ -411,25 +433,27 @@ def _context(name: str, check: Check | None, rule: str, references_since: str) -
         attribute("value", TEXT),
     )
     eithers = (
-        shape_either(group("id name", allows="value"), until=references_since),
-        shape_either(
+        either_of(group("id name", allows="value"), until=references_since),
+        either_of(
             group("id-ref", allows="name"),
             group("id name", allows="value"),
             since=references_since,
             until="4.0",
         ),
-        shape_either(group("id-ref"), group("id name value"), since="4.0"),
+        either_of(group("id-ref"), group("id name value"), since="4.0"),
     )
     yield Shape(f"nvpair{suffix}", pair_attributes, (), eithers, check=check)
 
 
-def _shapes() -> Iterator[Shape]:
-    yield from _context("property", _property_pair, "rule:options", "3.0")
-    for name, forbidden in _DEFAULTS.items():
-        yield from _context(name, _forbids(forbidden), "rule:options", "3.0")
-    for name, entries in _CONTEXTS.items():
+def _nvset_shapes() -> Iterator[Shape]:
+    yield from _context_shapes("property", _check_property, "rule:options", "3.0")
+    for name, forbidden in _FORBIDDEN_IN_DEFAULTS.items():
+        yield from _context_shapes(name, _make_name_check(forbidden), "rule:options", "3.0")
+    for name, entries in _FORBIDDEN_BY_CONTEXT.items():
         rule = "rule:late" if name == "alert" else "rule"
-        yield from _context(name, _forbids(entries) if entries else None, rule, "1.3")
+        yield from _context_shapes(
+            name, _make_name_check(entries) if entries else None, rule, "1.3"
+        )
 
 
-NVSETS_SHAPES = tuple(_shapes())
+NVSET_SHAPES = tuple(_nvset_shapes())

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from hadoctor import phrase
 from hadoctor.finding import Note
-from hadoctor.model.refusal import Refusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, Stage
 from hadoctor.phrase import either
 from hadoctor.source import Span, suggest
 from hadoctor.syntax.element import Element
@@ -29,7 +29,7 @@ _DEVICES = re.compile(r"[a-zA-Z0-9_.-]+(?:,[a-zA-Z0-9_.-]+)*")
 _RANGE = re.compile(r"[0-9-]+")
 
 
-class Type(NamedTuple):
+class AttributeType(NamedTuple):
     """The data type of an attribute. `name` describes a valid value in messages; `words` are the values of
     an enumeration."""
 
@@ -38,52 +38,52 @@ class Type(NamedTuple):
     words: tuple[str, ...] = ()
 
 
-TEXT = Type("text")
-ID = Type("id", "an id")
-IDREF = Type("idref", "an id")
-INTEGER = Type("integer", "an integer")
-NOT_NEGATIVE = Type("not negative", "an integer from 0")
-POSITIVE = Type("positive", "an integer from 1")
-LEVEL = Type("level", "an integer from 1 to 9")
-BOOLEAN = Type("boolean", "true, false, 1 or 0")
-SCORE = Type("score", "an integer, INFINITY or -INFINITY")
-DEVICES = Type("devices", "names separated by commas")
-RANGE = Type("range", "a port or a range such as 80-90")
+TEXT = AttributeType("text")
+ID = AttributeType("id", "an id")
+IDREF = AttributeType("idref", "an id")
+INTEGER = AttributeType("integer", "an integer")
+NOT_NEGATIVE = AttributeType("not negative", "an integer from 0")
+POSITIVE = AttributeType("positive", "an integer from 1")
+LEVEL = AttributeType("level", "an integer from 1 to 9")
+BOOLEAN = AttributeType("boolean", "true, false, 1 or 0")
+SCORE = AttributeType("score", "an integer, INFINITY or -INFINITY")
+DEVICES = AttributeType("devices", "names separated by commas")
+RANGE = AttributeType("range", "a port or a range such as 80-90")
 
 
-def words(text: str) -> Type:
+def enumeration(text: str) -> AttributeType:
     """Returns the type that accepts one of the space-separated words. White space around a value is
     ignored."""
     entries = tuple(text.split())
-    return Type("words", " ".join(entries), entries)
+    return AttributeType("words", " ".join(entries), entries)
 
 
-class Bad(NamedTuple):
+class RejectedValue(NamedTuple):
     """Why a value was rejected: either `wanted` describes a valid value, or `reason` says what is wrong."""
 
     wanted: str = ""
     reason: str = ""
 
 
-def check(value_type: Type, text: str) -> Bad | None:
+def check_attribute_value(value_type: AttributeType, text: str) -> RejectedValue | None:
     """Returns why the schema rejects `text` as a value of this type; None if it accepts the text."""
     match value_type.kind:
         case "text":
             return None
         case "id" | "idref":
-            name = text.strip(BLANK)
+            name = text.strip(XML_WHITESPACE)
             if is_ncname(name):
                 return None
-            return Bad(reason=f"is not a valid id: {fault(name)}")
+            return RejectedValue(reason=f"is not a valid id: {why_not_ncname(name)}")
         case "words":
-            if text in value_type.words or collapsed(text) in value_type.words:
+            if text in value_type.words or collapse_whitespace(text) in value_type.words:
                 return None
-            return Bad(either(value_type.words))
+            return RejectedValue(either(value_type.words))
         case "boolean":
-            if text.strip(BLANK) in ("true", "false", "1", "0"):
+            if text.strip(XML_WHITESPACE) in ("true", "false", "1", "0"):
                 return None
         case "score":
-            if _integer(text) is not None or collapsed(text) in INFINITY:
+            if _parse_integer(text) is not None or collapse_whitespace(text) in INFINITY:
                 return None
         case "devices":
             if _DEVICES.fullmatch(text):
@@ -92,20 +92,20 @@ def check(value_type: Type, text: str) -> Bad | None:
             if _RANGE.fullmatch(text):
                 return None
         case _:
-            number = _integer(text)
-            if number is not None and _in_range(value_type, number):
+            number = _parse_integer(text)
+            if number is not None and _is_in_range(value_type, number):
                 return None
-    return Bad(value_type.name)
+    return RejectedValue(value_type.name)
 
 
 @lru_cache(maxsize=1000)
-def collapsed(text: str) -> str:
+def collapse_whitespace(text: str) -> str:
     """Returns the text without surrounding white space and with single spaces inside, as the schema
     compares it."""
     return " ".join(part for part in re.split("[ \t\r\n]+", text) if part)
 
 
-def _integer(text: str) -> int | None:
+def _parse_integer(text: str) -> int | None:
     match = _INTEGER.fullmatch(text)
     if match is None or not any(char.isdigit() for char in text):
         return None
@@ -113,7 +113,7 @@ def _integer(text: str) -> int | None:
     return -number if match[1] == "-" else number
 
 
-def _in_range(value_type: Type, number: int) -> bool:
+def _is_in_range(value_type: AttributeType, number: int) -> bool:
     if value_type is INTEGER:
         return True
     if value_type is NOT_NEGATIVE:
@@ -121,21 +121,21 @@ def _in_range(value_type: Type, number: int) -> bool:
     return number >= 1 and (value_type is POSITIVE or number <= 9)
 
 
-FIRST: Release = (0,)
-NEVER: Release = (99,)
+BEFORE_ALL_SCHEMAS: Release = (0,)
+AFTER_ALL_SCHEMAS: Release = (99,)
 
 
-class Attribute(NamedTuple):
+class AttributeSpec(NamedTuple):
     """An attribute that a shape allows."""
 
     name: str
-    type: Type
+    type: AttributeType
     required: bool
     since: Release
     until: Release
 
 
-class Child(NamedTuple):
+class ChildSpec(NamedTuple):
     """A child element that a shape allows. `shape` names its shape. It must occur `least` to `most`
     times."""
 
@@ -147,7 +147,7 @@ class Child(NamedTuple):
     until: Release
 
 
-class Group(NamedTuple):
+class SchemaGroup(NamedTuple):
     """Attributes and children that belong together, like `<group>` in RELAX NG. A child is written `<tag>`.
 
     An element must have all names in `needs`, and at least one in `some` unless that is empty. The names in
@@ -173,13 +173,13 @@ class Either(NamedTuple):
     An element must match exactly one of the groups, and have no members of the others. Unless `required` is
     true, it may also have no members of any group."""
 
-    groups: tuple[Group, ...]
+    groups: tuple[SchemaGroup, ...]
     required: bool
     since: Release
     until: Release
 
 
-Check = Callable[[Element, Release], Iterator[Refusal]]
+ElementCheck = Callable[[Element, Release], Iterator[ConfigRefusal]]
 
 
 class Shape(NamedTuple):
@@ -190,21 +190,26 @@ class Shape(NamedTuple):
     express."""
 
     name: str
-    attributes: tuple[Attribute, ...] = ()
-    children: tuple[Child, ...] = ()
+    attributes: tuple[AttributeSpec, ...] = ()
+    children: tuple[ChildSpec, ...] = ()
     eithers: tuple[Either, ...] = ()
     order: tuple[str, ...] = ()
-    check: Check | None = None
-    since: Release = FIRST
-    until: Release = NEVER
+    check: ElementCheck | None = None
+    since: Release = BEFORE_ALL_SCHEMAS
+    until: Release = AFTER_ALL_SCHEMAS
     open: bool = False
     """True if the schema accepts any attributes and children."""
 
 
 def attribute(
-    name: str, type: Type = TEXT, *, required: bool = False, since: str = "0", until: str = "99"
-) -> Attribute:
-    return Attribute(name, type, required, release(since), release(until))
+    name: str,
+    type: AttributeType = TEXT,
+    *,
+    required: bool = False,
+    since: str = "0",
+    until: str = "99",
+) -> AttributeSpec:
+    return AttributeSpec(name, type, required, release(since), release(until))
 
 
 def child(
@@ -215,21 +220,21 @@ def child(
     most: int = 1,
     since: str = "0",
     until: str = "99",
-) -> Child:
-    return Child(tag, shape or tag, least, most, release(since), release(until))
+) -> ChildSpec:
+    return ChildSpec(tag, shape or tag, least, most, release(since), release(until))
 
 
 MANY = 1 << 62
 """The value of `most` for a child that may occur any number of times."""
 
 
-def group(needs: str = "", *, allows: str = "", some: str = "") -> Group:
+def group(needs: str = "", *, allows: str = "", some: str = "") -> SchemaGroup:
     """Returns a group of attributes and children; each argument holds space-separated names."""
-    return Group(tuple(needs.split()), tuple(allows.split()), tuple(some.split()))
+    return SchemaGroup(tuple(needs.split()), tuple(allows.split()), tuple(some.split()))
 
 
-def shape_either(
-    *groups: Group, required: bool = True, since: str = "0", until: str = "99"
+def either_of(
+    *groups: SchemaGroup, required: bool = True, since: str = "0", until: str = "99"
 ) -> Either:
     return Either(groups, required, release(since), release(until))
 
@@ -237,9 +242,9 @@ def shape_either(
 # Valid ids. An id is an NCName with the letters of the first editions of XML 1.0 (appendix B there).
 # libxml2 still requires these letters, so characters beyond U+FFFF are invalid.
 
-BLANK = " \t\r\n"
+XML_WHITESPACE = " \t\r\n"
 """White space in XML."""
-_ASCII = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*")
+_ASCII_NCNAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*")
 
 _LETTERS = """
     C0-D6 D8-F6 F8-131 134-13E 141-148 14A-17E 180-1C3 1CD-1F0 1F4-1F5 1FA-217 250-2A8 2BB-2C1
@@ -260,7 +265,7 @@ _LETTERS = """
     1FC6-1FCC 1FD0-1FD3 1FD6-1FDB 1FE0-1FEC 1FF2-1FF4 1FF6-1FFC 2126 212A-212B 212E 2180-2182
     3007 3021-3029 3041-3094 30A1-30FA 3105-312C 4E00-9FA5 AC00-D7A3
 """
-_LATER = """
+_NON_INITIAL_CHARS = """
     B7 2D0-2D1 300-345 360-361 387 483-486 591-5A1 5A3-5B9 5BB-5BD 5BF 5C1-5C2 5C4 640 64B-652
     660-669 670 6D6-6E4 6E7-6E8 6EA-6ED 6F0-6F9 901-903 93C 93E-94D 951-954 962-963 966-96F
     981-983 9BC 9BE-9C4 9C7-9C8 9CB-9CD 9D7 9E2-9E3 9E6-9EF A02 A3C A3E-A42 A47-A48 A4B-A4D
@@ -275,12 +280,12 @@ _LATER = """
 
 def is_ncname(text: str) -> bool:
     """Returns whether `text` is an NCName: an XML name without a colon."""
-    if _ASCII.fullmatch(text):
+    if _ASCII_NCNAME.fullmatch(text):
         return True
-    return not text.isascii() and _names().fullmatch(text) is not None
+    return not text.isascii() and _ncname_pattern().fullmatch(text) is not None
 
 
-def fault(text: str) -> str:
+def why_not_ncname(text: str) -> str:
     """Returns why `text` is not an NCName."""
     if not text:
         return "it is empty"
@@ -289,16 +294,16 @@ def fault(text: str) -> str:
             return f"it begins with '{text[0]}'"
         return f"it contains '{text[0]}'"
     invalid = next((char for char in text if not is_ncname("_" + char)), "")
-    return "it contains a space" if invalid in BLANK else f"it contains '{invalid}'"
+    return "it contains a space" if invalid in XML_WHITESPACE else f"it contains '{invalid}'"
 
 
 @cache
-def _names() -> re.Pattern[str]:
-    letters, others = _ranges(_LETTERS), _ranges(_LATER)
+def _ncname_pattern() -> re.Pattern[str]:
+    letters, others = _character_class(_LETTERS), _character_class(_NON_INITIAL_CHARS)
     return re.compile(f"[A-Za-z_{letters}][A-Za-z0-9_.{letters}{others}-]*")
 
 
-def _ranges(table: str) -> str:
+def _character_class(table: str) -> str:
     """Returns a table of code points as the content of a regular expression's character class."""
     bounds = (entry.partition("-") for entry in table.split())
     return "".join(
@@ -309,58 +314,58 @@ def _ranges(table: str) -> str:
 # Attributes and children that exclude or require each other.
 
 
-def eithers(
+def check_eithers(
     element: Element, present: set[str], choices: tuple[Either, ...], *, lenient: bool
-) -> Iterator[Refusal]:
+) -> Iterator[ConfigRefusal]:
     """Yields the errors of an element that does not satisfy the choices in `choices`.
 
     `present` holds its attributes by name and its children as `<tag>`. `lenient` means that the element has
     something that exists only in another schema, which may stand in for what seems to be missing."""
     reported: set[str] = set()
     for choice in choices:
-        for refusal, name in _either(element, present, choice, lenient):
+        for refusal, name in _check_either(element, present, choice, lenient):
             if name not in reported:
                 reported.add(name)
                 yield refusal
 
 
-def _either(
+def _check_either(
     element: Element, present: set[str], choice: Either, lenient: bool
-) -> Iterator[tuple[Refusal, str]]:
+) -> Iterator[tuple[ConfigRefusal, str]]:
     """Yields the errors for one choice, each with the name that it is about, so that two choices do not
     report the same error."""
     members = {name for group in choice.groups for name in group.members}
     used = present & members
     if not used and (lenient or not choice.required):
         return
-    if any(_fits(group, used) for group in choice.groups):
+    if any(_matches_group(group, used) for group in choice.groups):
         return
-    group = max(choice.groups, key=lambda candidate: _likeness(candidate, used))
+    group = max(choice.groups, key=lambda candidate: _match_score(candidate, used))
     if not used.intersection(group.key):
         about = " ".join(sorted(group.needs))
-        alternatives = phrase.either([_form(group) for group in choice.groups])
+        alternatives = phrase.either([_format_group(group) for group in choice.groups])
         message = f"<{element.tag}> without {alternatives}"
-        yield Refusal(Stage.SCHEMA, message, element.span), about
+        yield ConfigRefusal(Stage.SCHEMA, message, element.span), about
         return
     anchor = next(name for name in group.key if name in used)
     extra = used.difference(group.members)
     for name in (member for group in choice.groups for member in group.members if member in extra):
         extra.discard(name)
-        message = f"{quoted(name)} cannot be combined with {quoted(anchor)}"
-        note = Note(place(element, anchor), f"{quoted(anchor)} is here")
-        yield Refusal(Stage.SCHEMA, message, place(element, name), "", (note,)), name
+        message = f"{quote_member(name)} cannot be combined with {quote_member(anchor)}"
+        note = Note(member_span(element, anchor), f"{quote_member(anchor)} is here")
+        yield ConfigRefusal(Stage.SCHEMA, message, member_span(element, name), "", (note,)), name
     for name in group.needs:
         if name not in used:
-            message = f"{quoted(anchor)} without {quoted(name)}"
+            message = f"{quote_member(anchor)} without {quote_member(name)}"
             if anchor == "id" or name == "id":
-                message = f"<{element.tag}> without {quoted(name)}"
-            yield Refusal(Stage.SCHEMA, message, element.span), name
+                message = f"<{element.tag}> without {quote_member(name)}"
+            yield ConfigRefusal(Stage.SCHEMA, message, element.span), name
     if group.some and not used.intersection(group.some):
-        names = phrase.either([quoted(name) for name in group.some])
-        yield Refusal(Stage.SCHEMA, f"<{element.tag}> without {names}", element.span), names
+        names = phrase.either([quote_member(name) for name in group.some])
+        yield ConfigRefusal(Stage.SCHEMA, f"<{element.tag}> without {names}", element.span), names
 
 
-def _fits(group: Group, used: set[str]) -> bool:
+def _matches_group(group: SchemaGroup, used: set[str]) -> bool:
     return (
         used.issuperset(group.needs)
         and used.issubset(group.members)
@@ -368,7 +373,7 @@ def _fits(group: Group, used: set[str]) -> bool:
     )
 
 
-def _likeness(group: Group, used: set[str]) -> tuple[int, int]:
+def _match_score(group: SchemaGroup, used: set[str]) -> tuple[int, int]:
     """Returns a sort key that is highest for the group that the author most likely meant."""
     needed = sum(name in used for name in group.needs)
     complete = needed == len(group.needs) and (not group.some or not used.isdisjoint(group.some))
@@ -377,7 +382,7 @@ def _likeness(group: Group, used: set[str]) -> tuple[int, int]:
     )
 
 
-def place(element: Element, name: str) -> Span:
+def member_span(element: Element, name: str) -> Span:
     """Returns the span of an attribute, or of the first child if `name` is written `<tag>`."""
     if name.startswith("<"):
         child = element.first(name[1:-1])
@@ -385,30 +390,30 @@ def place(element: Element, name: str) -> Span:
     return element.place(name)
 
 
-def quoted(name: str) -> str:
+def quote_member(name: str) -> str:
     """Returns a name for a message: an attribute in quotes, a `<tag>` as it is."""
     return name if name.startswith("<") else f"'{name}'"
 
 
-def _form(group: Group) -> str:
-    names = [quoted(name) for name in group.needs]
+def _format_group(group: SchemaGroup) -> str:
+    names = [quote_member(name) for name in group.needs]
     if group.some:
-        names.append(phrase.either([quoted(name) for name in group.some]))
+        names.append(phrase.either([quote_member(name) for name in group.some]))
     return " with ".join(names)
 
 
 # Suggestions for misspelt names.
 
-BUDGET = 200
+MAX_SUGGESTED_WORDS = 200
 """How many different words get a suggestion in one run. A file with more unknown words is probably
 hostile."""
 
 
-class Nearest:
+class NameSuggester:
     """Suggests the candidate that a misspelt word resembles, and caches the result. After `budget`
     different words it makes no new suggestions."""
 
-    def __init__(self, budget: int = BUDGET) -> None:
+    def __init__(self, budget: int = MAX_SUGGESTED_WORDS) -> None:
         self._budget = budget
         self._found: dict[tuple[str, tuple[str, ...]], str | None] = {}
 

@@ -15,30 +15,35 @@ from collections import deque
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from hadoctor.model.crm.dump.objects import Object, defaults, ordered_objects, properties
-from hadoctor.model.crm.dump.plain import certain
+from hadoctor.model.crm.dump.objects import (
+    PrintableObject,
+    format_defaults,
+    format_properties,
+    ordered_objects,
+)
+from hadoctor.model.crm.dump.plain import is_plain
 from hadoctor.model.crm.dump.tree import (
-    Look,
-    Node,
+    PrintContext,
+    TreeNode,
     UnprintableError,
-    block,
+    format_xml_statement,
     from_element,
     gather_comments,
-    sanitised,
+    sanitised_tree,
 )
-from hadoctor.model.crm.ids import WITHOUT, proposal
+from hadoctor.model.crm.ids import TAGS_WITHOUT_ID, propose_id
 from hadoctor.model.crm.objects import Dialect
-from hadoctor.model.crm.reading import read
-from hadoctor.model.refusal import Refusal
+from hadoctor.model.crm.reading import read_statement
+from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
 
-COLOURS = re.compile(r"\$\{\w+\}")
+COLOUR_PLACEHOLDER = re.compile(r"\$\{\w+\}")
 """`${NAME}`. The shell mistakes this pattern for the name of a colour and removes it from all output."""
 
-BREAK = " \\\n\t"
+LINE_CONTINUATION = " \\\n\t"
 
 
 def dump(configuration: Element, crmsh: Target, *, schema: str = "3.9") -> str:
@@ -47,33 +52,38 @@ def dump(configuration: Element, crmsh: Target, *, schema: str = "3.9") -> str:
 
     `schema` is the version in the CIB's validate-with, which determines the known roles. An object on which
     the shell crashes is printed as an XML block."""
-    objects, context = _objects(configuration, crmsh)
-    printable, references = in_words(objects, context, schema)
+    objects, context = _collect_objects(configuration, crmsh)
+    printable, references = find_printable(objects, context, schema)
     context = context._replace(references=references, masked=True)
     order = sorted(range(len(objects)), key=lambda i: (objects[i].rank, objects[i].identity))
     text = "\n".join(
-        _printed(objects[i], context) if printable[i] else block(objects[i].node) for i in order
+        _format_object(objects[i], context)
+        if printable[i]
+        else format_xml_statement(objects[i].node)
+        for i in order
     )
-    return COLOURS.sub("", text) + "\n" if text else ""
+    return COLOUR_PLACEHOLDER.sub("", text) + "\n" if text else ""
 
 
-def _objects(configuration: Element, crmsh: Target) -> tuple[list[Object], Look]:
+def _collect_objects(
+    configuration: Element, crmsh: Target
+) -> tuple[list[PrintableObject], PrintContext]:
     """Returns the objects of a configuration in reading order, and the context for printing them."""
-    objects = ordered_objects(sanitised(configuration, crmsh))
+    objects = ordered_objects(sanitised_tree(configuration, crmsh))
     for item in objects:
         gather_comments(item.node)
     names = sorted(item.node.get("uname") or "" for item in objects if item.node.tag == "node")
-    return objects, Look(crmsh, tuple(names))
+    return objects, PrintContext(crmsh, tuple(names))
 
 
-def _printed(item: Object, context: Look) -> str:
+def _format_object(item: PrintableObject, context: PrintContext) -> str:
     """Returns an object in the crm language with its comments, or as XML if the language cannot express
     it."""
     try:
         lines = item.write(item.node, context)
     except UnprintableError:
-        return block(item.node)
-    text = BREAK.join(lines)
+        return format_xml_statement(item.node)
+    text = LINE_CONTINUATION.join(lines)
     remarks = item.node.remarks
     if remarks:
         return "\n".join([*(remark.text for remark in remarks), text])
@@ -83,31 +93,31 @@ def _printed(item: Object, context: Look) -> str:
 # Decides which objects are printed in the crm language, and collects their references on the way.
 
 
-def in_words(
-    objects: list[Object], context: Look, schema: str
+def find_printable(
+    objects: list[PrintableObject], context: PrintContext, schema: str
 ) -> tuple[list[bool], Mapping[str, str]]:
     """Returns for each object whether it is printed in the crm language rather than as XML, and the value
     for `PrintContext.references`.
 
     Only objects that read back unchanged are printed in the crm language. The shell processes objects by
     kind, and knows only the references in earlier objects."""
-    resources: dict[str, Node] = {}
+    resources: dict[str, TreeNode] = {}
     for item in objects:
         if item.node.tag != "node":
             resources.setdefault(item.identity, item.node)
     printable: list[bool] = []
-    state: World | None = None
+    state: RoundTripState | None = None
     for item in objects:
-        if certain(item.node, context, resources):
+        if is_plain(item.node, context, resources):
             printable.append(True)
             continue
         if state is None:
-            state = _world(objects, resources, context, schema)
-        printable.append(_tried(item, state))
+            state = _new_round_trip(objects, resources, context, schema)
+        printable.append(_survives_round_trip(item, state))
     return printable, {} if state is None else state.references
 
 
-def _tried(item: Object, state: World) -> bool:
+def _survives_round_trip(item: PrintableObject, state: RoundTripState) -> bool:
     """Prints an object and returns whether the text reads back unchanged."""
     try:
         lines = item.write(item.node, state.look._replace(references=state.references))
@@ -116,30 +126,35 @@ def _tried(item: Object, state: World) -> bool:
         return False
 
 
-def _world(objects: list[Object], resources: dict[str, Node], context: Look, schema: str) -> World:
-    from hadoctor.model.crm.objects import lists_of
+def _new_round_trip(
+    objects: list[PrintableObject],
+    resources: dict[str, TreeNode],
+    context: PrintContext,
+    schema: str,
+) -> RoundTripState:
+    from hadoctor.model.crm.objects import schema_values
 
-    dialect = Dialect(context.crmsh, context.nodes, lists=lists_of(schema), keeps_roles=True)
+    dialect = Dialect(context.crmsh, context.nodes, lists=schema_values(schema), keeps_roles=True)
     nodes = {item.identity: item.node for item in objects if item.node.tag == "node"}
-    return World(context, dialect, resources, nodes, set(), {}, {})
+    return RoundTripState(context, dialect, resources, nodes, set(), {}, {})
 
 
 # Prints an object and reads it back, as the shell does before it uses the crm language for it.
 
 VALID_ID = re.compile(r"[A-Za-z_][\w._-]*$")
-REFERABLE = frozenset({"utilization", "rule", "operations"})
+REFERABLE_TAGS = frozenset({"utilization", "rule", "operations"})
 """The tags of the lists whose id is printed if it is referenced. The shell stores references to other lists
 under a name that it never looks up."""
 
 
-class World(NamedTuple):
+class RoundTripState(NamedTuple):
     """The state that the round trips of all objects of a configuration share."""
 
-    look: Look
+    look: PrintContext
     dialect: Dialect
-    resources: dict[str, Node]
+    resources: dict[str, TreeNode]
     """Objects other than nodes, by id."""
-    nodes: dict[str, Node]
+    nodes: dict[str, TreeNode]
     used: set[str]
     """Ids that were assigned while reading back."""
     references: dict[str, str]
@@ -149,35 +164,35 @@ class World(NamedTuple):
     tag of the list."""
 
 
-def reads_back(item: Object, lines: list[str], state: World) -> bool:
+def reads_back(item: PrintableObject, lines: list[str], state: RoundTripState) -> bool:
     """Returns whether the lines, joined into one statement, parse back to the object's element."""
     statement = " ".join(lines)
     comments = [comment.text for comment in item.node.remarks or ()]
     if "\n" in statement.replace("\\\n\t\t", "") or any("\n" in text for text in comments):
         return False
-    node = _read("\n".join([*comments, statement]), state)
+    node = _parse_statement("\n".join([*comments, statement]), state)
     if node is None:
         return False
     if node.tag not in ("fencing-topology", "node") and not VALID_ID.match(node.get("id") or ""):
         return False
-    Ids(state.look.crmsh, state.used).give(node, _counterpart(item))
-    _resolve(node, state)
-    return equal(item.node, node)
+    IdRestorer(state.look.crmsh, state.used).assign(node, _id_source(item))
+    _resolve_references(node, state)
+    return are_equal(item.node, node)
 
 
-def _counterpart(item: Object) -> Node:
+def _id_source(item: PrintableObject) -> TreeNode:
     """Returns the original element from which the parsed copy takes its ids.
 
     The shell looks up a set of properties or defaults as a whole in its parent, and all other objects by
     their parts."""
-    if item.write not in (properties, defaults):
+    if item.write not in (format_properties, format_defaults):
         return item.node
-    parent = Node("", {})
+    parent = TreeNode("", {})
     parent.children = [item.node]
     return parent
 
 
-def _read(text: str, state: World) -> Node | None:
+def _parse_statement(text: str, state: RoundTripState) -> TreeNode | None:
     """Parses one printed statement and records its references. Returns None if the shell rejects it."""
     script = parse(Source("dump", text.encode("utf-8", "surrogateescape")))
     if not script.statements or script.lost:
@@ -185,13 +200,13 @@ def _read(text: str, state: World) -> Node | None:
     statement = script.statements[-1]
     if statement.fault is not None:
         return None
-    element = read(statement, state.dialect)
-    if isinstance(element, Refusal):
+    element = read_statement(statement, state.dialect)
+    if isinstance(element, ConfigRefusal):
         return None
     node = from_element(element)
     for part in node.walk():
         if (reference := part.get("id-ref")) is not None and part.tag != "nvpair":
-            state.references[reference] = part.tag if part.tag in REFERABLE else ""
+            state.references[reference] = part.tag if part.tag in REFERABLE_TAGS else ""
     if node.tag in ("rsc_defaults", "op_defaults"):
         inner = node.children[0]
         inner.remarks = node.remarks or inner.remarks
@@ -199,7 +214,7 @@ def _read(text: str, state: World) -> Node | None:
     return node
 
 
-def _resolve(node: Node, state: World) -> None:
+def _resolve_references(node: TreeNode, state: RoundTripState) -> None:
     """Replaces each reference to an object by a reference to its first list of the same kind, and each
     member name by the member itself."""
     for part in node.walk():
@@ -217,7 +232,7 @@ def _resolve(node: Node, state: World) -> None:
     node.children = children
 
 
-def _first_id(target: Node, tag: str, state: World) -> str | None:
+def _first_id(target: TreeNode, tag: str, state: RoundTripState) -> str | None:
     """Returns the id of the first element with this tag inside an object."""
     key = (id(target), tag)
     if key not in state.firsts:
@@ -230,7 +245,7 @@ def _first_id(target: Node, tag: str, state: World) -> str | None:
 # Compares trees as the shell does: order matters only in resource sets and among primitives.
 
 
-def equal(left: Node, right: Node) -> bool:
+def are_equal(left: TreeNode, right: TreeNode) -> bool:
     todo = [(left, right)]
     while todo:
         left, right = todo.pop()
@@ -238,26 +253,28 @@ def equal(left: Node, right: Node) -> bool:
             continue
         if left.tag != right.tag or left.attributes != right.attributes:
             return False
-        if len(left.children) != len(right.children) or _remarks(left) != _remarks(right):
+        if len(left.children) != len(right.children) or _comment_texts(left) != _comment_texts(
+            right
+        ):
             return False
         left_children, right_children = left.children, right.children
         if left.tag != "resource_set" and len(left_children) > 1:
             left_children, right_children = (
-                sorted(left_children, key=_key),
-                sorted(right_children, key=_key),
+                sorted(left_children, key=_sort_key),
+                sorted(right_children, key=_sort_key),
             )
         todo.extend(zip(left_children, right_children, strict=True))
     return True
 
 
-def _key(node: Node) -> str:
+def _sort_key(node: TreeNode) -> str:
     """Returns the key for sorting children. All primitives have the same key, so they keep their order."""
     if node.tag == "primitive":
         return node.tag
     return node.tag + "".join(sorted([*node.attributes, *node.attributes.values()]))
 
 
-def _remarks(node: Node) -> list[str]:
+def _comment_texts(node: TreeNode) -> list[str]:
     return sorted(comment.text.strip() for comment in node.remarks or ())
 
 
@@ -266,7 +283,7 @@ def _remarks(node: Node) -> list[str]:
 # The shell gives each element the id of the first similar element of the old object whose id is not
 # taken yet. Only if there is none does it generate one.
 
-ALIKE = {
+SIMILARITY_ATTRIBUTES = {
     "node": ("uname",),
     "nvpair": ("name",),
     "op": ("name", "interval"),
@@ -279,14 +296,14 @@ ALIKE = {
 """For each tag, the attributes that must be equal for two elements to be similar. For other tags, an equal
 tag is enough."""
 
-_WITHOUT = WITHOUT | {"podman", "rkt"}
+_TAGS_NEEDING_NO_ID = TAGS_WITHOUT_ID | {"podman", "rkt"}
 """The tags of the elements that need no id."""
 
-Looks = tuple[str | None, ...]
+SimilarityKey = tuple[str | None, ...]
 """The tag of an element and the values that determine similarity."""
 
 
-class Ids:
+class IdRestorer:
     """Assigns ids to the elements that were read back.
 
     `used` holds the ids of earlier objects. New ids are added to it."""
@@ -295,16 +312,16 @@ class Ids:
         self._crmsh = crmsh
         self._used = used
         self._taken: set[int] = set()
-        self._indexes: dict[int, dict[Looks, deque[Node]]] = {}
+        self._indexes: dict[int, dict[SimilarityKey, deque[TreeNode]]] = {}
 
-    def give(self, node: Node, old: Node) -> None:
+    def assign(self, node: TreeNode, old: TreeNode) -> None:
         """Assigns ids to `node` and its descendants, taking them from the similar elements in `old`."""
         todo = [(node, old, "")]
         while todo:
             node, old, prefix = todo.pop()
-            similar = self._alike(node, old)
-            if node.tag not in _WITHOUT and "id-ref" not in node.attributes:
-                self._identify(node, similar, prefix)
+            similar = self._find_similar(node, old)
+            if node.tag not in _TAGS_NEEDING_NO_ID and "id-ref" not in node.attributes:
+                self._assign_id(node, similar, prefix)
             if node.tag == "node" and "uname" in node.attributes:
                 prefix = node.attributes["uname"]
             elif "id" in node.attributes:
@@ -312,22 +329,22 @@ class Ids:
             old_parent = old if similar is None else similar
             todo.extend((child, old_parent, prefix) for child in reversed(node.children))
 
-    def _alike(self, node: Node, old: Node) -> Node | None:
+    def _find_similar(self, node: TreeNode, old: TreeNode) -> TreeNode | None:
         """Returns the first similar child of `old` whose id is not taken yet. If `node` has an id, the
         child must have the same id."""
         if not old.children:
             return None
         index = self._indexes.get(id(old))
         if index is None:
-            index = self._indexes[id(old)] = _index(old)
-        key = _looks(node)
+            index = self._indexes[id(old)] = _index_children(old)
+        key = _similarity_key(node)
         identity = node.attributes.get("id")
         candidates = index.get((*key, identity) if identity else key)
         while candidates and id(candidates[0]) in self._taken:
             candidates.popleft()
         return candidates[0] if candidates else None
 
-    def _identify(self, node: Node, similar: Node | None, prefix: str) -> None:
+    def _assign_id(self, node: TreeNode, similar: TreeNode | None, prefix: str) -> None:
         old_id = similar.get("id") if similar is not None else None
         identity = node.get("id") or old_id or node.get("uname") or self._make(node, prefix)
         self._used.add(identity)
@@ -335,9 +352,9 @@ class Ids:
         if similar is not None and identity == old_id:
             self._taken.add(id(similar))
 
-    def _make(self, node: Node, prefix: str) -> str:
+    def _make(self, node: TreeNode, prefix: str) -> str:
         """Generates an unused id. After 99 attempts it returns a used one, as the shell does."""
-        identity = proposal(node, prefix)
+        identity = propose_id(node, prefix)
         if self._crmsh.since("4.6.2"):
             identity = identity.replace("#", ".")
         if identity not in self._used:
@@ -346,16 +363,19 @@ class Ids:
         return next((name for name in free if name not in self._used), identity)
 
 
-def _looks(node: Node) -> Looks:
-    return (node.tag, *(node.attributes.get(name) for name in ALIKE.get(node.tag, ())))
+def _similarity_key(node: TreeNode) -> SimilarityKey:
+    return (
+        node.tag,
+        *(node.attributes.get(name) for name in SIMILARITY_ATTRIBUTES.get(node.tag, ())),
+    )
 
 
-def _index(old: Node) -> dict[Looks, deque[Node]]:
+def _index_children(old: TreeNode) -> dict[SimilarityKey, deque[TreeNode]]:
     """Returns the children of `old` by their similarity key, and also by that key plus their id. The two
     kinds of keys differ in length, so they cannot collide."""
-    index: dict[Looks, deque[Node]] = {}
+    index: dict[SimilarityKey, deque[TreeNode]] = {}
     for child in old.children:
-        key = _looks(child)
+        key = _similarity_key(child)
         index.setdefault(key, deque()).append(child)
         if identity := child.attributes.get("id"):
             index.setdefault((*key, identity), deque()).append(child)

@@ -10,108 +10,112 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from hadoctor.model.crm.dump.resources import (
-    attribute_list,
-    bundle,
-    cluster_node,
-    container,
-    described,
-    primitive,
-    rule,
-    score,
+    description_lines,
+    format_attribute_list,
+    format_bundle,
+    format_container,
+    format_node,
+    format_primitive,
+    format_rule,
+    format_score,
 )
 from hadoctor.model.crm.dump.tree import (
-    Look,
-    Node,
+    PrintContext,
+    TreeNode,
     UnprintableError,
-    head_id,
-    need,
-    nvpair,
-    pair,
+    format_nvpair,
+    format_pair,
+    format_set_id,
     quote,
+    require_value,
 )
 from hadoctor.model.crm.objects import KINDS
 
 # Location, colocation, order and ticket constraints.
 
-TRUE = frozenset({"yes", "true", "on", "1"})
+TRUE_VALUES = frozenset({"yes", "true", "on", "1"})
 
 
-def location(node: Node, context: Look) -> list[str]:
-    words = ["location", need(node.get("id"))]
+def format_location(node: TreeNode, context: PrintContext) -> list[str]:
+    words = ["location", require_value(node.get("id"))]
     resource, pattern = node.get("rsc"), node.get("rsc-pattern")
     if resource is not None:
         words.append(resource)
     elif pattern is not None:
         words.append(f"/{pattern}/")
     elif node.has("resource_set"):
-        words.append(f"{{ {' '.join(sets(node, 'location'))} }}")
+        words.append(f"{{ {' '.join(format_resource_sets(node, 'location'))} }}")
     else:
         raise UnprintableError
     for name in ("role", "resource-discovery"):
         if (value := node.get(name)) is not None:
             words.append(f"{name}={value}")
     if (preferred := node.get("node")) is not None:
-        words.append(f"{score(node)}: {preferred}")
-    lines = [" ".join(words), *described(node)]
-    lines.extend(f"rule {rule(child, context)}" for child in node.all("rule"))
+        words.append(f"{format_score(node)}: {preferred}")
+    lines = [" ".join(words), *description_lines(node)]
+    lines.extend(f"rule {format_rule(child, context)}" for child in node.all("rule"))
     return lines
 
 
-def colocation(node: Node, context: Look) -> list[str]:
+def format_colocation(node: TreeNode, context: PrintContext) -> list[str]:
     if node.has("resource_set"):
-        words = sets(node, "colocation")
+        words = format_resource_sets(node, "colocation")
     else:
-        words = [_role(node, "rsc"), _role(node, "with-rsc")]
+        words = [_resource_with_role(node, "rsc"), _resource_with_role(node, "with-rsc")]
     if attribute := node.get("node-attribute"):
         words.append(f"node-attribute={attribute}")
-    return _scored("colocation", node, words)
+    return _format_with_score("colocation", node, words)
 
 
-def order(node: Node, context: Look) -> list[str]:
+def format_order(node: TreeNode, context: PrintContext) -> list[str]:
     if node.has("resource_set"):
-        words = sets(node, "order")
+        words = format_resource_sets(node, "order")
     else:
-        words = [_action(node, "first"), _action(node, "then")]
+        words = [_resource_with_action(node, "first"), _resource_with_action(node, "then")]
     if symmetrical := node.get("symmetrical"):
         words.append(f"symmetrical={symmetrical}")
-    return _scored("order", node, words)
+    return _format_with_score("order", node, words)
 
 
-def _scored(keyword: str, node: Node, words: list[str]) -> list[str]:
+def _format_with_score(keyword: str, node: TreeNode, words: list[str]) -> list[str]:
     """Returns the lines of a colocation or order constraint: keyword, id, score or kind, and then
     `words`."""
-    value = score(node) or node.get("kind")
-    head = [keyword, need(node.get("id")), *([f"{value}:"] if value else [])]
-    return [" ".join(head + words), *described(node)]
+    value = format_score(node) or node.get("kind")
+    head = [keyword, require_value(node.get("id")), *([f"{value}:"] if value else [])]
+    return [" ".join(head + words), *description_lines(node)]
 
 
-def ticket(node: Node, context: Look) -> list[str]:
-    words = sets(node, "rsc_ticket") if node.has("resource_set") else [_role(node, "rsc")]
+def format_ticket(node: TreeNode, context: PrintContext) -> list[str]:
+    words = (
+        format_resource_sets(node, "rsc_ticket")
+        if node.has("resource_set")
+        else [_resource_with_role(node, "rsc")]
+    )
     if policy := node.get("loss-policy"):
         words.append(f"loss-policy={policy}")
-    head = ["rsc_ticket", need(node.get("id")), f"{node.get('ticket')}:"]
-    return [" ".join(head + words), *described(node)]
+    head = ["rsc_ticket", require_value(node.get("id")), f"{node.get('ticket')}:"]
+    return [" ".join(head + words), *description_lines(node)]
 
 
-def _role(node: Node, name: str) -> str:
-    return _qualified(node, name, node.get(f"{name}-role"))
+def _resource_with_role(node: TreeNode, name: str) -> str:
+    return _qualified_resource(node, name, node.get(f"{name}-role"))
 
 
-def _action(node: Node, name: str) -> str:
-    return _qualified(node, name, node.get(f"{name}-action"))
+def _resource_with_action(node: TreeNode, name: str) -> str:
+    return _qualified_resource(node, name, node.get(f"{name}-action"))
 
 
-def _qualified(node: Node, name: str, qualifier: str | None) -> str:
+def _qualified_resource(node: TreeNode, name: str, qualifier: str | None) -> str:
     """Returns `RESOURCE[:QUALIFIER]` for the attribute `name`. The qualifier is a role, an action or an
     instance number."""
     qualifier = qualifier or node.get(f"{name}-instance")
     resource = node.get(name)
     if qualifier:
         return f"{resource}:{qualifier}"
-    return need(resource)
+    return require_value(resource)
 
 
-def sets(node: Node, kind: str) -> list[str]:
+def format_resource_sets(node: TreeNode, kind: str) -> list[str]:
     """Returns the words for the resource sets of a constraint. Sets that are not sequential are in
     brackets.
 
@@ -121,8 +125,8 @@ def sets(node: Node, kind: str) -> list[str]:
     in_sequence = False
     for resource_set in node.all("resource_set"):
         sequential, required = (
-            _truth(resource_set, "sequential"),
-            _truth(resource_set, "require-all"),
+            _is_enabled(resource_set, "sequential"),
+            _is_enabled(resource_set, "require-all"),
         )
         in_sequence = sequential and required
         if not required:
@@ -133,12 +137,12 @@ def sets(node: Node, kind: str) -> list[str]:
         if kind == "order":
             qualifier = resource_set.get("action") or qualifier
         for member in resource_set.all("resource_ref"):
-            identity = need(member.get("id"))
+            identity = require_value(member.get("id"))
             words.append(f"{identity}:{qualifier}" if qualifier else identity)
             count += 1
         if not required:
             if sequential:
-                words.append(pair("sequential", "true"))
+                words.append(format_pair("sequential", "true"))
             words.append("]")
         elif not sequential:
             words.append(")")
@@ -149,63 +153,66 @@ def sets(node: Node, kind: str) -> list[str]:
     return ["_rsc_set_", *words] if simple else words
 
 
-def _truth(node: Node, name: str) -> bool:
+def _is_enabled(node: TreeNode, name: str) -> bool:
     """Returns a boolean attribute of a resource set. By default, sets are sequential and require all their
     members."""
     value = node.get(name)
-    return True if value is None else value.lower() in TRUE
+    return True if value is None else value.lower() in TRUE_VALUES
 
 
 # Cluster properties, defaults and tags.
 
-DEFAULT_ID = "cib-bootstrap-options"
+DEFAULT_PROPERTY_SET_ID = "cib-bootstrap-options"
 """The id of a property set without one."""
 
 
-def settings(keyword: str, node: Node, context: Look) -> list[str]:
+def format_option_set(keyword: str, node: TreeNode, context: PrintContext) -> list[str]:
     """Returns the lines of a property set or a set of defaults: one line per rule and per pair."""
     identity = node.get("id")
     if not identity and node.tag == "cluster_property_set":
-        identity = DEFAULT_ID
-    lines = [f"{keyword} {head_id(need(identity))}", *described(node)]
+        identity = DEFAULT_PROPERTY_SET_ID
+    lines = [f"{keyword} {format_set_id(require_value(identity))}", *description_lines(node)]
     for child in node.children:
         if child.tag == "nvpair":
-            lines.append(nvpair(child, context))
+            lines.append(format_nvpair(child, context))
         elif child.tag == "rule":
-            lines.append(f"rule {rule(child, context)}")
+            lines.append(f"rule {format_rule(child, context)}")
     return lines
 
 
-def properties(node: Node, context: Look) -> list[str]:
-    return settings("property", node, context)
+def format_properties(node: TreeNode, context: PrintContext) -> list[str]:
+    return format_option_set("property", node, context)
 
 
-def defaults(node: Node, context: Look) -> list[str]:
-    return settings(node.parent, node, context)
+def format_defaults(node: TreeNode, context: PrintContext) -> list[str]:
+    return format_option_set(node.parent, node, context)
 
 
-def tag(node: Node, context: Look) -> list[str]:
-    members = [need(child.get("id")) for child in node.children]
-    return [" ".join(["tag", need(node.get("id")), *members]), *described(node)]
+def format_tag(node: TreeNode, context: PrintContext) -> list[str]:
+    members = [require_value(child.get("id")) for child in node.children]
+    return [" ".join(["tag", require_value(node.get("id")), *members]), *description_lines(node)]
 
 
 # The fencing topology.
 
 
-def topology(node: Node, context: Look) -> list[str]:
+def format_topology(node: TreeNode, context: PrintContext) -> list[str]:
     """Returns the lines of `fencing_topology`: the levels of each target, ordered by index. If all nodes
     have the same levels, the targets are left out."""
     levels: dict[tuple[str | None, ...], dict[str, str]] = {}
     for level in node.all("fencing-level"):
-        index, devices = need(level.get("index")), need(level.get("devices"))
-        levels.setdefault(_target(level), {})[index] = devices
-    lists = {target: _ordered(by_index) for target, by_index in levels.items()}
+        index, devices = require_value(level.get("index")), require_value(level.get("devices"))
+        levels.setdefault(_level_target(level), {})[index] = devices
+    lists = {target: _format_devices(by_index) for target, by_index in levels.items()}
     if len(set(lists.values())) == 1 and len(lists) == len(context.nodes):
         return [f"fencing_topology {next(iter(lists.values()))}"]
-    return ["fencing_topology", *(f"{_named(target)} {text}" for target, text in lists.items())]
+    return [
+        "fencing_topology",
+        *(f"{_format_target(target)} {text}" for target, text in lists.items()),
+    ]
 
 
-def _target(level: Node) -> tuple[str | None, ...]:
+def _level_target(level: TreeNode) -> tuple[str | None, ...]:
     """Returns the kind of a fencing level's target, followed by the values that identify the target."""
     pattern = level.get("target-pattern")
     if pattern is not None:
@@ -216,13 +223,13 @@ def _target(level: Node) -> tuple[str | None, ...]:
     return ("node", level.get("target"))
 
 
-def _named(target: tuple[str | None, ...]) -> str:
+def _format_target(target: tuple[str | None, ...]) -> str:
     if target[0] == "node":
-        return f"{need(target[1])}:"
+        return f"{require_value(target[1])}:"
     return f"{target[0]}:{'='.join(str(part) for part in target[1:])}"
 
 
-def _ordered(by_index: dict[str, str]) -> str:
+def _format_devices(by_index: dict[str, str]) -> str:
     """Returns the devices of one target's levels, ordered by index.
 
     The shell converts each index to a number and back before it looks the level up, so it fails on `01`."""
@@ -235,36 +242,36 @@ def _ordered(by_index: dict[str, str]) -> str:
 
 # Alerts: the events they select, and their recipients.
 
-LISTS = {"instance_attributes": "attributes", "meta_attributes": "meta"}
+ALERT_LISTS = {"instance_attributes": "attributes", "meta_attributes": "meta"}
 
 
-def alert(node: Node, context: Look) -> list[str]:
-    head = f"alert {need(node.get('id'))} {quote(need(node.get('path')))}"
-    lines = [head, *described(node)]
-    braces = _ambiguous(node)
+def format_alert(node: TreeNode, context: PrintContext) -> list[str]:
+    head = f"alert {require_value(node.get('id'))} {quote(require_value(node.get('path')))}"
+    lines = [head, *description_lines(node)]
+    braces = _needs_braces(node)
     for child in node.children:
-        if keyword := LISTS.get(child.tag):
-            lines.append(attribute_list(keyword, child, context))
+        if keyword := ALERT_LISTS.get(child.tag):
+            lines.append(format_attribute_list(keyword, child, context))
         elif child.tag == "select":
-            lines.append(_select(child))
+            lines.append(_format_select(child))
         elif child.tag == "recipient":
-            lines.append(_recipient(child, context, braces))
+            lines.append(_format_recipient(child, context, braces))
     return lines
 
 
-def _ambiguous(node: Node) -> bool:
+def _needs_braces(node: TreeNode) -> bool:
     """Returns whether an attribute list of the alert follows a recipient, so that it could be mistaken for
     a list of that recipient."""
     after_recipient = False
     for child in node.children:
         if child.tag == "recipient":
             after_recipient = True
-        elif after_recipient and child.tag in LISTS:
+        elif after_recipient and child.tag in ALERT_LISTS:
             return True
     return False
 
 
-def _select(node: Node) -> str:
+def _format_select(node: TreeNode) -> str:
     words = ["select"]
     for child in node.children:
         if not child.tag.startswith("select_"):
@@ -278,17 +285,17 @@ def _select(node: Node) -> str:
     return " ".join(words)
 
 
-def _recipient(node: Node, context: Look, braces: bool) -> str:
-    words = [quote(need(node.get("value")))]
+def _format_recipient(node: TreeNode, context: PrintContext, braces: bool) -> str:
+    words = [quote(require_value(node.get("value")))]
     for child in node.children:
-        if keyword := LISTS.get(child.tag):
-            words.append(attribute_list(keyword, child, context))
+        if keyword := ALERT_LISTS.get(child.tag):
+            words.append(format_attribute_list(keyword, child, context))
     return " ".join(["to", "{", *words, "}"] if braces else ["to", *words])
 
 
 # Access control: roles, and the users and groups that have them.
 
-WORDS = {"acl_role": "role", "acl_user": "user"}
+ACL_KEYWORDS = {"acl_role": "role", "acl_user": "user"}
 _NAME = r"([a-zA-Z_][a-zA-Z0-9_.-]*)"
 
 SHORTCUTS = {
@@ -309,7 +316,7 @@ SHORTCUTS = {
 """The XPaths that have a short form, in the order in which they are tried. The second pattern of an entry
 is optional. The captured names are printed after the short form."""
 
-PERMISSION = (
+PERMISSION_KEYWORDS = (
     ("xpath", "xpath"),
     ("reference", "ref"),
     ("attribute", "attr"),
@@ -317,49 +324,56 @@ PERMISSION = (
 )
 """Attributes of `<acl_permission>` and their keywords, in output order."""
 
-LEGACY = ("xpath", "ref", "tag", "attribute")
+LEGACY_PERMISSION_ATTRIBUTES = ("xpath", "ref", "tag", "attribute")
 """Attributes of `<read>`, `<write>` and `<deny>` in schemas before 2.0."""
 
 
-def holder(node: Node, context: Look) -> list[str]:
+def format_acl(node: TreeNode, context: PrintContext) -> list[str]:
     """Returns the lines of an ACL role, or of a user or group that has roles."""
-    lines = [f"{WORDS.get(node.tag, node.tag)} {need(node.get('id'))}", *described(node)]
+    lines = [
+        f"{ACL_KEYWORDS.get(node.tag, node.tag)} {require_value(node.get('id'))}",
+        *description_lines(node),
+    ]
     for child in node.children:
         tag = child.tag
         if tag == "acl_permission":
-            lines.append(_permission(child))
+            lines.append(_format_permission(child))
         elif tag == "role":
-            lines.append(need(child.get("id")))
+            lines.append(require_value(child.get("id")))
         elif tag == "role_ref":
-            lines.append(f"role:{need(child.get('id'))}")
+            lines.append(f"role:{require_value(child.get('id'))}")
         elif tag in ("read", "write", "deny"):
-            specs = [_spec(name, child.get(name)) for name in LEGACY if child.get(name)]
+            specs = [
+                _format_scope(name, child.get(name))
+                for name in LEGACY_PERMISSION_ATTRIBUTES
+                if child.get(name)
+            ]
             lines.append(" ".join([tag, *specs]))
     return lines
 
 
-def _permission(node: Node) -> str:
-    words = [need(node.get("kind"))]
+def _format_permission(node: TreeNode) -> str:
+    words = [require_value(node.get("kind"))]
     if description := node.get("description"):
-        words.append(pair("description", description))
-    for name, keyword in PERMISSION:
+        words.append(format_pair("description", description))
+    for name, keyword in PERMISSION_KEYWORDS:
         if (value := node.get(name)) is not None:
-            words.append(_spec(keyword, value))
+            words.append(_format_scope(keyword, value))
     return " ".join(words)
 
 
-def _spec(keyword: str, value: str | None) -> str:
+def _format_scope(keyword: str, value: str | None) -> str:
     """Returns `KEYWORD:VALUE` for the scope of a permission, or the short form of its XPath."""
-    value = need(value)
+    value = require_value(value)
     if keyword == "xpath":
-        short = shortcut(value)
+        short = shorten_xpath(value)
         if short is not None:
             return short
         value = quote(value)
     return f"{keyword}:{value}" if value else keyword
 
 
-def shortcut(xpath: str) -> str | None:
+def shorten_xpath(xpath: str) -> str | None:
     """Returns the short form of an XPath, or None if it has none. The XPath of a location contains the
     resource twice; the first name is used."""
     for keyword, parts in SHORTCUTS.items():
@@ -374,50 +388,50 @@ def shortcut(xpath: str) -> str | None:
 # The shell's objects: which elements are objects, and the order in which they are read and
 # printed.
 
-Writer = Callable[[Node, Look], list[str]]
+Writer = Callable[[TreeNode, PrintContext], list[str]]
 
 
 WRITERS: dict[str, Writer] = {
-    "node": cluster_node,
-    "template": primitive,
-    "primitive": primitive,
-    "bundle": bundle,
-    "group": container,
-    "master": container,
-    "clone": container,
-    "tag": tag,
-    "rsc_location": location,
-    "rsc_colocation": colocation,
-    "rsc_order": order,
-    "rsc_ticket": ticket,
-    "fencing-topology": topology,
-    "cluster_property_set": properties,
-    "rsc_defaults": defaults,
-    "op_defaults": defaults,
-    "acl_role": holder,
-    "acl_target": holder,
-    "acl_group": holder,
-    "acl_user": holder,
-    "alert": alert,
+    "node": format_node,
+    "template": format_primitive,
+    "primitive": format_primitive,
+    "bundle": format_bundle,
+    "group": format_container,
+    "master": format_container,
+    "clone": format_container,
+    "tag": format_tag,
+    "rsc_location": format_location,
+    "rsc_colocation": format_colocation,
+    "rsc_order": format_order,
+    "rsc_ticket": format_ticket,
+    "fencing-topology": format_topology,
+    "cluster_property_set": format_properties,
+    "rsc_defaults": format_defaults,
+    "op_defaults": format_defaults,
+    "acl_role": format_acl,
+    "acl_target": format_acl,
+    "acl_group": format_acl,
+    "acl_user": format_acl,
+    "alert": format_alert,
 }
 """The function that formats each kind of object, by the element's tag. For the `<meta_attributes>` of
 defaults, the key is the tag of the parent."""
 
 
-class Object(NamedTuple):
+class PrintableObject(NamedTuple):
     """An object to print, with its id and the function that formats it."""
 
-    node: Node
+    node: TreeNode
     rank: int
     """Objects of equal rank are sorted together by id."""
     write: Writer
     identity: str
 
 
-def ordered_objects(root: Node) -> list[Object]:
+def ordered_objects(root: TreeNode) -> list[PrintableObject]:
     """Returns the objects in the order in which the shell reads them: by kind, and within a kind as in the
     CIB."""
-    objects: list[Object] = []
+    objects: list[PrintableObject] = []
     for node in root.walk():
         write = WRITERS.get(node.tag)
         if write is None:
@@ -425,20 +439,20 @@ def ordered_objects(root: Node) -> list[Object]:
         rank = KINDS[node.tag].rank
         if node.tag in ("rsc_defaults", "op_defaults"):
             objects.extend(
-                Object(nvset, rank, write, nvset.get("id") or "")
+                PrintableObject(nvset, rank, write, nvset.get("id") or "")
                 for nvset in node.all("meta_attributes")
             )
         elif node is not root:
-            objects.append(Object(node, rank, write, _identity(node)))
+            objects.append(PrintableObject(node, rank, write, _object_id(node)))
     objects.sort(key=lambda item: item.rank)
     return objects
 
 
-def _identity(node: Node) -> str:
+def _object_id(node: TreeNode) -> str:
     """Returns the name under which the shell knows an object."""
     if node.tag == "fencing-topology":
         return "fencing_topology"
     identity = node.get("id") or node.get("uname")
     if not identity and node.tag == "cluster_property_set":
-        return DEFAULT_ID
+        return DEFAULT_PROPERTY_SET_ID
     return identity or ""

@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Mapping
 
 from hadoctor.model.crm.dump.resources import CONTAINER_LISTS, NODE_LISTS, PRIMITIVE_LISTS
-from hadoctor.model.crm.dump.tree import Look, Node
+from hadoctor.model.crm.dump.tree import PrintContext, TreeNode
 from hadoctor.model.crm.objects import MEMBERS, node_types
 from hadoctor.model.pacemaker.agents import ocf_providers
 
@@ -20,34 +20,34 @@ SET_ID = re.compile(r"[A-Za-z_][A-Za-z0-9_-]*\Z")
 VALUE = re.compile(r"[ -\[\]-~]*\Z")
 AGENT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@/-]*\Z")
 SCORE = re.compile(r"[+-]?(?:INFINITY|[0-9]+)\Z")
-REMARK = re.compile(r"#[ -~]*\Z")
+COMMENT = re.compile(r"#[ -~]*\Z")
 
-PAIR = frozenset({"id", "name", "value"})
-OPERATION = frozenset(
+PAIR_ATTRIBUTES = frozenset({"id", "name", "value"})
+OPERATION_ATTRIBUTES = frozenset(
     {"id", "interval", "name"}
     | {"enabled", "interval-origin", "on-fail", "record-pending", "role", "start-delay", "timeout"}
 )
 OPERATION_LISTS = frozenset({"instance_attributes", "meta_attributes"})
-KEYWORDS = frozenset({"params", "meta"})
+LIST_KEYWORDS = frozenset({"params", "meta"})
 ROLES = frozenset({"Started", "Stopped", "Master", "Slave"})
 """The roles that all schemas know. Support for the newer roles depends on the schema."""
 NEWER_ROLES = frozenset({"Promoted", "Unpromoted"})
 ACTIONS = frozenset({"start", "stop", "promote", "demote"})
 
 
-def certain(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+def is_plain(node: TreeNode, context: PrintContext, resources: Mapping[str, TreeNode]) -> bool:
     """Returns True if the object is certain to read back unchanged, and False if that is unknown.
 
     `resources` holds the objects among which the members of groups and clones are looked up."""
     if node.remarks is not None and not all(
-        REMARK.match(comment.text) and comment.text[-1] not in " \\" for comment in node.remarks
+        COMMENT.match(comment.text) and comment.text[-1] not in " \\" for comment in node.remarks
     ):
         return False
-    test = _TESTS.get(node.tag)
+    test = _TESTS_BY_TAG.get(node.tag)
     return test is not None and test(node, context, resources)
 
 
-def _named(node: Node, allowed: frozenset[str]) -> bool:
+def _has_plain_attributes(node: TreeNode, allowed: frozenset[str]) -> bool:
     """Returns whether the element has an ordinary id, only the `allowed` attributes, and a plain
     description if any."""
     attributes = node.attributes
@@ -55,45 +55,52 @@ def _named(node: Node, allowed: frozenset[str]) -> bool:
     if identity is None or not NAME.match(identity) or not attributes.keys() <= allowed:
         return False
     description = attributes.get("description")
-    return description is None or (description != "" and _value(description))
+    return description is None or (description != "" and _is_plain_value(description))
 
 
-def _value(value: str) -> bool:
+def _is_plain_value(value: str) -> bool:
     """Returns whether a value survives quoting. A value that ends in a colon can make a pair look like a
     score."""
     return VALUE.match(value) is not None and value[-1:] != ":"
 
 
-def _pair(node: Node) -> bool:
+def _is_plain_pair(node: TreeNode) -> bool:
     attributes = node.attributes
     return (
         node.tag == "nvpair"
-        and attributes.keys() == PAIR
+        and attributes.keys() == PAIR_ATTRIBUTES
         and WORD.match(attributes["name"]) is not None
-        and _value(attributes["value"])
+        and _is_plain_value(attributes["value"])
         and attributes["value"] not in NEWER_ROLES
         and not node.children
         and node.remarks is None
     )
 
 
-def _list(node: Node) -> bool:
+def _is_plain_list(node: TreeNode) -> bool:
     """Returns whether an attribute list has only plain pairs, and no rules, score or references."""
     if len(node.attributes) != 1 or node.remarks is not None:
         return False
     identity = node.attributes.get("id")
     if identity is None or not NAME.match(identity):
         return False
-    return all(_pair(child) for child in node.children)
+    return all(_is_plain_pair(child) for child in node.children)
 
 
-_NODE = frozenset({"id", "uname", "type", "description"})
+_NODE_ATTRIBUTES = frozenset({"id", "uname", "type", "description"})
 
 
-def _cluster_node(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+def _is_plain_node(
+    node: TreeNode, context: PrintContext, resources: Mapping[str, TreeNode]
+) -> bool:
     attributes = node.attributes
     identity, name = attributes.get("id"), attributes.get("uname")
-    if not identity or not name or not attributes.keys() <= _NODE or not WORD.match(name):
+    if (
+        not identity
+        or not name
+        or not attributes.keys() <= _NODE_ATTRIBUTES
+        or not WORD.match(name)
+    ):
         return False
     if identity != name and not re.match(r"[A-Za-z0-9_-]+\Z", identity):
         return False
@@ -101,36 +108,40 @@ def _cluster_node(node: Node, context: Look, resources: Mapping[str, Node]) -> b
     if kind is not None and kind not in node_types(context.crmsh)[1:]:
         return False
     description = attributes.get("description")
-    if description is not None and (not description or not _value(description)):
+    if description is not None and (not description or not _is_plain_value(description)):
         return False
-    return all(child.tag in NODE_LISTS and _list(child) for child in node.children)
+    return all(child.tag in NODE_LISTS and _is_plain_list(child) for child in node.children)
 
 
-_AGENT = frozenset({"id", "class", "provider", "type", "description"})
-_BASED = frozenset({"id", "template", "description"})
+_PRIMITIVE_ATTRIBUTES = frozenset({"id", "class", "provider", "type", "description"})
+_TEMPLATE_USER_ATTRIBUTES = frozenset({"id", "template", "description"})
 
 
-def _primitive(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+def _is_plain_primitive(
+    node: TreeNode, context: PrintContext, resources: Mapping[str, TreeNode]
+) -> bool:
     has_template = node.tag == "primitive" and "template" in node.attributes
-    if not _named(node, _BASED if has_template else _AGENT):
+    if not _has_plain_attributes(
+        node, _TEMPLATE_USER_ATTRIBUTES if has_template else _PRIMITIVE_ATTRIBUTES
+    ):
         return False
     if has_template:
         if not NAME.match(node.attributes["template"]):
             return False
-    elif not _agent(node.attributes):
+    elif not _is_plain_agent(node.attributes):
         return False
     has_operations = False
     for child in node.children:
         if child.tag == "operations":
-            if has_operations or not _operations(child):
+            if has_operations or not _are_plain_operations(child):
                 return False
             has_operations = True
-        elif child.tag not in PRIMITIVE_LISTS or not _list(child):
+        elif child.tag not in PRIMITIVE_LISTS or not _is_plain_list(child):
             return False
     return True
 
 
-def _agent(attributes: Mapping[str, str]) -> bool:
+def _is_plain_agent(attributes: Mapping[str, str]) -> bool:
     """Returns whether the printed name identifies the same agent."""
     kind, standard = attributes.get("type"), attributes.get("class")
     provider = attributes.get("provider")
@@ -148,7 +159,7 @@ def _agent(attributes: Mapping[str, str]) -> bool:
     return not providers or "heartbeat" in providers
 
 
-def _operations(node: Node) -> bool:
+def _are_plain_operations(node: TreeNode) -> bool:
     if node.remarks is not None or not node.children:
         return False
     for name, value in node.attributes.items():
@@ -156,24 +167,30 @@ def _operations(node: Node) -> bool:
             return False
     for child in node.children:
         attributes = child.attributes
-        if child.tag != "op" or child.remarks is not None or not attributes.keys() <= OPERATION:
+        if (
+            child.tag != "op"
+            or child.remarks is not None
+            or not attributes.keys() <= OPERATION_ATTRIBUTES
+        ):
             return False
         if not ("id" in attributes and "name" in attributes and "interval" in attributes):
             return False
-        if not WORD.match(attributes["name"]) or not all(map(_value, attributes.values())):
+        if not WORD.match(attributes["name"]) or not all(map(_is_plain_value, attributes.values())):
             return False
         if attributes.get("role") in NEWER_ROLES:
             return False
-        if not all(part.tag in OPERATION_LISTS and _list(part) for part in child.children):
+        if not all(part.tag in OPERATION_LISTS and _is_plain_list(part) for part in child.children):
             return False
     return True
 
 
-_CONTAINER = frozenset({"id", "description"})
+_CONTAINER_ATTRIBUTES = frozenset({"id", "description"})
 
 
-def _container(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
-    if not _named(node, _CONTAINER):
+def _is_plain_container(
+    node: TreeNode, context: PrintContext, resources: Mapping[str, TreeNode]
+) -> bool:
+    if not _has_plain_attributes(node, _CONTAINER_ATTRIBUTES):
         return False
     member_count = 0
     for child in node.children:
@@ -181,17 +198,19 @@ def _container(node: Node, context: Look, resources: Mapping[str, Node]) -> bool
             identity = child.attributes.get("id", "")
             if resources.get(identity) is not child or not NAME.match(identity):
                 return False
-            if node.tag == "group" and (child.tag != "primitive" or identity.lower() in KEYWORDS):
+            if node.tag == "group" and (
+                child.tag != "primitive" or identity.lower() in LIST_KEYWORDS
+            ):
                 return False
             member_count += 1
-        elif child.tag not in CONTAINER_LISTS or not _list(child):
+        elif child.tag not in CONTAINER_LISTS or not _is_plain_list(child):
             return False
     return member_count == 1 or (node.tag == "group" and member_count > 0)
 
 
-def _tag(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+def _is_plain_tag(node: TreeNode, context: PrintContext, resources: Mapping[str, TreeNode]) -> bool:
     return (
-        _named(node, frozenset({"id"}))
+        _has_plain_attributes(node, frozenset({"id"}))
         and len(node.children) > 0
         and all(
             child.tag == "obj_ref"
@@ -204,78 +223,90 @@ def _tag(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
     )
 
 
-def _constraint(node: Node, allowed: frozenset[str], required: tuple[str, ...]) -> bool:
+def _is_plain_constraint(
+    node: TreeNode, allowed: frozenset[str], required: tuple[str, ...]
+) -> bool:
     """Returns whether a constraint has no sets or rules, and a plain name in each of the `required`
     attributes."""
-    if node.children or not _named(node, allowed):
+    if node.children or not _has_plain_attributes(node, allowed):
         return False
     attributes = node.attributes
     return all(NAME.match(attributes.get(name, "")) is not None for name in required)
 
 
-def _optional(node: Node, name: str, words: frozenset[str]) -> bool:
+def _is_unset_or_in(node: TreeNode, name: str, words: frozenset[str]) -> bool:
     value = node.attributes.get(name)
     return value is None or value in words
 
 
-_LOCATION = frozenset({"id", "rsc", "score", "node", "role", "resource-discovery"})
+_LOCATION_ATTRIBUTES = frozenset({"id", "rsc", "score", "node", "role", "resource-discovery"})
 
 
-def _location(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+def _is_plain_location(
+    node: TreeNode, context: PrintContext, resources: Mapping[str, TreeNode]
+) -> bool:
     return (
-        _constraint(node, _LOCATION, ("rsc",))
+        _is_plain_constraint(node, _LOCATION_ATTRIBUTES, ("rsc",))
         and WORD.match(node.attributes.get("node", "")) is not None
         and SCORE.match(node.attributes.get("score", "")) is not None
-        and _optional(node, "role", ROLES)
-        and _optional(node, "resource-discovery", frozenset({"always", "never", "exclusive"}))
+        and _is_unset_or_in(node, "role", ROLES)
+        and _is_unset_or_in(node, "resource-discovery", frozenset({"always", "never", "exclusive"}))
     )
 
 
-_COLOCATION = frozenset({"id", "score", "rsc", "with-rsc", "rsc-role", "with-rsc-role"})
+_COLOCATION_ATTRIBUTES = frozenset({"id", "score", "rsc", "with-rsc", "rsc-role", "with-rsc-role"})
 
 
-def _colocation(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+def _is_plain_colocation(
+    node: TreeNode, context: PrintContext, resources: Mapping[str, TreeNode]
+) -> bool:
     return (
-        _constraint(node, _COLOCATION, ("rsc", "with-rsc"))
+        _is_plain_constraint(node, _COLOCATION_ATTRIBUTES, ("rsc", "with-rsc"))
         and SCORE.match(node.attributes.get("score", "")) is not None
-        and _optional(node, "rsc-role", ROLES)
-        and _optional(node, "with-rsc-role", ROLES)
+        and _is_unset_or_in(node, "rsc-role", ROLES)
+        and _is_unset_or_in(node, "with-rsc-role", ROLES)
     )
 
 
-_ORDER = frozenset({"id", "first", "then", "first-action", "then-action", "kind", "symmetrical"})
+_ORDER_ATTRIBUTES = frozenset(
+    {"id", "first", "then", "first-action", "then-action", "kind", "symmetrical"}
+)
 
 
-def _order(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+def _is_plain_order(
+    node: TreeNode, context: PrintContext, resources: Mapping[str, TreeNode]
+) -> bool:
     return (
-        _constraint(node, _ORDER, ("first", "then"))
-        and _optional(node, "first-action", ACTIONS)
-        and _optional(node, "then-action", ACTIONS)
-        and _optional(node, "kind", frozenset({"Mandatory", "Optional", "Serialize"}))
-        and _optional(node, "symmetrical", frozenset({"true", "false"}))
+        _is_plain_constraint(node, _ORDER_ATTRIBUTES, ("first", "then"))
+        and _is_unset_or_in(node, "first-action", ACTIONS)
+        and _is_unset_or_in(node, "then-action", ACTIONS)
+        and _is_unset_or_in(node, "kind", frozenset({"Mandatory", "Optional", "Serialize"}))
+        and _is_unset_or_in(node, "symmetrical", frozenset({"true", "false"}))
     )
 
 
-def _settings(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+def _is_plain_option_set(
+    node: TreeNode, context: PrintContext, resources: Mapping[str, TreeNode]
+) -> bool:
     attributes = node.attributes
     return (
         len(attributes) == 1
         and SET_ID.match(attributes.get("id", "")) is not None
-        and all(_pair(child) for child in node.children)
+        and all(_is_plain_pair(child) for child in node.children)
     )
 
 
-_TESTS: dict[str, Callable[[Node, Look, Mapping[str, Node]], bool]] = {
-    "node": _cluster_node,
-    "template": _primitive,
-    "primitive": _primitive,
-    "group": _container,
-    "clone": _container,
-    "master": _container,
-    "tag": _tag,
-    "rsc_location": _location,
-    "rsc_colocation": _colocation,
-    "rsc_order": _order,
-    "cluster_property_set": _settings,
-    "meta_attributes": _settings,
+_TESTS_BY_TAG: dict[str, Callable[[TreeNode, PrintContext, Mapping[str, TreeNode]], bool]] = {
+    "node": _is_plain_node,
+    "template": _is_plain_primitive,
+    "primitive": _is_plain_primitive,
+    "group": _is_plain_container,
+    "clone": _is_plain_container,
+    "master": _is_plain_container,
+    "tag": _is_plain_tag,
+    "rsc_location": _is_plain_location,
+    "rsc_colocation": _is_plain_colocation,
+    "rsc_order": _is_plain_order,
+    "cluster_property_set": _is_plain_option_set,
+    "meta_attributes": _is_plain_option_set,
 }

@@ -18,7 +18,7 @@ from hadoctor.target import Target
 
 CONTAINERS = frozenset({"group", "clone", "master", "bundle", "ms"})
 
-DEFAULTS = {
+DEFAULT_ATTRIBUTES = {
     "resource_set": {"sequential": "true", "require-all": "true"},
     "rule": {"boolean-op": "and"},
     "expression": {"type": "string"},
@@ -29,7 +29,7 @@ INDENT = "  "
 """Pacemaker's indentation per level when it outputs the CIB."""
 
 
-class Remark(NamedTuple):
+class TreeComment(NamedTuple):
     """A comment before the child with index `place`. `tail` is the white space that follows it in
     Pacemaker's output, which the shell keeps."""
 
@@ -38,7 +38,7 @@ class Remark(NamedTuple):
     tail: str
 
 
-class Node:
+class TreeNode:
     """An element of the sanitised tree. `parent` is the tag of the enclosing element, and `remarks` holds
     the XML comments between its children."""
 
@@ -48,19 +48,19 @@ class Node:
         self.tag = tag
         self.attributes = attributes
         self.parent = parent
-        self.children: list[Node] = []
-        self.remarks: list[Remark] | None = None
+        self.children: list[TreeNode] = []
+        self.remarks: list[TreeComment] | None = None
 
     def get(self, name: str) -> str | None:
         return self.attributes.get(name)
 
-    def all(self, tag: str) -> Iterator[Node]:
+    def all(self, tag: str) -> Iterator[TreeNode]:
         return (child for child in self.children if child.tag == tag)
 
     def has(self, tag: str) -> bool:
         return any(child.tag == tag for child in self.children)
 
-    def walk(self) -> Iterator[Node]:
+    def walk(self) -> Iterator[TreeNode]:
         """Yields this node and its descendants in document order."""
         todo = [self]
         while todo:
@@ -69,17 +69,17 @@ class Node:
             todo.extend(reversed(node.children))
 
 
-def sanitised(configuration: Element, crmsh: Target) -> Node:
+def sanitised_tree(configuration: Element, crmsh: Target) -> TreeNode:
     """Returns the tree that the shell works with. The elements of `configuration` are not changed."""
-    defaults = {**DEFAULTS, "node": {"type": node_types(crmsh)[0]}}
+    defaults = {**DEFAULT_ATTRIBUTES, "node": {"type": node_types(crmsh)[0]}}
     is_old_shell = crmsh.before("5")
-    root = Node(configuration.tag, {})
-    todo: list[tuple[Element, Node, int]] = [(configuration, root, 1)]
+    root = TreeNode(configuration.tag, {})
+    todo: list[tuple[Element, TreeNode, int]] = [(configuration, root, 1)]
     while todo:
         element, node, depth = todo.pop()
         tag = element.tag
         if element.comments:
-            node.remarks = _remarks(element, depth)
+            node.remarks = _convert_comments(element, depth)
         for child in element.children:
             name = child.tag
             attributes = {key: value.text for key, value in child.attributes.items()}
@@ -90,17 +90,17 @@ def sanitised(configuration: Element, crmsh: Target) -> Node:
             if is_old_shell:
                 for key, value in attributes.items():
                     if not value.isprintable():
-                        attributes[key] = handed_out(value)
-            child_node = Node(name, attributes, tag)
+                        attributes[key] = escape_like_pacemaker(value)
+            child_node = TreeNode(name, attributes, tag)
             node.children.append(child_node)
             if child.children or child.comments:
                 todo.append((child, child_node, depth + 1))
         if tag in CONTAINERS:
-            _members_last(node)
+            _move_members_last(node)
     return root
 
 
-def _remarks(element: Element, depth: int) -> list[Remark]:
+def _convert_comments(element: Element, depth: int) -> list[TreeComment]:
     """Returns the comments of an element. `depth` is the nesting level of the element, where `<cib>` has
     0."""
     converted = []
@@ -109,11 +109,11 @@ def _remarks(element: Element, depth: int) -> list[Remark]:
     for number, comment in enumerate(comments):
         is_last = comment.before >= child_count and number == len(comments) - 1
         tail = "\n" + INDENT * (depth if is_last else depth + 1)
-        converted.append(Remark(comment.text, min(comment.before, child_count), tail))
+        converted.append(TreeComment(comment.text, min(comment.before, child_count), tail))
     return converted
 
 
-def _members_last(node: Node) -> None:
+def _move_members_last(node: TreeNode) -> None:
     """Moves the members of a container after its other children. Comments keep their position among the
     other children."""
     children = node.children
@@ -128,49 +128,52 @@ def _members_last(node: Node) -> None:
     node.children = [*lists, *(child for child in children if child.tag in MEMBERS)]
 
 
-_SPECIAL = re.compile(r"[\t\n\r\x7f]")
+_CONTROL_CHARACTER = re.compile(r"[\t\n\r\x7f]")
 _ESCAPES = {"\t": "    ", "\n": "\\n", "\r": "\\r", "\x7f": "\\177"}
 
 
-def handed_out(value: str) -> str:
+def escape_like_pacemaker(value: str) -> str:
     """Returns a value as clients read it after Pacemaker 2.1.5 has printed it.
 
     Up to the first non-ASCII character, Pacemaker escapes control characters, and nothing reverses that.
     After it they are printed raw, so the XML parser turns tabs and line breaks into spaces."""
     ascii_end = next((i for i, char in enumerate(value) if char > "\x7f"), len(value))
-    head = _SPECIAL.sub(lambda match: _ESCAPES[match.group()], value[:ascii_end])
+    head = _CONTROL_CHARACTER.sub(lambda match: _ESCAPES[match.group()], value[:ascii_end])
     return head + re.sub(r"\r\n|[\t\n\r]", " ", value[ascii_end:])
 
 
-def from_element(element: Element) -> Node:
+def from_element(element: Element) -> TreeNode:
     """Converts an element from the statement parser into a tree node, without sanitising it."""
-    root = Node(element.tag, {key: value.text for key, value in element.attributes.items()})
+    root = TreeNode(element.tag, {key: value.text for key, value in element.attributes.items()})
     todo = [(element, root)]
     while todo:
         source, node = todo.pop()
         if source.comments:
-            node.remarks = [Remark(comment.text, comment.before, "") for comment in source.comments]
+            node.remarks = [
+                TreeComment(comment.text, comment.before, "") for comment in source.comments
+            ]
         for child in source.children:
             attributes = {key: value.text for key, value in child.attributes.items()}
-            child_node = Node(child.tag, attributes, source.tag)
+            child_node = TreeNode(child.tag, attributes, source.tag)
             node.children.append(child_node)
             if child.children or child.comments:
                 todo.append((child, child_node))
     return root
 
 
-def gather_comments(node: Node) -> None:
+def gather_comments(node: TreeNode) -> None:
     """Rearranges the comments of an object as the shell does: comments after its first child move before
     the children, and every comment starts with `#`."""
     comments = node.remarks
     if not comments:
         return
     node.remarks = [
-        comment._replace(text=_marked(comment.text)) for comment in _moved(node, comments)
+        comment._replace(text=_with_hash_sign(comment.text))
+        for comment in _move_comments(node, comments)
     ]
 
 
-def _moved(node: Node, comments: list[Remark]) -> list[Remark]:
+def _move_comments(node: TreeNode, comments: list[TreeComment]) -> list[TreeComment]:
     """Returns the comments with their new positions.
 
     The shell remembers the position of the first child element, but treats position 0 as "none yet". So if
@@ -188,7 +191,7 @@ def _moved(node: Node, comments: list[Remark]) -> list[Remark]:
     return kept + moved
 
 
-def _marked(text: str) -> str:
+def _with_hash_sign(text: str) -> str:
     text = text.strip()
     return text if text.startswith("#") else f"# {text}"
 
@@ -200,7 +203,7 @@ class UnprintableError(Exception):
     """The crm language cannot express an object, or the shell crashes while printing it."""
 
 
-class Look(NamedTuple):
+class PrintContext(NamedTuple):
     """Everything besides the object itself that affects how it is printed."""
 
     crmsh: Target
@@ -211,11 +214,11 @@ class Look(NamedTuple):
     masked: bool = False
     """Whether secrets are replaced by stars, as in output for people."""
 
-    def referenced(self, kind: str, identity: str | None) -> bool:
+    def is_referenced(self, kind: str, identity: str | None) -> bool:
         return identity is not None and self.references.get(identity) == kind
 
 
-def need(value: str | None) -> str:
+def require_value(value: str | None) -> str:
     """Returns a value that the crm syntax requires. Raises UnprintableError if it is missing."""
     if value is None:
         raise UnprintableError
@@ -224,10 +227,10 @@ def need(value: str | None) -> str:
 
 # Values in the shell's output: which ones are quoted, and how.
 
-BARE = re.compile(r"^[\w.-]+$")
+UNQUOTED_VALUE = re.compile(r"^[\w.-]+$")
 """A value that needs no quotes. Letters of any alphabet are allowed."""
 
-SECRET = "passw"
+SECRET_PREFIX = "passw"
 """Values of names with this prefix are replaced by stars (the shell's default pattern is `passw*`)."""
 
 STARS = "******"
@@ -237,26 +240,26 @@ def quote(value: str) -> str:
     """Returns the value, in double quotes if it needs them.
 
     Only the double quote is escaped. A backslash is printed as it is, so it cannot be read back."""
-    if BARE.match(value):
+    if UNQUOTED_VALUE.match(value):
         return value
     return '"' + value.replace('"', '\\"') + '"'
 
 
-def pair(name: str, value: str | None) -> str:
+def format_pair(name: str, value: str | None) -> str:
     """Returns `name=value`, or only the name if there is no value."""
     if value is None:
         return name
-    if BARE.match(value):
+    if UNQUOTED_VALUE.match(value):
         return f"{name}={value}"
     return f"{name}={quote(value)}"
 
 
-def nvpair(node: Node, context: Look) -> str:
+def format_nvpair(node: TreeNode, context: PrintContext) -> str:
     """Returns an `<nvpair>` as a pair, as a pair with its id, or as a reference to another pair."""
     attributes = node.attributes
     name = attributes.get("name")
     value = attributes.get("value")
-    if context.masked and name is not None and value is not None and name.startswith(SECRET):
+    if context.masked and name is not None and value is not None and name.startswith(SECRET_PREFIX):
         value = STARS
     reference = attributes.get("id-ref")
     if reference is not None:
@@ -264,38 +267,38 @@ def nvpair(node: Node, context: Look) -> str:
     if name is None:
         raise UnprintableError
     identity = attributes.get("id")
-    if context.references and context.referenced("nvpair", identity):
-        return f"${identity}:{pair(name, value)}"
-    return pair(name, value)
+    if context.references and context.is_referenced("nvpair", identity):
+        return f"${identity}:{format_pair(name, value)}"
+    return format_pair(name, value)
 
 
-def head_id(identity: str) -> str:
+def format_set_id(identity: str) -> str:
     """Returns the id of a property set as it is written at the start of its statement."""
-    return f"{identity}:" if BARE.match(identity) else f'$id="{identity}"'
+    return f"{identity}:" if UNQUOTED_VALUE.match(identity) else f'$id="{identity}"'
 
 
-def reference(node: Node, name: str) -> str:
+def resource_reference(node: TreeNode, name: str) -> str:
     """Returns the id of the resource that a constraint names in the attribute `name`."""
-    return need(node.get(name))
+    return require_value(node.get(name))
 
 
 # XML blocks, for objects that the crm language cannot express.
 
 
-def block(node: Node) -> str:
+def format_xml_statement(node: TreeNode) -> str:
     """Returns the statement `xml <element ...>`. Every line except the last ends in a backslash."""
-    lines = [line for line in text(node).split("\n") if line]
+    lines = [line for line in format_xml(node).split("\n") if line]
     return "xml " + " \\\n".join(lines)
 
 
-def text(root: Node) -> str:
+def format_xml(root: TreeNode) -> str:
     """Returns the element as libxml2 prints it with indentation.
 
     Comments keep the white space that followed them in the CIB, and an element that contains such text is
     not indented any further. Non-ASCII characters become character references, which are hexadecimal in the
     attributes of the root element."""
     output: list[str] = []
-    todo: list[tuple[Node, int, bool, bool] | str] = [(root, 0, True, True)]
+    todo: list[tuple[TreeNode, int, bool, bool] | str] = [(root, 0, True, True)]
     while todo:
         item = todo.pop()
         if isinstance(item, str):
@@ -304,7 +307,7 @@ def text(root: Node) -> str:
         node, level, pretty, is_root = item
         output.append(f"<{node.tag}")
         for name, value in node.attributes.items():
-            output.append(f' {name}="{_value(value, is_root)}"')
+            output.append(f' {name}="{_escape_attribute(value, is_root)}"')
         if not node.children and not node.remarks:
             output.append("/>")
             continue
@@ -312,19 +315,19 @@ def text(root: Node) -> str:
         pretty = pretty and not (node.remarks and any(comment.tail for comment in node.remarks))
         todo.append(f"</{node.tag}>")
         line_break = "\n" + INDENT * (level + 1) if pretty else ""
-        parts: list[tuple[Node, int, bool, bool] | str] = []
+        parts: list[tuple[TreeNode, int, bool, bool] | str] = []
         comments = list(node.remarks or ())
         next_comment = 0
         for number, child in enumerate(node.children):
             while next_comment < len(comments) and comments[next_comment].place <= number:
                 parts.append(
-                    f"{line_break}<!--{_ascii(comments[next_comment].text)}-->{comments[next_comment].tail}"
+                    f"{line_break}<!--{_escape_non_ascii(comments[next_comment].text)}-->{comments[next_comment].tail}"
                 )
                 next_comment += 1
             parts.append(line_break)
             parts.append((child, level + 1, pretty, False))
         parts.extend(
-            f"{line_break}<!--{_ascii(comment.text)}-->{comment.tail}"
+            f"{line_break}<!--{_escape_non_ascii(comment.text)}-->{comment.tail}"
             for comment in comments[next_comment:]
         )
         if pretty:
@@ -333,14 +336,14 @@ def text(root: Node) -> str:
     return "".join(output)
 
 
-def _value(value: str, hexadecimal: bool) -> str:
+def _escape_attribute(value: str, hexadecimal: bool) -> str:
     value = value.translate(VALUE_ESCAPES)
     if value.isascii():
         return value
     if hexadecimal:
         return "".join(char if char < "\x80" else f"&#x{ord(char):X};" for char in value)
-    return _ascii(value)
+    return _escape_non_ascii(value)
 
 
-def _ascii(value: str) -> str:
+def _escape_non_ascii(value: str) -> str:
     return value.encode("ascii", "xmlcharrefreplace").decode("ascii")

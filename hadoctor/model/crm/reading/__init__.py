@@ -17,13 +17,13 @@ from typing import NamedTuple, NoReturn
 from hadoctor.model.crm.objects import KINDS, Dialect
 from hadoctor.model.crm.reading.cluster import (
     read_acl_group,
+    read_acl_target,
     read_alert,
     read_defaults,
     read_node,
     read_properties,
     read_role,
     read_tag,
-    read_target,
     read_topology,
     read_user,
 )
@@ -34,7 +34,7 @@ from hadoctor.model.crm.reading.constraints import (
     read_order,
     read_ticket,
 )
-from hadoctor.model.crm.reading.cursor import TERMINATORS, Cursor, StatementError, typed
+from hadoctor.model.crm.reading.cursor import TERMINATORS, Cursor, StatementError, normalise_typed
 from hadoctor.model.crm.reading.resources import (
     read_bundle,
     read_clone,
@@ -44,14 +44,14 @@ from hadoctor.model.crm.reading.resources import (
     read_template,
 )
 from hadoctor.model.crm.session import COMMANDS
-from hadoctor.model.refusal import Refusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, Stage
 from hadoctor.source import Span, suggest
-from hadoctor.syntax.crm import Script, Statement
+from hadoctor.syntax.crm import CrmScript, Statement
 from hadoctor.syntax.element import Element
 
 # `xml <element ...>`: a part of the CIB, written as XML.
 
-ELEMENTS = tuple(tag for tag in KINDS if tag != "op")
+XML_STATEMENT_TAGS = tuple(tag for tag in KINDS if tag != "op")
 
 
 def read_xml(cursor: Cursor) -> Element:
@@ -61,17 +61,19 @@ def read_xml(cursor: Cursor) -> Element:
     document = parse_text(statement.raw or "", cursor.source, statement.raw_offsets())
     for problem in document.problems:
         if problem.fatal:
-            raise StatementError(Refusal(Stage.SYNTAX, problem.message, problem.at))
+            raise StatementError(ConfigRefusal(Stage.SYNTAX, problem.message, problem.at))
     root = document.root
     if root is None:
         cursor.fail("no element", "xml <ELEMENT .../>", cursor.count - 1)
-    if root.tag not in ELEMENTS or root.get("xmlns"):
-        near = suggest(root.tag, ELEMENTS) or ""
+    if root.tag not in XML_STATEMENT_TAGS or root.get("xmlns"):
+        near = suggest(root.tag, XML_STATEMENT_TAGS) or ""
         message = f"<{root.tag}> is not allowed in an xml statement"
-        raise StatementError(Refusal(Stage.SYNTAX, message, root.span, near=near))
+        raise StatementError(ConfigRefusal(Stage.SYNTAX, message, root.span, near=near))
     if not root.children and root.tag in ("rsc_defaults", "op_defaults"):
         message = f"the crm shell crashes on <{root.tag}> without a list"
-        raise StatementError(Refusal(Stage.CRASH, message, root.span, "<meta_attributes ...>"))
+        raise StatementError(
+            ConfigRefusal(Stage.CRASH, message, root.span, "<meta_attributes ...>")
+        )
     _check_prefixes(root)
     cursor.at = cursor.count
     return root
@@ -88,14 +90,14 @@ def _check_prefixes(root: Element) -> None:
             if colon and (prefix not in declared or not local_name or ":" in local_name):
                 at = element.span if name == element.tag else element.place(name)
                 message = f"undeclared prefix in '{name}'"
-                raise StatementError(Refusal(Stage.SYNTAX, message, at))
+                raise StatementError(ConfigRefusal(Stage.SYNTAX, message, at))
 
 
 # Reads any statement. Each statement is read on its own: members are references, missing ids stay missing,
 # and `$id-ref` keeps the text as written. hadoctor/model/crm/load.py does the rest.
 
 
-class _Kind(NamedTuple):
+class _StatementSyntax(NamedTuple):
     """The reader for one kind of statement. `form` is the syntax that error messages show."""
 
     read: Callable[[Cursor], Element]
@@ -104,70 +106,70 @@ class _Kind(NamedTuple):
     form: str
 
 
-_PRIMITIVE = "ID [CLASS:[PROVIDER:]]TYPE [params ...] [meta ...] [op ...]"
-_MASTER = _Kind(read_master, 2, "ID RSC [meta ...]")
-_COLOCATION = _Kind(read_colocation, 2, "ID SCORE: RSC[:ROLE] RSC[:ROLE]")
-_DEFAULTS = _Kind(read_defaults, 1, "[ID:] NAME=VALUE ...")
-_TOPOLOGY = _Kind(read_topology, 0, "[NODE:] DEVICE ...")
-_KINDS = {
-    "node": _Kind(read_node, 1, "UNAME[:TYPE] [attributes ...]"),
-    "primitive": _Kind(read_primitive, 2, _PRIMITIVE),
-    "rsc_template": _Kind(read_template, 2, _PRIMITIVE),
-    "group": _Kind(read_group, 2, "ID RSC ... [meta ...]"),
-    "clone": _Kind(read_clone, 2, "ID RSC [meta ...]"),
+_PRIMITIVE_FORM = "ID [CLASS:[PROVIDER:]]TYPE [params ...] [meta ...] [op ...]"
+_MASTER = _StatementSyntax(read_master, 2, "ID RSC [meta ...]")
+_COLOCATION = _StatementSyntax(read_colocation, 2, "ID SCORE: RSC[:ROLE] RSC[:ROLE]")
+_DEFAULTS = _StatementSyntax(read_defaults, 1, "[ID:] NAME=VALUE ...")
+_TOPOLOGY = _StatementSyntax(read_topology, 0, "[NODE:] DEVICE ...")
+_SYNTAX_BY_KEYWORD = {
+    "node": _StatementSyntax(read_node, 1, "UNAME[:TYPE] [attributes ...]"),
+    "primitive": _StatementSyntax(read_primitive, 2, _PRIMITIVE_FORM),
+    "rsc_template": _StatementSyntax(read_template, 2, _PRIMITIVE_FORM),
+    "group": _StatementSyntax(read_group, 2, "ID RSC ... [meta ...]"),
+    "clone": _StatementSyntax(read_clone, 2, "ID RSC [meta ...]"),
     "ms": _MASTER,
     "master": _MASTER,
-    "bundle": _Kind(read_bundle, 2, "ID docker image=IMAGE ... [primitive RSC]"),
-    "location": _Kind(read_location, 2, "ID RSC SCORE: NODE | ID RSC rule ..."),
+    "bundle": _StatementSyntax(read_bundle, 2, "ID docker image=IMAGE ... [primitive RSC]"),
+    "location": _StatementSyntax(read_location, 2, "ID RSC SCORE: NODE | ID RSC rule ..."),
     "colocation": _COLOCATION,
     "collocation": _COLOCATION,
-    "order": _Kind(read_order, 2, "ID [KIND:] RSC[:ACTION] RSC[:ACTION]"),
-    "rsc_ticket": _Kind(read_ticket, 2, "ID TICKET: RSC[:ROLE] [loss-policy=POLICY]"),
-    "monitor": _Kind(read_monitor, 2, "RSC[:ROLE] INTERVAL[:TIMEOUT]"),
-    "property": _Kind(read_properties, 1, "[ID:] NAME=VALUE ..."),
+    "order": _StatementSyntax(read_order, 2, "ID [KIND:] RSC[:ACTION] RSC[:ACTION]"),
+    "rsc_ticket": _StatementSyntax(read_ticket, 2, "ID TICKET: RSC[:ROLE] [loss-policy=POLICY]"),
+    "monitor": _StatementSyntax(read_monitor, 2, "RSC[:ROLE] INTERVAL[:TIMEOUT]"),
+    "property": _StatementSyntax(read_properties, 1, "[ID:] NAME=VALUE ..."),
     "rsc_defaults": _DEFAULTS,
     "op_defaults": _DEFAULTS,
     "fencing_topology": _TOPOLOGY,
     "fencing-topology": _TOPOLOGY,
-    "tag": _Kind(read_tag, 2, "ID: RSC ..."),
-    "user": _Kind(read_user, 2, "ID role:ROLE ..."),
-    "role": _Kind(read_role, 2, "ID (read|write|deny) SPECIFICATION ..."),
-    "acl_target": _Kind(read_target, 2, "USER ROLE ..."),
-    "acl_group": _Kind(read_acl_group, 2, "GROUP ROLE ..."),
-    "alert": _Kind(read_alert, 2, "ID PATH to RECIPIENT"),
-    "xml": _Kind(read_xml, 1, "<ELEMENT ...>...</ELEMENT>"),
+    "tag": _StatementSyntax(read_tag, 2, "ID: RSC ..."),
+    "user": _StatementSyntax(read_user, 2, "ID role:ROLE ..."),
+    "role": _StatementSyntax(read_role, 2, "ID (read|write|deny) SPECIFICATION ..."),
+    "acl_target": _StatementSyntax(read_acl_target, 2, "USER ROLE ..."),
+    "acl_group": _StatementSyntax(read_acl_group, 2, "GROUP ROLE ..."),
+    "alert": _StatementSyntax(read_alert, 2, "ID PATH to RECIPIENT"),
+    "xml": _StatementSyntax(read_xml, 1, "<ELEMENT ...>...</ELEMENT>"),
 }
-KEYWORDS = tuple(_KINDS)
-_CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f]")
+KEYWORDS = tuple(_SYNTAX_BY_KEYWORD)
+_CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f]")
 
 
-def read(statement: Statement, dialect: Dialect) -> Element | Refusal:
+def read_statement(statement: Statement, dialect: Dialect) -> Element | ConfigRefusal:
     """Returns the element of one statement, or the reason why the shell rejects the statement."""
     if statement.fault:
-        return Refusal(Stage.CRASH, *statement.fault)
+        return ConfigRefusal(Stage.CRASH, *statement.fault)
     if dialect.session:
-        statement = typed(statement, KEYWORDS)
+        statement = normalise_typed(statement, KEYWORDS)
     cursor = Cursor(statement, dialect)
     try:
-        element = _read(cursor)
+        element = _read_words(cursor)
     except StatementError as error:
         return error.refusal
-    return _uncrashed(statement, element)
+    return _attach_comments(statement, element)
 
 
-def faults(script: Script) -> tuple[Refusal, ...]:
+def script_errors(script: CrmScript) -> tuple[ConfigRefusal, ...]:
     """Returns the errors that concern the text as a whole rather than one statement."""
-    return tuple(Refusal(Stage.CRASH, *problem) for problem in script.problems)
+    return tuple(ConfigRefusal(Stage.CRASH, *problem) for problem in script.problems)
 
 
-def _read(cursor: Cursor) -> Element:
+def _read_words(cursor: Cursor) -> Element:
     keyword = cursor.texts[0].lower()
-    syntax = _KINDS.get(keyword)
+    syntax = _SYNTAX_BY_KEYWORD.get(keyword)
     dialect = cursor.dialect
     if dialect.session and dialect.five and keyword in ("ms", "master"):
         cursor.fail(f"crmsh 5 has no command '{keyword}'", "clone ID RSC meta promotable=true", 0)
     if syntax is None:
-        unknown(cursor, KEYWORDS)
+        reject_keyword(cursor, KEYWORDS)
     if cursor.count <= syntax.least:
         message = f"incomplete {keyword} statement"
         cursor.fail(message, f"{keyword} {syntax.form}", cursor.count - 1)
@@ -181,24 +183,24 @@ def _read(cursor: Cursor) -> Element:
     return element
 
 
-def _uncrashed(statement: Statement, root: Element) -> Element | Refusal:
+def _attach_comments(statement: Statement, root: Element) -> Element | ConfigRefusal:
     """Returns the element with the statement's comments attached, or an error if a value or comment
     contains characters that XML does not allow."""
-    if _CONTROL.search(statement.source.text, statement.start, statement.end):
+    if _CONTROL_CHARACTER.search(statement.source.text, statement.start, statement.end):
         for element in root.walk():
             for name, value in element.attributes.items():
-                if match := _CONTROL.search(value.text):
+                if match := _CONTROL_CHARACTER.search(value.text):
                     message = f"control character 0x{ord(match[0]):02x}, which a CIB cannot contain"
-                    return Refusal(Stage.CRASH, message, element.place(name))
+                    return ConfigRefusal(Stage.CRASH, message, element.place(name))
     comment_owner = root.children[0] if root.tag in ("rsc_defaults", "op_defaults") else root
     for comment in statement.comments:
         at = Span(statement.source, comment.start, comment.end)
         if "--" in comment.text or comment.text.endswith("-"):
             message = "the crm shell crashes on comments that contain '--' or end with '-'"
-            return Refusal(Stage.CRASH, message, at, "other characters, such as '# ====='")
-        if match := _CONTROL.search(comment.text):
+            return ConfigRefusal(Stage.CRASH, message, at, "other characters, such as '# ====='")
+        if match := _CONTROL_CHARACTER.search(comment.text):
             message = f"control character 0x{ord(match[0]):02x} in a comment"
-            return Refusal(Stage.CRASH, message, at)
+            return ConfigRefusal(Stage.CRASH, message, at)
     if statement.comments:
         comment_owner.comments = [*statement.comments, *comment_owner.comments]
     return root
@@ -206,24 +208,24 @@ def _uncrashed(statement: Statement, root: Element) -> Element | Refusal:
 
 # A first word that the shell does not know, and what the author may have meant.
 
-_PARTS = TERMINATORS | {"to", "select", "docker", "podman", "network", "storage"}
-_LEVELS = frozenset({"warning:", "error:", "info:", "debug:", "notice:"})
+_INNER_KEYWORDS = TERMINATORS | {"to", "select", "docker", "podman", "network", "storage"}
+_LOG_LEVELS = frozenset({"warning:", "error:", "info:", "debug:", "notice:"})
 """The first words of log messages that may have been captured along with the output of `crm configure
 show`."""
 _COMMANDS = COMMANDS | {"configure", "crm"}
 
 
-def unknown(cursor: Cursor, keywords: tuple[str, ...]) -> NoReturn:
+def reject_keyword(cursor: Cursor, keywords: tuple[str, ...]) -> NoReturn:
     """Raises StatementError for a statement with an unknown first word, naming the likely cause."""
     text = cursor.texts[0]
     lower = text.lower()
-    if lower in _LEVELS:
+    if lower in _LOG_LEVELS:
         cursor.fail("message of the shell between the statements", "", 0)
     if text.startswith("&#65279;"):
         cursor.fail("byte order mark before the first statement", "", 0)
     if lower in _COMMANDS:
         cursor.fail(f"'{text}' is a command of the crm shell, not a statement", "", 0)
-    if lower in _PARTS or "=" in text or text.endswith(":"):
+    if lower in _INNER_KEYWORDS or "=" in text or text.endswith(":"):
         message = f"'{text}' is not a statement: the line above probably needs a '\\' at its end"
         cursor.fail(message, "", 0)
     cursor.fail(f"unknown statement '{text}'", number=0, near=suggest(lower, keywords) or "")

@@ -8,7 +8,7 @@ from typing import NamedTuple, NoReturn
 
 from hadoctor.model.crm.objects import node_types
 from hadoctor.model.crm.reading.cursor import Cursor, one_of, read_pairs
-from hadoctor.model.crm.reading.resources import ATTRIBUTES, NODE, read_sections
+from hadoctor.model.crm.reading.resources import ALERT_LISTS, NODE_LISTS, read_sections
 from hadoctor.model.crm.reading.rules import read_rules
 from hadoctor.syntax.element import Element, Value
 
@@ -24,31 +24,31 @@ def read_node(cursor: Cursor) -> Element:
     if id is not None and id.text:
         node.attributes["id"] = id
     node.attributes["uname"] = cursor.part(match)
-    if type := cursor.part_if(match, 2):
+    if type := cursor.optional_part(match, 2):
         node.attributes["type"] = type
     cursor.describe(node)
-    read_sections(cursor, node, NODE, "attributes")
+    read_sections(cursor, node, NODE_LISTS, "attributes")
     return node
 
 
 # `property`, `rsc_defaults` and `op_defaults`: `[ID:] [RULE] {NAME=VALUE}`.
 
-_NOTHING: frozenset[str] = frozenset()
+_NO_TERMINATORS: frozenset[str] = frozenset()
 
 
 def read_properties(cursor: Cursor) -> Element:
-    return _read_set(cursor, cursor.begin("cluster_property_set", 0))
+    return _read_option_set(cursor, cursor.begin("cluster_property_set", 0))
 
 
 def read_defaults(cursor: Cursor) -> Element:
     """Reads `rsc_defaults` or `op_defaults`. The keyword is the element's tag, and the set is its child."""
     section = cursor.begin(cursor.texts[0].lower(), 0)
-    nvset = _read_set(cursor, cursor.begin("meta_attributes", 0))
+    nvset = _read_option_set(cursor, cursor.begin("meta_attributes", 0))
     section.children.append(nvset)
     return section
 
 
-def _read_set(cursor: Cursor, nvset: Element) -> Element:
+def _read_option_set(cursor: Cursor, nvset: Element) -> Element:
     if id := cursor.head_id():
         nvset.attributes["id"] = id
     elif id_attribute := cursor.id_or_reference():
@@ -56,7 +56,7 @@ def _read_set(cursor: Cursor, nvset: Element) -> Element:
     nvset.head_end = max(nvset.head_end, cursor.words[cursor.at - 1].end)
     nvset.children.extend(read_rules(cursor))
     if cursor.dialect.session:
-        nvset.children.extend(read_pairs(cursor, _NOTHING, bare=False, empty=False))
+        nvset.children.extend(read_pairs(cursor, _NO_TERMINATORS, bare=False, empty=False))
     else:
         nvset.children.extend(read_pairs(cursor))
     return cursor.end(nvset)
@@ -64,12 +64,12 @@ def _read_set(cursor: Cursor, nvset: Element) -> Element:
 
 # `tag ID[:] REFERENCE {REFERENCE}`.
 
-_TAG = re.compile(r"([a-zA-Z_][^\s:]*):?")
+_TAG_ID = re.compile(r"([a-zA-Z_][^\s:]*):?")
 
 
 def read_tag(cursor: Cursor) -> Element:
     tag = cursor.begin("tag", 0)
-    match = cursor.need(_TAG, "the id of a tag")
+    match = cursor.need(_TAG_ID, "the id of a tag")
     tag.attributes["id"] = cursor.part(match)
     cursor.end_head(tag)
     while cursor.more:
@@ -82,14 +82,14 @@ def read_tag(cursor: Cursor) -> Element:
 
 # `fencing_topology [TARGET] DEVICES ...`.
 
-_ATTRIBUTE = re.compile(r"attr:([\w-]+)=([\w-]+)", re.IGNORECASE)
-_PATTERN = re.compile(r"pattern:(.+)", re.IGNORECASE)
-_NODE = re.compile(r"([^:]+):")
+_ATTRIBUTE_TARGET = re.compile(r"attr:([\w-]+)=([\w-]+)", re.IGNORECASE)
+_PATTERN_TARGET = re.compile(r"pattern:(.+)", re.IGNORECASE)
+_NODE_TARGET = re.compile(r"([^:]+):")
 _NO_TARGET = "@@"
 """The placeholder for an omitted target. Writing `@@` as the target has the same effect as omitting it."""
 
 
-class _Target(NamedTuple):
+class _FencingTarget(NamedTuple):
     """The target of a fencing level. `attributes` name it in the CIB.
 
     The shell numbers the levels separately for each value of `counted`: the node, the pattern, or the name
@@ -101,34 +101,34 @@ class _Target(NamedTuple):
 
 def read_topology(cursor: Cursor) -> Element:
     topology = cursor.begin("fencing-topology", 0)
-    target = _Target({}, _NO_TARGET)
-    levels: list[tuple[_Target, int]] = []
+    target = _FencingTarget({}, _NO_TARGET)
+    levels: list[tuple[_FencingTarget, int]] = []
     while cursor.more:
-        if match := cursor.match(_ATTRIBUTE):
+        if match := cursor.match(_ATTRIBUTE_TARGET):
             name, value = cursor.part(match), cursor.part(match, 2)
-            target = _Target({"target-attribute": name, "target-value": value}, match[1])
-        elif match := cursor.match(_PATTERN):
-            target = _Target({"target-pattern": cursor.part(match)}, match[1])
-        elif match := cursor.match(_NODE):
-            target = _Target({"target": cursor.part(match)}, match[1])
+            target = _FencingTarget({"target-attribute": name, "target-value": value}, match[1])
+        elif match := cursor.match(_PATTERN_TARGET):
+            target = _FencingTarget({"target-pattern": cursor.part(match)}, match[1])
+        elif match := cursor.match(_NODE_TARGET):
+            target = _FencingTarget({"target": cursor.part(match)}, match[1])
         else:
             levels.append((target, cursor.take("devices")))
-    if levels and _untargeted(levels[0][0]):
+    if levels and _is_omitted(levels[0][0]):
         # The levels apply to every node that the CIB has so far, whatever targets follow.
-        nodes = [_Target({"target": Value(node)}, node) for node in cursor.dialect.nodes]
+        nodes = [_FencingTarget({"target": Value(node)}, node) for node in cursor.dialect.nodes]
         levels = [(node, number) for node in nodes for _, number in levels]
     counts: dict[str, int] = {}
     for target, number in levels:
         index = counts[target.counted] = counts.get(target.counted, 0) + 1
-        topology.children.append(_level(cursor, target, index, number))
+        topology.children.append(_new_level(cursor, target, index, number))
     return topology
 
 
-def _untargeted(target: _Target) -> bool:
+def _is_omitted(target: _FencingTarget) -> bool:
     return target.counted == _NO_TARGET and set(target.attributes) <= {"target"}
 
 
-def _level(cursor: Cursor, target: _Target, index: int, number: int) -> Element:
+def _new_level(cursor: Cursor, target: _FencingTarget, index: int, number: int) -> Element:
     """Returns a `<fencing-level>` whose devices are the word with the index `number`."""
     word = cursor.words[number]
     level = Element("fencing-level", cursor.source, word.start, word.end)
@@ -142,32 +142,32 @@ def _level(cursor: Cursor, target: _Target, index: int, number: int) -> Element:
 
 # `alert ID PATH [attributes ...] [meta ...] [select ...] [to RECIPIENT ...]`.
 
-_ANY = re.compile(r".*")
-_SELECTED = ("nodes", "fencing", "resources", "attributes")
-_ENDS = frozenset(("attributes", "meta", "to", "select"))
-_RECIPIENT_ENDS = frozenset(("attributes", "meta", "to"))
-_FORM = "attributes ... | meta ... | select ... | to RECIPIENT"
+_ANY_WORD = re.compile(r".*")
+_EVENT_TYPES = ("nodes", "fencing", "resources", "attributes")
+_ALERT_TERMINATORS = frozenset(("attributes", "meta", "to", "select"))
+_RECIPIENT_TERMINATORS = frozenset(("attributes", "meta", "to"))
+_ALERT_FORM = "attributes ... | meta ... | select ... | to RECIPIENT"
 
 
 def read_alert(cursor: Cursor) -> Element:
     alert = cursor.begin("alert", 0)
     alert.attributes["id"] = cursor.identifier()
-    cursor.need(_ANY, "the path of the agent")
+    cursor.need(_ANY_WORD, "the path of the agent")
     alert.attributes["path"] = cursor.whole()
     cursor.end_head(alert)
     cursor.describe(alert)
     recipients = 0
     while cursor.more:
         text = cursor.text
-        if text in ATTRIBUTES:
-            read_sections(cursor, alert, ATTRIBUTES, ends=_ENDS)
+        if text in ALERT_LISTS:
+            read_sections(cursor, alert, ALERT_LISTS, ends=_ALERT_TERMINATORS)
         elif text == "select":
             _read_selection(cursor, alert)
         elif cursor.keyword("to"):
             recipients += 1
             alert.children.append(_read_recipient(cursor, alert.id, recipients))
         else:
-            cursor.missing("a part of an alert", _FORM)
+            cursor.missing("a part of an alert", _ALERT_FORM)
     return alert
 
 
@@ -175,7 +175,7 @@ def _read_selection(cursor: Cursor, alert: Element) -> None:
     first = cursor.at
     cursor.at += 1
     select: Element | None = None
-    while cursor.text in _SELECTED:
+    while cursor.text in _EVENT_TYPES:
         at = cursor.at
         name = cursor.text
         cursor.at += 1
@@ -190,13 +190,13 @@ def _read_selection(cursor: Cursor, alert: Element) -> None:
         select.children.append(selected)
         if name == "attributes":
             while cursor.text != "}":
-                selected.children.append(_attribute(cursor))
+                selected.children.append(_read_selected_attribute(cursor))
             cursor.at += 1
         cursor.end(selected)
         cursor.end(select)
 
 
-def _attribute(cursor: Cursor) -> Element:
+def _read_selected_attribute(cursor: Cursor) -> Element:
     value = cursor.identifier("the name of an attribute, or '}',")
     attribute = cursor.begin("attribute", cursor.at - 1)
     attribute.attributes["name"] = value
@@ -211,8 +211,8 @@ def _read_recipient(cursor: Cursor, alert_id: str, number: int) -> Element:
     recipient.attributes["value"] = cursor.whole(cursor.take("a recipient", "to RECIPIENT"))
     recipient.head_end = recipient.end = cursor.words[cursor.at - 1].end
     cursor.describe(recipient)
-    ends = _RECIPIENT_ENDS | {"}"} if braced else _RECIPIENT_ENDS
-    read_sections(cursor, recipient, ATTRIBUTES, ends=ends)
+    ends = _RECIPIENT_TERMINATORS | {"}"} if braced else _RECIPIENT_TERMINATORS
+    read_sections(cursor, recipient, ALERT_LISTS, ends=ends)
     if braced and not cursor.keyword("}"):
         cursor.missing("the closing '}'", "to { RECIPIENT ... }")
     return cursor.end(recipient)
@@ -224,7 +224,7 @@ _RIGHTS = ("read", "write", "deny")
 _RIGHT = re.compile("|".join(_RIGHTS), re.IGNORECASE)
 _ROLE = re.compile(r"role:(.+)", re.IGNORECASE)
 _SPECIFICATION = re.compile(r"([^:]+)(?::(.+))?")
-_KINDS = {
+_SPECIFICATION_ATTRIBUTES = {
     "xpath": "xpath",
     "ref": "reference",
     "reference": "reference",
@@ -233,22 +233,24 @@ _KINDS = {
     "attr": "attribute",
     "attribute": "attribute",
 }
-_OLD = ("xpath", "ref", "tag", "attribute")
+_LEGACY_SPECIFICATIONS = ("xpath", "ref", "tag", "attribute")
 
 
-def read_target(cursor: Cursor) -> Element:
-    return _read_assigned(cursor, "acl_target")
+def read_acl_target(cursor: Cursor) -> Element:
+    return _read_user_or_group(cursor, "acl_target")
 
 
 def read_acl_group(cursor: Cursor) -> Element:
-    return _read_assigned(cursor, "acl_group")
+    return _read_user_or_group(cursor, "acl_group")
 
 
-def _read_assigned(cursor: Cursor, tag: str) -> Element:
+def _read_user_or_group(cursor: Cursor, tag: str) -> Element:
     """Reads an ACL user or group with the roles that are assigned to it."""
     element = cursor.begin_object(tag)
     while cursor.more:
-        element.children.append(_named(cursor, "role", cursor.identifier("the id of a role")))
+        element.children.append(
+            _new_role_reference(cursor, "role", cursor.identifier("the id of a role"))
+        )
     return element
 
 
@@ -256,9 +258,9 @@ def read_user(cursor: Cursor) -> Element:
     user = cursor.begin_object("acl_user")
     while cursor.more:
         if match := cursor.match(_ROLE):
-            user.children.append(_named(cursor, "role_ref", cursor.part(match)))
+            user.children.append(_new_role_reference(cursor, "role_ref", cursor.part(match)))
         else:
-            user.children.append(_read_old_right(cursor))
+            user.children.append(_read_legacy_right(cursor))
     return user
 
 
@@ -266,7 +268,7 @@ def read_role(cursor: Cursor) -> Element:
     role = cursor.begin_object("acl_role")
     if not cursor.dialect.lists.permissions:
         while cursor.more:
-            role.children.append(_read_old_right(cursor))
+            role.children.append(_read_legacy_right(cursor))
         return role
     cursor.describe(role)
     while cursor.more:
@@ -274,7 +276,7 @@ def read_role(cursor: Cursor) -> Element:
     return role
 
 
-def _named(cursor: Cursor, tag: str, id: Value) -> Element:
+def _new_role_reference(cursor: Cursor, tag: str, id: Value) -> Element:
     """Returns an element with the given id, located at the word that was taken last."""
     element = cursor.begin(tag, cursor.at - 1)
     element.attributes["id"] = id
@@ -319,24 +321,24 @@ def _read_specifications(cursor: Cursor) -> dict[str, Value]:
     specified: dict[str, Value] = {}
     while cursor.more:
         kind = cursor.text.partition(":")[0]
-        if kind not in _KINDS and kind not in SHORTCUTS:
+        if kind not in _SPECIFICATION_ATTRIBUTES and kind not in SHORTCUTS:
             break
         match = cursor.need(_SPECIFICATION, "complete", f"{kind}:...")
-        value = cursor.part_if(match, 2)
+        value = cursor.optional_part(match, 2)
         if kind in SHORTCUTS:
-            xpath = expand(kind, value.text if value else None)
+            xpath = expand_shortcut(kind, value.text if value else None)
             if xpath is None:
-                _no_shortcut(cursor, kind, value)
+                _reject_shortcut(cursor, kind, value)
             value = (value or cursor.whole()).with_text(xpath)
             specified["xpath"] = value
         elif value is None:
             cursor.fail(f"'{kind}' has no value", f"{kind}:...", cursor.at - 1)
         else:
-            specified[_KINDS[kind]] = value
+            specified[_SPECIFICATION_ATTRIBUTES[kind]] = value
     return specified
 
 
-def _no_shortcut(cursor: Cursor, kind: str, value: Value | None) -> NoReturn:
+def _reject_shortcut(cursor: Cursor, kind: str, value: Value | None) -> NoReturn:
     """Raises StatementError for a shortcut that has too few or too many arguments."""
     number = cursor.at - 1
     if value is None:
@@ -344,17 +346,17 @@ def _no_shortcut(cursor: Cursor, kind: str, value: Value | None) -> NoReturn:
     cursor.crash(f"'{cursor.texts[number]}' has too many parts for '{kind}'", number)
 
 
-def _read_old_right(cursor: Cursor) -> Element:
+def _read_legacy_right(cursor: Cursor) -> Element:
     """Reads a right in the form of schemas before 2.0, where `read`, `write` or `deny` is the element's
     tag."""
     right = cursor.need(_RIGHT, "a right", one_of(_RIGHTS))
     element = cursor.begin(right[0].lower(), cursor.at - 1)
-    allowed = list(_OLD)
+    allowed = list(_LEGACY_SPECIFICATIONS)
     while cursor.more:
         kind, colon, argument = cursor.text.partition(":")
         text = argument
         if kind in SHORTCUTS:
-            expanded = expand(kind, argument if colon else None)
+            expanded = expand_shortcut(kind, argument if colon else None)
             kind, colon, text = "xpath", ":" if expanded is not None else "", expanded or ""
         if not colon or kind not in allowed:
             break
@@ -373,15 +375,15 @@ def _read_old_right(cursor: Cursor) -> Element:
 
 # Shortcuts for XPaths in access rights, such as `meta:RSC:NAME`.
 
-_RESOURCE = "//primitive[@id='{}']"
-_NAME = "/nvpair[@name='{}']"
+_RESOURCE_XPATH = "//primitive[@id='{}']"
+_NVPAIR_XPATH = "/nvpair[@name='{}']"
 SHORTCUTS: dict[str, tuple[str, ...]] = {
-    "meta": (f"{_RESOURCE}/meta_attributes", _NAME),
-    "params": (f"{_RESOURCE}/instance_attributes", _NAME),
-    "utilization": (f"{_RESOURCE}/utilization",),
+    "meta": (f"{_RESOURCE_XPATH}/meta_attributes", _NVPAIR_XPATH),
+    "params": (f"{_RESOURCE_XPATH}/instance_attributes", _NVPAIR_XPATH),
+    "utilization": (f"{_RESOURCE_XPATH}/utilization",),
     "location": ("//rsc_location[@id='cli-prefer-{}' and @rsc='{}']",),
-    "property": ("//crm_config/cluster_property_set", _NAME),
-    "nodeattr": ("//nodes/node/instance_attributes", _NAME),
+    "property": ("//crm_config/cluster_property_set", _NVPAIR_XPATH),
+    "nodeattr": ("//nodes/node/instance_attributes", _NVPAIR_XPATH),
     "nodeutil": ("//nodes/node/utilization", "[@uname='{}']"),
     "node": ("//nodes/node", "[@uname='{}']"),
     "status": ("/cib/status",),
@@ -391,7 +393,7 @@ SHORTCUTS: dict[str, tuple[str, ...]] = {
 colon."""
 
 
-def expand(name: str, argument: str | None) -> str | None:
+def expand_shortcut(name: str, argument: str | None) -> str | None:
     """Returns the XPath for a shortcut, or None if the shortcut has too few or too many arguments."""
     steps = SHORTCUTS[name]
     if argument is None:

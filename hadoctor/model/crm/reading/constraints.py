@@ -6,8 +6,14 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple, NoReturn
 
-from hadoctor.model.crm.reading.cursor import SCORE, Cursor, canonical
-from hadoctor.model.crm.reading.rules import ROLE, no_score, read_rules, set_kind, set_score
+from hadoctor.model.crm.reading.cursor import SCORE, Cursor, canonical_spelling
+from hadoctor.model.crm.reading.rules import (
+    ROLE,
+    read_rules,
+    reject_score,
+    set_order_kind,
+    set_score,
+)
 from hadoctor.phrase import either, must_be
 from hadoctor.syntax.element import Element, Value
 
@@ -20,9 +26,9 @@ _LOSS_POLICY = re.compile(r"loss-policy=(stop|demote|fence|freeze)", re.IGNORECA
 
 def read_colocation(cursor: Cursor) -> Element:
     constraint = cursor.begin_object("rsc_colocation")
-    score = cursor.match(SCORE) or no_score(cursor, "a score with ':'", "SCORE: RSC RSC")
+    score = cursor.match(SCORE) or reject_score(cursor, "a score with ':'", "SCORE: RSC RSC")
     set_score(constraint, cursor.part(score))
-    if attribute := _last(cursor, _NODE_ATTRIBUTE):
+    if attribute := _take_final_option(cursor, _NODE_ATTRIBUTE):
         constraint.attributes["node-attribute"] = attribute.with_text(attribute.text.lower())
     _read_resources(cursor, constraint, ("rsc", "with-rsc"), "role", "node-attribute=NAME")
     return constraint
@@ -31,9 +37,9 @@ def read_colocation(cursor: Cursor) -> Element:
 def read_order(cursor: Cursor) -> Element:
     constraint = cursor.begin_object("rsc_order")
     if match := cursor.match(SCORE):
-        set_kind(cursor, constraint, cursor.part(match))
-    if symmetrical := _last(cursor, _SYMMETRICAL):
-        is_true = symmetrical.text.lower() in TRUE
+        set_order_kind(cursor, constraint, cursor.part(match))
+    if symmetrical := _take_final_option(cursor, _SYMMETRICAL):
+        is_true = symmetrical.text.lower() in TRUE_VALUES
         constraint.attributes["symmetrical"] = symmetrical.with_text("true" if is_true else "false")
     _read_resources(cursor, constraint, ("first", "then"), "action", "symmetrical=true|false")
     return constraint
@@ -43,13 +49,13 @@ def read_ticket(cursor: Cursor) -> Element:
     constraint = cursor.begin_object("rsc_ticket")
     ticket = cursor.need(SCORE, "a ticket with ':'", "TICKET: RSC")
     constraint.attributes["ticket"] = cursor.part(ticket)
-    if policy := _last(cursor, _LOSS_POLICY):
+    if policy := _take_final_option(cursor, _LOSS_POLICY):
         constraint.attributes["loss-policy"] = policy
     _read_resources(cursor, constraint, ("rsc",), "role", "loss-policy=stop|demote|fence|freeze")
     return constraint
 
 
-def _last(cursor: Cursor, pattern: re.Pattern[str]) -> Value | None:
+def _take_final_option(cursor: Cursor, pattern: re.Pattern[str]) -> Value | None:
     """Removes the last word of the statement if it matches the option `pattern`, and returns the option's
     value."""
     number = cursor.count - 1
@@ -71,7 +77,7 @@ def _read_resources(
     form = " ".join(f"RSC[:{qualifier.upper()}]" for _ in names)
     if cursor.count - cursor.at == len(names):
         for name in names:
-            _read_simple(cursor, constraint, name, qualifier)
+            _read_simple_resource(cursor, constraint, name, qualifier)
         return
     empty = cursor.at >= cursor.count
     sets = read_sets(cursor, qualifier, cursor.count, final_option)
@@ -82,17 +88,17 @@ def _read_resources(
     constraint.children.extend(sets)
 
 
-def _read_simple(cursor: Cursor, constraint: Element, name: str, qualifier: str) -> None:
+def _read_simple_resource(cursor: Cursor, constraint: Element, name: str, qualifier: str) -> None:
     """Reads `RSC[:ROLE]` or `RSC[:ACTION]`. A number after the colon is a clone instance, which the schema
     rejects."""
-    resource, word = split(cursor)
+    resource, word = take_colon_pair(cursor)
     constraint.attributes[name] = resource
     if word is None or not word.text:
         return
     schema = cursor.dialect.lists
     known = schema.roles if qualifier == "role" else schema.actions
     wanted = cursor.dialect.role(word.text, qualifier)
-    stored = canonical(wanted, known)
+    stored = canonical_spelling(wanted, known)
     if stored:
         constraint.attributes[f"{name}-{qualifier}"] = word.with_text(stored)
     elif wanted.isdigit():
@@ -102,7 +108,7 @@ def _read_simple(cursor: Cursor, constraint: Element, name: str, qualifier: str)
         cursor.unknown(message, word.text, known, cursor.at - 1)
 
 
-def split(cursor: Cursor) -> tuple[Value, Value | None]:
+def take_colon_pair(cursor: Cursor) -> tuple[Value, Value | None]:
     """Takes a word of the form `VALUE[:VALUE]` and returns its two parts."""
     text = cursor.text
     if not text:
@@ -118,14 +124,14 @@ def split(cursor: Cursor) -> tuple[Value, Value | None]:
 
 # `location ID TARGET [NAME=VALUE ...] (SCORE: NODE | RULE [RULE ...])`.
 
-_PATTERN = re.compile(r"/(.+)/")
+_RESOURCE_PATTERN = re.compile(r"/(.+)/")
 _ATTRIBUTE = re.compile(r"\$?([^=]+)=(.*)")
-_FORM = "SCORE: NODE | rule ..."
+_LOCATION_FORM = "SCORE: NODE | rule ..."
 
 
 def read_location(cursor: Cursor) -> Element:
     constraint = cursor.begin_object("rsc_location")
-    _read_target(cursor, constraint)
+    _read_location_resources(cursor, constraint)
     cursor.end_head(constraint)
     while match := cursor.match(_ATTRIBUTE):
         value = cursor.part(match, 2, named=True)
@@ -140,14 +146,14 @@ def read_location(cursor: Cursor) -> Element:
         return constraint
     rules = read_rules(cursor)
     if not rules:
-        no_score(cursor, "a score with ':' or a rule", _FORM)
+        reject_score(cursor, "a score with ':' or a rule", _LOCATION_FORM)
     constraint.children.extend(rules)
     return constraint
 
 
-def _read_target(cursor: Cursor, constraint: Element) -> None:
+def _read_location_resources(cursor: Cursor, constraint: Element) -> None:
     """Reads the resources of a location constraint: a `/pattern/`, sets in braces, or one name."""
-    if pattern := cursor.match(_PATTERN):
+    if pattern := cursor.match(_RESOURCE_PATTERN):
         constraint.attributes["rsc-pattern"] = cursor.part(pattern)
     elif cursor.keyword("{"):
         first = cursor.at
@@ -166,15 +172,15 @@ def _read_target(cursor: Cursor, constraint: Element) -> None:
 
 # Resource sets of constraints: `a b ( c d:Master ) [ e f ] sequential=false`.
 
-_CLOSING = {"(": ")", "[": "]"}
-_FORCED = "_rsc_set_"
+_CLOSING_BRACKETS = {"(": ")", "[": "]"}
+_SET_MARKER = "_rsc_set_"
 """The marker that turns the simple form into a resource set. It is not a member of the set."""
-_OPTIONS = ("sequential", "require-all")
-TRUE = ("yes", "true", "on", "1")
-FALSE = ("no", "false", "off", "0")
+_SET_OPTIONS = ("sequential", "require-all")
+TRUE_VALUES = ("yes", "true", "on", "1")
+FALSE_VALUES = ("no", "false", "off", "0")
 
 
-class _Part(NamedTuple):
+class _SetToken(NamedTuple):
     """A word, or a bracket that is attached to a word. It starts at offset `i` of the word with the index
     `number`."""
 
@@ -183,7 +189,7 @@ class _Part(NamedTuple):
     i: int
 
 
-class _Sets:
+class _SetBuilder:
     """Builds the resource sets of a constraint from its tokens.
 
     `qualifier` is what a member may have after its colon: `role` or `action`. `last` is the syntax of the
@@ -202,14 +208,14 @@ class _Sets:
         self.all = True
         """Whether the current set requires all its members."""
         self.options: dict[str, Value] = {}
-        self.bracket: _Part | None = None
+        self.bracket: _SetToken | None = None
         """The opening bracket that is not closed yet."""
-        self.begin: _Part | None = None
+        self.begin: _SetToken | None = None
         """The bracket at which the current set starts, if any."""
         self.value: Value | None = None
         """The role or action that the members of the set have."""
 
-    def open(self, token: _Part) -> None:
+    def open(self, token: _SetToken) -> None:
         """Handles an opening bracket."""
         self.close_set()
         if self.bracket:
@@ -221,32 +227,32 @@ class _Sets:
             self.all = False
             self.options.pop("require-all", None)
 
-    def close(self, token: _Part) -> None:
+    def close(self, token: _SetToken) -> None:
         """Handles a closing bracket."""
         if not self.members:
             self.fail(f"empty set before '{token.text}'", token)
         self.close_set(token)
         if not self.bracket:
             self.fail(f"unmatched '{token.text}'", token)
-        closing = _CLOSING[self.bracket.text]
+        closing = _CLOSING_BRACKETS[self.bracket.text]
         if token.text != closing:
             self.fail(f"'{self.bracket.text}' is closed by '{token.text}'", token, closing)
         self.ordered = self.all = True
         self.options = {}
         self.bracket = None
 
-    def option(self, token: _Part) -> None:
+    def option(self, token: _SetToken) -> None:
         """Handles `sequential=...` or `require-all=...`."""
         name, _, value = token.text.partition("=")
         if "=" in value:
             self.fail(f"'{token.text}' has more than one '='", token)
         if not name:
             self.fail(f"unexpected '{token.text}'", token)
-        if name not in _OPTIONS:
-            self.no_option(token, name, value)
-        if value.lower() not in TRUE + FALSE:
+        if name not in _SET_OPTIONS:
+            self.reject_option(token, name, value)
+        if value.lower() not in TRUE_VALUES + FALSE_VALUES:
             self.fail(must_be(name, "true or false", value), token)
-        is_true = value.lower() in TRUE
+        is_true = value.lower() in TRUE_VALUES
         if name == "sequential":
             self.ordered = is_true
         else:
@@ -256,7 +262,7 @@ class _Sets:
         start = self.cursor.piece(token.number, token.i, token.i).start
         self.options[name] = Value(written.text, written.start, written.end, start)
 
-    def no_option(self, token: _Part, name: str, value: str) -> NoReturn:
+    def reject_option(self, token: _SetToken, name: str, value: str) -> NoReturn:
         """Raises StatementError for an option that resource sets do not have."""
         final_name = self.last.partition("=")[0]
         if final_name and name.lower() == final_name:
@@ -264,12 +270,12 @@ class _Sets:
                 self.fail(f"'{token.text}' must be the last word", token)
             known = self.last.partition("=")[2].split("|")
             self.fail(must_be(name, either(known), value), token)
-        names = (*_OPTIONS, final_name) if final_name else _OPTIONS
+        names = (*_SET_OPTIONS, final_name) if final_name else _SET_OPTIONS
         self.cursor.unknown(
             f"unknown attribute '{name}' of a resource set", name, names, token.number
         )
 
-    def member(self, token: _Part) -> None:
+    def member(self, token: _SetToken) -> None:
         """Adds a resource to the current set. A change of role or action starts a new set."""
         name, value = self.split(token)
         current = self.value.text if self.value and self.members else ""
@@ -281,7 +287,7 @@ class _Sets:
         ref.attributes["id"] = name
         self.members.append(ref)
 
-    def split(self, token: _Part) -> tuple[Value, Value | None]:
+    def split(self, token: _SetToken) -> tuple[Value, Value | None]:
         """Returns the resource and the role or action in `RSC[:ROLE]` or `RSC[:ACTION]`."""
         cursor, text, i = self.cursor, token.text, token.i
         name, colon, word = text.partition(":")
@@ -293,7 +299,7 @@ class _Sets:
         schema = cursor.dialect.lists
         known = schema.actions if self.qualifier == "action" else schema.roles
         wanted = word if self.qualifier == "action" else cursor.dialect.role(word)
-        stored = canonical(wanted, known)
+        stored = canonical_spelling(wanted, known)
         if not stored:
             if not word:
                 self.fail(f"nothing after the ':' in '{text}'", token)
@@ -302,7 +308,7 @@ class _Sets:
         second = cursor.piece(token.number, i + len(name) + 1, i + len(text))
         return value, second.with_text(stored)
 
-    def close_set(self, closing: _Part | None = None) -> None:
+    def close_set(self, closing: _SetToken | None = None) -> None:
         """Turns the members read so far into a `<resource_set>`, if there are any."""
         if not self.members:
             return
@@ -331,11 +337,11 @@ class _Sets:
             return Value("false", *self.span(self.bracket))
         return Value("false")
 
-    def span(self, token: _Part) -> tuple[int, int]:
+    def span(self, token: _SetToken) -> tuple[int, int]:
         word = self.cursor.words[token.number]
         return word.place(token.i, token.i + len(token.text))
 
-    def fail(self, message: str, token: _Part, form: str = "") -> NoReturn:
+    def fail(self, message: str, token: _SetToken, form: str = "") -> NoReturn:
         self.cursor.fail(message, form, token.number)
 
 
@@ -344,41 +350,41 @@ def read_sets(cursor: Cursor, qualifier: str, until: int, final_option: str = ""
 
     `final_option` is the syntax of an option that the statement accepts only as its last word. The caller
     has already removed a valid one, so it is needed only for error messages."""
-    builder = _Sets(cursor, qualifier, final_option)
-    for token in _parts(cursor, until):
+    builder = _SetBuilder(cursor, qualifier, final_option)
+    for token in _take_tokens(cursor, until):
         text = token.text
-        if text == _FORCED:
+        if text == _SET_MARKER:
             continue
-        if text in _CLOSING:
+        if text in _CLOSING_BRACKETS:
             builder.open(token)
-        elif text in _CLOSING.values():
+        elif text in _CLOSING_BRACKETS.values():
             builder.close(token)
         elif "=" in text:
             builder.option(token)
         else:
             builder.member(token)
     if builder.bracket:
-        closing = _CLOSING[builder.bracket.text]
+        closing = _CLOSING_BRACKETS[builder.bracket.text]
         builder.fail(f"unclosed '{builder.bracket.text}'", builder.bracket, closing)
     builder.close_set()
     return builder.made
 
 
-def _parts(cursor: Cursor, until: int) -> list[_Part]:
+def _take_tokens(cursor: Cursor, until: int) -> list[_SetToken]:
     """Takes the words before the index `until` and splits off their brackets. A word may have one bracket
     attached, at its start or otherwise at its end."""
-    tokens: list[_Part] = []
+    tokens: list[_SetToken] = []
     for number in range(cursor.at, until):
         text = cursor.texts[number]
         if not text:
             cursor.crash("empty word in a resource set", number)
-        if len(text) > 1 and text[0] in _CLOSING:
-            tokens += (_Part(text[0], number, 0), _Part(text[1:], number, 1))
-        elif len(text) > 1 and text[-1] in _CLOSING.values():
+        if len(text) > 1 and text[0] in _CLOSING_BRACKETS:
+            tokens += (_SetToken(text[0], number, 0), _SetToken(text[1:], number, 1))
+        elif len(text) > 1 and text[-1] in _CLOSING_BRACKETS.values():
             last = len(text) - 1
-            tokens += (_Part(text[:-1], number, 0), _Part(text[-1], number, last))
+            tokens += (_SetToken(text[:-1], number, 0), _SetToken(text[-1], number, last))
         else:
-            tokens.append(_Part(text, number, 0))
+            tokens.append(_SetToken(text, number, 0))
     cursor.at = until
     return tokens
 
@@ -391,16 +397,16 @@ def read_monitor(cursor: Cursor) -> Element:
     CIB."""
     op = cursor.begin("op", 0)
     op.attributes["name"] = Value("monitor")
-    resource, role = split(cursor)
+    resource, role = take_colon_pair(cursor)
     if role is not None and role.text:
         roles = cursor.dialect.lists.roles
-        stored = canonical(role.text, roles)
+        stored = canonical_spelling(role.text, roles)
         if not stored and not role.text.isdigit():
             message = f"unknown role '{role.text}' in '{cursor.texts[cursor.at - 1]}'"
             cursor.unknown(message, role.text, roles, cursor.at - 1)
         op.attributes["role" if stored else "instance"] = role.with_text(stored or role.text)
     op.attributes["rsc"] = resource
-    interval, timeout = split(cursor)
+    interval, timeout = take_colon_pair(cursor)
     if interval.text:
         op.attributes["interval"] = interval
     if timeout is not None and timeout.text:

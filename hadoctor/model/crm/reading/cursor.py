@@ -9,9 +9,9 @@ from typing import NoReturn
 
 from hadoctor.model.crm.objects import Dialect
 from hadoctor.model.crm.session import COMMANDS
-from hadoctor.model.refusal import Refusal, Stage
+from hadoctor.model.refusal import ConfigRefusal, Stage
 from hadoctor.source import Span, suggest
-from hadoctor.syntax.crm import Statement, Word
+from hadoctor.syntax.crm import CrmWord, Statement
 from hadoctor.syntax.element import NO_CHILDREN, NOWHERE, Element, Value
 
 IDENTIFIER = re.compile(r"[A-Za-z0-9_#$-][^=]*")
@@ -27,7 +27,7 @@ _ATTRIBUTE_NAME = re.compile(r"(?:\{[^{}]*\})?[A-Za-z_][\w.-]*", re.ASCII)
 class StatementError(Exception):
     """The shell rejects the statement that is being read."""
 
-    def __init__(self, refusal: Refusal) -> None:
+    def __init__(self, refusal: ConfigRefusal) -> None:
         self.refusal = refusal
 
 
@@ -100,7 +100,7 @@ class Cursor:
     def head_id(self) -> Value | None:
         """Takes `$id=ID` or `ID:`, with which some statements begin, and returns the id."""
         match = self.match(_ID)
-        return self.part(match, named=True) if match else self.part_if(self.match(_HEAD_ID))
+        return self.part(match, named=True) if match else self.optional_part(self.match(_HEAD_ID))
 
     def id_or_reference(self) -> tuple[str, Value] | None:
         """Takes `$id=ID` or `$id-ref=ID`. Returns the name as written but without the dollar sign, and the
@@ -129,7 +129,7 @@ class Cursor:
         place = word.place(*match.span(group))
         return Value(match[group], *place, word.place(0, 0)[0] if named else NOWHERE)
 
-    def part_if(self, match: re.Match[str] | None, group: int = 1) -> Value | None:
+    def optional_part(self, match: re.Match[str] | None, group: int = 1) -> Value | None:
         """Returns a group of the match as `part` does, or None if the group did not match."""
         return self.part(match, group) if match and match[group] is not None else None
 
@@ -184,7 +184,9 @@ class Cursor:
         self, message: str, form: str = "", number: int | None = None, near: str = ""
     ) -> NoReturn:
         """Reports a syntax error at a word. `near` is a suggested spelling."""
-        raise StatementError(Refusal(Stage.SYNTAX, message, self.place(number), form, near=near))
+        raise StatementError(
+            ConfigRefusal(Stage.SYNTAX, message, self.place(number), form, near=near)
+        )
 
     def unknown(
         self, message: str, text: str, known: tuple[str, ...], number: int | None = None
@@ -195,7 +197,7 @@ class Cursor:
 
     def crash(self, message: str, number: int | None = None, form: str = "") -> NoReturn:
         """Reports that the shell crashes on a word."""
-        raise StatementError(Refusal(Stage.CRASH, message, self.place(number), form))
+        raise StatementError(ConfigRefusal(Stage.CRASH, message, self.place(number), form))
 
     def place(self, number: int | None = None) -> Span:
         """Returns the position of a word, by default the current one."""
@@ -205,7 +207,7 @@ class Cursor:
         return Span(self.source, word.start, word.end)
 
 
-def canonical(text: str, known: tuple[str, ...]) -> str | None:
+def canonical_spelling(text: str, known: tuple[str, ...]) -> str | None:
     """Returns the known word that equals `text` when case is ignored, or None."""
     lower = text.lower()
     return next((word for word in known if word.lower() == lower), None)
@@ -231,7 +233,7 @@ TERMINATORS = frozenset(
     )
 )
 """The words that end a list by default. Case is ignored."""
-_WITH_ID = re.compile(r"\$([^:=]+)(?::(.+))?=(.*)")
+_PAIR_WITH_ID = re.compile(r"\$([^:=]+)(?::(.+))?=(.*)")
 _REFERENCE = re.compile(r"@([^:]+)(?::(.+))?")
 
 
@@ -255,15 +257,15 @@ def read_pairs(
             break
         first = text[0]
         if first == "$" or first == "@":
-            pair = _special(cursor, at, text, bare)
+            pair = _pair_with_id(cursor, at, text, bare)
         else:
             equals = text.find("=")
             if equals > 0:
                 if not empty and equals + 1 == len(text):
                     cursor.fail(f"'{text}' has no value", f"{text}VALUE", at)
-                pair = _plain(cursor, at, equals)
+                pair = _ordinary_pair(cursor, at, equals)
             elif bare and equals < 0 and ":" not in text:
-                pair = _bare(cursor, at)
+                pair = _pair_without_value(cursor, at)
             else:
                 break
         if pair is None:
@@ -274,12 +276,12 @@ def read_pairs(
     return pairs
 
 
-def _plain(cursor: Cursor, at: int, equals: int) -> Element:
+def _ordinary_pair(cursor: Cursor, at: int, equals: int) -> Element:
     """Returns the `<nvpair>` for the word `name=value`."""
     word = cursor.words[at]
     pair = Element("nvpair", cursor.source, word.start, word.end)
     pair.children = NO_CHILDREN
-    name, value = named_value(cursor, at, equals)
+    name, value = split_name_value(cursor, at, equals)
     if word.offsets is None:
         name_end = word.start + equals
         pair.attributes["name"] = Value(name, word.start, name_end)
@@ -289,7 +291,7 @@ def _plain(cursor: Cursor, at: int, equals: int) -> Element:
     return pair
 
 
-def named_value(cursor: Cursor, at: int, equals: int) -> tuple[str, Value]:
+def split_name_value(cursor: Cursor, at: int, equals: int) -> tuple[str, Value]:
     """Returns the name and the value of the word `name=value`. `equals` is the offset of its equals
     sign."""
     word = cursor.words[at]
@@ -303,19 +305,23 @@ def named_value(cursor: Cursor, at: int, equals: int) -> tuple[str, Value]:
     return name, Value(value, *word.place(equals + 1, len(text)), word.place(0, 0)[0])
 
 
-def _bare(cursor: Cursor, at: int) -> Element:
+def _pair_without_value(cursor: Cursor, at: int) -> Element:
     word = cursor.words[at]
     pair = Element("nvpair", cursor.source, word.start, word.end)
     pair.attributes["name"] = cursor.whole(at)
     return pair
 
 
-def _special(cursor: Cursor, at: int, text: str, bare: bool) -> Element | None:
+def _pair_with_id(cursor: Cursor, at: int, text: str, bare: bool) -> Element | None:
     """Returns the `<nvpair>` for a word that starts with `$` or `@`, such as `$id:name=value` or
     `@id:name`. Returns None if the word is not a pair."""
-    match = (_WITH_ID if text[0] == "$" else _REFERENCE).fullmatch(text)
+    match = (_PAIR_WITH_ID if text[0] == "$" else _REFERENCE).fullmatch(text)
     if not match:
-        return _bare(cursor, at) if bare and "=" not in text and ":" not in text else None
+        return (
+            _pair_without_value(cursor, at)
+            if bare and "=" not in text and ":" not in text
+            else None
+        )
     word = cursor.words[at]
     pair = Element("nvpair", cursor.source, word.start, word.end)
 
@@ -337,10 +343,10 @@ def _special(cursor: Cursor, at: int, text: str, bare: bool) -> Element | None:
 # Statements typed in a session, where the shell accepts forms that a file may not contain.
 
 _ALIASES = {"resource": "primitive"}
-_UNIT = re.compile(r"[0-9]+[a-z]+")
+_TIME_WITH_UNIT = re.compile(r"[0-9]+[a-z]+")
 
 
-def typed(statement: Statement, keywords: tuple[str, ...]) -> Statement:
+def normalise_typed(statement: Statement, keywords: tuple[str, ...]) -> Statement:
     """Returns a typed statement as it would be written in a file: with its keyword in full, and its id
     without `id=`."""
     words = list(statement.words)
@@ -351,29 +357,29 @@ def typed(statement: Statement, keywords: tuple[str, ...]) -> Statement:
         if first in _ALIASES:
             candidates = {_ALIASES[first]}
         if len(candidates) == 1 and candidates <= {*keywords} and first:
-            words[0] = _shown(words[0], candidates.pop())
+            words[0] = _replace_text(words[0], candidates.pop())
     if len(words) > 1 and words[1].text.startswith("id="):
-        words[1] = _from(words[1], 3)
+        words[1] = _drop_prefix(words[1], 3)
     return statement._replace(words=tuple(words))
 
 
 def with_unit(text: str, dialect: Dialect) -> str:
     """Returns the interval or timeout of an operation as the shell stores it. Since 4.6.1, crmsh appends
     `s` to a typed value without a unit."""
-    if dialect.crmsh.since("4.6.1") and dialect.session and not _UNIT.fullmatch(text):
+    if dialect.crmsh.since("4.6.1") and dialect.session and not _TIME_WITH_UNIT.fullmatch(text):
         return f"{text}s"
     return text
 
 
-def _shown(word: Word, text: str) -> Word:
+def _replace_text(word: CrmWord, text: str) -> CrmWord:
     """Returns a word with a different text at the same position."""
-    return Word(
+    return CrmWord(
         text, word.start, word.end, (*(word.start,) * (len(text) - 1), word.end - 1, word.end)
     )
 
 
-def _from(word: Word, index: int) -> Word:
+def _drop_prefix(word: CrmWord, index: int) -> CrmWord:
     """Returns the word without its first `index` characters."""
     if word.offsets is None:
-        return Word(word.text[index:], word.start + index, word.end)
-    return Word(word.text[index:], word.start, word.end, word.offsets[index:])
+        return CrmWord(word.text[index:], word.start + index, word.end)
+    return CrmWord(word.text[index:], word.start, word.end, word.offsets[index:])

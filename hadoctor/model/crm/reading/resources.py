@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Mapping
 
-from hadoctor.model.crm.objects import container_types, provider
+from hadoctor.model.crm.objects import container_types, default_provider
 from hadoctor.model.crm.reading.cursor import (
     SCORE,
     TERMINATORS,
     Cursor,
-    named_value,
     read_pairs,
+    split_name_value,
     with_unit,
 )
 from hadoctor.model.crm.reading.rules import read_rules
@@ -20,19 +20,19 @@ from hadoctor.syntax.element import Element, Value
 # Resources: `primitive`, `rsc_template`, `group`, `clone`, and `ms` or `master`. Each member has its own
 # statement, so a container holds only references: `<crmsh-ref id=...>`.
 
-REFERENCE = "crmsh-ref"
+MEMBER_REFERENCE_TAG = "crmsh-ref"
 _TEMPLATE = re.compile(r"@(.+)")
 
 
 def read_primitive(cursor: Cursor) -> Element:
-    return _basic(cursor, "primitive")
+    return _read_primitive_or_template(cursor, "primitive")
 
 
 def read_template(cursor: Cursor) -> Element:
-    return _basic(cursor, "template")
+    return _read_primitive_or_template(cursor, "template")
 
 
-def _basic(cursor: Cursor, tag: str) -> Element:
+def _read_primitive_or_template(cursor: Cursor, tag: str) -> Element:
     resource = cursor.begin_object(tag)
     if tag == "primitive" and (match := cursor.match(_TEMPLATE)):
         resource.attributes["template"] = cursor.part(match)
@@ -40,61 +40,61 @@ def _basic(cursor: Cursor, tag: str) -> Element:
         read_agent(cursor, resource)
     cursor.end_head(resource)
     cursor.describe(resource)
-    read_sections(cursor, resource, RESOURCE, "params", operations=True)
+    read_sections(cursor, resource, PRIMITIVE_LISTS, "params", operations=True)
     return resource
 
 
 def read_group(cursor: Cursor) -> Element:
     group = cursor.begin_object("group")
     members: dict[str, Element] = {}
-    while (text := cursor.text) and "=" not in text and text.lower() not in PARAMS:
+    while (text := cursor.text) and "=" not in text and text.lower() not in CONTAINER_LISTS:
         if text in members:
             group_id = group.id
             cursor.fail(f"duplicate member '{text}' in group '{group_id}'")
         cursor.at += 1
-        members[text] = reference(cursor, cursor.whole())
+        members[text] = member_reference(cursor, cursor.whole())
     cursor.end_head(group)
     cursor.describe(group)
-    read_sections(cursor, group, PARAMS, "params")
+    read_sections(cursor, group, CONTAINER_LISTS, "params")
     group.children.extend(members.values())
     return group
 
 
 def read_clone(cursor: Cursor) -> Element:
-    return _container(cursor, "clone")
+    return _read_clone_or_master(cursor, "clone")
 
 
 def read_master(cursor: Cursor) -> Element:
-    return _container(cursor, "master")
+    return _read_clone_or_master(cursor, "master")
 
 
-def _container(cursor: Cursor, tag: str) -> Element:
+def _read_clone_or_master(cursor: Cursor, tag: str) -> Element:
     clone = cursor.begin_object(tag)
-    child = reference(cursor, cursor.resource())
+    child = member_reference(cursor, cursor.resource())
     cursor.end_head(clone)
     cursor.describe(clone)
-    read_sections(cursor, clone, PARAMS, "params")
+    read_sections(cursor, clone, CONTAINER_LISTS, "params")
     clone.children.append(child)
     return clone
 
 
-def reference(cursor: Cursor, value: Value) -> Element:
+def member_reference(cursor: Cursor, value: Value) -> Element:
     """Returns the placeholder element for the member whose id is `value`."""
-    element = Element(REFERENCE, cursor.source, value.start, value.end)
+    element = Element(MEMBER_REFERENCE_TAG, cursor.source, value.start, value.end)
     element.attributes["id"] = value
     return element
 
 
 # The agent of a resource: `[CLASS:[PROVIDER:]]TYPE`.
 
-_FORM = "[CLASS:[PROVIDER:]]TYPE"
+_AGENT_FORM = "[CLASS:[PROVIDER:]]TYPE"
 
 
 def read_agent(cursor: Cursor, resource: Element) -> None:
     """Reads the agent and sets class, provider and type. A missing class or OCF provider gets the shell's
     default."""
     if not cursor.text:
-        cursor.missing("an agent", _FORM)
+        cursor.missing("an agent", _AGENT_FORM)
     text = cursor.text
     at = cursor.at
     parts: list[Value] = []
@@ -103,17 +103,17 @@ def read_agent(cursor: Cursor, resource: Element) -> None:
         parts.append(cursor.piece(at, start, start + len(part)))
         start += len(part) + 1
     if len(parts) > 3:
-        cursor.fail(f"the agent '{text}' has more than three parts", _FORM)
+        cursor.fail(f"the agent '{text}' has more than three parts", _AGENT_FORM)
     cursor.at += 1
     if not parts[-1].text:
-        cursor.fail(f"the agent '{text}' has no type", _FORM, at)
+        cursor.fail(f"the agent '{text}' has no type", _AGENT_FORM, at)
     if len(parts) == 1:
         is_fence_agent = cursor.dialect.crmsh.since("4.6.1") and text.startswith("fence_")
         parts.insert(0, Value("stonith" if is_fence_agent else "ocf"))
     if len(parts) == 2:
-        parts.insert(1, Value(provider(parts[1].text) if parts[0].text == "ocf" else ""))
+        parts.insert(1, Value(default_provider(parts[1].text) if parts[0].text == "ocf" else ""))
     if parts[0].text == "ocf" and not parts[1].text:
-        cursor.fail(f"the agent '{text}' has no provider", _FORM, at)
+        cursor.fail(f"the agent '{text}' has no provider", _AGENT_FORM, at)
     for name, value in zip(("class", "provider", "type"), parts, strict=True):
         if value.text:
             resource.attributes[name] = value
@@ -122,11 +122,11 @@ def read_agent(cursor: Cursor, resource: Element) -> None:
 # Attribute lists such as `params`, `meta` and `utilization`. Each table maps the keywords that are allowed
 # in one place to their tags.
 
-PARAMS = {"params": "instance_attributes", "meta": "meta_attributes"}
-ATTRIBUTES = {"attributes": "instance_attributes", "meta": "meta_attributes"}
-NODE = {"attributes": "instance_attributes", "utilization": "utilization"}
-RESOURCE = {**PARAMS, "utilization": "utilization"}
-OPERATION = {"op_params": "instance_attributes", "op_meta": "meta_attributes"}
+CONTAINER_LISTS = {"params": "instance_attributes", "meta": "meta_attributes"}
+ALERT_LISTS = {"attributes": "instance_attributes", "meta": "meta_attributes"}
+NODE_LISTS = {"attributes": "instance_attributes", "utilization": "utilization"}
+PRIMITIVE_LISTS = {**CONTAINER_LISTS, "utilization": "utilization"}
+OPERATION_LISTS = {"op_params": "instance_attributes", "op_meta": "meta_attributes"}
 
 
 def read_lists(
@@ -140,24 +140,24 @@ def read_lists(
 
     `names` maps the keywords to their tags. `implicit` is the keyword that the first list may omit."""
     add = parent.children.append
-    if implicit and cursor.more and _may_be_inside(cursor.text, names, ends):
+    if implicit and cursor.more and _can_start_list(cursor.text, names, ends):
         first = cursor.at
         nvset = _read_list(cursor, names[implicit], first, ends)
         if cursor.at > first:
             add(nvset)
-    while cursor.more and (keyword := _keyword(cursor.text, names)):
+    while cursor.more and (keyword := _match_keyword(cursor.text, names)):
         cursor.at += 1
         add(_read_list(cursor, names[keyword], cursor.at - 1, ends))
 
 
-def _may_be_inside(text: str, names: Mapping[str, str], ends: frozenset[str]) -> bool:
+def _can_start_list(text: str, names: Mapping[str, str], ends: frozenset[str]) -> bool:
     """Returns whether a list that omits its keyword can begin with this word. Usually it cannot, because
     the word starts the next operation."""
     lower = text.lower()
-    return (lower not in ends or lower == "rule") and not _keyword(text, names)
+    return (lower not in ends or lower == "rule") and not _match_keyword(text, names)
 
 
-def _keyword(text: str, names: Mapping[str, str]) -> str | None:
+def _match_keyword(text: str, names: Mapping[str, str]) -> str | None:
     """Returns the keyword that the shell reads a word as, or None.
 
     For every keyword in `names` except the last, the shell only checks how the word begins. So it can read
@@ -216,7 +216,7 @@ def _read_operation(cursor: Cursor) -> Element:
     # The shell adds no time units to a primitive that is based on a template.
     adds_units = cursor.dialect.session and not cursor.texts[2].startswith("@")
     if not adds_units:
-        _read_attributes(cursor, op, known)
+        _read_operation_attributes(cursor, op, known)
     parameters: Element | None = None
     begin = cursor.at
     for number, pair in enumerate(read_pairs(cursor), begin):
@@ -232,28 +232,28 @@ def _read_operation(cursor: Cursor) -> Element:
             parameters.end = pair.end
             continue
         if parameters is not None:
-            _too_late(cursor, text, parameters, number)
+            _reject_late_attribute(cursor, text, parameters, number)
         value = pair.attributes.get("value")
         if value is None:
             cursor.crash(f"'{text}' of an operation has no value", number, f"{text}=VALUE")
         if adds_units and text in ("interval", "timeout"):
             value = value.with_text(with_unit(value.text, cursor.dialect))
         op.attributes[text] = value
-    _default_interval(cursor, op, name.text, parameters, first)
-    read_lists(cursor, op, OPERATION, "op_params")
+    _add_default_interval(cursor, op, name.text, parameters, first)
+    read_lists(cursor, op, OPERATION_LISTS, "op_params")
     return cursor.end(op)
 
 
-def _read_attributes(cursor: Cursor, op: Element, known: Container[str]) -> None:
+def _read_operation_attributes(cursor: Cursor, op: Element, known: Container[str]) -> None:
     """Reads the leading `name=value` words that are attributes of an operation. This is a fast path,
     because most operations have no other words."""
     while (equals := cursor.text.find("=")) > 0 and cursor.text[:equals].lower() in known:
-        name, value = named_value(cursor, cursor.at, equals)
+        name, value = split_name_value(cursor, cursor.at, equals)
         op.attributes[name] = value
         cursor.at += 1
 
 
-def _default_interval(
+def _add_default_interval(
     cursor: Cursor,
     op: Element,
     name: str,
@@ -266,11 +266,11 @@ def _default_interval(
     if "interval" in op.attributes or (newer and name == "monitor"):
         return
     if parameters is not None:
-        _too_late(cursor, "interval", parameters, first)
+        _reject_late_attribute(cursor, "interval", parameters, first)
     op.attributes["interval"] = Value("0s" if newer else "0")
 
 
-def _too_late(cursor: Cursor, name: str, parameters: Element, number: int) -> None:
+def _reject_late_attribute(cursor: Cursor, name: str, parameters: Element, number: int) -> None:
     """Raises StatementError for an attribute of an operation that follows a parameter."""
     other = parameters.children[0].get("name") or ""
     cursor.fail(
@@ -313,24 +313,24 @@ def read_sections(
 
 # `bundle ID docker image=... network ... storage ... meta ... primitive RSC`.
 
-_META = {"meta": "meta_attributes"}
-_PARTS = ("network", "port-mapping", "storage", "primitive")
+_BUNDLE_LISTS = {"meta": "meta_attributes"}
+_BUNDLE_PARTS = ("network", "port-mapping", "storage", "primitive")
 _CONTAINERS = ("docker", "podman", "rkt")
 _MAPPINGS = ("port-mapping", "storage-mapping")
-_ENDS = frozenset(("network", "storage", "meta", "primitive"))
-_META_ENDS = frozenset(("network", "storage", "primitive"))
+_BUNDLE_TERMINATORS = frozenset(("network", "storage", "meta", "primitive"))
+_BUNDLE_META_TERMINATORS = frozenset(("network", "storage", "primitive"))
 
 
 def read_bundle(cursor: Cursor) -> Element:
     bundle = cursor.begin_object("bundle")
     cursor.describe(bundle)
-    parts = container_types(cursor.dialect.crmsh) + _PARTS
+    parts = container_types(cursor.dialect.crmsh) + _BUNDLE_PARTS
     while cursor.more:
         keyword = cursor.text.lower()
         if keyword in parts:
-            _read_part(cursor, bundle, keyword)
+            _read_bundle_part(cursor, bundle, keyword)
         elif keyword == "meta":
-            read_lists(cursor, bundle, _META, ends=_META_ENDS)
+            read_lists(cursor, bundle, _BUNDLE_LISTS, ends=_BUNDLE_META_TERMINATORS)
         else:
             if keyword in _CONTAINERS:
                 version = cursor.dialect.crmsh.words
@@ -340,12 +340,12 @@ def read_bundle(cursor: Cursor) -> Element:
     return bundle
 
 
-def _read_part(cursor: Cursor, bundle: Element, keyword: str) -> None:
+def _read_bundle_part(cursor: Cursor, bundle: Element, keyword: str) -> None:
     begin = cursor.at
     cursor.at += 1
-    pairs = read_pairs(cursor, _ENDS)
+    pairs = read_pairs(cursor, _BUNDLE_TERMINATORS)
     if keyword == "primitive":
-        _read_primitive(cursor, bundle, pairs)
+        _add_bundle_primitive(cursor, bundle, pairs)
         return
     # If a part is named again, the shell extends it and moves it after the other parts.
     part = bundle.first(keyword)
@@ -360,13 +360,13 @@ def _read_part(cursor: Cursor, bundle: Element, keyword: str) -> None:
             target = Element(name, cursor.source, pair.start, pair.end)
             part.children.append(target)
             continue
-        _set(cursor, target, pair, number)
+        _set_bundle_attribute(cursor, target, pair, number)
         target.end = max(target.end, pair.end)
         part.end = max(part.end, pair.end)
     bundle.children.append(part)
 
 
-def _set(cursor: Cursor, target: Element, pair: Element, number: int) -> None:
+def _set_bundle_attribute(cursor: Cursor, target: Element, pair: Element, number: int) -> None:
     name, value = pair.get("name"), pair.attributes.get("value")
     if name is None or value is None:
         text = cursor.texts[number]
@@ -374,7 +374,7 @@ def _set(cursor: Cursor, target: Element, pair: Element, number: int) -> None:
     cursor.set(target, name, value, number)
 
 
-def _read_primitive(cursor: Cursor, bundle: Element, pairs: list[Element]) -> None:
+def _add_bundle_primitive(cursor: Cursor, bundle: Element, pairs: list[Element]) -> None:
     form = "primitive RSC"
     if not pairs:
         cursor.missing("the primitive of the bundle", form)
@@ -385,4 +385,4 @@ def _read_primitive(cursor: Cursor, bundle: Element, pairs: list[Element]) -> No
         cursor.fail(f"'{cursor.texts[cursor.at - 1]}' is not a primitive", form, cursor.at - 1)
     if name is None:
         cursor.crash("the primitive of a bundle cannot be a reference", cursor.at - 1, form)
-    bundle.children.append(reference(cursor, name))
+    bundle.children.append(member_reference(cursor, name))

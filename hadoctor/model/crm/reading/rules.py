@@ -7,7 +7,7 @@ from __future__ import annotations
 import re
 from typing import NoReturn
 
-from hadoctor.model.crm.reading.cursor import IDENTIFIER, SCORE, Cursor, canonical, one_of
+from hadoctor.model.crm.reading.cursor import IDENTIFIER, SCORE, Cursor, canonical_spelling, one_of
 from hadoctor.syntax.element import Element, Value
 
 OPERATORS = ("lt", "gt", "lte", "gte", "eq", "ne")
@@ -15,8 +15,16 @@ ROLE = re.compile(r"\$?role=(.+)", re.IGNORECASE)
 _AND_OR = re.compile(r"(or|and)", re.IGNORECASE)
 _UNARY = re.compile(r"(defined|not_defined)", re.IGNORECASE)
 _VALUE = re.compile(r"([^\s{}]+)(?:\{(\S+)\})?")
-FORM = "ATTRIBUTE OPERATOR VALUE | defined ATTRIBUTE | date ..."
-_SIGNS = {"==": "eq", "=": "eq", "!=": "ne", "<": "lt", ">": "gt", "<=": "lte", ">=": "gte"}
+EXPRESSION_FORM = "ATTRIBUTE OPERATOR VALUE | defined ATTRIBUTE | date ..."
+_OPERATOR_SYMBOLS = {
+    "==": "eq",
+    "=": "eq",
+    "!=": "ne",
+    "<": "lt",
+    ">": "gt",
+    "<=": "lte",
+    ">=": "gte",
+}
 
 
 def read_rules(cursor: Cursor) -> list[Element]:
@@ -64,13 +72,13 @@ def _read_expression(cursor: Cursor) -> Element:
         return read_date(cursor)
     if unary := cursor.match(_UNARY):
         operation = cursor.part(unary)
-        attribute = _attribute(cursor)
+        attribute = _read_attribute_name(cursor)
         expression = cursor.begin("expression", first)
         expression.attributes["operation"] = operation
         expression.attributes["attribute"] = attribute
         return expression
-    attribute = _attribute(cursor)
-    type, operation = _operator(cursor)
+    attribute = _read_attribute_name(cursor)
+    type, operation = _read_operator(cursor)
     index = cursor.take("a value")
     expression = cursor.begin("expression", first)
     expression.attributes["operation"] = operation
@@ -81,19 +89,19 @@ def _read_expression(cursor: Cursor) -> Element:
     return expression
 
 
-def _attribute(cursor: Cursor) -> Value:
-    cursor.need(IDENTIFIER, "the name of a node attribute", FORM)
+def _read_attribute_name(cursor: Cursor) -> Value:
+    cursor.need(IDENTIFIER, "the name of a node attribute", EXPRESSION_FORM)
     return cursor.whole()
 
 
-def _operator(cursor: Cursor) -> tuple[Value | None, Value]:
+def _read_operator(cursor: Cursor) -> tuple[Value | None, Value]:
     """Reads `[TYPE:]OPERATOR`. Returns the type, or None if it is not written, and the operator."""
     types = cursor.dialect.lists.expression_types
     text = cursor.text
     before, colon, after = text.rpartition(":")
     if after.lower() not in OPERATORS or (colon and before.lower() not in types):
-        if text in _SIGNS:
-            cursor.fail(f"unknown operator '{text}'", near=_SIGNS[text])
+        if text in _OPERATOR_SYMBOLS:
+            cursor.fail(f"unknown operator '{text}'", near=_OPERATOR_SYMBOLS[text])
         cursor.missing("an operator", f"[{'|'.join(types)}:]{'|'.join(OPERATORS)}")
     at = cursor.at
     cursor.at += 1
@@ -120,10 +128,10 @@ def _set_value(cursor: Cursor, expression: Element, index: int) -> None:
 
 # Dates in rules: `date lt TIME`, `date in start=TIME end=TIME`, `date spec hours=9-16`.
 
-OPERATIONS = ("in_range", "gt", "lt", "date_spec", "spec", "in")
-_SHORT = {"in": "in_range", "spec": "date_spec"}
-_ENDS = ("start", "end")
-_FIELDS = (
+DATE_OPERATIONS = ("in_range", "gt", "lt", "date_spec", "spec", "in")
+_DATE_ABBREVIATIONS = {"in": "in_range", "spec": "date_spec"}
+_RANGE_LIMITS = ("start", "end")
+_DATE_FIELDS = (
     "hours",
     "monthdays",
     "weekdays",
@@ -135,34 +143,34 @@ _FIELDS = (
 )
 
 
-def fields(cursor: Cursor) -> tuple[str, ...]:
+def date_fields(cursor: Cursor) -> tuple[str, ...]:
     """Returns the fields that a duration or a date specification may have."""
-    return _FIELDS if cursor.dialect.five else (*_FIELDS, "moon")
+    return _DATE_FIELDS if cursor.dialect.five else (*_DATE_FIELDS, "moon")
 
 
 def read_date(cursor: Cursor) -> Element:
     """Reads a date expression whose keyword `date` was already taken."""
     first = cursor.at - 1
     text = cursor.text
-    if text.lower() not in OPERATIONS:
-        cursor.missing("a date operation", one_of(OPERATIONS))
+    if text.lower() not in DATE_OPERATIONS:
+        cursor.missing("a date operation", one_of(DATE_OPERATIONS))
     cursor.at += 1
     expression = cursor.begin("date_expression", first)
     value = cursor.whole()
-    expression.attributes["operation"] = value.with_text(_SHORT.get(text, text))
+    expression.attributes["operation"] = value.with_text(_DATE_ABBREVIATIONS.get(text, text))
     if text.lower() in ("lt", "gt"):
         index = cursor.take("a time")
         expression.attributes["end" if text.lower() == "lt" else "start"] = cursor.whole(index)
     elif text in ("in", "in_range"):
-        _set(cursor, expression, "duration", (*_ENDS, *fields(cursor)), 2)
+        _read_date_fields(cursor, expression, "duration", (*_RANGE_LIMITS, *date_fields(cursor)), 2)
     elif text in ("spec", "date_spec"):
-        _set(cursor, expression, "date_spec", fields(cursor), 1)
+        _read_date_fields(cursor, expression, "date_spec", date_fields(cursor), 1)
     else:
         cursor.fail(f"'{text}' must be in lower case", "", cursor.at - 1)
     return cursor.end(expression)
 
 
-def _set(
+def _read_date_fields(
     cursor: Cursor, expression: Element, tag: str, names: tuple[str, ...], minimum: int
 ) -> None:
     """Reads at least `minimum` date fields whose names are in `names`.
@@ -171,7 +179,7 @@ def _set(
     with the given tag. A range with exactly `start` and `end` has no such child."""
     begin = cursor.at
     pairs: list[tuple[str, Value]] = []
-    while cursor.more and (pair := _pair(cursor, names)):
+    while cursor.more and (pair := _take_date_field(cursor, names)):
         pairs.append(pair)
     if len(pairs) < minimum:
         form = "start=TIME end=TIME" if minimum == 2 else f"{names[0]}=RANGE"
@@ -180,14 +188,14 @@ def _set(
             cursor.unknown(f"unknown date field '{name}'", name, names)
         cursor.missing("a date field", form)
     target = expression
-    if {name for name, _ in pairs} != set(_ENDS):
+    if {name for name, _ in pairs} != set(_RANGE_LIMITS):
         target = cursor.begin(tag, begin)
         expression.children.append(target)
     for name, value in pairs:
-        (expression if name in _ENDS else target).attributes[name] = value
+        (expression if name in _RANGE_LIMITS else target).attributes[name] = value
 
 
-def _pair(cursor: Cursor, names: tuple[str, ...]) -> tuple[str, Value] | None:
+def _take_date_field(cursor: Cursor, names: tuple[str, ...]) -> tuple[str, Value] | None:
     """Takes `name=value`, or a name alone, which means an empty value. Returns None if the current word is
     not such a field."""
     name, equals, value = cursor.text.partition("=")
@@ -202,26 +210,26 @@ def _pair(cursor: Cursor, names: tuple[str, ...]) -> tuple[str, Value] | None:
 
 # Scores: the word before a colon in rules and constraints.
 
-_NAMED = {"advisory": "0", "mandatory": "INFINITY"}
-_NUMBER = re.compile(r"[+-]?(?:inf(?:inity)?|INF(?:INITY)?|[0-9]+)")
+_NAMED_SCORES = {"advisory": "0", "mandatory": "INFINITY"}
+_NUMERIC_SCORE = re.compile(r"[+-]?(?:inf(?:inity)?|INF(?:INITY)?|[0-9]+)")
 _INFINITY = re.compile(r"inf(?:inity)?|INF(?:INITY)?")
 
 
-def number(text: str) -> str | None:
+def parse_score(text: str) -> str | None:
     """Returns a score as the CIB stores it, or None if the text is not a score."""
-    return _INFINITY.sub("INFINITY", text) if _NUMBER.fullmatch(text) else None
+    return _INFINITY.sub("INFINITY", text) if _NUMERIC_SCORE.fullmatch(text) else None
 
 
-def no_score(cursor: Cursor, what: str, form: str) -> NoReturn:
+def reject_score(cursor: Cursor, what: str, form: str) -> NoReturn:
     """Raises StatementError for a word that should be a score with a colon. The colon must follow the score
     directly, and a space must follow the colon."""
     text = cursor.text
     if cursor.more and cursor.at + 1 < cursor.count and cursor.texts[cursor.at + 1] == ":":
         cursor.fail(f"space between '{text}' and ':'", f"{text}: ...")
     score, colon, after = text.partition(":")
-    if colon and after and (number(score) or score.lower() in _NAMED):
+    if colon and after and (parse_score(score) or score.lower() in _NAMED_SCORES):
         cursor.fail(f"no space after the ':' in '{text}'", f"{score}: {after}")
-    if number(text) or text.lower() in _NAMED:
+    if parse_score(text) or text.lower() in _NAMED_SCORES:
         cursor.fail(f"no ':' after the score '{text}'", f"{text}: ...")
     cursor.missing(what, form)
 
@@ -229,21 +237,21 @@ def no_score(cursor: Cursor, what: str, form: str) -> NoReturn:
 def set_score(element: Element, value: Value) -> None:
     """Sets `score`, or `score-attribute` if the word is not a score and so names a node attribute. Only
     rules may have the latter."""
-    score = _NAMED.get(value.text.lower()) or number(value.text)
+    score = _NAMED_SCORES.get(value.text.lower()) or parse_score(value.text)
     if score is None:
         element.attributes["score-attribute"] = value
     else:
         element.attributes["score"] = value.with_text(score)
 
 
-def set_kind(cursor: Cursor, element: Element, value: Value) -> None:
+def set_order_kind(cursor: Cursor, element: Element, value: Value) -> None:
     """Sets the kind of an order constraint. A score implies a kind: 0 is Optional, and any other is
     Mandatory."""
-    score = number(value.text)
+    score = parse_score(value.text)
     if score is not None:
         kind: str | None = "Optional" if score == "0" else "Mandatory"
     else:
-        kind = canonical(value.text, cursor.dialect.lists.kinds)
+        kind = canonical_spelling(value.text, cursor.dialect.lists.kinds)
     if kind is None:
         kinds = cursor.dialect.lists.kinds
         cursor.unknown(f"unknown order kind '{value.text}'", value.text, kinds, cursor.at - 1)

@@ -9,19 +9,19 @@ from collections.abc import Mapping
 from functools import cache
 from types import MappingProxyType
 
-from hadoctor.model.pacemaker.option import Option, Place
+from hadoctor.model.pacemaker.option import PacemakerOption, Place
 from hadoctor.model.pacemaker.options import cluster, fencing, resource
-from hadoctor.model.pacemaker.options.resource import INSTEAD
+from hadoctor.model.pacemaker.options.resource import REPLACEMENTS
 from hadoctor.source import suggest
 from hadoctor.target import DEFAULTS, Target
 
-OPTIONS: tuple[Option, ...] = (
+OPTIONS: tuple[PacemakerOption, ...] = (
     *cluster.OPTIONS,
     *fencing.OPTIONS,
     *resource.OPTIONS,
 )
 
-_INHERITED = {
+_VALID_PLACES = {
     Place.GROUP: (Place.GROUP, Place.RESOURCE),
     Place.CLONE: (Place.CLONE, Place.RESOURCE),
     Place.BUNDLE: (Place.RESOURCE,),
@@ -31,12 +31,12 @@ attributes."""
 
 
 @cache
-def _table(place: Place, pacemaker: Target) -> Mapping[str, Option]:
+def _options_by_name(place: Place, pacemaker: Target) -> Mapping[str, PacemakerOption]:
     """Returns the options that a release reads at a place, by their current and older names. A current name
     overrides an equal older name of another option."""
     rows = [
         option
-        for source in _INHERITED.get(place, (place,))
+        for source in _VALID_PLACES.get(place, (place,))
         for option in OPTIONS
         if option.place is source
     ]
@@ -47,19 +47,23 @@ def _table(place: Place, pacemaker: Target) -> Mapping[str, Option]:
     return MappingProxyType(by_name)
 
 
-def option(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker) -> Option | None:
+def option(
+    place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker
+) -> PacemakerOption | None:
     """Returns the option with this name, or with this older name if that still works.
 
     None means that the release stores the name but ignores it."""
-    row = _table(place, pacemaker).get(name)
+    row = _options_by_name(place, pacemaker).get(name)
     if row is None and place is Place.NODE and name.startswith("#health"):
-        return _table(place, pacemaker)["#health"]
+        return _options_by_name(place, pacemaker)["#health"]
     return row
 
 
 def names(place: Place, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[str, ...]:
     """Returns the current names of the options that a release reads at a place."""
-    return tuple(name for name, row in _table(place, pacemaker).items() if name == row.name)
+    return tuple(
+        name for name, row in _options_by_name(place, pacemaker).items() if name == row.name
+    )
 
 
 @cache
@@ -72,21 +76,27 @@ def spellings(
     so that Pacemaker itself renames the oldest names."""
     all_names = (
         name,
-        *(alias for row in rows(Place.PROPERTY, name) for alias in (row.name, *row.legacy)),
+        *(
+            alias
+            for row in rows_of_all_releases(Place.PROPERTY, name)
+            for alias in (row.name, *row.legacy)
+        ),
     )
     current = next(
         filter(None, (option(Place.PROPERTY, alias, pacemaker) for alias in all_names)), None
     )
     accepted = (current.name, *current.legacy) if current else (name,)
     older = (
-        old for (place, old), new in INSTEAD.items() if place is Place.PROPERTY and new in accepted
+        old
+        for (place, old), new in REPLACEMENTS.items()
+        if place is Place.PROPERTY and new in accepted
     )
     return (*accepted, *older) if translated else accepted
 
 
-def near(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker) -> str | None:
+def suggest_option(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker) -> str | None:
     """Returns the name that was probably meant. It first tries other case and `-` for `_`, then a typo."""
-    table = _table(place, pacemaker)
+    table = _options_by_name(place, pacemaker)
     normalized = name.lower().replace("_", "-")
     equivalent = next(
         (known for known in table if known.lower().replace("_", "-") == normalized), None
@@ -95,7 +105,7 @@ def near(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker) -> str
     return None if suggestion is None else table[suggestion].name
 
 
-def elsewhere(name: str, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[Place, ...]:
+def places_with_option(name: str, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[Place, ...]:
     """Returns the places that have an option of this name, e.g. operations for a `timeout` that was set on
     a resource."""
     known = (
@@ -106,15 +116,15 @@ def elsewhere(name: str, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[Place,
     return tuple(dict.fromkeys(row.place for row in known))
 
 
-def rows(place: Place, name: str) -> tuple[Option, ...]:
+def rows_of_all_releases(place: Place, name: str) -> tuple[PacemakerOption, ...]:
     """Returns the rows of all releases for a name. They explain a name that the target release does not
     know."""
-    return _rows(place).get(name, ())
+    return _rows_by_name(place).get(name, ())
 
 
 @cache
-def _rows(place: Place) -> Mapping[str, tuple[Option, ...]]:
-    by_name: dict[str, tuple[Option, ...]] = {}
+def _rows_by_name(place: Place) -> Mapping[str, tuple[PacemakerOption, ...]]:
+    by_name: dict[str, tuple[PacemakerOption, ...]] = {}
     for row in OPTIONS:
         if row.place is place:
             for name in dict.fromkeys((row.name, *row.legacy)):
@@ -122,6 +132,6 @@ def _rows(place: Place) -> Mapping[str, tuple[Option, ...]]:
     return MappingProxyType(by_name)
 
 
-def instead(place: Place, name: str) -> str | None:
+def replacement_for(place: Place, name: str) -> str | None:
     """Returns what to write instead of a name that no release reads any more."""
-    return INSTEAD.get((place, name))
+    return REPLACEMENTS.get((place, name))

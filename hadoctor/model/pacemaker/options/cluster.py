@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from hadoctor.model.pacemaker.option import Option, Place, Type
+from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 
 
-def _row(
+def _property(
     name: str,
-    type: Type,
+    type: OptionType,
     meaning: str,
     default: str = "",
     *,
@@ -20,8 +20,8 @@ def _row(
     generated: bool = False,
     advanced: bool = False,
     note: str = "",
-) -> Option:
-    return Option(
+) -> PacemakerOption:
+    return PacemakerOption(
         Place.PROPERTY,
         name,
         type,
@@ -39,22 +39,24 @@ def _row(
     )
 
 
-def _joining(name: str, meaning: str, default: str, legacy: str) -> tuple[Option, ...]:
+def _renamed_crmd_option(
+    name: str, meaning: str, default: str, legacy: str
+) -> tuple[PacemakerOption, ...]:
     """Returns the rows of a controller option whose old name began with `crmd-`. 2.1.10 warns about that
     name, and 3.0 ignores it."""
     return (
-        _row(
+        _property(
             name,
-            Type.INTERVAL,
+            OptionType.INTERVAL,
             meaning,
             default,
             advanced=True,
             legacy=(legacy,),
             until="2.1.10",
         ),
-        _row(
+        _property(
             name,
-            Type.INTERVAL,
+            OptionType.INTERVAL,
             meaning,
             default,
             advanced=True,
@@ -63,79 +65,90 @@ def _joining(name: str, meaning: str, default: str, legacy: str) -> tuple[Option
             since="2.1.10",
             until="3.0",
         ),
-        _row(name, Type.INTERVAL, meaning, default, advanced=True, since="3.0"),
+        _property(name, OptionType.INTERVAL, meaning, default, advanced=True, since="3.0"),
     )
 
 
-_POLICIES = ("stop", "freeze", "ignore", "demote", "suicide")
-_NO_QUORUM = "what a partition without quorum does with its resources"
-_RESOURCES = "stop resources that are no longer in the configuration"
-_ACTIONS = "cancel recurring actions that are no longer in the configuration"
+_NO_QUORUM_POLICIES = ("stop", "freeze", "ignore", "demote", "suicide")
+_NO_QUORUM_MEANING = "what a partition without quorum does with its resources"
+_ORPHAN_RESOURCES_MEANING = "stop resources that are no longer in the configuration"
+_ORPHAN_ACTIONS_MEANING = "cancel recurring actions that are no longer in the configuration"
 
-OPTIONS: tuple[Option, ...] = (
-    _row(
+OPTIONS: tuple[PacemakerOption, ...] = (
+    _property(
         "no-quorum-policy",
-        Type.WORD,
-        _NO_QUORUM,
+        OptionType.WORD,
+        _NO_QUORUM_MEANING,
         "stop",
-        words=_POLICIES,
+        words=_NO_QUORUM_POLICIES,
         until="2.1.9",
         note="with ignore, both halves of a split cluster run all resources; GFS2, OCFS2 and the DLM need"
         " freeze",
     ),
-    _row(
+    _property(
         "no-quorum-policy",
-        Type.WORD,
-        _NO_QUORUM,
+        OptionType.WORD,
+        _NO_QUORUM_MEANING,
         "stop",
-        words=(*_POLICIES, "fence"),
+        words=(*_NO_QUORUM_POLICIES, "fence"),
         since="2.1.9",
         note="suicide is called fence since 2.1.9; with ignore, both halves of a split cluster run all"
         " resources",
     ),
-    _row(
+    _property(
         "symmetric-cluster",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "resources may run on every node unless a constraint forbids it",
         "true",
         note="with false, a resource without a location constraint runs nowhere",
     ),
-    _row(
+    _property(
         "maintenance-mode",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "leave all resources alone: no start, no stop, no monitoring",
         "false",
         note="nothing is recovered while it is true",
     ),
-    _row("stop-all-resources", Type.BOOLEAN, "stop every resource", "false"),
-    _row(
+    _property("stop-all-resources", OptionType.BOOLEAN, "stop every resource", "false"),
+    _property(
         "start-failure-is-fatal",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "one failed start bans the resource from the node",
         "true",
         note="with false, migration-threshold also applies to failed starts",
     ),
-    _row(
+    _property(
         "enable-startup-probes",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "check what already runs on a node that joins",
         "true",
         deprecated="3.0.2",
         note="3.0.2 warns if it is false",
     ),
-    _row(
+    _property(
         "shutdown-lock",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "resources of a node that was shut down cleanly wait for it to return",
         "false",
     ),
-    _row("shutdown-lock-limit", Type.INTERVAL, "how long shutdown-lock waits; 0: forever", "0"),
-    _row("enable-acl", Type.BOOLEAN, "apply the access control lists of the CIB", "false"),
-    _row("stop-orphan-resources", Type.BOOLEAN, _RESOURCES, "true", until="3.0.2", advanced=True),
-    _row(
+    _property(
+        "shutdown-lock-limit", OptionType.INTERVAL, "how long shutdown-lock waits; 0: forever", "0"
+    ),
+    _property(
+        "enable-acl", OptionType.BOOLEAN, "apply the access control lists of the CIB", "false"
+    ),
+    _property(
+        "stop-orphan-resources",
+        OptionType.BOOLEAN,
+        _ORPHAN_RESOURCES_MEANING,
+        "true",
+        until="3.0.2",
+        advanced=True,
+    ),
+    _property(
         "stop-removed-resources",
-        Type.BOOLEAN,
-        _RESOURCES,
+        OptionType.BOOLEAN,
+        _ORPHAN_RESOURCES_MEANING,
         "true",
         since="3.0.2",
         legacy=("stop-orphan-resources",),
@@ -143,11 +156,18 @@ OPTIONS: tuple[Option, ...] = (
         deprecated="3.0.2",
         note="Pacemaker warns if it is false",
     ),
-    _row("stop-orphan-actions", Type.BOOLEAN, _ACTIONS, "true", until="3.0.2", advanced=True),
-    _row(
+    _property(
+        "stop-orphan-actions",
+        OptionType.BOOLEAN,
+        _ORPHAN_ACTIONS_MEANING,
+        "true",
+        until="3.0.2",
+        advanced=True,
+    ),
+    _property(
         "cancel-removed-actions",
-        Type.BOOLEAN,
-        _ACTIONS,
+        OptionType.BOOLEAN,
+        _ORPHAN_ACTIONS_MEANING,
         "true",
         since="3.0.2",
         legacy=("stop-orphan-actions",),
@@ -155,116 +175,151 @@ OPTIONS: tuple[Option, ...] = (
         deprecated="3.0.2",
         note="Pacemaker warns if it is false",
     ),
-    _row(
+    _property(
         "remove-after-stop",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "forget a resource in the executor once it has stopped",
         "false",
         until="3.0",
         deprecated="2.1",
         note="warned about if it is true",
     ),
-    _row(
+    _property(
         "placement-strategy",
-        Type.WORD,
+        OptionType.WORD,
         "how utilization and capacity affect the choice of nodes",
         "default",
         words=("default", "utilization", "minimal", "balanced"),
         note="with default, utilization is ignored",
     ),
-    _row("batch-limit", Type.INTEGER, "how many actions may run at once in the cluster", "0"),
-    _row("migration-limit", Type.INTEGER, "live migrations at once on a node; -1: no limit", "-1"),
-    _row(
+    _property(
+        "batch-limit", OptionType.INTEGER, "how many actions may run at once in the cluster", "0"
+    ),
+    _property(
+        "migration-limit",
+        OptionType.INTEGER,
+        "live migrations at once on a node; -1: no limit",
+        "-1",
+    ),
+    _property(
         "node-action-limit",
-        Type.INTEGER,
+        OptionType.INTEGER,
         "actions at once on a node; 0: twice its processor cores",
         "0",
     ),
-    _row(
+    _property(
         "load-threshold",
-        Type.PERCENTAGE,
+        OptionType.PERCENTAGE,
         "above this load of a node, the cluster starts fewer actions",
         "80%",
         note="without the % sign the value is invalid, and the default applies; crm_verify reports it"
         " since 2.1.10",
     ),
-    _row(
-        "cluster-delay", Type.INTERVAL, "longest expected delay of a message between nodes", "60s"
+    _property(
+        "cluster-delay",
+        OptionType.INTERVAL,
+        "longest expected delay of a message between nodes",
+        "60s",
     ),
-    _row("dc-deadtime", Type.INTERVAL, "how long a starting node waits for others", "20s"),
-    _row(
+    _property(
+        "dc-deadtime", OptionType.INTERVAL, "how long a starting node waits for others", "20s"
+    ),
+    _property(
         "cluster-recheck-interval",
-        Type.INTERVAL,
+        OptionType.INTERVAL,
         "how often date rules are checked when nothing else happens; 0: never",
         "15min",
     ),
-    _row("election-timeout", Type.INTERVAL, "time limit for an election", "2min", advanced=True),
-    _row(
+    _property(
+        "election-timeout", OptionType.INTERVAL, "time limit for an election", "2min", advanced=True
+    ),
+    _property(
         "shutdown-escalation",
-        Type.INTERVAL,
+        OptionType.INTERVAL,
         "time limit for the shutdown of a node; after it, Pacemaker exits at once",
         "20min",
         advanced=True,
     ),
-    *_joining(
+    *_renamed_crmd_option(
         "join-integration-timeout",
         "time limit for the answer of a joining node",
         "3min",
         "crmd-integration-timeout",
     ),
-    *_joining(
+    *_renamed_crmd_option(
         "join-finalization-timeout",
         "time limit for joining",
         "30min",
         "crmd-finalization-timeout",
     ),
-    *_joining(
+    *_renamed_crmd_option(
         "transition-delay",
         "how long to wait for further events before acting; slows down every recovery",
         "0s",
         "crmd-transition-delay",
     ),
-    _row(
+    _property(
         "cluster-ipc-limit",
-        Type.POSITIVE,
+        OptionType.POSITIVE,
         "messages that may wait for a client before it is disconnected",
         "500",
         until="3.0.2",
     ),
-    _row(
+    _property(
         "cluster-ipc-limit",
-        Type.POSITIVE,
+        OptionType.POSITIVE,
         "formerly a limit for messages to a client; ignored",
         since="3.0.2",
         deprecated="3.0.2",
     ),
-    _row(
-        "pe-error-series-max", Type.INTEGER, "scheduler inputs with errors to keep; -1: all", "-1"
+    _property(
+        "pe-error-series-max",
+        OptionType.INTEGER,
+        "scheduler inputs with errors to keep; -1: all",
+        "-1",
     ),
-    _row(
+    _property(
         "pe-warn-series-max",
-        Type.INTEGER,
+        OptionType.INTEGER,
         "scheduler inputs with warnings to keep; -1: all",
         "5000",
     ),
-    _row("pe-input-series-max", Type.INTEGER, "other scheduler inputs to keep; -1: all", "4000"),
-    _row(
+    _property(
+        "pe-input-series-max", OptionType.INTEGER, "other scheduler inputs to keep; -1: all", "4000"
+    ),
+    _property(
         "node-health-strategy",
-        Type.WORD,
+        OptionType.WORD,
         "how the health attributes (#health...) of a node affect its resources",
         "none",
         words=("none", "migrate-on-red", "only-green", "progressive", "custom"),
     ),
-    _row("node-health-base", Type.SCORE, "initial health score; with progressive", "0"),
-    _row("node-health-green", Type.SCORE, "score of green; with progressive and custom", "0"),
-    _row("node-health-yellow", Type.SCORE, "score of yellow; with progressive and custom", "0"),
-    _row("node-health-red", Type.SCORE, "score of red; with progressive and custom", "-INFINITY"),
-    _row("cluster-name", Type.TEXT, "a name; in rules it is #cluster-name"),
-    _row("dc-version", Type.TEXT, "release of Pacemaker on the controlling node", generated=True),
-    _row("cluster-infrastructure", Type.TEXT, "the messaging layer", "corosync", generated=True),
-    _row(
+    _property("node-health-base", OptionType.SCORE, "initial health score; with progressive", "0"),
+    _property(
+        "node-health-green", OptionType.SCORE, "score of green; with progressive and custom", "0"
+    ),
+    _property(
+        "node-health-yellow", OptionType.SCORE, "score of yellow; with progressive and custom", "0"
+    ),
+    _property(
+        "node-health-red",
+        OptionType.SCORE,
+        "score of red; with progressive and custom",
+        "-INFINITY",
+    ),
+    _property("cluster-name", OptionType.TEXT, "a name; in rules it is #cluster-name"),
+    _property(
+        "dc-version",
+        OptionType.TEXT,
+        "release of Pacemaker on the controlling node",
+        generated=True,
+    ),
+    _property(
+        "cluster-infrastructure", OptionType.TEXT, "the messaging layer", "corosync", generated=True
+    ),
+    _property(
         "last-lrm-refresh",
-        Type.TEXT,
+        OptionType.TEXT,
         "time of the last resource cleanup; only makes the cluster check again",
         generated=True,
     ),

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from types import MappingProxyType
 
-from hadoctor.model.pacemaker.option import Option, Place, Type
+from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 
 # Meta-attributes of resources and groups. Members inherit those of their group, and the resource in a clone
 # or bundle inherits those of the clone or bundle. rsc_defaults have the lowest priority.
@@ -14,48 +14,48 @@ from hadoctor.model.pacemaker.option import Option, Place, Type
 
 ROLES = ("Stopped", "Started", "Unpromoted", "Promoted", "Slave", "Master")
 
-_THRESHOLD = Option(
+_THRESHOLD = PacemakerOption(
     Place.RESOURCE,
     "migration-threshold",
-    Type.SCORE,
+    OptionType.SCORE,
     "number of failures after which the resource leaves the node",
     "INFINITY",
     note="0 and INFINITY turn it off; without failure-timeout the ban lasts until a cleanup; one"
     " failed start is enough unless start-failure-is-fatal is false",
 )
-_MANAGED = Option(
+_MANAGED = PacemakerOption(
     Place.RESOURCE,
     "is-managed",
-    Type.BOOLEAN,
+    OptionType.BOOLEAN,
     "the cluster may start and stop the resource; monitors continue in any case",
     "true",
     unreadable="false",
     note="with false, failures are not recovered; easily forgotten",
 )
-_TARGET_ROLE = Option(
+_TARGET_ROLE = PacemakerOption(
     Place.RESOURCE,
     "target-role",
-    Type.WORD,
+    OptionType.WORD,
     "the state that the cluster keeps the resource in",
     "Started",
     words=ROLES,
     note="Master and Slave are the old names of Promoted and Unpromoted, which work only for"
     " promotable clones; set by `crm resource stop`, and easily forgotten",
 )
-_PRIORITY = Option(
+_PRIORITY = PacemakerOption(
     Place.RESOURCE,
     "priority",
-    Type.SCORE,
+    OptionType.SCORE,
     "importance: if not all resources can run, those with a lower priority are stopped first",
     "0",
 )
 
-RESOURCE: tuple[Option, ...] = (
+RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
     _PRIORITY,
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "critical",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "the resource may cause resources that are colocated with it to move, too",
         "true",
         unreadable="false",
@@ -63,26 +63,26 @@ RESOURCE: tuple[Option, ...] = (
     ),
     _TARGET_ROLE,
     _MANAGED,
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "maintenance",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "leave the resource alone: no start, no stop, no monitoring",
         "false",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "resource-stickiness",
-        Type.SCORE,
+        OptionType.SCORE,
         "how strongly the resource prefers its current node",
         "0; 1 for the instances of a clone",
         note="with INFINITY it never moves back, whatever the location constraints say",
         unreadable="0",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "requires",
-        Type.WORD,
+        OptionType.WORD,
         "what the resource waits for before it starts",
         "unfencing if the cluster uses it; otherwise fencing, or quorum if fencing is off; quorum"
         " for fence devices",
@@ -92,80 +92,82 @@ RESOURCE: tuple[Option, ...] = (
     _THRESHOLD._replace(until="2.1.9", unreadable="0; a negative number counts as 1"),
     _THRESHOLD._replace(since="2.1.9", until="3.0", unreadable=""),
     _THRESHOLD._replace(since="3.0"),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "failure-timeout",
-        Type.INTERVAL,
+        OptionType.INTERVAL,
         "failures expire after this time; 0: never",
         "0",
         unreadable="0",
         note="checked at least every cluster-recheck-interval",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "multiple-active",
-        Type.WORD,
+        OptionType.WORD,
         "what to do when the resource is found running on several nodes",
         "stop_start",
         words=("block", "stop_only", "stop_start", "stop_unexpected"),
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "allow-migrate",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "move the resource without stopping it; the agent needs migrate_to and migrate_from",
         "false; true for ocf:pacemaker:remote",
         unreadable="false",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "allow-unhealthy-nodes",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "the resource may run on nodes that are not healthy",
         "false",
         since="2.1.3",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "container-attribute-target",
-        Type.TEXT,
+        OptionType.TEXT,
         "host: attributes of a resource in a bundle are set on the node, not on the container",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "remote-node",
-        Type.TEXT,
+        OptionType.TEXT,
         "the resource is a virtual machine or container that joins the cluster as a node with this"
         " name",
         note="no other node or resource may have this name",
     ),
-    Option(Place.RESOURCE, "remote-addr", Type.TEXT, "address of the guest node", "its name"),
-    Option(
+    PacemakerOption(
+        Place.RESOURCE, "remote-addr", OptionType.TEXT, "address of the guest node", "its name"
+    ),
+    PacemakerOption(
         Place.RESOURCE,
         "remote-port",
-        Type.PORT,
+        OptionType.PORT,
         "port of pacemaker-remoted in the guest node",
         "3121",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "remote-connect-timeout",
-        Type.TIMEOUT,
+        OptionType.TIMEOUT,
         "how long to wait for the connection to the guest node",
         "60s",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "remote-allow-migrate",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "the connection of the guest node moves with it without a stop",
         "true",
         unreadable="false",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "restart-type",
-        Type.WORD,
+        OptionType.WORD,
         "whether the resource restarts together with one that it follows in an optional order",
         "ignore",
         words=("ignore", "restart"),
@@ -173,38 +175,38 @@ RESOURCE: tuple[Option, ...] = (
         deprecated="2.1",
         note="the kind of the order constraint has the same effect",
     ),
-    Option(
+    PacemakerOption(
         Place.RESOURCE,
         "provides",
-        Type.TEXT,
+        OptionType.TEXT,
         "unfencing: a fence device that must turn nodes on before they can run resources",
         note="not needed if the agent's meta-data say so",
     ),
 )
 
-GROUP: tuple[Option, ...] = (
-    Option(
+GROUP_OPTIONS: tuple[PacemakerOption, ...] = (
+    PacemakerOption(
         Place.GROUP,
         "ordered",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "members start one after the other",
         "true",
         deprecated="2.1",
         note="a resource set in a constraint does the same",
     ),
-    Option(
+    PacemakerOption(
         Place.GROUP,
         "collocated",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "members run on one node",
         "true",
         deprecated="2.1",
         note="a resource set in a constraint does the same",
     ),
-    Option(
+    PacemakerOption(
         Place.GROUP,
         "container",
-        Type.TEXT,
+        OptionType.TEXT,
         "the resource whose node the members run in",
         note="set by Pacemaker for guest nodes",
     ),
@@ -214,20 +216,20 @@ GROUP: tuple[Option, ...] = (
 # Clones, promotable or not, `ms` included.
 
 
-_CLONE_PROMOTED = Option(
-    Place.CLONE, "promoted-max", Type.INTEGER, "instances that may be promoted", "1"
+_CLONE_PROMOTED_MAX = PacemakerOption(
+    Place.CLONE, "promoted-max", OptionType.INTEGER, "instances that may be promoted", "1"
 )
-_PROMOTED_NODE = Option(
+_PROMOTED_NODE_MAX = PacemakerOption(
     Place.CLONE,
     "promoted-node-max",
-    Type.INTEGER,
+    OptionType.INTEGER,
     "instances that may be promoted on one node",
     "1",
 )
-_UNIQUE = Option(
+_GLOBALLY_UNIQUE = PacemakerOption(
     Place.CLONE,
     "globally-unique",
-    Type.BOOLEAN,
+    OptionType.BOOLEAN,
     "the instances differ from each other",
     "false",
     note="required for clone-node-max above 1",
@@ -238,10 +240,10 @@ _UNIQUE = Option(
 # accept old forms such as `masters` and `rkt`.
 
 
-_BUNDLE_PROMOTED = Option(
+_BUNDLE_PROMOTED_MAX = PacemakerOption(
     Place.CONTAINER,
     "promoted-max",
-    Type.INTEGER,
+    OptionType.INTEGER,
     "containers whose resource may be promoted; above 0 the resource is promotable",
     "0",
 )
@@ -250,17 +252,17 @@ _BUNDLE_PROMOTED = Option(
 # Attributes of an operation; op_defaults takes the same names.
 
 
-_PENDING = Option(
+_RECORD_PENDING = PacemakerOption(
     Place.OPERATION,
     "record-pending",
-    Type.BOOLEAN,
+    OptionType.BOOLEAN,
     "record operations that have begun but not finished",
     "true",
 )
-_TIMEOUT = Option(
+_TIMEOUT = PacemakerOption(
     Place.OPERATION,
     "timeout",
-    Type.TIMEOUT,
+    OptionType.TIMEOUT,
     "an operation that takes longer has failed",
     "20s",
 )
@@ -269,12 +271,12 @@ _TIMEOUT = Option(
 # Names that Pacemaker 2.x and 3.x no longer know. The schemas from 3.0 to 3.10 reject most of these
 # properties; 4.0 accepts and ignores them.
 
-_SPELLED = (
+_FORMERLY_WITH_UNDERSCORES = (
     "cluster-recheck-interval dc-deadtime election-timeout no-quorum-policy remove-after-stop"
     " shutdown-escalation startup-fencing stonith-action stonith-enabled stop-orphan-actions"
     " stop-orphan-resources symmetric-cluster"
 )
-_DEFAULTS = {
+_MOVED_TO_DEFAULTS = {
     "default-action-timeout": "timeout in op_defaults",
     "default-migration-threshold": "migration-threshold in rsc_defaults",
     "default-resource-failure-stickiness": "migration-threshold in rsc_defaults",
@@ -282,10 +284,13 @@ _DEFAULTS = {
     "is-managed-default": "is-managed in rsc_defaults",
 }
 
-INSTEAD: Mapping[tuple[Place, str], str] = MappingProxyType(
-    {(Place.PROPERTY, name.replace("-", "_")): name for name in _SPELLED.split()}
-    | {(Place.PROPERTY, name): instead for name, instead in _DEFAULTS.items()}
-    | {(Place.PROPERTY, name.replace("-", "_")): instead for name, instead in _DEFAULTS.items()}
+REPLACEMENTS: Mapping[tuple[Place, str], str] = MappingProxyType(
+    {(Place.PROPERTY, name.replace("-", "_")): name for name in _FORMERLY_WITH_UNDERSCORES.split()}
+    | {(Place.PROPERTY, name): instead for name, instead in _MOVED_TO_DEFAULTS.items()}
+    | {
+        (Place.PROPERTY, name.replace("-", "_")): instead
+        for name, instead in _MOVED_TO_DEFAULTS.items()
+    }
     | {
         (Place.PROPERTY, "expected-quorum-votes"): "quorum.expected_votes in corosync.conf",
         (Place.PROPERTY, "notification-agent"): "an alert",
@@ -305,161 +310,175 @@ INSTEAD: Mapping[tuple[Place, str], str] = MappingProxyType(
 """The replacement of each retired option, by its place and name."""
 
 
-OPTIONS: tuple[Option, ...] = (
-    *RESOURCE,
-    *GROUP,
+OPTIONS: tuple[PacemakerOption, ...] = (
+    *RESOURCE_OPTIONS,
+    *GROUP_OPTIONS,
     # Clones
-    Option(
+    PacemakerOption(
         Place.CLONE,
         "clone-max",
-        Type.INTEGER,
+        OptionType.INTEGER,
         "how many instances there are",
         "the number of nodes",
         unreadable="0",
         note="with 0 there are none",
     ),
-    Option(
+    PacemakerOption(
         Place.CLONE,
         "clone-node-max",
-        Type.INTEGER,
+        OptionType.INTEGER,
         "how many instances may run on one node",
         "1",
         unreadable="0",
     ),
-    Option(
+    PacemakerOption(
         Place.CLONE,
         "clone-min",
-        Type.INTEGER,
+        OptionType.INTEGER,
         "instances that must run before resources ordered after the clone can start",
         "0: all",
     ),
-    _UNIQUE._replace(until="3.0"),
-    _UNIQUE._replace(default="true if clone-node-max is above 1, otherwise false", since="3.0"),
-    Option(
+    _GLOBALLY_UNIQUE._replace(until="3.0"),
+    _GLOBALLY_UNIQUE._replace(
+        default="true if clone-node-max is above 1, otherwise false", since="3.0"
+    ),
+    PacemakerOption(
         Place.CLONE,
         "notify",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "the agent is notified before and after instances start, stop or change their role",
         "false",
         note="ocf:linbit:drbd and some databases need it",
     ),
-    Option(
+    PacemakerOption(
         Place.CLONE,
         "ordered",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "instances start one after the other, not all at once",
         "false",
     ),
-    Option(
+    PacemakerOption(
         Place.CLONE,
         "interleave",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "an instance depends only on the instance of the other clone on the same node",
         "false",
         note="without it, a dependent clone restarts everywhere when one instance restarts",
     ),
-    Option(
+    PacemakerOption(
         Place.CLONE,
         "promotable",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "instances can be promoted; the agent needs promote and demote",
         "false; true for ms",
     ),
-    _CLONE_PROMOTED._replace(legacy=("master-max",), until="2.1.8"),
-    _CLONE_PROMOTED._replace(legacy=("master-max",), legacy_warns=True, since="2.1.8"),
-    _PROMOTED_NODE._replace(legacy=("master-node-max",), until="2.1.8"),
-    _PROMOTED_NODE._replace(legacy=("master-node-max",), legacy_warns=True, since="2.1.8"),
+    _CLONE_PROMOTED_MAX._replace(legacy=("master-max",), until="2.1.8"),
+    _CLONE_PROMOTED_MAX._replace(legacy=("master-max",), legacy_warns=True, since="2.1.8"),
+    _PROMOTED_NODE_MAX._replace(legacy=("master-node-max",), until="2.1.8"),
+    _PROMOTED_NODE_MAX._replace(legacy=("master-node-max",), legacy_warns=True, since="2.1.8"),
     # Bundles
-    Option(Place.CONTAINER, "image", Type.TEXT, "the image of the container; needed"),
-    Option(
+    PacemakerOption(
+        Place.CONTAINER, "image", OptionType.TEXT, "the image of the container; needed"
+    ),
+    PacemakerOption(
         Place.CONTAINER,
         "replicas",
-        Type.POSITIVE,
+        OptionType.POSITIVE,
         "how many containers there are",
         "promoted-max, otherwise 1",
     ),
-    Option(
+    PacemakerOption(
         Place.CONTAINER,
         "replicas-per-host",
-        Type.POSITIVE,
+        OptionType.POSITIVE,
         "containers that may run on one node",
         "1",
         note="with control-port but without ip-range-start, only 1 works",
     ),
-    _BUNDLE_PROMOTED._replace(legacy=("masters",), until="2.1.8"),
-    _BUNDLE_PROMOTED._replace(legacy=("masters",), legacy_warns=True, since="2.1.8", until="3.0"),
-    _BUNDLE_PROMOTED._replace(since="3.0"),
-    Option(
+    _BUNDLE_PROMOTED_MAX._replace(legacy=("masters",), until="2.1.8"),
+    _BUNDLE_PROMOTED_MAX._replace(
+        legacy=("masters",), legacy_warns=True, since="2.1.8", until="3.0"
+    ),
+    _BUNDLE_PROMOTED_MAX._replace(since="3.0"),
+    PacemakerOption(
         Place.CONTAINER,
         "network",
-        Type.TEXT,
+        OptionType.TEXT,
         "network of the container, as the container program names it",
     ),
-    Option(
+    PacemakerOption(
         Place.CONTAINER,
         "run-command",
-        Type.TEXT,
+        OptionType.TEXT,
         "what runs in the container",
         "pacemaker-remoted with a resource inside, otherwise the command of the image",
     ),
-    Option(
+    PacemakerOption(
         Place.CONTAINER,
         "options",
-        Type.TEXT,
+        OptionType.TEXT,
         "further options for the command that creates the container",
     ),
-    Option(
+    PacemakerOption(
         Place.NETWORK,
         "ip-range-start",
-        Type.TEXT,
+        OptionType.TEXT,
         "address of the first container; each further one gets the next",
         note="a resource inside needs this or control-port",
     ),
-    Option(
+    PacemakerOption(
         Place.NETWORK,
         "control-port",
-        Type.PORT,
+        OptionType.PORT,
         "port of pacemaker-remoted in the container",
         "3121",
     ),
-    Option(Place.NETWORK, "host-netmask", Type.INTEGER, "prefix length for the addresses", "32"),
-    Option(
+    PacemakerOption(
+        Place.NETWORK, "host-netmask", OptionType.INTEGER, "prefix length for the addresses", "32"
+    ),
+    PacemakerOption(
         Place.NETWORK,
         "host-interface",
-        Type.TEXT,
+        OptionType.TEXT,
         "interface of the node for the addresses",
         "the one that has the network",
     ),
-    Option(
+    PacemakerOption(
         Place.NETWORK,
         "add-host",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "the containers' names go into their /etc/hosts",
         "true",
     ),
-    Option(Place.PORT_MAPPING, "port", Type.PORT, "port on the address of the container"),
-    Option(Place.PORT_MAPPING, "internal-port", Type.PORT, "port inside the container", "port"),
-    Option(
+    PacemakerOption(
+        Place.PORT_MAPPING, "port", OptionType.PORT, "port on the address of the container"
+    ),
+    PacemakerOption(
+        Place.PORT_MAPPING, "internal-port", OptionType.PORT, "port inside the container", "port"
+    ),
+    PacemakerOption(
         Place.PORT_MAPPING,
         "range",
-        Type.TEXT,
+        OptionType.TEXT,
         "ports from-to, the same inside and outside; instead of port",
     ),
-    Option(Place.STORAGE_MAPPING, "source-dir", Type.TEXT, "path on the node"),
-    Option(
+    PacemakerOption(Place.STORAGE_MAPPING, "source-dir", OptionType.TEXT, "path on the node"),
+    PacemakerOption(
         Place.STORAGE_MAPPING,
         "source-dir-root",
-        Type.TEXT,
+        OptionType.TEXT,
         "path on the node below which each container has a directory of its own; instead of"
         " source-dir",
     ),
-    Option(Place.STORAGE_MAPPING, "target-dir", Type.TEXT, "path in the container"),
-    Option(Place.STORAGE_MAPPING, "options", Type.TEXT, "options of the mount: rw, ro, Z"),
+    PacemakerOption(Place.STORAGE_MAPPING, "target-dir", OptionType.TEXT, "path in the container"),
+    PacemakerOption(
+        Place.STORAGE_MAPPING, "options", OptionType.TEXT, "options of the mount: rw, ro, Z"
+    ),
     # Operations
-    Option(
+    PacemakerOption(
         Place.OPERATION,
         "interval",
-        Type.INTERVAL,
+        OptionType.INTERVAL,
         "how often the operation runs; 0: only when needed",
         "0",
         unreadable="0",
@@ -473,10 +492,10 @@ OPTIONS: tuple[Option, ...] = (
     _TIMEOUT._replace(
         since="2.1.8", note="without a unit it means seconds; no ISO 8601; 0 means the default"
     ),
-    Option(
+    PacemakerOption(
         Place.OPERATION,
         "on-fail",
-        Type.WORD,
+        OptionType.WORD,
         "what to do when the operation fails",
         "restart; for stop: fence if fencing is on, otherwise block",
         words=(
@@ -486,89 +505,91 @@ OPTIONS: tuple[Option, ...] = (
         note="demote works only for promote and recurring monitors of the promoted role; fence and"
         " standby need fencing",
     ),
-    Option(
+    PacemakerOption(
         Place.OPERATION,
         "role",
-        Type.WORD,
+        OptionType.WORD,
         "the monitor runs only where the resource is in this role",
         words=("Stopped", "Started", "Promoted", "Unpromoted", "Master", "Slave"),
         note="a promotable clone needs a monitor for each role, with different intervals",
     ),
-    Option(Place.OPERATION, "enabled", Type.BOOLEAN, "whether the operation is used", "true"),
-    Option(
+    PacemakerOption(
+        Place.OPERATION, "enabled", OptionType.BOOLEAN, "whether the operation is used", "true"
+    ),
+    PacemakerOption(
         Place.OPERATION,
         "start-delay",
-        Type.TIMEOUT,
+        OptionType.TIMEOUT,
         "wait before the first run",
         "0",
         unreadable="0",
     ),
-    Option(
+    PacemakerOption(
         Place.OPERATION,
         "interval-origin",
-        Type.DATE,
+        OptionType.DATE,
         "runs are scheduled relative to this time (ISO 8601)",
         note="not together with start-delay",
     ),
-    _PENDING._replace(until="3.0"),
-    _PENDING._replace(since="3.0", deprecated="3.0"),
-    Option(Place.OPERATION, "name", Type.TEXT, "the action of the agent; needed"),
-    Option(Place.OPERATION, "description", Type.TEXT, "a comment"),
-    Option(
+    _RECORD_PENDING._replace(until="3.0"),
+    _RECORD_PENDING._replace(since="3.0", deprecated="3.0"),
+    PacemakerOption(Place.OPERATION, "name", OptionType.TEXT, "the action of the agent; needed"),
+    PacemakerOption(Place.OPERATION, "description", OptionType.TEXT, "a comment"),
+    PacemakerOption(
         Place.OPERATION,
         "OCF_CHECK_LEVEL",
-        Type.INTEGER,
+        OptionType.INTEGER,
         "how thorough the agent's monitor is; an instance attribute of the operation",
         "0",
         note="the agent's meta-data list the levels as depth",
     ),
     # Node attributes that the cluster itself reads. Any other name is for rules and agents.
-    Option(
+    PacemakerOption(
         Place.NODE,
         "standby",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "the node runs no resources",
         "false",
         unreadable="false",
         note="easily forgotten after maintenance",
     ),
-    Option(
+    PacemakerOption(
         Place.NODE,
         "maintenance",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "leave the resources on the node alone: no start, no stop, no monitoring",
         "false",
         unreadable="false",
     ),
-    Option(
+    PacemakerOption(
         Place.NODE,
         "terminate",
-        Type.TEXT,
+        OptionType.TEXT,
         "fence the node: a boolean, or a number that is true above 0",
         "false",
         note="meant to be set only briefly",
     ),
-    Option(
+    PacemakerOption(
         Place.NODE,
         "resource-discovery-enabled",
-        Type.BOOLEAN,
+        OptionType.BOOLEAN,
         "check what already runs on a remote node",
         "true",
         deprecated="2.1.8",
         note="false works only for remote and guest nodes; resource-discovery in a location constraint"
         " does the same",
     ),
-    Option(
+    PacemakerOption(
         Place.NODE,
         "site-name",
-        Type.TEXT,
+        OptionType.TEXT,
         "site of the node; in rules it is #site-name",
         "cluster-name",
     ),
-    Option(
+    PacemakerOption(
         Place.NODE,
         "#health",
-        Type.SCORE,
+        OptionType.SCORE,
         "health of the node: green, yellow, red or a score; any name that starts with #health counts",
         note="node-health-strategy defines its effect",
     ),

@@ -7,13 +7,13 @@ from itertools import takewhile
 
 from hadoctor.model.pcs.arguments import (
     NotUnderstoodError,
-    implied,
-    needed,
-    pairs,
-    sections,
-    spanning,
+    implied_setting,
+    parse_pairs,
+    require_argument,
+    span_of_words,
+    split_at_keywords,
 )
-from hadoctor.model.pcs.catalogue import unexpected
+from hadoctor.model.pcs.catalogue import unexpected_word
 from hadoctor.model.pcs.cib import (
     RESOURCES,
     ROLES,
@@ -21,10 +21,10 @@ from hadoctor.model.pcs.cib import (
     Cib,
     OldForm,
     add_rule,
-    constrained,
-    defined,
-    parsed,
+    parse_rule,
     remove_named,
+    require_constraint_resource,
+    require_element,
     stored_role,
 )
 from hadoctor.model.pcs.commands import command
@@ -33,31 +33,33 @@ from hadoctor.syntax.pcs import Expression, Invocation, Word
 
 # Location constraints and their rules.
 
-_VERBS = ("prefers", "avoids", "rule")
-_OF_RULE = ("id", "role", "score", "score-attribute")
-_OF_CONSTRAINT = ("constraint-id", "resource-discovery")
+_LOCATION_VERBS = ("prefers", "avoids", "rule")
+_RULE_OPTIONS = ("id", "role", "score", "score-attribute")
+_CONSTRAINT_OPTIONS = ("constraint-id", "resource-discovery")
 
 
 @command("constraint location")
-def location(cib: Cib, invocation: Invocation) -> None:
+def create_location(cib: Cib, invocation: Invocation) -> None:
     if not invocation.words:
         return
-    verb = needed(invocation, 1, "prefers, avoids or rule")
-    if verb.text not in _VERBS:
-        raise unexpected(verb, _VERBS, "expected prefers, avoids or rule")
+    verb = require_argument(invocation, 1, "prefers, avoids or rule")
+    if verb.text not in _LOCATION_VERBS:
+        raise unexpected_word(verb, _LOCATION_VERBS, "expected prefers, avoids or rule")
     if verb.text == "rule":
-        options, expression = _rule(invocation, invocation.words[2:], (*_OF_RULE, *_OF_CONSTRAINT))
-        attribute, resource = _subject(cib, invocation.words[0])
+        options, expression = _parse_options_and_rule(
+            invocation, invocation.words[2:], (*_RULE_OPTIONS, *_CONSTRAINT_OPTIONS)
+        )
+        attribute, resource = _parse_location_resource(cib, invocation.words[0])
         attributes: Attributes = {
             "id": options.pop("constraint-id", None) or cib.new_id(f"location-{resource.text}"),
             attribute: resource,
             "resource-discovery": options.pop("resource-discovery", None),
         }
         constraint = cib.add(cib.section("constraints"), "rsc_location", invocation.at, attributes)
-        _add_rule(cib, constraint, expression, options)
+        _add_location_rule(cib, constraint, expression, options)
         return
-    needed(invocation, 2, "the node")
-    attribute, resource = _subject(cib, invocation.words[0])
+    require_argument(invocation, 2, "the node")
+    attribute, resource = _parse_location_resource(cib, invocation.words[0])
     for word in invocation.words[2:]:
         pair = word.pair()
         node, score = (pair.name, pair.value) if pair else (word, None)
@@ -69,52 +71,54 @@ def location(cib: Cib, invocation: Invocation) -> None:
             "node": node,
             "score": score.with_text(text) if score else text,
         }
-        added = _replace(cib, invocation, attributes)
+        added = _replace_location(cib, invocation, attributes)
         cib.update(added, {"id": cib.new_id(f"location-{resource.text}-{node.text}-{text}")})
 
 
 @command("constraint location add")
 def add_location(cib: Cib, invocation: Invocation) -> None:
-    needed(invocation, 3, "the score")
+    require_argument(invocation, 3, "the score")
     id_, subject, node, *arguments = invocation.words
     score = "INFINITY" if arguments[0].pair() else arguments.pop(0)
-    options = {pair.name.text: pair.value for pair in pairs(arguments)}
-    attribute, resource = _subject(cib, subject)
+    options = {pair.name.text: pair.value for pair in parse_pairs(arguments)}
+    attribute, resource = _parse_location_resource(cib, subject)
     remove_named(cib, [id_], "rsc_location")
-    _replace(
+    _replace_location(
         cib, invocation, {"id": id_, attribute: resource, "node": node, "score": score, **options}
     )
 
 
 @command("constraint rule add")
-def add_to_location(cib: Cib, invocation: Invocation) -> None:
-    options, expression = _rule(invocation, invocation.words[1:], _OF_RULE)
+def add_rule_to_location(cib: Cib, invocation: Invocation) -> None:
+    options, expression = _parse_options_and_rule(invocation, invocation.words[1:], _RULE_OPTIONS)
     instead = "constraint location RESOURCE rule ..., a constraint for each rule"
     cib.notices.old_forms.append(OldForm(invocation.at, "'constraint rule add'", "0.12", instead))
-    if constraint := defined(cib, invocation.words[0], "location constraint", "rsc_location"):
+    if constraint := require_element(
+        cib, invocation.words[0], "location constraint", "rsc_location"
+    ):
         cib.update(constraint, {"node": None, "score": None})
-        _add_rule(cib, constraint, expression, options)
+        _add_location_rule(cib, constraint, expression, options)
 
 
-def _subject(cib: Cib, word: Word) -> tuple[str, Word]:
+def _parse_location_resource(cib: Cib, word: Word) -> tuple[str, Word]:
     """Returns the attribute (`rsc` or `rsc-pattern`) and the value for the resource of a location
     constraint."""
     kind, value = word.typed()
     if kind == "regexp":
         return "rsc-pattern", value
-    return "rsc", constrained(cib, value if kind in ("", "resource") else word)
+    return "rsc", require_constraint_resource(cib, value if kind in ("", "resource") else word)
 
 
-def _replace(cib: Cib, invocation: Invocation, attributes: Attributes) -> Element:
+def _replace_location(cib: Cib, invocation: Invocation, attributes: Attributes) -> Element:
     """Adds a location constraint, and removes an earlier one for the same resource and node."""
     added = cib.add(cib.section("constraints"), "rsc_location", invocation.at, attributes)
-    if old := cib.location_like(added):
+    if old := cib.duplicate_location(added):
         cib.remove(old)
         cib.update(added, {})
     return added
 
 
-def _rule(
+def _parse_options_and_rule(
     invocation: Invocation, words: Sequence[Word], names: Sequence[str]
 ) -> tuple[dict[str, Word], Expression]:
     """Parses a rule. Returns its leading options, whose names must be in `names`, and its expression."""
@@ -122,12 +126,12 @@ def _rule(
     for number, word in enumerate(words):
         pair = word.pair()
         if pair is None or pair.name.text not in names:
-            return options, parsed(words[number:])
+            return options, parse_rule(words[number:])
         options[pair.name.text] = pair.value
     raise NotUnderstoodError("the rule is missing", invocation.at)
 
 
-def _add_rule(
+def _add_location_rule(
     cib: Cib, constraint: Element, expression: Expression, options: dict[str, Word]
 ) -> None:
     if "role" in options:
@@ -143,23 +147,29 @@ _SYMMETRY = {"symmetrical": "true", "nonsymmetrical": "false"}
 
 
 @command("constraint order")
-def order(cib: Cib, invocation: Invocation) -> None:
+def add_order(cib: Cib, invocation: Invocation) -> None:
     if not invocation.words:
         return
-    first_action, first_resource, remaining = _step(invocation, invocation.words)
+    first_action, first_resource, remaining = _parse_action_and_resource(
+        invocation, invocation.words
+    )
     if not remaining or remaining[0].text != "then":
         if remaining[1:] and remaining[1].text == "then":
-            raise unexpected(first_resource, _ACTIONS, "expected start, stop, promote or demote")
-        raise unexpected(
+            raise unexpected_word(
+                first_resource, _ACTIONS, "expected start, stop, promote or demote"
+            )
+        raise unexpected_word(
             remaining[0] if remaining else first_resource, ("then",), "expected 'then'"
         )
-    then_action, then_resource, remaining = _step(invocation, remaining[1:])
+    then_action, then_resource, remaining = _parse_action_and_resource(invocation, remaining[1:])
     options: dict[str, Word] = {}
     for word in remaining:
         if word.text in _SYMMETRY:
-            options["symmetrical"] = implied("symmetrical", _SYMMETRY[word.text], word.at).value
+            options["symmetrical"] = implied_setting(
+                "symmetrical", _SYMMETRY[word.text], word.at
+            ).value
         else:
-            ((name, value, _),) = pairs([word])
+            ((name, value, _),) = parse_pairs([word])
             is_boolean = name.text == "symmetrical"
             options[name.text] = value.with_text(value.text.lower()) if is_boolean else value
     strength = next(
@@ -167,8 +177,8 @@ def order(cib: Cib, invocation: Invocation) -> None:
     )
     attributes = {
         "id": cib.new_id(f"order-{first_resource.text}-{then_resource.text}-{strength}"),
-        "first": constrained(cib, first_resource),
-        "then": constrained(cib, then_resource),
+        "first": require_constraint_resource(cib, first_resource),
+        "then": require_constraint_resource(cib, then_resource),
         **options,
         "first-action": first_action,
         "then-action": then_action,
@@ -176,7 +186,9 @@ def order(cib: Cib, invocation: Invocation) -> None:
     cib.add(cib.section("constraints"), "rsc_order", invocation.at, attributes)
 
 
-def _step(invocation: Invocation, words: Sequence[Word]) -> tuple[Word | str, Word, Sequence[Word]]:
+def _parse_action_and_resource(
+    invocation: Invocation, words: Sequence[Word]
+) -> tuple[Word | str, Word, Sequence[Word]]:
     """Parses `[ACTION] RESOURCE`. Returns the action, the resource and the remaining words."""
     has_action = bool(words) and words[0].text in _ACTIONS
     if len(words) <= has_action:
@@ -185,15 +197,15 @@ def _step(invocation: Invocation, words: Sequence[Word]) -> tuple[Word | str, Wo
 
 
 @command("constraint colocation add")
-def colocation(cib: Cib, invocation: Invocation) -> None:
+def add_colocation(cib: Cib, invocation: Invocation) -> None:
     words = list(invocation.words)
     texts = [word.text for word in words]
     if len(words) < 2 or texts[-1] == "with":
         raise NotUnderstoodError("a resource is missing", invocation.at)
     with_index = next((index for index in (2, 1) if texts[index : index + 1] == ["with"]), 0)
-    if not with_index and len(words) > 2 and not _ends_names(words[2]):
-        raise unexpected(words[1], ("with",), "expected 'with'")
-    role = _role(words[0]) if with_index == 2 else None
+    if not with_index and len(words) > 2 and not _is_score_or_option(words[2]):
+        raise unexpected_word(words[1], ("with",), "expected 'with'")
+    role = _require_role(words[0]) if with_index == 2 else None
     resource, remaining = (
         (words[with_index - 1], words[with_index + 1 :]) if with_index else (words[0], words[1:])
     )
@@ -201,20 +213,22 @@ def colocation(cib: Cib, invocation: Invocation) -> None:
     if (
         len(remaining) > 1
         and remaining[0].text.capitalize() in ROLES
-        and not _ends_names(remaining[1])
+        and not _is_score_or_option(remaining[1])
     ):
         with_role, remaining = remaining[0], remaining[1:]
     elif (
         len(remaining) > 1
-        and not _ends_names(remaining[1])
+        and not _is_score_or_option(remaining[1])
         and cib.find(remaining[1].text, *RESOURCES)
     ):
-        _role(remaining[0])  # A word before a known resource must be a role, so this reports it.
+        _require_role(
+            remaining[0]
+        )  # A word before a known resource must be a role, so this reports it.
     with_resource, *remaining = remaining
     score: Word | str = "INFINITY"
     if remaining and not remaining[0].pair():
         score = remaining.pop(0)
-    options = {pair.name.text: pair.value for pair in pairs(remaining)}
+    options = {pair.name.text: pair.value for pair in parse_pairs(remaining)}
     if not with_index:
         replacement, instead = f"with {words[1].at.text}", f"{resource.text} with {words[1].text}"
         old_form = OldForm(words[1].at, "a colocation without 'with'", "0.10", instead, replacement)
@@ -223,8 +237,8 @@ def colocation(cib: Cib, invocation: Invocation) -> None:
     suffix = id_score if isinstance(id_score, str) else id_score.text
     attributes: dict[str, Word | str] = {
         "id": cib.new_id(f"colocation-{resource.text}-{with_resource.text}-{suffix}"),
-        "rsc": constrained(cib, resource),
-        "with-rsc": constrained(cib, with_resource),
+        "rsc": require_constraint_resource(cib, resource),
+        "with-rsc": require_constraint_resource(cib, with_resource),
         "score": score,
     }
     if role or with_role:
@@ -234,32 +248,32 @@ def colocation(cib: Cib, invocation: Invocation) -> None:
 
 
 @command("constraint ticket add")
-def ticket(cib: Cib, invocation: Invocation) -> None:
+def add_ticket(cib: Cib, invocation: Invocation) -> None:
     names = list(takewhile(lambda word: "=" not in word.text, invocation.words))
     if len(names) not in (2, 3):
         raise NotUnderstoodError("expected TICKET [ROLE] RESOURCE", invocation.at)
-    options = {pair.name.text: pair.value for pair in pairs(invocation.words[len(names) :])}
+    options = {pair.name.text: pair.value for pair in parse_pairs(invocation.words[len(names) :])}
     if policy := options.get("loss-policy"):
         options["loss-policy"] = policy.with_text(policy.text.lower())
-    role = stored_role(cib, _role(names[1])) if len(names) == 3 else None
+    role = stored_role(cib, _require_role(names[1])) if len(names) == 3 else None
     parts = ("ticket", names[0].text, names[-1].text, *([role.text] if role else []))
     attributes = {
         "id": cib.new_id("-".join(parts)),
         "ticket": names[0],
-        "rsc": constrained(cib, names[-1]),
+        "rsc": require_constraint_resource(cib, names[-1]),
         "rsc-role": role,
     }
     cib.add(cib.section("constraints"), "rsc_ticket", invocation.at, {**attributes, **options})
 
 
-def _role(word: Word) -> Word:
+def _require_role(word: Word) -> Word:
     """Returns the word if it is a role. Raises NotUnderstoodError otherwise."""
     if word.text.capitalize() not in ROLES:
-        raise unexpected(word, [role.lower() for role in ROLES], "expected a role")
+        raise unexpected_word(word, [role.lower() for role in ROLES], "expected a role")
     return word
 
 
-def _ends_names(word: Word) -> bool:
+def _is_score_or_option(word: Word) -> bool:
     """Returns whether a word is a score or an option."""
     number = word.text.lstrip("+-")
     return "=" in word.text or number.upper() in ("INFINITY", "INF") or number.isdecimal()
@@ -267,36 +281,38 @@ def _ends_names(word: Word) -> bool:
 
 # Constraints with sets of resources.
 
-_SPELLINGS = {"kind": str.capitalize, "symmetrical": str.lower, "loss-policy": str.lower}
+_CASE_CONVERSIONS = {"kind": str.capitalize, "symmetrical": str.lower, "loss-policy": str.lower}
 
 
 @command("constraint order set")
-def order_set(cib: Cib, invocation: Invocation) -> None:
-    _add(cib, invocation, "order")
+def add_order_set(cib: Cib, invocation: Invocation) -> None:
+    _add_set_constraint(cib, invocation, "order")
 
 
 @command("constraint colocation set")
-def colocation_set(cib: Cib, invocation: Invocation) -> None:
-    _add(cib, invocation, "colocation")
+def add_colocation_set(cib: Cib, invocation: Invocation) -> None:
+    _add_set_constraint(cib, invocation, "colocation")
 
 
 @command("constraint ticket set")
-def ticket_set(cib: Cib, invocation: Invocation) -> None:
-    _add(cib, invocation, "ticket")
+def add_ticket_set(cib: Cib, invocation: Invocation) -> None:
+    _add_set_constraint(cib, invocation, "ticket")
 
 
-def _add(cib: Cib, invocation: Invocation, kind: str) -> None:
-    (_, words), *option_parts = sections(invocation.words, "setoptions")
-    sets = [set_words for _, set_words in sections(words, "set")]
+def _add_set_constraint(cib: Cib, invocation: Invocation, kind: str) -> None:
+    (_, words), *option_parts = split_at_keywords(invocation.words, "setoptions")
+    sets = [set_words for _, set_words in split_at_keywords(words, "set")]
     names = [[word for word in set_words if "=" not in word.text] for set_words in sets]
     if not all(names):
         raise NotUnderstoodError("a set has no resources", invocation.at)
-    set_options = [pairs(word for word in set_words if "=" in word.text) for set_words in sets]
-    attributes: dict[str, Word | str] = {"id": cib.new_id(_id(cib, kind, names))}
+    set_options = [
+        parse_pairs(word for word in set_words if "=" in word.text) for set_words in sets
+    ]
+    attributes: dict[str, Word | str] = {"id": cib.new_id(_set_constraint_id(cib, kind, names))}
     if kind == "colocation":
         attributes["score"] = "INFINITY"
-    for name, value, _at in pairs(word for _, part in option_parts for word in part):
-        attributes[name.text] = value.with_text(_SPELLINGS.get(name.text, str)(value.text))
+    for name, value, _at in parse_pairs(word for _, part in option_parts for word in part):
+        attributes[name.text] = value.with_text(_CASE_CONVERSIONS.get(name.text, str)(value.text))
     constraint = cib.add(cib.section("constraints"), f"rsc_{kind}", invocation.at, attributes)
     for set_words, members, options in zip(sets, names, set_options, strict=True):
         attributes = {option.name.text: option.value for option in options}
@@ -306,12 +322,16 @@ def _add(cib: Cib, invocation: Invocation, kind: str) -> None:
         attributes["id"] = cib.new_id(
             old_id if cib.targets.pcs.before("0.10") else f"{constraint.id}_set"
         )
-        element = cib.add(constraint, "resource_set", spanning(set_words[0], set_words), attributes)
+        element = cib.add(
+            constraint, "resource_set", span_of_words(set_words[0], set_words), attributes
+        )
         for member in members:
-            cib.add(element, "resource_ref", member.at, {"id": constrained(cib, member)})
+            cib.add(
+                element, "resource_ref", member.at, {"id": require_constraint_resource(cib, member)}
+            )
 
 
-def _id(cib: Cib, kind: str, names: list[list[Word]]) -> str:
+def _set_constraint_id(cib: Cib, kind: str, names: list[list[Word]]) -> str:
     """Returns the id that pcs derives from the members of a constraint's sets."""
     texts = [[word.text for word in members] for members in names]
     if cib.targets.pcs.before("0.10"):
@@ -322,30 +342,30 @@ def _id(cib: Cib, kind: str, names: list[list[Word]]) -> str:
 
 # Commands that remove constraints. An unknown name is not an error: see `remove_named`.
 
-_CONSTRAINTS = ("rsc_location", "rsc_order", "rsc_colocation", "rsc_ticket")
+_CONSTRAINT_TAGS = ("rsc_location", "rsc_order", "rsc_colocation", "rsc_ticket")
 
 
 @command("constraint delete", "constraint remove")
 @command("constraint location delete", "constraint location remove")
-def delete(cib: Cib, invocation: Invocation) -> None:
-    remove_named(cib, invocation.words, *_CONSTRAINTS)
+def delete_by_id(cib: Cib, invocation: Invocation) -> None:
+    remove_named(cib, invocation.words, *_CONSTRAINT_TAGS)
     for word in invocation.words:
         if rule := cib.find(word.text, "rule"):
-            _remove_with_emptied(cib, rule)
+            _remove_with_empty_parents(cib, rule)
 
 
 @command("constraint rule delete", "constraint rule remove")
 def delete_rule(cib: Cib, invocation: Invocation) -> None:
     old_form = OldForm(invocation.at, "'constraint rule delete'", "0.12", "constraint delete ID")
     cib.notices.old_forms.append(old_form)
-    delete(cib, invocation)
+    delete_by_id(cib, invocation)
 
 
 @command("constraint colocation delete", "constraint colocation remove")
 def delete_colocation(cib: Cib, invocation: Invocation) -> None:
-    other = needed(invocation, 1, "a resource")
+    other = require_argument(invocation, 1, "a resource")
     names = {invocation.words[0].text, other.text}
-    for constraint in _all(cib, "rsc_colocation"):
+    for constraint in _find_constraints(cib, "rsc_colocation"):
         if {constraint.get("rsc"), constraint.get("with-rsc")} == names:
             cib.remove(constraint)
 
@@ -353,19 +373,19 @@ def delete_colocation(cib: Cib, invocation: Invocation) -> None:
 @command("constraint order delete", "constraint order remove")
 def delete_order(cib: Cib, invocation: Invocation) -> None:
     names = {word.text for word in invocation.words}
-    for constraint in _all(cib, "rsc_order"):
+    for constraint in _find_constraints(cib, "rsc_order"):
         if constraint.get("first") in names or constraint.get("then") in names:
             cib.remove(constraint)
     # pcs also removes the resources from the sets of all other kinds of constraints.
-    _remove_from_sets(cib, _all(cib, *_CONSTRAINTS), names)
+    _remove_from_sets(cib, _find_constraints(cib, *_CONSTRAINT_TAGS), names)
 
 
 @command("constraint ticket delete", "constraint ticket remove")
 def delete_ticket(cib: Cib, invocation: Invocation) -> None:
-    resource = needed(invocation, 1, "the resource").text
+    resource = require_argument(invocation, 1, "the resource").text
     constraints = [
         constraint
-        for constraint in _all(cib, "rsc_ticket")
+        for constraint in _find_constraints(cib, "rsc_ticket")
         if constraint.get("ticket") == invocation.words[0].text
     ]
     _remove_from_sets(cib, constraints, {resource})
@@ -374,27 +394,30 @@ def delete_ticket(cib: Cib, invocation: Invocation) -> None:
             cib.remove(constraint)
 
 
-def _all(cib: Cib, *tags: str) -> list[Element]:
-    return [child for child in cib.scanned(cib.section("constraints")) if child.tag in tags]
+def _find_constraints(cib: Cib, *tags: str) -> list[Element]:
+    return [child for child in cib.scan_children(cib.section("constraints")) if child.tag in tags]
 
 
 def _remove_from_sets(cib: Cib, constraints: Iterable[Element], names: Collection[str]) -> None:
     sets = [
         child
         for constraint in constraints
-        for child in cib.scanned(constraint)
+        for child in cib.scan_children(constraint)
         if child.tag == "resource_set"
     ]
     for member in [
-        child for resource_set in sets for child in cib.scanned(resource_set) if child.id in names
+        child
+        for resource_set in sets
+        for child in cib.scan_children(resource_set)
+        if child.id in names
     ]:
-        _remove_with_emptied(cib, member)
+        _remove_with_empty_parents(cib, member)
 
 
-def _remove_with_emptied(cib: Cib, element: Element) -> None:
+def _remove_with_empty_parents(cib: Cib, element: Element) -> None:
     """Removes an element, and the rules, sets and constraint around it that would be left empty."""
-    while element.tag not in _CONSTRAINTS and len(cib.parent(element).children) == 1:
-        if cib.parent(element).tag not in (*_CONSTRAINTS, "resource_set", "rule"):
+    while element.tag not in _CONSTRAINT_TAGS and len(cib.parent(element).children) == 1:
+        if cib.parent(element).tag not in (*_CONSTRAINT_TAGS, "resource_set", "rule"):
             break
         element = cib.parent(element)
     cib.remove(element)

@@ -5,44 +5,55 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from hadoctor.finding import Unchecked
-from hadoctor.model.corosync import ALGORITHM
+from hadoctor.model.corosync import DEFAULT_QDEVICE_ALGORITHM
 from hadoctor.model.pcs.arguments import (
-    LINKS,
+    LINK_NUMBERS,
     UNKNOWN,
-    Conf,
+    ConfSection,
+    CorosyncConf,
     NotUnderstoodError,
-    Section,
-    by_keyword,
-    head,
-    made,
-    named,
-    needed,
-    pairs,
-    sections,
+    command_name_span,
+    generated_setting,
+    parse_pairs,
+    require_argument,
+    setting_from_word,
+    split_at_keywords,
+    words_by_keyword,
 )
 from hadoctor.model.pcs.cib import Cib, OldForm
 from hadoctor.model.pcs.commands import command
 from hadoctor.source import Span
-from hadoctor.syntax.pcs import Invocation, Pair, Word
+from hadoctor.syntax.pcs import Invocation, PcsPair, Word
 
 # The nodes, links and totem options in corosync.conf.
 
-MOST_CLUSTERS = 20
-_PREFIXES = {"totem": "", "transport": "", "compression": "knet_compression_", "crypto": "crypto_"}
-_KNET = "link_priority ping_interval ping_precision ping_timeout pong_count transport".split()
+MAX_CLUSTERS = 20
+_TOTEM_PREFIXES = {
+    "totem": "",
+    "transport": "",
+    "compression": "knet_compression_",
+    "crypto": "crypto_",
+}
+_KNET_OPTIONS = (
+    "link_priority ping_interval ping_precision ping_timeout pong_count transport".split()
+)
 """The options of a link that get the prefix `knet_` in corosync.conf."""
-_OLD_TOTEM = (
+_OLD_TOTEM_OPTIONS = (
     "token token_coefficient join consensus miss_count_const fail_recv_const netmtu".split()
 )
-_OLD_QUORUM = "wait_for_all auto_tie_breaker last_man_standing last_man_standing_window".split()
-_OLD_OTHERS = "transport rrpmode addr0 addr1 ipv6 encryption local".split()
-_OLD = frozenset(f"--{name}" for name in (*_OLD_TOTEM, *_OLD_QUORUM, *_OLD_OTHERS))
+_OLD_QUORUM_OPTIONS = (
+    "wait_for_all auto_tie_breaker last_man_standing last_man_standing_window".split()
+)
+_OLD_OTHER_OPTIONS = "transport rrpmode addr0 addr1 ipv6 encryption local".split()
+_OLD_SETUP_OPTIONS = frozenset(
+    f"--{name}" for name in (*_OLD_TOTEM_OPTIONS, *_OLD_QUORUM_OPTIONS, *_OLD_OTHER_OPTIONS)
+)
 
 
 @command("host auth")
-def note_addresses(cib: Cib, invocation: Invocation) -> None:
+def record_addresses(cib: Cib, invocation: Invocation) -> None:
     """Records the address of each host, which later commands use as its default address."""
-    for name, options in _hosts(invocation.words):
+    for name, options in _parse_hosts(invocation.words):
         for address in _addresses(options):
             # A port in the address belongs to pcsd, so it is dropped.
             host = address.text.lstrip("[").partition("]")[0]
@@ -52,10 +63,12 @@ def note_addresses(cib: Cib, invocation: Invocation) -> None:
 
 @command("cluster setup")
 def setup(cib: Cib, invocation: Invocation) -> None:
-    if len(cib.confs.written) >= MOST_CLUSTERS:
-        raise NotUnderstoodError(f"only {MOST_CLUSTERS} clusters are checked", invocation.at)
+    if len(cib.confs.written) >= MAX_CLUSTERS:
+        raise NotUnderstoodError(f"only {MAX_CLUSTERS} clusters are checked", invocation.at)
     conf = (
-        _setup_0_9(cib, invocation) if "--name" in invocation.options else _setup(cib, invocation)
+        _setup_0_9(cib, invocation)
+        if "--name" in invocation.options
+        else _setup_0_10(cib, invocation)
     )
     if not conf.nodelist.sections:
         raise NotUnderstoodError("the nodes are missing", invocation.at)
@@ -63,42 +76,50 @@ def setup(cib: Cib, invocation: Invocation) -> None:
     cib.confs.written.append(conf)
 
 
-def _setup(cib: Cib, invocation: Invocation) -> Conf:
+def _setup_0_10(cib: Cib, invocation: Invocation) -> CorosyncConf:
     """Returns the corosync.conf for `cluster setup` in the syntax of pcs 0.10 and later."""
-    if _OLD.intersection(invocation.options):
+    if _OLD_SETUP_OPTIONS.intersection(invocation.options):
         raise NotUnderstoodError("it has options of pcs 0.9, but no --name", invocation.at)
-    at = head(invocation)
-    conf = Conf(at, needed(invocation, 0, "the name of the cluster"), corosync_2=False)
-    parts = by_keyword(invocation.words[1:], "transport", "totem", "quorum")
-    for name, options in _hosts(parts[""]):
+    at = command_name_span(invocation)
+    conf = CorosyncConf(
+        at, require_argument(invocation, 0, "the name of the cluster"), corosync_2=False
+    )
+    parts = words_by_keyword(invocation.words[1:], "transport", "totem", "quorum")
+    for name, options in _parse_hosts(parts[""]):
         _add_node(cib, conf, name, options)
     transport, *transport_words = parts["transport"] or [Word("knet", at)]
-    conf.totem.set(named("transport", transport))
-    conf.totem.update(pairs(parts["totem"]))
-    conf.quorum.update(pairs(parts["quorum"]))
+    conf.totem.set(setting_from_word("transport", transport))
+    conf.totem.update(parse_pairs(parts["totem"]))
+    conf.quorum.update(parse_pairs(parts["quorum"]))
     links = []
-    for keyword, words in sections(transport_words, "link", "compression", "crypto"):
+    for keyword, words in split_at_keywords(transport_words, "link", "compression", "crypto"):
         if keyword and keyword.text == "link":
-            links.append((keyword.at, pairs(words)))
+            links.append((keyword.at, parse_pairs(words)))
         else:
-            conf.totem.update(pairs(words), _PREFIXES[keyword.text] if keyword else "")
+            conf.totem.update(parse_pairs(words), _TOTEM_PREFIXES[keyword.text] if keyword else "")
     if transport.text == "knet" and not any(
         name.startswith("crypto_") for name in conf.totem.settings
     ):
-        conf.totem.update((made("cipher", "aes256", at), made("hash", "sha256", at)), "crypto_")
-    taken = {number.text for _, options in links if (number := _number(options))}
-    free = (str(number) for number in LINKS if str(number) not in taken)
+        conf.totem.update(
+            (generated_setting("cipher", "aes256", at), generated_setting("hash", "sha256", at)),
+            "crypto_",
+        )
+    taken = {number.text for _, options in links if (number := _link_number(options))}
+    free = (str(number) for number in LINK_NUMBERS if str(number) not in taken)
     for place, options in links:
         _set_link(
-            conf, _number(options) or Word(next(free, str(len(LINKS))), place), options, place
+            conf,
+            _link_number(options) or Word(next(free, str(len(LINK_NUMBERS))), place),
+            options,
+            place,
         )
     conf.totem.sections.sort(key=lambda section: section.get("linknumber"))
     return conf
 
 
-def _hosts(words: Iterable[Word]) -> Iterator[tuple[Word, list[Pair]]]:
+def _parse_hosts(words: Iterable[Word]) -> Iterator[tuple[Word, list[PcsPair]]]:
     """Returns each host name with the options that follow it."""
-    hosts: list[tuple[Word, list[Pair]]] = []
+    hosts: list[tuple[Word, list[PcsPair]]] = []
     for word in words:
         if (pair := word.pair()) is None:
             hosts.append((word, []))
@@ -109,16 +130,16 @@ def _hosts(words: Iterable[Word]) -> Iterator[tuple[Word, list[Pair]]]:
     return iter(hosts)
 
 
-def _addresses(options: Iterable[Pair]) -> list[Word]:
+def _addresses(options: Iterable[PcsPair]) -> list[Word]:
     return [option.value for option in options if option.name.text == "addr"]
 
 
-def _add_node(cib: Cib, conf: Conf, name: Word, options: Sequence[Pair]) -> None:
+def _add_node(cib: Cib, conf: CorosyncConf, name: Word, options: Sequence[PcsPair]) -> None:
     for option in options:
         if option.name.text not in ("addr", "watchdog", "device"):
             raise NotUnderstoodError("unknown option of a node", option.at)
     if conf.corosync_2:
-        first, *others = _split(name)
+        first, *others = _split_addresses(name)
         conf.add_node(first, (first, *others))
     elif "," in name.text:
         raise NotUnderstoodError("only pcs 0.9 takes NODE,ADDRESS, and it needs --name", name.at)
@@ -126,7 +147,7 @@ def _add_node(cib: Cib, conf: Conf, name: Word, options: Sequence[Pair]) -> None
         conf.add_node(name, _addresses(options) or [cib.confs.addresses.get(name.text, name)])
 
 
-def _split(word: Word) -> Iterator[Word]:
+def _split_addresses(word: Word) -> Iterator[Word]:
     """Yields the addresses in `node,altaddr`."""
     source, start = word.at.source, word.value.start
     is_verbatim = source.data[start : word.value.end] == word.text.encode()
@@ -136,26 +157,34 @@ def _split(word: Word) -> Iterator[Word]:
         start = end + 1
 
 
-def _setup_0_9(cib: Cib, invocation: Invocation) -> Conf:
+def _setup_0_9(cib: Cib, invocation: Invocation) -> CorosyncConf:
     """Returns the corosync.conf for `cluster setup --name`, the syntax of pcs 0.9."""
-    at, name_option = head(invocation), invocation.options["--name"]
+    at, name_option = command_name_span(invocation), invocation.options["--name"]
     if name_option.value is None:
         raise NotUnderstoodError("the name of the cluster is missing", name_option.at)
-    conf = Conf(at, name_option.value, corosync_2=True)
-    for name, options in _hosts(invocation.words):
+    conf = CorosyncConf(at, name_option.value, corosync_2=True)
+    for name, options in _parse_hosts(invocation.words):
         _add_node(cib, conf, name, options)
     old_options = {
-        name[2:]: Pair(flag.name.with_text(name[2:]), flag.value or Word("", flag.at), flag.at)
+        name[2:]: PcsPair(flag.name.with_text(name[2:]), flag.value or Word("", flag.at), flag.at)
         for name, flag in invocation.options.items()
     }
 
-    def setting(name: str, option: str, default: str = "") -> Pair:
+    def setting(name: str, option: str, default: str = "") -> PcsPair:
         """Returns the setting `name` with the value of the command's `--option`, or with the default."""
         pair = old_options.get(option)
-        return pair._replace(name=pair.name.with_text(name)) if pair else made(name, default, at)
+        return (
+            pair._replace(name=pair.name.with_text(name))
+            if pair
+            else generated_setting(name, default, at)
+        )
 
     totem = conf.totem
-    totem.set(made("secauth", "" if setting("", "encryption").value.text == "1" else "off", at))
+    totem.set(
+        generated_setting(
+            "secauth", "" if setting("", "encryption").value.text == "1" else "off", at
+        )
+    )
     totem.set(setting("transport", "transport", "udpu"))
     totem.set(
         setting(
@@ -163,22 +192,24 @@ def _setup_0_9(cib: Cib, invocation: Invocation) -> Conf:
         )
     )
     if "ipv6" in old_options:
-        totem.set(made("ip_version", "ipv6", old_options["ipv6"].at))
-    totem.update(old_options[name] for name in _OLD_TOTEM if name in old_options)
-    conf.quorum.update(old_options[name] for name in _OLD_QUORUM if name in old_options)
+        totem.set(generated_setting("ip_version", "ipv6", old_options["ipv6"].at))
+    totem.update(old_options[name] for name in _OLD_TOTEM_OPTIONS if name in old_options)
+    conf.quorum.update(old_options[name] for name in _OLD_QUORUM_OPTIONS if name in old_options)
     for ring in (0, 1):
         if totem.get("transport") != "udp" or f"addr{ring}" not in old_options:
             break
         address = setting("bindnetaddr", f"addr{ring}")
-        interface = Section("interface", address.at, (made("ringnumber", str(ring), at), address))
+        interface = ConfSection(
+            "interface", address.at, (generated_setting("ringnumber", str(ring), at), address)
+        )
         if broadcast := old_options.get(f"broadcast{ring}"):
-            interface.set(made("broadcast", "yes", broadcast.at))
+            interface.set(generated_setting("broadcast", "yes", broadcast.at))
         else:
             interface.set(setting("mcastaddr", f"mcast{ring}", f"239.255.{ring + 1}.1"))
             interface.set(setting("mcastport", f"mcastport{ring}", "5405"))
             interface.set(setting("ttl", f"ttl{ring}"))
         totem.sections.append(interface)
-    is_fixable = _OLD.isdisjoint(invocation.options) and all(
+    is_fixable = _OLD_SETUP_OPTIONS.isdisjoint(invocation.options) and all(
         word.at.start > name_option.at.start and "," not in word.text for word in invocation.words
     )
     cib.notices.old_forms.append(
@@ -195,19 +226,19 @@ def _setup_0_9(cib: Cib, invocation: Invocation) -> Conf:
 
 @command("cluster config update")
 def update_config(cib: Cib, invocation: Invocation) -> None:
-    parts = by_keyword(invocation.words, *_PREFIXES)
-    conf = cib.confs.for_options(invocation)
-    for keyword, prefix in _PREFIXES.items():
-        conf.totem.update(pairs(parts[keyword]), prefix)
+    parts = words_by_keyword(invocation.words, *_TOTEM_PREFIXES)
+    conf = cib.confs.last_or_excerpt(invocation)
+    for keyword, prefix in _TOTEM_PREFIXES.items():
+        conf.totem.update(parse_pairs(parts[keyword]), prefix)
 
 
 @command("cluster node add")
 def add_node(cib: Cib, invocation: Invocation) -> None:
     for conf in cib.confs.last(invocation):
-        for name, options in _hosts(invocation.words):
+        for name, options in _parse_hosts(invocation.words):
             if not conf.node(name.text.partition(",")[0]):
                 _add_node(cib, conf, name, options)
-        conf.update_votes(head(invocation))
+        conf.update_votes(command_name_span(invocation))
 
 
 @command("cluster node remove", "cluster node delete")
@@ -217,25 +248,28 @@ def remove_nodes(cib: Cib, invocation: Invocation) -> None:
         # pcs does not remove the last node.
         if remaining := [section for section in conf.nodelist.sections if section not in removed]:
             conf.nodelist.sections = remaining
-            conf.update_votes(head(invocation))
+            conf.update_votes(command_name_span(invocation))
 
 
 @command("cluster link add")
 def add_link(cib: Cib, invocation: Invocation) -> None:
-    conf = cib.confs.for_options(invocation)
-    free = next((number for number in LINKS if number not in conf.links), len(LINKS))
-    number = _number(pairs(by_keyword(invocation.words, "options")["options"]))
+    conf = cib.confs.last_or_excerpt(invocation)
+    free = next((number for number in LINK_NUMBERS if number not in conf.links), len(LINK_NUMBERS))
+    number = _link_number(parse_pairs(words_by_keyword(invocation.words, "options")["options"]))
     _change_link(
-        conf, number or Word(str(free), head(invocation)), invocation.words, head(invocation)
+        conf,
+        number or Word(str(free), command_name_span(invocation)),
+        invocation.words,
+        command_name_span(invocation),
     )
 
 
 @command("cluster link update")
 def update_link(cib: Cib, invocation: Invocation) -> None:
-    number = needed(invocation, 0, "the number of the link")
-    conf = cib.confs.for_options(invocation)
+    number = require_argument(invocation, 0, "the number of the link")
+    conf = cib.confs.last_or_excerpt(invocation)
     if conf is cib.confs.excerpt or number.text in map(str, conf.links):
-        _change_link(conf, number, invocation.words[1:], head(invocation))
+        _change_link(conf, number, invocation.words[1:], command_name_span(invocation))
 
 
 @command("cluster link remove", "cluster link delete")
@@ -249,37 +283,43 @@ def remove_links(cib: Cib, invocation: Invocation) -> None:
                 section for section in totem.sections if section.get("linknumber") not in removed
             ]
             for node in conf.nodelist.sections:
-                node.remove(*(f"ring{number}_addr" for number in LINKS if str(number) in removed))
+                node.remove(
+                    *(f"ring{number}_addr" for number in LINK_NUMBERS if str(number) in removed)
+                )
 
 
-def _change_link(conf: Conf, number: Word, words: Sequence[Word], at: Span) -> None:
-    parts = by_keyword(words, "options")
-    options = pairs(parts["options"])
-    nodes = [(conf.node(pair.name.text), pair) for pair in pairs(parts[""])]
-    if number.text not in map(str, LINKS):
-        raise NotUnderstoodError(f"links have the numbers 0 to {LINKS[-1]}", number.at)
+def _change_link(conf: CorosyncConf, number: Word, words: Sequence[Word], at: Span) -> None:
+    parts = words_by_keyword(words, "options")
+    options = parse_pairs(parts["options"])
+    nodes = [(conf.node(pair.name.text), pair) for pair in parse_pairs(parts[""])]
+    if number.text not in map(str, LINK_NUMBERS):
+        raise NotUnderstoodError(f"links have the numbers 0 to {LINK_NUMBERS[-1]}", number.at)
     for node, address in nodes:
         if node:
-            node.set(named(f"ring{number.text}_addr", address.value))
+            node.set(setting_from_word(f"ring{number.text}_addr", address.value))
     _set_link(conf, number, options, at)
 
 
-def _number(options: Iterable[Pair]) -> Word | None:
+def _link_number(options: Iterable[PcsPair]) -> Word | None:
     return next((option.value for option in options if option.name.text == "linknumber"), None)
 
 
-def _set_link(conf: Conf, number: Word, options: Iterable[Pair], at: Span) -> None:
+def _set_link(conf: CorosyncConf, number: Word, options: Iterable[PcsPair], at: Span) -> None:
     interfaces = conf.totem.sections
     link = next(
         (interface for interface in interfaces if interface.get("linknumber") == number.text), None
     )
     if link is None:
-        interfaces.append(link := Section("interface", at, (named("linknumber", number),)))
+        interfaces.append(
+            link := ConfSection("interface", at, (setting_from_word("linknumber", number),))
+        )
     for option in options:
         if option.name.text == "broadcast":
-            link.set(made("broadcast", "yes" if option.value.text == "1" else "", option.at))
+            link.set(
+                generated_setting("broadcast", "yes" if option.value.text == "1" else "", option.at)
+            )
         elif option.name.text != "linknumber":
-            link.update([option], "knet_" if option.name.text in _KNET else "")
+            link.update([option], "knet_" if option.name.text in _KNET_OPTIONS else "")
 
 
 # The quorum options and the quorum device in corosync.conf, and the effect of SBD on them.
@@ -287,20 +327,23 @@ def _set_link(conf: Conf, number: Word, options: Iterable[Pair], at: Span) -> No
 
 @command("quorum update")
 def update_quorum(cib: Cib, invocation: Invocation) -> None:
-    settings = pairs(invocation.words)
-    conf = cib.confs.for_options(invocation)
+    settings = parse_pairs(invocation.words)
+    conf = cib.confs.last_or_excerpt(invocation)
     conf.quorum.update(settings)
     conf.update_two_node()
 
 
 @command("quorum device add")
 def add_device(cib: Cib, invocation: Invocation) -> None:
-    parts, at = by_keyword(invocation.words, "model", "heuristics"), head(invocation)
+    parts, at = (
+        words_by_keyword(invocation.words, "model", "heuristics"),
+        command_name_span(invocation),
+    )
     if not parts["model"] or parts["model"][0].pair():
         raise NotUnderstoodError("the model of the device is missing", invocation.at)
-    device = Section("device", at, [named("model", parts["model"].pop(0))])
+    device = ConfSection("device", at, [setting_from_word("model", parts["model"].pop(0))])
     _change_device(device, parts, at)
-    conf = cib.confs.for_options(invocation)
+    conf = cib.confs.last_or_excerpt(invocation)
     # pcs rejects a second device, so the text must be showing an alternative to the first.
     conf.quorum.sections = [device]
     conf.quorum.remove("auto_tie_breaker", "last_man_standing", "last_man_standing_window")
@@ -309,33 +352,33 @@ def add_device(cib: Cib, invocation: Invocation) -> None:
 
 @command("quorum device update")
 def update_device(cib: Cib, invocation: Invocation) -> None:
-    conf, at = cib.confs.for_options(invocation), head(invocation)
+    conf, at = cib.confs.last_or_excerpt(invocation), command_name_span(invocation)
     if conf is cib.confs.excerpt and not conf.has_device:
         # `net` is the only model of quorum device.
         device = conf.quorum.section("device", at)
-        device.set(made("model", "net", at))
-        device.section("net", at).set(made("host", UNKNOWN, at))
+        device.set(generated_setting("model", "net", at))
+        device.section("net", at).set(generated_setting("host", UNKNOWN, at))
     for device in conf.quorum.sections:
-        _change_device(device, by_keyword(invocation.words, "model", "heuristics"), at)
+        _change_device(device, words_by_keyword(invocation.words, "model", "heuristics"), at)
 
 
-def _change_device(device: Section, parts: Mapping[str, Sequence[Word]], at: Span) -> None:
+def _change_device(device: ConfSection, parts: Mapping[str, Sequence[Word]], at: Span) -> None:
     if not device.get("model").isalnum():
         raise NotUnderstoodError("unknown model", at)
     model = device.section(device.get("model"), at)
-    device.update(pairs(parts[""]))
-    model.update(pairs(parts["model"]))
-    device.section("heuristics", at).update(pairs(parts["heuristics"]))
+    device.update(parse_pairs(parts[""]))
+    model.update(parse_pairs(parts["model"]))
+    device.section("heuristics", at).update(parse_pairs(parts["heuristics"]))
     if model.name == "net":
-        algorithm = model.get("algorithm") or ALGORITHM
-        device.set(made("votes", "1" if algorithm == "ffsplit" else "", at))
+        algorithm = model.get("algorithm") or DEFAULT_QDEVICE_ALGORITHM
+        device.set(generated_setting("votes", "1" if algorithm == "ffsplit" else "", at))
 
 
 @command("quorum device remove", "quorum device delete")
 def remove_device(cib: Cib, invocation: Invocation) -> None:
     for conf in cib.confs.last(invocation):
         conf.quorum.sections.clear()
-        conf.update_votes(head(invocation))
+        conf.update_votes(command_name_span(invocation))
 
 
 @command("quorum device heuristics remove", "quorum device heuristics delete")
@@ -354,7 +397,7 @@ def enable_sbd(cib: Cib, invocation: Invocation) -> None:
         cib.notices.unchecked.append(Unchecked("the settings of SBD in a command", invocation.at))
     for conf in cib.confs.last(invocation):
         conf.diskless_sbd = not has_disks
-        conf.update_votes(head(invocation))
+        conf.update_votes(command_name_span(invocation))
 
 
 @command("stonith sbd disable")

@@ -9,14 +9,14 @@ from hadoctor.command import sh
 from hadoctor.model.pcs import resources
 from hadoctor.model.pcs.arguments import (
     NotUnderstoodError,
-    implied,
-    in_order,
-    name_of,
-    needed,
-    option,
-    pairs,
-    sections,
-    spanning,
+    command_name,
+    implied_setting,
+    option_value,
+    parse_pairs,
+    require_argument,
+    sorted_by_name,
+    span_of_words,
+    split_at_keywords,
 )
 from hadoctor.model.pcs.cib import Attributes, Cib, OldForm
 from hadoctor.model.pcs.commands import command
@@ -24,28 +24,30 @@ from hadoctor.model.pcs.resources import CLONES, META, remove_references
 from hadoctor.model.refusal import Topic
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.pcs import Invocation, Pair, Word
+from hadoctor.syntax.pcs import Invocation, PcsPair, Word
 
 # Groups and clones.
 
 
 @command("resource group add")
 def add_to_group(cib: Cib, invocation: Invocation) -> None:
-    needed(invocation, 1, "the resource")
+    require_argument(invocation, 1, "the resource")
     name, *names = invocation.words
-    before, after = option(invocation, "--before"), option(invocation, "--after")
+    before, after = option_value(invocation, "--before"), option_value(invocation, "--after")
     members = [
-        member for name in names if (member := resources.target(cib, invocation, name, "primitive"))
+        member
+        for name in names
+        if (member := resources.require_resource(cib, invocation, name, "primitive"))
     ]
     if members:
-        resources.arrange(
-            cib, resources.group_named(cib, name, invocation.at), members, before, after
+        resources.place_in_group(
+            cib, resources.ensure_group(cib, name, invocation.at), members, before, after
         )
 
 
 @command("resource group remove", "resource group delete", "resource ungroup")
 def ungroup(cib: Cib, invocation: Invocation) -> None:
-    group = cib.named(needed(invocation, 0, "the group"), "group")
+    group = cib.named(require_argument(invocation, 0, "the group"), "group")
     if group is None:
         return
     leaving = {} if invocation.words[1:] else dict.fromkeys(resources.members(group))
@@ -54,37 +56,39 @@ def ungroup(cib: Cib, invocation: Invocation) -> None:
             leaving[member] = None
         elif member:
             cib.refuse(f"'{name.text}' is not in group '{group.id}'", name.at, Topic.MEMBER)
-    _take_out(cib, group, list(leaving))
+    _remove_from_group(cib, group, list(leaving))
 
 
-def _take_out(cib: Cib, group: Element, leaving: list[Element]) -> None:
+def _remove_from_group(cib: Cib, group: Element, leaving: list[Element]) -> None:
     """Moves members out of a group, and removes the group if it is left empty. The only member of a cloned
     group takes the group's place in the clone."""
-    alone = bool(leaving) and resources.outermost(cib, leaving[0]) is not leaving[0]
+    alone = bool(leaving) and resources.outermost_wrapper(cib, leaving[0]) is not leaving[0]
     parent = cib.parent(group) if alone else cib.section("resources")
     for member in leaving:
         cib.move(member, parent)
     if group.first("primitive") is None:
-        cib.remove(resources.outermost(cib, group))
+        cib.remove(resources.outermost_wrapper(cib, group))
         remove_references(cib, group.id)
 
 
 @command("resource clone", "resource promotable")
-def clone(cib: Cib, invocation: Invocation) -> None:
-    resource = needed(invocation, 0, "the resource")
-    _clone(cib, invocation, resource, *resources.id_and_settings(invocation.words[1:]))
+def clone_resource(cib: Cib, invocation: Invocation) -> None:
+    resource = require_argument(invocation, 0, "the resource")
+    _wrap_in_clone(
+        cib, invocation, resource, *resources.parse_id_and_settings(invocation.words[1:])
+    )
 
 
 @command("resource master")
-def master(cib: Cib, invocation: Invocation) -> None:
+def create_master(cib: Cib, invocation: Invocation) -> None:
     """Handles `resource master [ID] RESOURCE [NAME=VALUE]...` of pcs 0.9."""
-    first = needed(invocation, 0, "the resource")
-    second, settings = resources.id_and_settings(invocation.words[1:])
+    first = require_argument(invocation, 0, "the resource")
+    second, settings = resources.parse_id_and_settings(invocation.words[1:])
     name, resource = (first, second) if second else (None, first)
     last = second or first
     id_ = f"{resource.text}-master" if name is None else name.text
     replacement = f"promotable {resource.text} {id_}"
-    at = last.at._replace(start=name_of(invocation)[1].at.start)
+    at = last.at._replace(start=command_name(invocation)[1].at.start)
     cib.notices.old_forms.append(
         OldForm(
             at,
@@ -94,48 +98,48 @@ def master(cib: Cib, invocation: Invocation) -> None:
             replacement,
         )
     )
-    _clone(cib, invocation, resource, name, settings)
+    _wrap_in_clone(cib, invocation, resource, name, settings)
 
 
-def _clone(
+def _wrap_in_clone(
     cib: Cib,
     invocation: Invocation,
     resource_name: Word,
     clone_id: Word | None,
-    settings: resources.Settings,
+    settings: resources.ResourceSettings,
 ) -> None:
     if settings.operations:
         raise NotUnderstoodError("a clone has no operations", settings.operations[0].at)
-    resource = resources.target(cib, invocation, resource_name, "primitive", "group")
+    resource = resources.require_resource(cib, invocation, resource_name, "primitive", "group")
     if resource is None:
         return
     meta = [*settings.parameters, *settings.meta]
     new_clone = resources.new_clone(
-        cib, resource, name_of(invocation)[1], clone_id, meta, invocation.at
+        cib, resource, command_name(invocation)[1], clone_id, meta, invocation.at
     )
-    for referrer in cib.mentions(resource.id):
+    for referrer in cib.references_to(resource.id):
         if referrer.tag in ("rsc_location", "rsc_order", "rsc_colocation"):
-            keys = _naming(referrer, resource.id)
+            keys = _attributes_naming(referrer, resource.id)
             cib.update(referrer, {key: Word(new_clone.id, referrer.place(key)) for key in keys})
 
 
-def _naming(constraint: Element, id_: str) -> Sequence[str]:
+def _attributes_naming(constraint: Element, id_: str) -> Sequence[str]:
     """Returns the attributes of a constraint that name this resource."""
     return [key for key in ("rsc", "with-rsc", "first", "then") if constraint.get(key) == id_]
 
 
 @command("resource unclone")
 def unclone(cib: Cib, invocation: Invocation) -> None:
-    resource = cib.named(needed(invocation, 0, "the resource"))
+    resource = cib.named(require_argument(invocation, 0, "the resource"))
     if resource is None:
         return
     if resource.tag in CLONES:
         resource = next(iter(resources.members(resource)), resource)
-    ancestors = resources.around(cib, resource)
+    ancestors = resources.enclosing_resources(cib, resource)
     if not ancestors or ancestors[-1].tag not in CLONES:
         return
-    if resources.outermost(cib, resource) is resource:
-        _take_out(cib, ancestors[0], [resource])
+    if resources.outermost_wrapper(cib, resource) is resource:
+        _remove_from_group(cib, ancestors[0], [resource])
     else:
         remove_references(cib, ancestors[-1].id)
         resources.move(cib, resource, cib.section("resources"))
@@ -144,22 +148,27 @@ def unclone(cib: Cib, invocation: Invocation) -> None:
 # Bundles: containers that the cluster runs.
 
 _CONTAINERS = ("docker", "podman", "rkt")
-_MAPS = {"port-map": ("network", "port-mapping"), "storage-map": ("storage", "storage-mapping")}
+_MAPPING_TAGS = {
+    "port-map": ("network", "port-mapping"),
+    "storage-map": ("storage", "storage-mapping"),
+}
 
 
-class _Part(NamedTuple):
+class _BundlePart(NamedTuple):
     """A keyword of a bundle command, with its arguments."""
 
     keyword: str
     words: list[Word]
     """The type of the container, or the ids of the mappings to remove."""
-    values: list[Pair]
+    values: list[PcsPair]
     at: Span
 
 
-def _parts(words: Sequence[Word]) -> list[_Part]:
+def _parse_bundle_parts(words: Sequence[Word]) -> list[_BundlePart]:
     parts = []
-    for keyword, arguments in sections(words, "container", "network", *_MAPS, "meta"):
+    for keyword, arguments in split_at_keywords(
+        words, "container", "network", *_MAPPING_TAGS, "meta"
+    ):
         if keyword is None:
             if arguments:
                 raise NotUnderstoodError("expected container, network or a map", arguments[0].at)
@@ -169,19 +178,23 @@ def _parts(words: Sequence[Word]) -> list[_Part]:
         values = arguments
         if keyword.text == "container" and "=" not in first:
             positional, values = arguments[:1], arguments[1:]
-        elif keyword.text in _MAPS and first in ("delete", "remove"):
+        elif keyword.text in _MAPPING_TAGS and first in ("delete", "remove"):
             positional, values = arguments[1:], []
-        elif keyword.text in _MAPS and first == "add":
+        elif keyword.text in _MAPPING_TAGS and first == "add":
             values = arguments[1:]
-        parts.append(_Part(keyword.text, positional, pairs(values), spanning(keyword, arguments)))
+        parts.append(
+            _BundlePart(
+                keyword.text, positional, parse_pairs(values), span_of_words(keyword, arguments)
+            )
+        )
     # pcs creates the elements in this order.
     return sorted(parts, key=lambda part: (part.keyword == "storage-map", not part.words))
 
 
 @command("resource bundle create")
-def create(cib: Cib, invocation: Invocation) -> None:
-    name = needed(invocation, 0, "the id")
-    parts = _parts(invocation.words[1:])
+def create_bundle(cib: Cib, invocation: Invocation) -> None:
+    name = require_argument(invocation, 0, "the id")
+    parts = _parse_bundle_parts(invocation.words[1:])
     container = next((part for part in parts if part.keyword == "container"), None)
     if container is None:
         raise NotUnderstoodError("the container is missing", invocation.at)
@@ -195,34 +208,39 @@ def create(cib: Cib, invocation: Invocation) -> None:
         cib.section("resources"), "bundle", invocation.at, {"id": name}, head_end=name.at.end
     )
     cib.add(bundle, kind, container.at)
-    _change(cib, invocation, bundle, parts, new=True)
+    _change_bundle(cib, invocation, bundle, parts, new=True)
 
 
 @command("resource bundle update")
-def update(cib: Cib, invocation: Invocation) -> None:
-    parts = _parts(invocation.words[1:])
-    if bundle := cib.named(needed(invocation, 0, "the id"), "bundle"):
-        _change(cib, invocation, bundle, parts)
+def update_bundle(cib: Cib, invocation: Invocation) -> None:
+    parts = _parse_bundle_parts(invocation.words[1:])
+    if bundle := cib.named(require_argument(invocation, 0, "the id"), "bundle"):
+        _change_bundle(cib, invocation, bundle, parts)
 
 
 @command("resource bundle reset")
-def reset(cib: Cib, invocation: Invocation) -> None:
-    parts = _parts(invocation.words[1:])
+def reset_bundle(cib: Cib, invocation: Invocation) -> None:
+    parts = _parse_bundle_parts(invocation.words[1:])
     for kind in (word for part in parts if part.keyword == "container" for word in part.words):
         what = "the type of the container in 'pcs resource bundle reset'"
         cib.notices.old_forms.append(OldForm(kind.at, what, "0.10", "only its options"))
-    bundle = cib.named(needed(invocation, 0, "the id"), "bundle")
+    bundle = cib.named(require_argument(invocation, 0, "the id"), "bundle")
     if bundle is None:
         return
     for part in bundle.all(*_CONTAINERS, "network", "storage", META):
         cib.update(part, dict.fromkeys(part.attributes.keys() - {"id", "image"}))
         for child in reversed(part.children):
             cib.remove(child)
-    _change(cib, invocation, bundle, parts)
+    _change_bundle(cib, invocation, bundle, parts)
 
 
-def _change(
-    cib: Cib, invocation: Invocation, bundle: Element, parts: list[_Part], *, new: bool = False
+def _change_bundle(
+    cib: Cib,
+    invocation: Invocation,
+    bundle: Element,
+    parts: list[_BundlePart],
+    *,
+    new: bool = False,
 ) -> None:
     def child(tag: str, at: Span) -> Element:
         return bundle.first(tag) or cib.add(bundle, tag, at)
@@ -235,8 +253,8 @@ def _change(
             cib.update(next(bundle.all(*_CONTAINERS)), attributes)
         elif keyword == "network" and (any(attributes.values()) or bundle.first(keyword)):
             cib.update(child(keyword, at), attributes)
-        elif keyword in _MAPS:
-            parent_tag, tag = _MAPS[keyword]
+        elif keyword in _MAPPING_TAGS:
+            parent_tag, tag = _MAPPING_TAGS[keyword]
             for word in words:
                 if old := cib.find(word.text, tag):
                     cib.remove(old)
@@ -244,7 +262,7 @@ def _change(
                 ports = [pair.value.text for pair in values if pair.name.text in ("port", "range")]
                 id_ = cib.new_id("-".join((bundle.id, keyword, *ports[:1])))
                 cib.add(child(parent_tag, at), tag, at, {"id": id_, **attributes})
-    meta = in_order(pair for part in parts if part.keyword == "meta" for pair in part.values)
+    meta = sorted_by_name(pair for part in parts if part.keyword == "meta" for pair in part.values)
     cib.set_list(bundle, META, meta, first=not new)
     if "--disabled" in invocation.options:
         resources.set_meta(
@@ -254,18 +272,18 @@ def _change(
 
 # Remote nodes and guest nodes, which are resources in the configuration.
 
-_GUEST = ("remote-node", "remote-addr", "remote-port", "remote-connect-timeout")
+_GUEST_ATTRIBUTES = ("remote-node", "remote-addr", "remote-port", "remote-connect-timeout")
 
 
 @command("cluster node add-remote")
 def add_remote(cib: Cib, invocation: Invocation) -> None:
     """Handles `add-remote NAME [ADDRESS]`, which is `add-remote ADDRESS [NAME]` in pcs 0.9."""
-    first = needed(invocation, 0, "the node")
-    second, settings = resources.id_and_settings(invocation.words[1:])
+    first = require_argument(invocation, 0, "the node")
+    second, settings = resources.parse_id_and_settings(invocation.words[1:])
     name, address = first, second or first
     if cib.targets.pcs.before("0.10"):
         name, address = address, name
-    settings.parameters.append(implied("server", address.text, address.at))
+    settings.parameters.append(implied_setting("server", address.text, address.at))
     resources.new_primitive(
         cib, invocation, name, resources.REMOTE_AGENT, settings, (second or first).at
     )
@@ -273,32 +291,37 @@ def add_remote(cib: Cib, invocation: Invocation) -> None:
 
 @command("cluster node add-guest")
 def add_guest(cib: Cib, invocation: Invocation) -> None:
-    resource, meta = _guest(cib, invocation)
+    resource, meta = _parse_guest(cib, invocation)
     if resource is not None:
         # pcs takes the address that the node was authenticated with, which is usually its name.
         node = invocation.words[0]
-        defaults = [implied("remote-addr", node.text, node.at)] * cib.targets.pcs.since("0.10")
-        cib.set_list(resource, META, in_order([*defaults, *meta]), first=True)
+        defaults = [implied_setting("remote-addr", node.text, node.at)] * cib.targets.pcs.since(
+            "0.10"
+        )
+        cib.set_list(resource, META, sorted_by_name([*defaults, *meta]), first=True)
 
 
 @command("cluster remote-node add")
 def add_old_guest(cib: Cib, invocation: Invocation) -> None:
-    _note_old_form(cib, invocation, "add-guest")
-    resource, meta = _guest(cib, invocation)
+    _record_old_form(cib, invocation, "add-guest")
+    resource, meta = _parse_guest(cib, invocation)
     if resource is not None:
         cib.set_list(resource, META, meta)
 
 
-def _guest(cib: Cib, invocation: Invocation) -> tuple[Element | None, list[Pair]]:
+def _parse_guest(cib: Cib, invocation: Invocation) -> tuple[Element | None, list[PcsPair]]:
     """Parses `NODE RESOURCE [NAME=VALUE]...`. Returns the primitive and the meta attributes that make it a
     guest node."""
-    name, node = needed(invocation, 1, "the resource"), invocation.words[0]
-    meta = [implied("remote-node", node.text, node.at), *pairs(invocation.words[2:])]
+    name, node = require_argument(invocation, 1, "the resource"), invocation.words[0]
+    meta = [implied_setting("remote-node", node.text, node.at), *parse_pairs(invocation.words[2:])]
     return cib.named(name, "primitive"), meta
 
 
-def _note_old_form(cib: Cib, invocation: Invocation, verb: str) -> None:
-    at, replacement = spanning(name_of(invocation)[1], name_of(invocation)), f"node {verb}"
+def _record_old_form(cib: Cib, invocation: Invocation, verb: str) -> None:
+    at, replacement = (
+        span_of_words(command_name(invocation)[1], command_name(invocation)),
+        f"node {verb}",
+    )
     old = OldForm(
         at, "'pcs cluster remote-node'", "0.10", sh("pcs cluster node {}", verb), replacement
     )
@@ -307,29 +330,35 @@ def _note_old_form(cib: Cib, invocation: Invocation, verb: str) -> None:
 
 @command("cluster node remove-remote", "cluster node delete-remote")
 def remove_remote(cib: Cib, invocation: Invocation) -> None:
-    for primitive in _meant(cib, needed(invocation, 0, "the node"), "server"):
+    for primitive in _find_node_resources(
+        cib, require_argument(invocation, 0, "the node"), "server"
+    ):
         if resources.is_remote_node(primitive):
             resources.delete(cib, primitive)
 
 
 @command("cluster node remove-guest", "cluster node delete-guest")
 def remove_guest(cib: Cib, invocation: Invocation) -> None:
-    node = needed(invocation, 0, "the node")
-    for primitive in _meant(cib, node, "remote-node", "remote-addr"):
-        cib.set_list(primitive, META, [implied(name, "", node.at) for name in _GUEST])
+    node = require_argument(invocation, 0, "the node")
+    for primitive in _find_node_resources(cib, node, "remote-node", "remote-addr"):
+        cib.set_list(
+            primitive, META, [implied_setting(name, "", node.at) for name in _GUEST_ATTRIBUTES]
+        )
 
 
 @command("cluster remote-node remove", "cluster remote-node delete")
 def remove_old_guest(cib: Cib, invocation: Invocation) -> None:
-    _note_old_form(cib, invocation, "remove-guest")
+    _record_old_form(cib, invocation, "remove-guest")
     remove_guest(cib, invocation)
     resources.remove_locations(cib, invocation.words[0].text)
 
 
-def _meant(cib: Cib, node: Word, *settings: str) -> list[Element]:
+def _find_node_resources(cib: Cib, node: Word, *settings: str) -> list[Element]:
     """Returns the primitives that have the node's name as their id, or as the value of one of the
     `settings`."""
-    nvpairs = (referrer for referrer in cib.mentions(node.text) if referrer.get("name") in settings)
+    nvpairs = (
+        referrer for referrer in cib.references_to(node.text) if referrer.get("name") in settings
+    )
     owners = (cib.find(node.text), *(cib.parent(cib.parent(nvpair)) for nvpair in nvpairs))
     primitives = list(
         dict.fromkeys(owner for owner in owners if owner and owner.tag == "primitive")

@@ -8,18 +8,18 @@ from hadoctor.model.pacemaker import agents
 from hadoctor.model.pcs import resources
 from hadoctor.model.pcs.arguments import (
     NotUnderstoodError,
-    implied,
-    in_order,
-    name_of,
-    needed,
-    option,
-    pairs,
-    sections,
-    spanning,
+    command_name,
+    implied_setting,
+    option_value,
+    parse_pairs,
+    require_argument,
+    sorted_by_name,
+    span_of_words,
+    split_at_keywords,
 )
 from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib, OldForm, stored_role
 from hadoctor.model.pcs.commands import command
-from hadoctor.model.pcs.resources import CHECK_LEVEL, CLONES, META, PARAMETERS, Operation
+from hadoctor.model.pcs.resources import CHECK_LEVEL, CLONES, META, PARAMETERS, OperationSpec
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, Word
@@ -27,38 +27,48 @@ from hadoctor.syntax.pcs import Invocation, Word
 # New primitives and fence devices.
 
 _OLD_OPTIONS = ("--clone", "--master")
-_WRAPPERS = ("clone", "promotable", "master", "bundle", "group", *_OLD_OPTIONS)
+_WRAPPER_KEYWORDS = ("clone", "promotable", "master", "bundle", "group", *_OLD_OPTIONS)
 
 
 @command("resource create")
 def create_resource(cib: Cib, invocation: Invocation) -> None:
-    _create(cib, invocation, resources.agent_named(needed(invocation, 1, "the agent")))
+    _create_primitive(
+        cib, invocation, resources.parse_agent(require_argument(invocation, 1, "the agent"))
+    )
 
 
 @command("stonith create")
 def create_device(cib: Cib, invocation: Invocation) -> None:
-    _create(cib, invocation, {"class": "stonith", "type": needed(invocation, 1, "the fence agent")})
+    _create_primitive(
+        cib,
+        invocation,
+        {"class": "stonith", "type": require_argument(invocation, 1, "the fence agent")},
+    )
 
 
-def _create(cib: Cib, invocation: Invocation, agent: Attributes) -> None:
+def _create_primitive(cib: Cib, invocation: Invocation, agent: Attributes) -> None:
     name, type_, *arguments = invocation.words
     if "=" in type_.text:
         raise NotUnderstoodError("the id or the agent is missing", invocation.at)
     arguments += [invocation.options[old].name for old in _OLD_OPTIONS if old in invocation.options]
     arguments.sort(key=lambda word: word.at.start)
-    (_, primitive_words), *wrappers = sections([*_with_one_clone(cib, arguments)], *_WRAPPERS)
-    settings = resources.settings(primitive_words)
+    (_, primitive_words), *wrappers = split_at_keywords(
+        [*_expand_cloneopt(cib, arguments)], *_WRAPPER_KEYWORDS
+    )
+    settings = resources.parse_settings(primitive_words)
     keyword, words = wrappers[0] if wrappers else (None, [])
-    group, before, after = (option(invocation, name) for name in ("--group", "--before", "--after"))
+    group, before, after = (
+        option_value(invocation, name) for name in ("--group", "--before", "--after")
+    )
     if len(wrappers) + (group is not None) > 1:
         raise NotUnderstoodError("expected only one of clone, bundle and group", invocation.at)
     parent = clone = None
     if keyword is None:
         pass
     elif keyword.text == "group":
-        group, before, after = _group_arguments(keyword, words)
+        group, before, after = _parse_group_arguments(keyword, words)
     else:
-        wrapper_id, wrapper_settings = resources.id_and_settings(words)
+        wrapper_id, wrapper_settings = resources.parse_id_and_settings(words)
         settings.operations.extend(wrapper_settings.operations)
         # Without --future, `meta` belongs to the primitive wherever it is.
         (wrapper_settings.parameters if "--future" in invocation.options else settings.meta).extend(
@@ -70,17 +80,22 @@ def _create(cib: Cib, invocation: Invocation, agent: Attributes) -> None:
             wrapper_settings.parameters.extend(settings.meta)
             settings.meta.clear()
         if keyword.text != "bundle":
-            clone = (keyword, wrapper_id, wrapper_settings.parameters, spanning(keyword, words))
+            clone = (
+                keyword,
+                wrapper_id,
+                wrapper_settings.parameters,
+                span_of_words(keyword, words),
+            )
         elif wrapper_id is None:
             raise NotUnderstoodError("the bundle is missing", keyword.at)
         else:
             parent = cib.named(wrapper_id, "bundle")
     if group is not None:
-        parent = resources.group_named(cib, group, group.at)
+        parent = resources.ensure_group(cib, group, group.at)
     resource = resources.new_primitive(cib, invocation, name, agent, settings, type_.at, parent)
     if parent is not None and group is not None and (before or after):
-        resources.arrange(cib, parent, [resource], before, after)
-    _note_old_forms(cib, invocation, resource, keyword, group)
+        resources.place_in_group(cib, parent, [resource], before, after)
+    _record_old_forms(cib, invocation, resource, keyword, group)
     if clone is not None:
         resource = resources.new_clone(cib, resource, *clone)
     if "--disabled" in invocation.options:
@@ -89,7 +104,7 @@ def _create(cib: Cib, invocation: Invocation, agent: Attributes) -> None:
         )
 
 
-def _with_one_clone(cib: Cib, words: Iterable[Word]) -> Iterator[Word]:
+def _expand_cloneopt(cib: Cib, words: Iterable[Word]) -> Iterator[Word]:
     """Yields the words with each `--cloneopt` replaced by its option, after a single `clone`. pcs 0.9 reads
     each `--cloneopt` as `clone` and joins their options."""
     cloned = False
@@ -110,7 +125,7 @@ def _with_one_clone(cib: Cib, words: Iterable[Word]) -> Iterator[Word]:
         cloned = True
 
 
-def _note_old_forms(
+def _record_old_forms(
     cib: Cib, invocation: Invocation, primitive: Element, keyword: Word | None, group: Word | None
 ) -> None:
     record = cib.notices.old_forms.append
@@ -128,16 +143,20 @@ def _note_old_forms(
                 replacement,
             )
         )
-    if group is not None and name_of(invocation)[0].text == "stonith":
+    if group is not None and command_name(invocation)[0].text == "stonith":
         record(OldForm(group.at, "a fence device in a group", "0.12", "the device on its own"))
 
 
-def _group_arguments(keyword: Word, words: Sequence[Word]) -> tuple[Word, Word | None, Word | None]:
+def _parse_group_arguments(
+    keyword: Word, words: Sequence[Word]
+) -> tuple[Word, Word | None, Word | None]:
     """Parses `group ID [before ID | after ID]`. Returns the group, and the ids for `before` and `after`."""
     if len(words) == 1:
         return words[0], None, None
     if len(words) != 3 or words[1].text not in ("before", "after"):
-        raise NotUnderstoodError("expected group ID [before|after ID]", spanning(keyword, words))
+        raise NotUnderstoodError(
+            "expected group ID [before|after ID]", span_of_words(keyword, words)
+        )
     return (words[0], words[2], None) if words[1].text == "before" else (words[0], None, words[2])
 
 
@@ -146,13 +165,13 @@ def _group_arguments(keyword: Word, words: Sequence[Word]) -> tuple[Word, Word |
 
 @command("resource update", "stonith update")
 def update(cib: Cib, invocation: Invocation) -> None:
-    name = needed(invocation, 0, "the resource")
-    settings = resources.settings(invocation.words[1:])
-    resource = resources.target(cib, invocation, name, "primitive", *CLONES)
+    name = require_argument(invocation, 0, "the resource")
+    settings = resources.parse_settings(invocation.words[1:])
+    resource = resources.require_resource(cib, invocation, name, "primitive", *CLONES)
     if resource is None:
         return
     if resource.tag in CLONES:
-        cib.set_list(resource, META, in_order([*settings.parameters, *settings.meta]))
+        cib.set_list(resource, META, sorted_by_name([*settings.parameters, *settings.meta]))
         return
     cib.set_list(resource, PARAMETERS, settings.parameters)
     cib.set_list(resource, META, settings.meta)
@@ -164,19 +183,21 @@ def update(cib: Cib, invocation: Invocation) -> None:
                 else None
             )
             old = (
-                op for op in resources.of(resource, operation.name.text) if op.get("role") == role
+                op
+                for op in resources.operations_named(resource, operation.name.text)
+                if op.get("role") == role
             )
             _add_operation(cib, resource, operation, next(old, None))
 
 
 def _add_operation(
-    cib: Cib, primitive: Element, operation: Operation, replaced: Element | None
+    cib: Cib, primitive: Element, operation: OperationSpec, replaced: Element | None
 ) -> None:
     index = None
     if replaced is not None:
         index = cib.parent(replaced).children.index(replaced)
         cib.remove(replaced)
-    op = resources.add(cib, primitive, operation, index)
+    op = resources.add_op_element(cib, primitive, operation, index)
     if level := operation.settings.get(CHECK_LEVEL):
         nvset = cib.add(op, PARAMETERS, level.at, {"id": cib.new_id(f"params-{op.id}")})
         id_ = cib.new_id(f"{op.id}-{CHECK_LEVEL}-{level.value.text}")
@@ -185,34 +206,34 @@ def _add_operation(
 
 @command("resource op add", "stonith op add")
 def add_operation(cib: Cib, invocation: Invocation) -> None:
-    action = needed(invocation, 1, "the operation")
-    operation = _one_operation(invocation)
-    primitive = resources.target(cib, invocation, invocation.words[0], "primitive")
+    action = require_argument(invocation, 1, "the operation")
+    operation = _parse_single_operation(invocation)
+    primitive = resources.require_resource(cib, invocation, invocation.words[0], "primitive")
     if primitive is None:
         return
-    interval = resources.seconds(operation.interval)
+    interval = resources.interval_seconds(operation.interval)
     duplicates = (
         op
-        for op in resources.of(primitive, action.text)
+        for op in resources.operations_named(primitive, action.text)
         if not op.attributes["name"].written
-        and resources.seconds(op.get("interval") or "") == interval
+        and resources.interval_seconds(op.get("interval") or "") == interval
     )
     from_agent = next(duplicates, None)
     # Only operations without an interval count, as the agent's monitor interval differs between releases.
-    if from_agent is not None and not interval and _is_known(primitive):
+    if from_agent is not None and not interval and _has_known_agent(primitive):
         message = f"pcs already gave '{primitive.id}' the agent's {action.text} operation"
         cib.refuse(f"{message}; change it with 'pcs resource update'", action.at)
     _add_operation(cib, primitive, operation, from_agent)
 
 
-def _is_known(primitive: Element) -> bool:
+def _has_known_agent(primitive: Element) -> bool:
     """Returns whether the default operations of the primitive's agent are known."""
     cls, provider, type_ = (primitive.get(name) or "" for name in ("class", "provider", "type"))
-    return cls == "systemd" or agents.packaged(cls, provider, type_) is not None
+    return cls == "systemd" or agents.packaged_agent(cls, provider, type_) is not None
 
 
-def _one_operation(invocation: Invocation) -> Operation:
-    first, *others = resources.written(None, invocation.words[1:])
+def _parse_single_operation(invocation: Invocation) -> OperationSpec:
+    first, *others = resources.parse_operations(None, invocation.words[1:])
     if others:
         raise NotUnderstoodError("expected NAME=VALUE", others[0].name.at)
     return first
@@ -222,16 +243,16 @@ def _one_operation(invocation: Invocation) -> Operation:
 def remove_operation(cib: Cib, invocation: Invocation) -> None:
     """Handles `op remove ID` and `op remove RESOURCE ACTION [NAME=VALUE]...`. If attributes are given, they
     must be all the attributes of the operation."""
-    name = needed(invocation, 0, "the operation")
+    name = require_argument(invocation, 0, "the operation")
     if len(invocation.words) == 1:
         if op := cib.find(name.text, "op"):
             cib.remove(op)
         else:
             cib.notices.elsewhere.append(name.at)
         return
-    wanted = _one_operation(invocation)
-    primitive = resources.target(cib, invocation, name, "primitive")
-    for op in resources.of(primitive, wanted.name.text) if primitive else ():
+    wanted = _parse_single_operation(invocation)
+    primitive = resources.require_resource(cib, invocation, name, "primitive")
+    for op in resources.operations_named(primitive, wanted.name.text) if primitive else ():
         attributes = {
             key: value.text for key, value in op.attributes.items() if key not in ("id", "name")
         }
@@ -241,74 +262,76 @@ def remove_operation(cib: Cib, invocation: Invocation) -> None:
 
 @command("resource meta", "stonith meta")
 def set_meta(cib: Cib, invocation: Invocation) -> None:
-    settings = pairs(invocation.words[1:])
-    if resource := resources.target(cib, invocation, needed(invocation, 0, "the resource")):
+    settings = parse_pairs(invocation.words[1:])
+    if resource := resources.require_resource(
+        cib, invocation, require_argument(invocation, 0, "the resource")
+    ):
         cib.set_list(resource, META, settings)
 
 
 @command("resource utilization")
 def set_utilization(cib: Cib, invocation: Invocation) -> None:
     """Sets the utilization of a primitive. Without values, the command only shows it."""
-    settings = in_order(pairs(invocation.words[1:]))
+    settings = sorted_by_name(parse_pairs(invocation.words[1:]))
     if settings and (
-        primitive := resources.target(cib, invocation, invocation.words[0], "primitive")
+        primitive := resources.require_resource(cib, invocation, invocation.words[0], "primitive")
     ):
         cib.set_list(primitive, "utilization", settings)
 
 
 @command("stonith update-scsi-devices")
 def update_scsi_devices(cib: Cib, invocation: Invocation) -> None:
-    first = needed(invocation, 2, "the device")
-    (_, stray), *changes = sections(invocation.words[1:], "set", "add", "remove", "delete")
+    first = require_argument(invocation, 2, "the device")
+    (_, stray), *changes = split_at_keywords(invocation.words[1:], "set", "add", "remove", "delete")
     if stray:
         raise NotUnderstoodError("expected set, add or remove", stray[0].at)
     primitive = cib.named(invocation.words[0], "primitive")
     if primitive is None:
         return
-    devices = set((resources.setting(primitive, PARAMETERS, "devices") or "").split(","))
+    devices = set((resources.setting_value(primitive, PARAMETERS, "devices") or "").split(","))
     for keyword, words in changes:
         paths, kind = {word.text for word in words}, keyword and keyword.text
         devices = paths if kind == "set" else devices | paths if kind == "add" else devices - paths
     value = ",".join(sorted(devices - {""}))
-    at = spanning(first, invocation.words)
-    cib.set_list(primitive, PARAMETERS, [implied("devices", value, at)], first=True)
+    at = span_of_words(first, invocation.words)
+    cib.set_list(primitive, PARAMETERS, [implied_setting("devices", value, at)], first=True)
 
 
 @command("resource delete", "resource remove", "stonith delete", "stonith remove")
 def delete(cib: Cib, invocation: Invocation) -> None:
-    needed(invocation, 0, "the resource")
+    require_argument(invocation, 0, "the resource")
     for name in invocation.words:
         if resource := cib.find(name.text, *RESOURCES):
-            resources.note_topic(cib, invocation, resource, name.at)
+            resources.check_command_fits(cib, invocation, resource, name.at)
             resources.delete(cib, resource)
         else:
             # Scripts clean up before they create, so a similar name need not be a typo.
             cib.notices.elsewhere.append(name.at)
 
 
-def _selected(cib: Cib, invocation: Invocation) -> Iterator[tuple[Element, Span]]:
+def _selected_resources(cib: Cib, invocation: Invocation) -> Iterator[tuple[Element, Span]]:
     """Yields the resources that a command names directly or through a tag, each with the position of the
     name."""
-    needed(invocation, 0, "the resource")
+    require_argument(invocation, 0, "the resource")
     for name in invocation.words:
         if tag := cib.find(name.text, "tag"):
             tagged = (cib.find(child.id, *RESOURCES) for child in tag.children)
             yield from ((member, name.at) for member in tagged if member)
-        elif resource := resources.target(cib, invocation, name):
+        elif resource := resources.require_resource(cib, invocation, name):
             yield resource, name.at
 
 
 @command("resource disable", "resource safe-disable", "stonith disable")
 def disable(cib: Cib, invocation: Invocation) -> None:
     if "--simulate" not in invocation.options:
-        for resource, at in _selected(cib, invocation):
+        for resource, at in _selected_resources(cib, invocation):
             resources.set_meta(cib, resource, "target-role", "Stopped", at)
 
 
 @command("resource enable", "stonith enable")
 def enable(cib: Cib, invocation: Invocation) -> None:
     """Removes `target-role`. A clone or bundle is enabled together with the resource that it contains."""
-    for resource, at in _selected(cib, invocation):
+    for resource, at in _selected_resources(cib, invocation):
         wrapper = resource if resource.tag in (*CLONES, "bundle") else cib.parent(resource)
         related = (
             [wrapper, *resources.members(wrapper)] if wrapper.tag in (*CLONES, "bundle") else []
@@ -319,8 +342,8 @@ def enable(cib: Cib, invocation: Invocation) -> None:
 
 @command("resource unmanage")
 def unmanage(cib: Cib, invocation: Invocation) -> None:
-    for resource, at in _selected(cib, invocation):
-        for affected in resources.inside(resource):
+    for resource, at in _selected_resources(cib, invocation):
+        for affected in resources.with_descendants(resource):
             if affected.tag in ("primitive", "bundle"):
                 resources.set_meta(cib, affected, "is-managed", "false", at)
                 _switch_monitors(cib, invocation, affected, "false")
@@ -328,8 +351,11 @@ def unmanage(cib: Cib, invocation: Invocation) -> None:
 
 @command("resource manage")
 def manage(cib: Cib, invocation: Invocation) -> None:
-    for resource, at in _selected(cib, invocation):
-        for affected in (*resources.around(cib, resource), *resources.inside(resource)):
+    for resource, at in _selected_resources(cib, invocation):
+        for affected in (
+            *resources.enclosing_resources(cib, resource),
+            *resources.with_descendants(resource),
+        ):
             resources.set_meta(cib, affected, "is-managed", "", at)
             _switch_monitors(cib, invocation, affected, None)
 
@@ -340,5 +366,5 @@ def _switch_monitors(
     """Sets `enabled` on the monitors of a resource if the command has `--monitor`. None removes the
     attribute."""
     if "--monitor" in invocation.options:
-        for op in resources.of(resource, "monitor"):
+        for op in resources.operations_named(resource, "monitor"):
             cib.update(op, {"enabled": enabled})

@@ -14,43 +14,47 @@ from functools import partial
 from typing import NamedTuple
 
 from hadoctor.finding import Unchecked
-from hadoctor.model.pacemaker.pacemaker import Hidden
+from hadoctor.model.pacemaker.pacemaker import HiddenParts
 from hadoctor.model.pcs.output import sections
 from hadoctor.model.pcs.output.outline import (
     RESOURCES,
-    Builder,
-    Entry,
+    CibBuilder,
+    OutlineEntry,
     Reader,
     kind_of,
     parse_outline,
-    unexpected,
-    words,
+    plain_words,
+    unexpected_entry,
 )
 from hadoctor.model.pcs.output.sections import add_resource
-from hadoctor.model.refusal import MOST_REFUSALS
+from hadoctor.model.refusal import MAX_REFUSALS
 from hadoctor.source import Source, Span
-from hadoctor.syntax.derived import MARK, Remark
+from hadoctor.syntax.derived import REMARK_PREFIX, Remark
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.pcs import Line, Typed, lines
+from hadoctor.syntax.pcs import PcsOutputLine, UserInputLine, parse_config_output
 from hadoctor.target import Targets
 
-_NOTHING = (
+_IGNORED_LINE = (
     r"No \w+ (?:set|defined)\Z|NO \w+ \w+ configured|ACLs are |UID/GID:|(?:Deprecation )?Warning: "
 )
-_TOPIC = (
+_SHOWING_COMMAND = (
     r"config|constraint|property|tag|alert|acl|node (?:attribute|utilization)"
     r"|(?:resource|stonith) (?:config|show|--full|level|(?:op )?defaults)"
 )
-_CHANGES = (
+_CHANGING_COMMAND = (
     r" (?:add|create|update|set|unset|remove|delete|clear|prefers|avoids|rule|then)\b(?! *$)|\w=\S"
 )
-_HEADINGS = {
+_MISSING_HEADINGS = {
     # pcs prints no heading for these commands, so one is added.
     "resource defaults": "Resources Defaults",
     "resource op defaults": "Operations Defaults",
     "tag": "Tags",
 }
-_LISTS = {"Resources": "resources", "Fencing Levels": "fencing-topology", "Alerts": "alerts"}
+_LIST_HEADINGS = {
+    "Resources": "resources",
+    "Fencing Levels": "fencing-topology",
+    "Alerts": "alerts",
+}
 _READERS: dict[str, tuple[str, Reader]] = {
     **dict.fromkeys(RESOURCES, ("resources", add_resource)),
     "Pacemaker Nodes": ("nodes", sections.add_nodes),
@@ -67,7 +71,7 @@ _READERS: dict[str, tuple[str, Reader]] = {
 }
 
 
-class Loaded(NamedTuple):
+class LoadedOutput(NamedTuple):
     """The configuration that a paste shows.
 
     `sure` says whether every line was understood. `hidden` names the parts of the configuration that the
@@ -75,67 +79,71 @@ class Loaded(NamedTuple):
 
     configuration: Element
     sure: bool
-    hidden: Hidden
+    hidden: HiddenParts
     not_understood: tuple[Unchecked, ...]
     remarks: tuple[Remark, ...]
 
 
-class _Output(NamedTuple):
+class _CommandOutput(NamedTuple):
     """The lines that one command printed."""
 
     command: str
     """The words after `pcs`; empty if there is no prompt."""
-    lines: list[Line]
+    lines: list[PcsOutputLine]
 
 
-def load(source: Source, targets: Targets) -> Loaded:
-    cib = Builder(source, targets)
-    all_lines = list(lines(source))
-    outputs = [_entries(output) for output in _outputs(cib, all_lines)]
+def load(source: Source, targets: Targets) -> LoadedOutput:
+    cib = CibBuilder(source, targets)
+    all_lines = list(parse_config_output(source))
+    outputs = [_parse_entries(output) for output in _split_outputs(cib, all_lines)]
     # An entry that is shown twice is read once: from a complete output if there is one, otherwise from the
     # latest output.
-    outputs.sort(key=_is_whole)
-    is_complete = bool(outputs) and _is_whole(outputs[-1])
+    outputs.sort(key=_is_complete)
+    is_complete = bool(outputs) and _is_complete(outputs[-1])
     for entries in outputs:
         if entries[-1].end == all_lines[-1].at.end:
-            _drop_cut_resource(cib, entries)
+            _drop_truncated_resource(cib, entries)
     seen: set[tuple[str, str]] = set()
     for entries in reversed(outputs):
         for entry in entries:
-            _read(cib, entry, seen)
-        if _is_whole(entries):
+            _read_entry(cib, entry, seen)
+        if _is_complete(entries):
             _add_cluster_name(cib, entries)
-    cib.name_the_rest()
+    cib.generate_missing_ids()
     all_entries = [nested for entries in outputs for top in entries for nested in top.walk()]
-    return Loaded(
+    return LoadedOutput(
         cib.configuration,
         not cib.skipped,
-        _hidden(is_complete and not cib.left_out, all_entries),
+        _hidden_parts(is_complete and not cib.left_out, all_entries),
         tuple(
             sorted((*cib.skipped, *cib.left_out), key=lambda unchecked: unchecked.at.start)[
-                :MOST_REFUSALS
+                :MAX_REFUSALS
             ]
         ),
-        tuple(_remarks(all_lines, all_entries)) if MARK in source.data else (),
+        tuple(_locate_comments(all_lines, all_entries)) if REMARK_PREFIX in source.data else (),
     )
 
 
-def _outputs(cib: Builder, all_lines: Iterable[Line | Typed]) -> list[_Output]:
+def _split_outputs(
+    cib: CibBuilder, all_lines: Iterable[PcsOutputLine | UserInputLine]
+) -> list[_CommandOutput]:
     """Splits a paste into the output of each command. Leaves out the output of other commands, and the
     sections that pcs prints from corosync.conf."""
-    outputs = [_Output("", [])]
+    outputs = [_CommandOutput("", [])]
     wanted = True
     for line in all_lines:
-        if isinstance(line, Typed):
+        if isinstance(line, UserInputLine):
             if line.is_command:
-                command = _command(line.at.text)
-                wanted = bool(re.match(_TOPIC, command))
-                if re.search(_CHANGES, command) and any(output.lines for output in outputs[-1:]):
+                command = _pcs_arguments(line.at.text)
+                wanted = bool(re.match(_SHOWING_COMMAND, command))
+                if re.search(_CHANGING_COMMAND, command) and any(
+                    output.lines for output in outputs[-1:]
+                ):
                     cib.skip("the command may have changed what the output above shows", line.at)
-                outputs.append(_Output(command, []))
+                outputs.append(_CommandOutput(command, []))
             continue
         if line.label == "Cluster Name":
-            outputs.append(_Output("config", []))
+            outputs.append(_CommandOutput("config", []))
         if line.label == "Quorum":
             wanted = False
         elif not wanted and kind_of(line) in (
@@ -146,30 +154,30 @@ def _outputs(cib: Builder, all_lines: Iterable[Line | Typed]) -> list[_Output]:
             "Master",
         ):
             wanted = not line.label.startswith("Group") or len(line.items) == 1
-        if wanted and not re.match(_NOTHING, line.at.text):
+        if wanted and not re.match(_IGNORED_LINE, line.at.text):
             outputs[-1].lines.append(line)
     return [output for output in outputs if output.lines]
 
 
-def _command(typed: str) -> str:
+def _pcs_arguments(typed: str) -> str:
     """Returns the words after `pcs` in a typed line, without options other than `--full`."""
     match = re.search(r"\bpcs ([^|;&>]*)", typed)
     return " ".join(re.sub(r"-f \S+|--(?!full)\S+", "", match[1]).split()) if match else ""
 
 
-def _entries(output: _Output) -> list[Entry]:
+def _parse_entries(output: _CommandOutput) -> list[OutlineEntry]:
     """Returns the top-level entries of an output, after adding the heading that some commands omit."""
     rows = output.lines
-    for command, heading in _HEADINGS.items():
+    for command, heading in _MISSING_HEADINGS.items():
         if output.command.startswith(command):
             at = rows[0].at._replace(end=rows[0].at.start)
             flat = len({row.indent for row in rows}) == 1
-            rows = [Line(rows[0].indent - (not flat), heading, (), at), *rows]
+            rows = [PcsOutputLine(rows[0].indent - (not flat), heading, (), at), *rows]
             return parse_outline(rows if not flat else [rows[0]._replace(indent=-1), *rows[1:]])
     return parse_outline(rows)
 
 
-def _is_whole(entries: Sequence[Entry]) -> bool:
+def _is_complete(entries: Sequence[OutlineEntry]) -> bool:
     """Returns whether an output shows the whole configuration.
 
     The properties are near the end, so they show that it was not cut short. Since 0.11.6 pcs prints only
@@ -178,72 +186,74 @@ def _is_whole(entries: Sequence[Entry]) -> bool:
     properties = kinds.get("Cluster Properties")
     if properties is None or not {"Cluster Name", "Pacemaker Nodes"} <= kinds.keys():
         return False
-    ids = [word.text for word in words(properties.line.items)]
+    ids = [word.text for word in plain_words(properties.line.items)]
     return ids in ([], [sections.BOOTSTRAP]) and len(properties.rows) > 1
 
 
-def _read(cib: Builder, entry: Entry, seen: set[tuple[str, str]]) -> None:
+def _read_entry(cib: CibBuilder, entry: OutlineEntry, seen: set[tuple[str, str]]) -> None:
     """Adds an entry to the CIB, unless its key is in `seen`."""
     kind = entry.kind
     if kind in ("Cluster Name", "Corosync Nodes"):
         return
-    if kind in _LISTS:
+    if kind in _LIST_HEADINGS:
         for child in entry.children:
-            _read(cib, child, seen)
+            _read_entry(cib, child, seen)
         return
-    keys = {_key(nested) for nested in entry.walk() if nested is entry or nested.kind in RESOURCES}
+    keys = {
+        _entry_key(nested) for nested in entry.walk() if nested is entry or nested.kind in RESOURCES
+    }
     if keys & seen:
         return
     seen |= keys
-    if kind in sections.SECTIONS:
-        read = partial(sections.add_constraint, tag=sections.SECTIONS[kind])
+    if kind in sections.CONSTRAINT_SECTIONS:
+        read = partial(sections.add_constraint, tag=sections.CONSTRAINT_SECTIONS[kind])
         cib.each(cib.section("constraints"), entry.children, read)
     else:
-        section, reader = _reader(entry)
+        section, reader = _choose_reader(entry)
         parent = cib.section(section)
         cib.each(parent, [entry], reader)
 
 
-def _key(entry: Entry) -> tuple[str, str]:
+def _entry_key(entry: OutlineEntry) -> tuple[str, str]:
     """Returns the key that identifies an entry if it is shown twice."""
     if entry.kind in RESOURCES:
-        return "resource", "".join(word.text for word in words(entry.line.items[:1]))
+        return "resource", "".join(word.text for word in plain_words(entry.line.items[:1]))
     child_kind = entry.children[0].kind if entry.kind == "Node" and entry.children else ""
     return child_kind, entry.line.at.text or entry.kind
 
 
-def _reader(entry: Entry) -> tuple[str, Reader]:
+def _choose_reader(entry: OutlineEntry) -> tuple[str, Reader]:
     """Returns the CIB section and the reader for an entry."""
     child_kinds = {child.kind for child in entry.children}
     if "Roles" in child_kinds:
         return _READERS["User"]
     if "Level" in child_kinds:
         return _READERS["Target"]
-    if entry.kind == "Meta Attributes" and (id_ := words(entry.line.items[:1])):
+    if entry.kind == "Meta Attributes" and (id_ := plain_words(entry.line.items[:1])):
         # Without the command, only the id tells which defaults these are.
         if re.match(r"rsc[_-]|build-resource-defaults", id_[0].text):
             return _READERS["Resources Defaults"]
         if re.match(r"op[_-]", id_[0].text):
             return _READERS["Operations Defaults"]
     if entry.kind == "Node" and not child_kinds:
-        return "nodes", _refuse
+        return "nodes", _reject_entry
     return _READERS.get(entry.kind, ("constraints", sections.add_constraint))
 
 
-def _refuse(_cib: Builder, _parent: Element, entry: Entry) -> None:
-    raise unexpected(entry)
+def _reject_entry(_cib: CibBuilder, _parent: Element, entry: OutlineEntry) -> None:
+    raise unexpected_entry(entry)
 
 
-def _add_cluster_name(cib: Builder, entries: Sequence[Entry]) -> None:
+def _add_cluster_name(cib: CibBuilder, entries: Sequence[OutlineEntry]) -> None:
     """Sets the property `cluster-name`, which Pacemaker copies from corosync.conf."""
     nvset = cib.section("crm_config").first("cluster_property_set")
     if nvset and not any(child.get("name") == "cluster-name" for child in nvset.children):
         for entry in entries:
-            if entry.kind == "Cluster Name" and (names := words(entry.items)):
+            if entry.kind == "Cluster Name" and (names := plain_words(entry.items)):
                 cib.add(nvset, "nvpair", entry.at, {"name": "cluster-name", "value": names[0]})
 
 
-def _drop_cut_resource(cib: Builder, entries: list[Entry]) -> None:
+def _drop_truncated_resource(cib: CibBuilder, entries: list[OutlineEntry]) -> None:
     """Drops the last resource if the text seems to end in the middle of it.
 
     pcs prints the operations of a resource last, and prints further sections after `Resources:`."""
@@ -260,24 +270,26 @@ def _drop_cut_resource(cib: Builder, entries: list[Entry]) -> None:
             )
 
 
-def _hidden(is_complete: bool, entries: Sequence[Entry]) -> Hidden:
+def _hidden_parts(is_complete: bool, entries: Sequence[OutlineEntry]) -> HiddenParts:
     """Returns the parts of the configuration that the entries do not show."""
     kinds = {entry.kind for entry in entries}
     node_kinds = {
         child.kind for entry in entries if entry.kind == "Node" for child in entry.children
     }
     shown = {
-        Hidden.NODE_ATTRIBUTES: "Node Attributes" in kinds or "Attributes" in node_kinds,
-        Hidden.CAPACITIES: "Node Utilization" in kinds or "Utilization" in node_kinds,
-        Hidden.STATEMENTS: is_complete,
+        HiddenParts.NODE_ATTRIBUTES: "Node Attributes" in kinds or "Attributes" in node_kinds,
+        HiddenParts.CAPACITIES: "Node Utilization" in kinds or "Utilization" in node_kinds,
+        HiddenParts.STATEMENTS: is_complete,
     }
-    hidden = Hidden.NOTHING
+    hidden = HiddenParts.NOTHING
     for part in (part for part, is_shown in shown.items() if not is_shown):
         hidden |= part
     return hidden
 
 
-def _remarks(all_lines: Sequence[Line | Typed], entries: Iterable[Entry]) -> Iterator[Remark]:
+def _locate_comments(
+    all_lines: Sequence[PcsOutputLine | UserInputLine], entries: Iterable[OutlineEntry]
+) -> Iterator[Remark]:
     """Yields the user's comments with their line ranges. A comment applies to the next line and everything
     nested under it."""
     spans = {entry.at.start: entry.at for entry in entries}
@@ -285,14 +297,14 @@ def _remarks(all_lines: Sequence[Line | Typed], entries: Iterable[Entry]) -> Ite
         if entry.kind == "Operations":
             end = entry.end
             for row in reversed(entry.rows[1:]):
-                if words(row.items[:1]):
+                if plain_words(row.items[:1]):
                     spans[row.at.start], end = (
                         row.at._replace(end=end),
                         row.at.start - row.indent - 1,
                     )
     comments: list[Span] = []
     for line in all_lines:
-        if isinstance(line, Typed):
+        if isinstance(line, UserInputLine):
             comments += [] if line.is_command else [line.at]
             continue
         covered = spans.get(line.at.start, line.at)

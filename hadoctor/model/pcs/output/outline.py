@@ -11,10 +11,10 @@ from contextlib import contextmanager
 
 from hadoctor.finding import Unchecked
 from hadoctor.model.pcs.arguments import NotUnderstoodError
-from hadoctor.model.pcs.cib import REFERENCES, Attributes, Cib, add_expression, parsed
+from hadoctor.model.pcs.cib import REFERENCE_TAGS, Attributes, Cib, add_expression, parse_rule
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.pcs import Aside, Item, Line, Pair, Word
+from hadoctor.syntax.pcs import Item, Parenthesized, PcsOutputLine, PcsPair, Word
 from hadoctor.target import Targets
 
 STATEMENT = "statement"
@@ -29,26 +29,33 @@ _SYNONYMS = {
     "Stonith Devices": "Resources",
     "Resource pattern": "Resource",
 }
-_SETTINGS = ("Description", "Attributes", "Meta Attributes")
-_RULES = ("Rule", "Rules", "Lifetime")
-_CONSTRAINTS = (STATEMENT, "Resource Sets", "Set Constraint")
-_CHILDREN = {
+_SETTING_KINDS = ("Description", "Attributes", "Meta Attributes")
+_RULE_KINDS = ("Rule", "Rules", "Lifetime")
+_CONSTRAINT_KINDS = (STATEMENT, "Resource Sets", "Set Constraint")
+_ALLOWED_CHILDREN = {
     "Resources": RESOURCES,
-    "primitive": (*_SETTINGS, "Utilization", "Operations"),
-    "Group": (*_SETTINGS, "primitive", "Roles"),
-    **dict.fromkeys(("Clone", "Master"), (*_SETTINGS, "primitive", "Group")),
-    "Bundle": (*_SETTINGS, *CONTAINERS, "Network", "Port Mapping", "Storage Mapping", "primitive"),
+    "primitive": (*_SETTING_KINDS, "Utilization", "Operations"),
+    "Group": (*_SETTING_KINDS, "primitive", "Roles"),
+    **dict.fromkeys(("Clone", "Master"), (*_SETTING_KINDS, "primitive", "Group")),
+    "Bundle": (
+        *_SETTING_KINDS,
+        *CONTAINERS,
+        "Network",
+        "Port Mapping",
+        "Storage Mapping",
+        "primitive",
+    ),
     **dict.fromkeys(("Attributes", "Meta Attributes", "Utilization"), ("Rule",)),
     **dict.fromkeys(("Cluster Properties", "Rules", "Lifetime"), ("Rule",)),
     **dict.fromkeys(("Resources Defaults", "Operations Defaults"), ("Meta Attributes",)),
-    "Location Constraints": (*_CONSTRAINTS, "Resource"),
-    **dict.fromkeys(("Order Constraints", "Colocation Constraints"), _CONSTRAINTS),
-    "Ticket Constraints": _CONSTRAINTS,
+    "Location Constraints": (*_CONSTRAINT_KINDS, "Resource"),
+    **dict.fromkeys(("Order Constraints", "Colocation Constraints"), _CONSTRAINT_KINDS),
+    "Ticket Constraints": _CONSTRAINT_KINDS,
     "Resource": ("Enabled on", "Disabled on", "Prefers", "Avoids", "Constraint"),
     **dict.fromkeys(("Enabled on", "Disabled on"), ("Node",)),
     **dict.fromkeys(("Prefers", "Avoids", "Resource Sets"), (STATEMENT,)),
-    **dict.fromkeys((STATEMENT, "Constraint"), _RULES),
-    "Set Constraint": (*_RULES, "Resource Set"),
+    **dict.fromkeys((STATEMENT, "Constraint"), _RULE_KINDS),
+    "Set Constraint": (*_RULE_KINDS, "Resource Set"),
     "Resource Set": ("members",),
     "Rule": ("Rule", "Expression"),
     "Expression": ("Date Spec", "Duration"),
@@ -56,38 +63,40 @@ _CHILDREN = {
     "Target": ("Level",),
     "Node": ("Level", "Description", "Attributes", "Utilization"),
     "Alerts": ("Alert",),
-    "Alert": (*_SETTINGS, "Path", "Recipients", "Receives"),
+    "Alert": (*_SETTING_KINDS, "Path", "Recipients", "Receives"),
     "Recipients": ("Recipient",),
-    "Recipient": (*_SETTINGS, "Value"),
+    "Recipient": (*_SETTING_KINDS, "Value"),
     "User": ("Roles",),
     "Role": ("Description", "Permission"),
 }
-_PAIRS = r"[=(].*"
-_NAMED = r"[=:].*"
-_ROWS = {
+_PAIRS_SHAPE = r"[=(].*"
+_NAMED_VALUE_SHAPE = r"[=:].*"
+_CONTINUATION_SHAPES = {
     # For each kind of entry, the unlabelled lines that continue it, as patterns for `line_shape`.
-    **dict.fromkeys(("Attributes", "Meta Attributes", "Utilization", "Network"), _PAIRS),
-    **dict.fromkeys((*CONTAINERS, "Port Mapping", "Storage Mapping"), _PAIRS),
-    **dict.fromkeys((STATEMENT, "Set Constraint", "Resource Set", "primitive"), _PAIRS),
-    **dict.fromkeys(("Cluster Properties", "Resources Defaults", "Operations Defaults"), _NAMED),
-    **dict.fromkeys(("Node Attributes", "Node Utilization"), _NAMED),
+    **dict.fromkeys(("Attributes", "Meta Attributes", "Utilization", "Network"), _PAIRS_SHAPE),
+    **dict.fromkeys((*CONTAINERS, "Port Mapping", "Storage Mapping"), _PAIRS_SHAPE),
+    **dict.fromkeys((STATEMENT, "Set Constraint", "Resource Set", "primitive"), _PAIRS_SHAPE),
+    **dict.fromkeys(
+        ("Cluster Properties", "Resources Defaults", "Operations Defaults"), _NAMED_VALUE_SHAPE
+    ),
+    **dict.fromkeys(("Node Attributes", "Node Utilization"), _NAMED_VALUE_SHAPE),
     **dict.fromkeys(("Corosync Nodes", "Pacemaker Nodes"), "w+"),
     "Operations": r"w?[=(].*|:w?=*",
     "Receives": "w|:w+",
     "Tags": "w",
 }
-_DEEPEST = 40
+_MAX_DEPTH = 40
 
 
-class Entry:
+class OutlineEntry:
     """A line with the entries nested under it. `rows` holds the line itself and the lines that continue
     it."""
 
-    def __init__(self, kind: str, line: Line) -> None:
+    def __init__(self, kind: str, line: PcsOutputLine) -> None:
         self.kind = kind
         self.line = line
         self.rows = [line]
-        self.children: list[Entry] = []
+        self.children: list[OutlineEntry] = []
         self.end = line.at.end
         self.doubtful = False
         """Whether lost indentation leaves it unclear where this entry belongs."""
@@ -100,52 +109,54 @@ class Entry:
     def items(self) -> list[Item]:
         return [item for row in self.rows for item in row.items]
 
-    def walk(self) -> Iterator[Entry]:
+    def walk(self) -> Iterator[OutlineEntry]:
         yield self
         for child in self.children:
             yield from child.walk()
 
 
-def shape(items: Sequence[Item]) -> str:
+def line_shape(items: Sequence[Item]) -> str:
     """Returns one character for each item: `=` for a pair, `(` for text in parentheses, `:` for `name:`,
     and `w` for any other word."""
     return "".join(
         (":" if item.text.endswith(":") else "w")
         if isinstance(item, Word)
-        else ("=" if isinstance(item, Pair) else "(")
+        else ("=" if isinstance(item, PcsPair) else "(")
         for item in items
     )
 
 
-def kind_of(line: Line) -> str:
+def kind_of(line: PcsOutputLine) -> str:
     """Returns the kind of entry that a line starts, under the same name for all releases."""
     label = re.sub(r" \(.*| \d+| Set(?= Constraints)", "", line.label)
-    if label == "Resource" and any(isinstance(item, Aside) for item in line.items):
+    if label == "Resource" and any(isinstance(item, Parenthesized) for item in line.items):
         return "primitive"
     if label == "Resources" and line.items:
         return "members"
     return _SYNONYMS.get(label, label) or STATEMENT
 
 
-def parse_outline(lines: Sequence[Line]) -> list[Entry]:
+def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
     """Nests the lines and returns the top-level entries. The text is `flat` if its indentation was lost."""
     flat = len(lines) > 2 and len({line.indent for line in lines[1:]}) == 1
     flat &= len(lines) > 2 and lines[0].indent >= lines[1].indent
     # From 0.11.3 on, pcs prints the ungrouped resources first.
     ungrouped_first = any(
-        kind_of(line) == "Attributes" and shape(line.items) == "w" for line in lines
+        kind_of(line) == "Attributes" and line_shape(line.items) == "w" for line in lines
     )
-    top: list[Entry] = []
-    path: list[Entry] = []
+    top: list[OutlineEntry] = []
+    path: list[OutlineEntry] = []
     for line in lines:
-        entry = Entry(kind_of(line), line)
-        while path and not (_continues(path[-1], line, flat) or _holds(path[-1], entry, flat)):
+        entry = OutlineEntry(kind_of(line), line)
+        while path and not (
+            _continues(path[-1], line, flat) or _can_contain(path[-1], entry, flat)
+        ):
             path.pop()
         if (
             flat
             and path
             and not ungrouped_first
-            and _has(path[-1], "primitive")
+            and _last_child_is(path[-1], "primitive")
             and path[-1].kind == "Group"
         ):
             entry.doubtful = True
@@ -157,31 +168,37 @@ def parse_outline(lines: Sequence[Line]) -> list[Entry]:
             continue
         entry.doubtful |= flat and entry.kind == "Rule" and bool(path) and path[-1].kind == "Rule"
         (path[-1].children if path else top).append(entry)
-        if len(path) < _DEEPEST:
+        if len(path) < _MAX_DEPTH:
             path.append(entry)
     return top
 
 
-def _has(entry: Entry, *kinds: str) -> bool:
+def _last_child_is(entry: OutlineEntry, *kinds: str) -> bool:
     return bool(entry.children) and entry.children[-1].kind in kinds
 
 
-def _continues(entry: Entry, line: Line, flat: bool) -> bool:
-    if line.label or entry.kind not in _ROWS or not (flat or line.indent > entry.line.indent):
+def _continues(entry: OutlineEntry, line: PcsOutputLine, flat: bool) -> bool:
+    if (
+        line.label
+        or entry.kind not in _CONTINUATION_SHAPES
+        or not (flat or line.indent > entry.line.indent)
+    ):
         return False
     if entry.kind.endswith(" Nodes") and len(entry.rows) > 1:
         return False
-    return bool(re.fullmatch(_ROWS[entry.kind], shape(line.items)))
+    return bool(re.fullmatch(_CONTINUATION_SHAPES[entry.kind], line_shape(line.items)))
 
 
-def _holds(parent: Entry, entry: Entry, flat: bool) -> bool:
-    if entry.kind not in _CHILDREN.get(parent.kind, ()):
+def _can_contain(parent: OutlineEntry, entry: OutlineEntry, flat: bool) -> bool:
+    if entry.kind not in _ALLOWED_CHILDREN.get(parent.kind, ()):
         return False
-    if parent.kind in ("Clone", "Master", "Bundle") and _has(parent, *RESOURCES):
+    if parent.kind in ("Clone", "Master", "Bundle") and _last_child_is(parent, *RESOURCES):
         return False
     if flat:
         return not (
-            parent.kind in RESOURCES and entry.kind in _SETTINGS and _is_past(parent, entry)
+            parent.kind in RESOURCES
+            and entry.kind in _SETTING_KINDS
+            and _is_past_settings(parent, entry)
         )
     if parent.kind in RESOURCES and parent.children:
         # The first line of a paste often loses its indentation, so its siblings look like children.
@@ -189,23 +206,23 @@ def _holds(parent: Entry, entry: Entry, flat: bool) -> bool:
     return entry.line.indent > parent.line.indent
 
 
-def _is_past(parent: Entry, entry: Entry) -> bool:
+def _is_past_settings(parent: OutlineEntry, entry: OutlineEntry) -> bool:
     """Returns whether it is too late for this list of settings to belong to the resource `parent`. Settings
     come first in a resource, and each kind appears once."""
-    return _has(parent, entry.kind, "Operations", *RESOURCES)
+    return _last_child_is(parent, entry.kind, "Operations", *RESOURCES)
 
 
 # The parts that the readers of all sections share: attributes, lists of settings, and rules.
 
-LISTS = {
+LIST_TAGS = {
     "Attributes": "instance_attributes",
     "Meta Attributes": "meta_attributes",
     "Utilization": "utilization",
 }
-_WITHOUT_ID = (*REFERENCES, "operations", "network", "storage", "docker", "podman", "rkt")
+_TAGS_WITHOUT_ID = (*REFERENCE_TAGS, "operations", "network", "storage", "docker", "podman", "rkt")
 
 
-class Builder(Cib):
+class CibBuilder(Cib):
     """A CIB that is built from pcs output. It also records the lines that could not be used."""
 
     def __init__(self, source: Source, targets: Targets) -> None:
@@ -231,17 +248,19 @@ class Builder(Cib):
                 self.remove(child)
             self.skip(f"a line was not understood: {error.why}", error.at)
 
-    def each(self, parent: Element, entries: Iterable[Entry], read: Reader) -> None:
+    def each(self, parent: Element, entries: Iterable[OutlineEntry], read: Reader) -> None:
         """Calls `read` for each entry, and skips the entries that are not understood."""
         for entry in entries:
             with self.attempt(parent):
                 read(self, parent, entry)
 
-    def put(self, parent: Element, tag: str, entry: Entry, attributes: Attributes) -> Element:
+    def put(
+        self, parent: Element, tag: str, entry: OutlineEntry, attributes: Attributes
+    ) -> Element:
         """Adds the element for an entry to `parent` and returns it."""
         return self.add(parent, tag, entry.at, attributes, head_end=entry.line.at.end)
 
-    def name_the_rest(self) -> None:
+    def generate_missing_ids(self) -> None:
         """Generates the ids that the output does not show. Call it once all printed ids are known."""
         for section in self.configuration.children:
             for element in section.walk():
@@ -251,30 +270,30 @@ class Builder(Cib):
                     self.update(element, {"id": self.new_id(wanted)})
 
 
-Reader = Callable[[Builder, Element, Entry], None]
+Reader = Callable[[CibBuilder, Element, OutlineEntry], None]
 
 
 def _needs_no_id(tag: str) -> bool:
-    return tag in _WITHOUT_ID or tag.startswith("select")
+    return tag in _TAGS_WITHOUT_ID or tag.startswith("select")
 
 
-def unexpected(entry: Entry) -> NotUnderstoodError:
+def unexpected_entry(entry: OutlineEntry) -> NotUnderstoodError:
     return NotUnderstoodError("pcs does not print it, or not in this place", entry.at)
 
 
-def words(items: Iterable[Item]) -> list[Word]:
+def plain_words(items: Iterable[Item]) -> list[Word]:
     return [item for item in items if isinstance(item, Word)]
 
 
-def name(entry: Entry) -> Word:
+def entry_name(entry: OutlineEntry) -> Word:
     """Returns the only word after a label. Raises NotUnderstoodError if there is not exactly one."""
-    names = words(entry.items)
+    names = plain_words(entry.items)
     if len(names) != 1:
         raise NotUnderstoodError("expected one name", entry.line.at)
     return names[0]
 
 
-def trimmed(word: Word, characters: str) -> Word:
+def trim_word(word: Word, characters: str) -> Word:
     """Returns a word without the given quotes or punctuation around it."""
     text = word.text.strip(characters)
     source, start, end = word.at
@@ -284,12 +303,12 @@ def trimmed(word: Word, characters: str) -> Word:
 
 
 def as_word(item: Item) -> Word:
-    if isinstance(item, Pair):
+    if isinstance(item, PcsPair):
         return Word(f"{item.name.text}={item.value.text}", item.at)
     return item if isinstance(item, Word) else Word(item.at.text, item.at)
 
 
-def joined(items: Sequence[Item], entry: Entry) -> Word:
+def join_items(items: Sequence[Item], entry: OutlineEntry) -> Word:
     """Joins the items into one word of free text, such as a description."""
     if not items:
         raise NotUnderstoodError("the value is missing", entry.line.at)
@@ -297,52 +316,52 @@ def joined(items: Sequence[Item], entry: Entry) -> Word:
     return Word(text, items[0].at._replace(end=items[-1].at.end))
 
 
-def options(items: Iterable[Item]) -> dict[str, Word]:
+def parse_options(items: Iterable[Item]) -> dict[str, Word]:
     """Returns the values of `name=value`, `(name=value)` and `(name:value)` by name. A value in parentheses
     may contain spaces."""
     values: dict[str, Word] = {}
     for item in items:
         last_name = ""
-        for part in item.items if isinstance(item, Aside) else (item,):
-            if isinstance(part, Pair) and part.value.text:
+        for part in item.items if isinstance(item, Parenthesized) else (item,):
+            if isinstance(part, PcsPair) and part.value.text:
                 last_name = part.name.text
                 values[last_name] = part.value
             elif last_name and isinstance(part, Word):
-                values[last_name] = _longer(values[last_name], part)
+                values[last_name] = _append_word(values[last_name], part)
     return values
 
 
-def _longer(value: Word, suffix: Word) -> Word:
+def _append_word(value: Word, suffix: Word) -> Word:
     return Word(
         f"{value.text} {suffix.text}", value.at._replace(end=suffix.at.end), value.name_start
     )
 
 
-def pairs(items: Sequence[Item]) -> list[Pair]:
+def parse_item_pairs(items: Sequence[Item]) -> list[PcsPair]:
     """Returns the `name=value` pairs among the items.
 
     Some releases print values that contain spaces without quotes, so words after the last pair are appended
     to its value. If another pair follows such words, it could also be part of the value, and
     NotUnderstoodError is raised."""
-    result: list[Pair] = []
+    result: list[PcsPair] = []
     for number, item in enumerate(items):
-        if isinstance(item, Pair):
+        if isinstance(item, PcsPair):
             if item.value.text[:1] in ("'", '"') and item.value.text[-1] != item.value.text[0]:
                 raise NotUnderstoodError("a quote is not closed", item.at)
             result.append(item)
-        elif isinstance(item, Aside) and options([item]).keys() == {"id"}:
+        elif isinstance(item, Parenthesized) and parse_options([item]).keys() == {"id"}:
             continue
-        elif not result or "=" in shape(items[number:]):
+        elif not result or "=" in line_shape(items[number:]):
             raise NotUnderstoodError("it is not clear where the value ends", item.at)
         else:
             tail = " ".join(as_word(part).text for part in items[number:])
-            value = _longer(result[-1].value, Word(tail, items[-1].at))
-            result[-1] = Pair(result[-1].name, value, result[-1].at._replace(end=value.at.end))
+            value = _append_word(result[-1].value, Word(tail, items[-1].at))
+            result[-1] = PcsPair(result[-1].name, value, result[-1].at._replace(end=value.at.end))
             break
     return result
 
 
-def add_pairs(cib: Builder, nvset: Element, settings: Iterable[Pair]) -> None:
+def add_pairs(cib: CibBuilder, nvset: Element, settings: Iterable[PcsPair]) -> None:
     seen = set()
     for pair in settings:
         if pair.name.text in seen:
@@ -353,49 +372,49 @@ def add_pairs(cib: Builder, nvset: Element, settings: Iterable[Pair]) -> None:
         seen.add(pair.name.text)
 
 
-def add_list(cib: Builder, parent: Element, entry: Entry, tag: str = "") -> None:
+def add_list(cib: CibBuilder, parent: Element, entry: OutlineEntry, tag: str = "") -> None:
     """Adds an attribute list, printed either as `Label: a=1 b=2` or as `Label: ID score=1` with a pair on
     each following line."""
     head, *rows = (row.items for row in entry.rows)
     attributes: dict[str, Word] = {}
-    if shape(head).startswith("w"):
-        attributes = {"id": words(head)[0]}
-        head_length = 2 if "score" in options(head[1:2]) else 1
-        attributes |= options(head[1:head_length])
+    if line_shape(head).startswith("w"):
+        attributes = {"id": plain_words(head)[0]}
+        head_length = 2 if "score" in parse_options(head[1:2]) else 1
+        attributes |= parse_options(head[1:head_length])
         head = head[head_length:]
-    settings = [pair for row in (head, *rows) for pair in pairs(row)]
-    nvset = cib.put(parent, tag or LISTS[entry.kind], entry, attributes)
+    settings = [pair for row in (head, *rows) for pair in parse_item_pairs(row)]
+    nvset = cib.put(parent, tag or LIST_TAGS[entry.kind], entry, attributes)
     for rule in entry.children:
         add_rule(cib, nvset, rule)
     add_pairs(cib, nvset, settings)
 
 
-def add_setting(cib: Builder, owner: Element, entry: Entry) -> None:
+def add_setting(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> None:
     """Adds a description or a list of settings to `owner`."""
     if entry.kind == "Description":
-        cib.update(owner, {"description": joined(entry.items, entry)})
-    elif entry.kind in LISTS:
+        cib.update(owner, {"description": join_items(entry.items, entry)})
+    elif entry.kind in LIST_TAGS:
         add_list(cib, owner, entry)
         if entry.children or owner.children[-1].get("score"):
             cib.skip("pcs prints only the first list of settings, but there may be more", entry.at)
     else:
-        raise unexpected(entry)
+        raise unexpected_entry(entry)
 
 
-def add_rule(cib: Builder, parent: Element, entry: Entry) -> None:
+def add_rule(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     if entry.doubtful:
         raise NotUnderstoodError("without indentation, it is not clear how rules nest", entry.at)
     if entry.kind == "Rule" and entry.children:
-        rule = cib.put(parent, "rule", entry, options(entry.items))
+        rule = cib.put(parent, "rule", entry, parse_options(entry.items))
         for child in entry.children:
             add_rule(cib, rule, child)
         return
-    tokens = [as_word(item) for item in entry.items if not isinstance(item, Aside)]
+    tokens = [as_word(item) for item in entry.items if not isinstance(item, Parenthesized)]
     for child in entry.children:
         if child.kind == "Date Spec":
             tokens.append(Word("date-spec", child.line.at))
-        tokens += [as_word(item) for item in child.items if not isinstance(item, Aside)]
+        tokens += [as_word(item) for item in child.items if not isinstance(item, Parenthesized)]
     if entry.kind != "Expression" or not tokens:
         raise NotUnderstoodError("the rule is incomplete", entry.at)
-    id_ = options(item for item in entry.items if isinstance(item, Aside)).get("id")
-    add_expression(cib, parent, parsed(tokens), {"id": id_})
+    id_ = parse_options(item for item in entry.items if isinstance(item, Parenthesized)).get("id")
+    add_expression(cib, parent, parse_rule(tokens), {"id": id_})

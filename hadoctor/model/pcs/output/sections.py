@@ -14,96 +14,96 @@ from hadoctor.model.pcs.output.outline import (
     CONTAINERS,
     RESOURCES,
     STATEMENT,
-    Builder,
-    Entry,
+    CibBuilder,
+    OutlineEntry,
     add_list,
     add_pairs,
     add_rule,
     add_setting,
     as_word,
-    joined,
-    name,
-    options,
-    pairs,
-    shape,
-    trimmed,
-    unexpected,
-    words,
+    entry_name,
+    join_items,
+    line_shape,
+    parse_item_pairs,
+    parse_options,
+    plain_words,
+    trim_word,
+    unexpected_entry,
 )
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.pcs import Aside, Item, Pair, Word
+from hadoctor.syntax.pcs import Item, Parenthesized, PcsPair, Word
 
 # Nodes, properties, defaults, fencing levels, tags, alerts and ACLs.
 
 BOOTSTRAP = "cib-bootstrap-options"
-_RARE = {"election-timeout", "pe-warn-series-max", "node-health-yellow"}
+_RARE_PROPERTIES = {"election-timeout", "pe-warn-series-max", "node-health-yellow"}
 """Rarely used properties. Nobody sets all of them, so an output that has them all comes from `pcs property
 --all`."""
 
 
-def add_nodes(cib: Builder, parent: Element, entry: Entry) -> None:
-    for word in words(entry.items):
-        _node(cib, parent, word)
+def add_nodes(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
+    for word in plain_words(entry.items):
+        _ensure_node(cib, parent, word)
 
 
-def _node(cib: Builder, parent: Element, uname: Word) -> Element:
+def _ensure_node(cib: CibBuilder, parent: Element, uname: Word) -> Element:
     if uname.text not in cib.nodes:
         attributes: Attributes = {"id": uname.text, "uname": uname}
         cib.nodes[uname.text] = cib.add(parent, "node", uname.at, attributes)
     return cib.nodes[uname.text]
 
 
-def add_node_lists(cib: Builder, parent: Element, entry: Entry) -> None:
+def add_node_lists(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     """Adds node attributes or utilization, printed as `NODE: a=1 b=2` on each line, or from 0.12.2 on as an
     entry for each node."""
     if entry.kind == "Node":
-        cib.each(_node(cib, parent, name(entry)), entry.children, add_setting)
+        cib.each(_ensure_node(cib, parent, entry_name(entry)), entry.children, add_setting)
         return
     tag = "utilization" if entry.kind == "Node Utilization" else "instance_attributes"
     for row in entry.rows[1:]:
         with cib.attempt(parent):
-            if shape(row.items[:1]) != ":":
+            if line_shape(row.items[:1]) != ":":
                 raise NotUnderstoodError("the node is missing", row.at)
-            settings = pairs(row.items[1:])
-            node = _node(cib, parent, trimmed(as_word(row.items[0]), ":"))
+            settings = parse_item_pairs(row.items[1:])
+            node = _ensure_node(cib, parent, trim_word(as_word(row.items[0]), ":"))
             add_pairs(cib, cib.add(node, tag, row.at), settings)
 
 
-def add_options(cib: Builder, parent: Element, entry: Entry) -> None:
+def add_options(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     """Adds properties or defaults, printed as `name: value` on each line or as lists of settings."""
     tag = "cluster_property_set" if parent.tag == "crm_config" else "meta_attributes"
     if entry.line.items or entry.kind == "Meta Attributes":
         entry.rows[1:] = [row for row in entry.rows[1:] if not row.at.text.endswith(" (default)")]
         add_list(cib, parent, entry, tag)
         return
-    settings: list[Pair] = []
+    settings: list[PcsPair] = []
     for row in entry.rows[1:]:
         first, *value_items = row.items
         if not isinstance(first, Word):
-            settings += [] if row.at.text.endswith(" (default)") else pairs(row.items)
+            settings += [] if row.at.text.endswith(" (default)") else parse_item_pairs(row.items)
         elif value_items:
-            value = joined(value_items, entry)._replace(name_start=first.at.start)
-            settings.append(Pair(trimmed(first, ":"), value, row.at))
-    if {pair.name.text for pair in settings} >= _RARE:
+            value = join_items(value_items, entry)._replace(name_start=first.at.start)
+            settings.append(PcsPair(trim_word(first, ":"), value, row.at))
+    if {pair.name.text for pair in settings} >= _RARE_PROPERTIES:
         raise NotUnderstoodError("it does not show which values are only defaults", entry.at)
     if settings:
         add_pairs(cib, cib.put(parent, tag, entry, {}), settings)
     cib.each(parent, entry.children, add_options)
 
 
-def add_levels(cib: Builder, parent: Element, entry: Entry) -> None:
+def add_levels(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     if len(entry.items) != 1 or not entry.children:
         raise NotUnderstoodError("expected a target and its levels", entry.at)
     item, label = entry.items[0], entry.line.label
     target = {"target": as_word(item)}
-    if isinstance(item, Pair) and "regexp" not in label:
+    if isinstance(item, PcsPair) and "regexp" not in label:
         target = {"target-attribute": item.name, "target-value": item.value}
     elif "regexp" in label or ("(" not in label and re.search(r"[^\w.-]", target["target"].text)):
         target = {"target-pattern": as_word(item)}
     for level in entry.children:
         if level.kind != "Level":
-            raise unexpected(level)
-        devices = joined(level.items, level)
+            raise unexpected_entry(level)
+        devices = join_items(level.items, level)
         number = level.line.label.removeprefix("Level ")
         start = level.at.start + len("Level ")
         index = Word(number, level.at._replace(start=start, end=start + len(number)))
@@ -111,7 +111,7 @@ def add_levels(cib: Builder, parent: Element, entry: Entry) -> None:
         cib.put(parent, "fencing-level", level, {**target, "index": index, "devices": devices})
 
 
-def add_tags(cib: Builder, parent: Element, entry: Entry) -> None:
+def add_tags(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     rows = entry.rows[1:]
     if rows and len({row.indent for row in rows}) != 2:
         raise NotUnderstoodError("without indentation, tags look like their members", entry.at)
@@ -124,25 +124,25 @@ def add_tags(cib: Builder, parent: Element, entry: Entry) -> None:
             tag.end = row.at.end
 
 
-def add_alert(cib: Builder, parent: Element, entry: Entry) -> None:
+def add_alert(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     """Adds an alert or a recipient."""
     element = cib.put(
-        parent, entry.kind.lower(), entry, {"id": name(entry), **options(entry.items)}
+        parent, entry.kind.lower(), entry, {"id": entry_name(entry), **parse_options(entry.items)}
     )
     cib.each(element, entry.children, _add_to_alert)
     if not (element.get("path") or element.get("value")):
         raise NotUnderstoodError("its content is missing", entry.at)
 
 
-def _add_to_alert(cib: Builder, owner: Element, entry: Entry) -> None:
+def _add_to_alert(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> None:
     if entry.kind in ("Path", "Value"):
-        cib.update(owner, {entry.kind.lower(): joined(entry.items, entry)})
+        cib.update(owner, {entry.kind.lower(): join_items(entry.items, entry)})
     elif entry.kind == "Recipients":
         cib.each(owner, entry.children, add_alert)
     elif entry.kind == "Receives":
         select = cib.put(owner, "select", entry, {})
         for row in entry.rows[1:]:
-            kind, *names = (trimmed(word, "':,") for word in words(row.items))
+            kind, *names = (trim_word(word, "':,") for word in plain_words(row.items))
             chosen = cib.add(select, f"select_{kind.text}", row.at)
             for word in names:
                 cib.add(chosen, "attribute", word.at, {"name": word})
@@ -150,12 +150,12 @@ def _add_to_alert(cib: Builder, owner: Element, entry: Entry) -> None:
         add_setting(cib, owner, entry)
 
 
-def add_acl(cib: Builder, parent: Element, entry: Entry) -> None:
+def add_acl(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     tag = {"User": "acl_target", "Group": "acl_group", "Role": "acl_role"}[entry.kind]
-    element = cib.put(parent, tag, entry, {"id": name(entry)})
+    element = cib.put(parent, tag, entry, {"id": entry_name(entry)})
     for child in entry.children:
         if child.kind == "Roles":
-            for word in words(child.items):
+            for word in plain_words(child.items):
                 cib.add(element, "role", word.at, {"id": word})
         elif child.kind == "Permission":
             _add_permission(cib, element, child)
@@ -163,19 +163,21 @@ def add_acl(cib: Builder, parent: Element, entry: Entry) -> None:
             add_setting(cib, element, child)
 
 
-def _add_permission(cib: Builder, role: Element, entry: Entry) -> None:
+def _add_permission(cib: CibBuilder, role: Element, entry: OutlineEntry) -> None:
     """Adds a permission, printed as `write xpath //nodes (ID)`."""
     items = entry.items
-    if len(items) < 4 or not isinstance(items[-1], Aside):
-        raise unexpected(entry)
+    if len(items) < 4 or not isinstance(items[-1], Parenthesized):
+        raise unexpected_entry(entry)
     scope = "reference" if as_word(items[1]).text == "id" else "xpath"
-    attributes = {"kind": as_word(items[0]), scope: joined(items[2:-1], entry)}
-    cib.put(role, "acl_permission", entry, {"id": trimmed(as_word(items[-1]), "()"), **attributes})
+    attributes = {"kind": as_word(items[0]), scope: join_items(items[2:-1], entry)}
+    cib.put(
+        role, "acl_permission", entry, {"id": trim_word(as_word(items[-1]), "()"), **attributes}
+    )
 
 
 # Resources, groups, clones and bundles.
 
-_OF_OPERATION = frozenset(
+_OPERATION_ATTRIBUTES = frozenset(
     "interval timeout role on-fail enabled record-pending start-delay interval-origin description"
     " requires".split()
 )
@@ -185,8 +187,8 @@ _MAPPINGS = {
 }
 
 
-def add_resource(cib: Builder, parent: Element, entry: Entry) -> None:
-    attributes = {"id": name(entry), **options(entry.line.items)}
+def add_resource(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
+    attributes = {"id": entry_name(entry), **parse_options(entry.line.items)}
     if len(entry.rows) > 1:
         cib.skip("a line was not understood: its label is missing", entry.rows[1].at)
     if entry.kind == "primitive" and not ({"class", "type"} <= attributes.keys()):
@@ -195,38 +197,38 @@ def add_resource(cib: Builder, parent: Element, entry: Entry) -> None:
         why = "without indentation, it is not clear whether this is in the group above"
         cib.skip(why, entry.line.at)
     element = cib.put(parent, entry.kind.lower(), entry, attributes)
-    cib.each(element, entry.children, _add_part)
+    cib.each(element, entry.children, _add_to_resource)
     needed = CONTAINERS if entry.kind == "Bundle" else RESOURCES
     if entry.kind != "primitive" and not any(element.all(*map(str.lower, needed))):
         raise NotUnderstoodError("its content is missing", entry.line.at)
 
 
-def _add_part(cib: Builder, owner: Element, entry: Entry) -> None:
+def _add_to_resource(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> None:
     if entry.kind in RESOURCES:
         add_resource(cib, owner, entry)
     elif entry.kind == "Operations":
         _add_operations(cib, cib.put(owner, "operations", entry, {}), entry)
     elif entry.kind in (*CONTAINERS, "Network"):
-        attributes = {pair.name.text: pair.value for pair in pairs(entry.items)}
+        attributes = {pair.name.text: pair.value for pair in parse_item_pairs(entry.items)}
         cib.put(owner, entry.kind.lower(), entry, attributes)
     elif entry.kind in _MAPPINGS:
         parent_tag, tag = _MAPPINGS[entry.kind]
         parent = owner.first(parent_tag) or cib.put(owner, parent_tag, entry, {})
         for row in entry.rows[1:]:
-            id_, items = _with_id(row.items)
+            id_, items = _split_off_id(row.items)
             cib.add(
                 parent,
                 tag,
                 row.at,
-                {"id": id_} | {pair.name.text: pair.value for pair in pairs(items)},
+                {"id": id_} | {pair.name.text: pair.value for pair in parse_item_pairs(items)},
             )
     else:
         add_setting(cib, owner, entry)
 
 
-def _with_id(items: Sequence[Item]) -> tuple[Word | None, Sequence[Item]]:
+def _split_off_id(items: Sequence[Item]) -> tuple[Word | None, Sequence[Item]]:
     """Returns the id in parentheses at the end of the items, or None, and the items before it."""
-    if items and isinstance(items[-1], Aside) and len(items[-1].items) == 1:
+    if items and isinstance(items[-1], Parenthesized) and len(items[-1].items) == 1:
         at = items[-1].at
         inner = items[-1].items[0]
         text = inner.text if isinstance(inner, Word) else at.text[1:-1]
@@ -234,45 +236,51 @@ def _with_id(items: Sequence[Item]) -> tuple[Word | None, Sequence[Item]]:
     return None, items
 
 
-def _add_operations(cib: Builder, parent: Element, entry: Entry) -> None:
+def _add_operations(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
     """Adds operations, each printed as `monitor interval=10s (ID)` or as `monitor: ID` with its pairs on
     the following lines."""
     if not entry.items:
         raise NotUnderstoodError("its content is missing", entry.at)
-    for action, *items in _operations(entry):
+    for action, *items in _split_operations(entry):
         with cib.attempt(parent):
             if not isinstance(action, Word):
-                raise unexpected(entry)
+                raise unexpected_entry(entry)
             at = action.at._replace(end=(items or [action])[-1].at.end)
-            id_, others = _with_id(items)
-            if action.text.endswith(":") and shape(others[:1]) == "w":
-                id_, others = words(others)[0], others[1:]
-            settings = pairs(others)
+            id_, others = _split_off_id(items)
+            if action.text.endswith(":") and line_shape(others[:1]) == "w":
+                id_, others = plain_words(others)[0], others[1:]
+            settings = parse_item_pairs(others)
             if not any(pair.name.text == "interval" for pair in settings):
                 raise NotUnderstoodError("the operation has no interval", at)
             attributes = {
-                pair.name.text: pair.value for pair in settings if pair.name.text in _OF_OPERATION
+                pair.name.text: pair.value
+                for pair in settings
+                if pair.name.text in _OPERATION_ATTRIBUTES
             }
             operation = cib.add(
-                parent, "op", at, {"id": id_, "name": trimmed(action, ":"), **attributes}
+                parent, "op", at, {"id": id_, "name": trim_word(action, ":"), **attributes}
             )
-            _add_others(
-                cib, operation, [pair for pair in settings if pair.name.text not in _OF_OPERATION]
+            _add_operation_parameters(
+                cib,
+                operation,
+                [pair for pair in settings if pair.name.text not in _OPERATION_ATTRIBUTES],
             )
 
 
-def _operations(entry: Entry) -> Iterator[list[Item]]:
+def _split_operations(entry: OutlineEntry) -> Iterator[list[Item]]:
     """Yields the items of each operation."""
     current: list[Item] = []
     for row in entry.rows:
-        if current and shape(row.items[:1]) in "w:":
+        if current and line_shape(row.items[:1]) in "w:":
             yield current
             current = []
         current += row.items
     yield current
 
 
-def _add_others(cib: Builder, operation: Element, settings: Sequence[Pair]) -> None:
+def _add_operation_parameters(
+    cib: CibBuilder, operation: Element, settings: Sequence[PcsPair]
+) -> None:
     """Adds the settings that are not attributes of the operation as its instance attributes, as pcs stores
     them."""
     if settings:
@@ -282,7 +290,7 @@ def _add_others(cib: Builder, operation: Element, settings: Sequence[Pair]) -> N
 
 # Constraints. pcs 0.11.6 changed their wording: `a then b` became `resource 'a' then resource 'b'`.
 
-SECTIONS = {
+CONSTRAINT_SECTIONS = {
     "Location Constraints": "rsc_location",
     "Order Constraints": "rsc_order",
     "Colocation Constraints": "rsc_colocation",
@@ -314,11 +322,11 @@ _SENTENCES = (
         r"(?: depends on ticket (?P<ticket>\S+))?",
     ),
 )
-_LONGEST = 12
-_NEEDED = {"rsc_ticket": "ticket", "rsc_colocation": "score"}
+_MAX_SENTENCE_WORDS = 12
+_REQUIRED_ATTRIBUTES = {"rsc_ticket": "ticket", "rsc_colocation": "score"}
 
 
-def add_constraint(cib: Builder, parent: Element, entry: Entry, tag: str = "") -> None:
+def add_constraint(cib: CibBuilder, parent: Element, entry: OutlineEntry, tag: str = "") -> None:
     """Adds the constraints of an entry. `tag` comes from the heading, which an excerpt may lack. Only
     constraints with resource sets need it."""
     if entry.kind == "Resource" and not entry.items:
@@ -326,7 +334,9 @@ def add_constraint(cib: Builder, parent: Element, entry: Entry, tag: str = "") -
             Unchecked("pcs prints a location without its set of resources", entry.at)
         )
     elif entry.kind == "Resource":
-        subject = {"rsc-pattern" if "pattern" in entry.line.label else "rsc": _subject(entry)}
+        subject = {
+            "rsc-pattern" if "pattern" in entry.line.label else "rsc": _location_resource(entry)
+        }
         cib.each(parent, entry.children, partial(_add_locations, subject=subject))
     elif entry.kind == "Resource Sets":
         cib.each(parent, entry.children, partial(add_constraint, tag=tag))
@@ -337,23 +347,23 @@ def add_constraint(cib: Builder, parent: Element, entry: Entry, tag: str = "") -
     elif entry.kind == STATEMENT:
         _add_sentence(cib, parent, entry, tag)
     else:
-        raise unexpected(entry)
+        raise unexpected_entry(entry)
 
 
-def _subject(entry: Entry) -> Word:
+def _location_resource(entry: OutlineEntry) -> Word:
     if len(entry.items) != 1:
         raise NotUnderstoodError("expected one name", entry.line.at)
     return as_word(entry.items[0])
 
 
-def _matched(pattern: str, tokens: Sequence[Word]) -> dict[str, Word] | None:
+def _match_words(pattern: str, tokens: Sequence[Word]) -> dict[str, Word] | None:
     """Matches the words against a pattern. Returns the word for each named group by attribute name, or
     None."""
     match = re.fullmatch(pattern, " ".join(word.text for word in tokens), re.ASCII)
     if match is None or any(" " in word.text for word in tokens):
         return None
     return {
-        group.replace("_", "-"): trimmed(
+        group.replace("_", "-"): trim_word(
             tokens[match.string.count(" ", 0, match.start(group))], "'"
         )
         for group, text in match.groupdict().items()
@@ -361,15 +371,15 @@ def _matched(pattern: str, tokens: Sequence[Word]) -> dict[str, Word] | None:
     }
 
 
-def _add_sentence(cib: Builder, parent: Element, entry: Entry, section: str) -> None:
+def _add_sentence(cib: CibBuilder, parent: Element, entry: OutlineEntry, section: str) -> None:
     """Adds a constraint that is printed as a sentence, such as `start a then start b`."""
-    tokens = words(entry.items)
-    for tag, pattern in _SENTENCES if len(tokens) <= _LONGEST else ():
-        captured = _matched(pattern, tokens)
+    tokens = plain_words(entry.items)
+    for tag, pattern in _SENTENCES if len(tokens) <= _MAX_SENTENCE_WORDS else ():
+        captured = _match_words(pattern, tokens)
         if captured is None or section not in ("", tag):
             continue
-        attributes = _signed(captured) | options(entry.items)
-        complete = _NEEDED.get(tag, next(iter(captured))) in attributes
+        attributes = _apply_verb(captured) | parse_options(entry.items)
+        complete = _REQUIRED_ATTRIBUTES.get(tag, next(iter(captured))) in attributes
         # Without its heading, "this then that" could be anything.
         is_ambiguous = (
             not section and len(tokens) == len(entry.items) and "'" not in tokens[-1].text
@@ -382,16 +392,16 @@ def _add_sentence(cib: Builder, parent: Element, entry: Entry, section: str) -> 
             break
         element = cib.put(parent, tag, entry, attributes)
         for aside in entry.items:
-            if isinstance(aside, Aside) and [word.text for word in words(aside.items)] == [
-                "non-symmetrical"
-            ]:
+            if isinstance(aside, Parenthesized) and [
+                word.text for word in plain_words(aside.items)
+            ] == ["non-symmetrical"]:
                 cib.update(element, {"symmetrical": Word("false", aside.at)})
         _add_rules(cib, element, entry.children)
         return
-    raise unexpected(entry)
+    raise unexpected_entry(entry)
 
 
-def _signed(captured: dict[str, Word]) -> dict[str, Word]:
+def _apply_verb(captured: dict[str, Word]) -> dict[str, Word]:
     """Removes the verb from the captured words, and negates the score if the verb is `avoids`."""
     verb = captured.pop("verb", None)
     if verb and verb.text.lower() == "avoids":
@@ -399,7 +409,7 @@ def _signed(captured: dict[str, Word]) -> dict[str, Word]:
     return captured
 
 
-def _add_rules(cib: Builder, constraint: Element, entries: Sequence[Entry]) -> None:
+def _add_rules(cib: CibBuilder, constraint: Element, entries: Sequence[OutlineEntry]) -> None:
     for entry in entries:
         parent = (
             cib.put(constraint, "lifetime", entry, {}) if entry.kind == "Lifetime" else constraint
@@ -408,37 +418,41 @@ def _add_rules(cib: Builder, constraint: Element, entries: Sequence[Entry]) -> N
             add_rule(cib, parent, rule)
 
 
-def _add_locations(cib: Builder, parent: Element, entry: Entry, subject: Attributes) -> None:
+def _add_locations(
+    cib: CibBuilder, parent: Element, entry: OutlineEntry, subject: Attributes
+) -> None:
     """Adds the location constraints on the lines below `Resource: NAME`."""
     if entry.kind == "Constraint":
-        id_ = next(iter(words(entry.items)), None)
+        id_ = next(iter(plain_words(entry.items)), None)
         element = cib.put(
-            parent, "rsc_location", entry, {"id": id_, **subject, **options(entry.items)}
+            parent, "rsc_location", entry, {"id": id_, **subject, **parse_options(entry.items)}
         )
         _add_rules(cib, element, entry.children or [entry])
         return
     for child in entry.children or [entry]:
         if child.kind == STATEMENT:
             verb = Word(entry.kind.lower(), entry.line.at)
-            attributes = _signed(_matched(_SCORE, [verb, *words(child.items)]) or {})
+            attributes = _apply_verb(_match_words(_SCORE, [verb, *plain_words(child.items)]) or {})
         else:
-            attributes = {"node": name(child)}
-        attributes |= options(child.items)
+            attributes = {"node": entry_name(child)}
+        attributes |= parse_options(child.items)
         if "score" not in attributes:
             raise NotUnderstoodError("the score is missing", child.at)
         cib.put(parent, "rsc_location", child, {**subject, **attributes})
 
 
-def _add_set_constraint(cib: Builder, parent: Element, entry: Entry, tag: str) -> None:
-    def put(owner: Element, tag: str, source: Entry) -> Element:
-        id_ = next(iter(words(source.line.items)), None)
-        return cib.put(owner, tag, source, {"id": id_, **options(source.items)})
+def _add_set_constraint(cib: CibBuilder, parent: Element, entry: OutlineEntry, tag: str) -> None:
+    def put(owner: Element, tag: str, source: OutlineEntry) -> Element:
+        id_ = next(iter(plain_words(source.line.items)), None)
+        return cib.put(owner, tag, source, {"id": id_, **parse_options(source.items)})
 
     constraint = put(parent, tag, entry)
     for child in entry.children:
         if child.kind == "Resource Set":
             members = [
-                trimmed(word, "',") for child in child.children for word in words(child.items)
+                trim_word(word, "',")
+                for child in child.children
+                for word in plain_words(child.items)
             ]
             _add_members(cib, put(constraint, "resource_set", child), members)
     _add_rules(cib, constraint, [child for child in entry.children if child.kind != "Resource Set"])
@@ -463,11 +477,11 @@ def _has_lost_order(resource_set: Element) -> bool:
     return len(names) > 1 and names == sorted(names) and resource_set.get("sequential") != "0"
 
 
-def _is_old_set(entry: Entry) -> bool:
-    return [word.text for word in words(entry.items[:1])] == ["set"]
+def _is_old_set(entry: OutlineEntry) -> bool:
+    return [word.text for word in plain_words(entry.items[:1])] == ["set"]
 
 
-def _add_old_sets(cib: Builder, constraint: Element, entry: Entry) -> None:
+def _add_old_sets(cib: CibBuilder, constraint: Element, entry: OutlineEntry) -> None:
     """Adds resource sets in the wording of older releases: `set a b sequential=false (id:one) set c
     (id:two) setoptions kind=Optional (id:all)`."""
     items = entry.items
@@ -477,15 +491,17 @@ def _add_old_sets(cib: Builder, constraint: Element, entry: Entry) -> None:
     for start, end in pairwise([*starts, len(items)]):
         part: list[Item] = items[start + 1 : end]
         if as_word(items[start]).text == "setoptions":
-            cib.update(constraint, options(part))
+            cib.update(constraint, parse_options(part))
             continue
-        if len(part) > 1 and all(isinstance(item, Aside) for item in part[-2:]):
-            cib.update(constraint, options([part.pop()]))
+        if len(part) > 1 and all(isinstance(item, Parenthesized) for item in part[-2:]):
+            cib.update(constraint, parse_options([part.pop()]))
         at = items[start].at._replace(end=items[end - 1].at.end)
-        _add_members(cib, cib.add(constraint, "resource_set", at, options(part)), words(part))
+        _add_members(
+            cib, cib.add(constraint, "resource_set", at, parse_options(part)), plain_words(part)
+        )
 
 
-def _add_members(cib: Builder, resource_set: Element, members: Sequence[Word]) -> None:
+def _add_members(cib: CibBuilder, resource_set: Element, members: Sequence[Word]) -> None:
     if not members:
         raise NotUnderstoodError("the set has no resources", resource_set.span)
     for member in members:

@@ -12,26 +12,26 @@ from collections.abc import Callable, Collection, Iterator
 
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.options import option
-from hadoctor.model.pacemaker.settings import BOOTSTRAP
+from hadoctor.model.pacemaker.settings import BOOTSTRAP_SET_ID
 from hadoctor.model.pacemaker.values import boolean
-from hadoctor.model.pcs.write.resources import Constraints, resource
+from hadoctor.model.pcs.write.resources import ConstraintWriter, resource_steps
 from hadoctor.model.pcs.write.step import (
+    NVSET_TAGS,
     RESOURCES,
-    SETS,
-    Lost,
+    CibadminCall,
     NoCommandError,
-    Rest,
     Steps,
-    Xml,
-    after,
-    cibadmin,
-    command,
-    copy,
-    expression,
-    only,
-    options,
-    pairs,
-    word,
+    Unwritable,
+    UnwrittenParts,
+    allow_only,
+    cibadmin_call,
+    copy_element,
+    format_options,
+    format_pairs,
+    pcs_call,
+    require_word,
+    rule_arguments,
+    with_keyword,
 )
 from hadoctor.source import TooLargeError
 from hadoctor.syntax.element import Budget, Element
@@ -47,18 +47,18 @@ SET_BY_THE_CLUSTER = (
     "last-lrm-refresh",
 )
 """pcs does not allow setting these properties."""
-_RENAMED = frozenset(
+_TAGS_WITH_GENERATED_ID = frozenset(
     "nvpair instance_attributes meta_attributes utilization operations op rule expression"
     " date_expression resource_set fencing-level acl_permission".split()
 )
 """The tags of the elements whose ids pcs generates, so that their original ids are lost."""
 
 
-def steps(configuration: Element, targets: Targets) -> Steps:
+def configuration_steps(configuration: Element, targets: Targets) -> Steps:
     """Yields the steps that build a configuration. Raises TooLargeError if its references expand too
     far."""
     pcs = targets.pcs
-    root = expanded(configuration, pcs)
+    root = expand_configuration(configuration, pcs)
     elements = list(root.walk())
     other_ids = {
         element.id
@@ -67,45 +67,48 @@ def steps(configuration: Element, targets: Targets) -> Steps:
     }
     referenced = {element.get("reference") for element in elements}
     referenced |= {element.id for element in elements if element.tag == "obj_ref"}
-    constraints = Constraints(root, pcs)
+    constraints = ConstraintWriter(root, pcs)
     writers: dict[str, Callable[[Element, Element], Steps]] = {
-        "crm_config": lambda element, _: properties(element, targets),
-        "rsc_defaults": lambda element, section: defaults(element, section, pcs),
-        "op_defaults": lambda element, section: defaults(element, section, pcs),
-        "nodes": lambda element, _: node(element),
-        "resources": lambda element, _: resource(element, pcs),
-        "fencing-topology": lambda element, _: level(element),
-        "alerts": lambda element, _: alert(element),
-        "tags": lambda element, _: tag(element, other_ids, pcs),
+        "crm_config": lambda element, _: property_steps(element, targets),
+        "rsc_defaults": lambda element, section: defaults_steps(element, section, pcs),
+        "op_defaults": lambda element, section: defaults_steps(element, section, pcs),
+        "nodes": lambda element, _: node_steps(element),
+        "resources": lambda element, _: resource_steps(element, pcs),
+        "fencing-topology": lambda element, _: fencing_level_steps(element),
+        "alerts": lambda element, _: alert_steps(element),
+        "tags": lambda element, _: tag_steps(element, other_ids, pcs),
         "constraints": lambda element, _: constraints.steps(element),
-        "acls": lambda element, _: acl(element),
+        "acls": lambda element, _: acl_steps(element),
     }
     yield from (
-        Lost(child.span, f"<{child.tag}>") for child in root.children if child.tag not in writers
+        Unwritable(child.span, f"<{child.tag}>")
+        for child in root.children
+        if child.tag not in writers
     )
     for name, write in writers.items():
         for section in root.all(name):
-            for element in _in_order(section):
+            for element in _in_creation_order(section):
                 try:
                     element_steps = list(write(element, section))
                     if name != "nodes":
-                        _keeps_ids(element, referenced)
+                        _check_referenced_ids(element, referenced)
                 except NoCommandError as error:
-                    element_steps = [_as_xml(element, section, str(error))]
+                    element_steps = [_xml_step(element, section, str(error))]
                 yield from element_steps
 
 
-def _in_order(section: Element) -> Iterator[Element]:
+def _in_creation_order(section: Element) -> Iterator[Element]:
     """Yields the children of a section in the order in which they must be created, without the properties
     that the cluster sets.
 
     The default property set comes first, because pcs writes properties to the first set that exists. ACL
     roles come before the users that need them."""
     for child in sorted(
-        section.children, key=lambda element: element.id != BOOTSTRAP and element.tag != "acl_role"
+        section.children,
+        key=lambda element: element.id != BOOTSTRAP_SET_ID and element.tag != "acl_role",
     ):
-        if child.id == BOOTSTRAP:
-            yield copy(
+        if child.id == BOOTSTRAP_SET_ID:
+            yield copy_element(
                 child,
                 (child for child in child.children if child.get("name") not in SET_BY_THE_CLUSTER),
             )
@@ -113,149 +116,173 @@ def _in_order(section: Element) -> Iterator[Element]:
             yield child
 
 
-def _keeps_ids(element: Element, referenced: set[str | None]) -> None:
+def _check_referenced_ids(element: Element, referenced: set[str | None]) -> None:
     """Raises NoCommandError if pcs would change an id that an ACL or a tag refers to."""
     for part in element.walk():
-        if part.tag in _RENAMED and part.id and part.id in referenced:
+        if part.tag in _TAGS_WITH_GENERATED_ID and part.id and part.id in referenced:
             raise NoCommandError(f"the id {part.id!r}, which an ACL or a tag refers to")
 
 
-def _as_xml(element: Element, section: Element, what: str) -> Xml:
+def _xml_step(element: Element, section: Element, what: str) -> CibadminCall:
     """Returns the cibadmin step that creates an element. `what` says which part pcs has no command for."""
     if section.tag in ("resources", "constraints"):
-        return cibadmin(element, what, "--create", "--scope", section.tag)
+        return cibadmin_call(element, what, "--create", "--scope", section.tag)
     # The section may be missing, and the cluster may already have this set or node.
     arguments = ("--modify", "--allow-create", "--scope", "configuration")
-    return cibadmin(copy(section, [element]), what, *arguments, at=element)
+    return cibadmin_call(copy_element(section, [element]), what, *arguments, at=element)
 
 
 # Writes the cluster-wide sections: properties, defaults, nodes, fencing levels, tags, alerts and ACLs.
 
 
-def properties(nvset: Element, targets: Targets) -> Steps:
-    if nvset.id != BOOTSTRAP:
-        raise NoCommandError(f"a set of properties other than {BOOTSTRAP}")
-    only(nvset, (), ("nvpair",))
+def property_steps(nvset: Element, targets: Targets) -> Steps:
+    if nvset.id != BOOTSTRAP_SET_ID:
+        raise NoCommandError(f"a set of properties other than {BOOTSTRAP_SET_ID}")
+    allow_only(nvset, (), ("nvpair",))
     names = (pair.get("name") or "" for pair in nvset.children)
     custom = any(option(Place.PROPERTY, name, targets.pacemaker) is None for name in names)
-    if settings := pairs(nvset):
-        yield command("property", "set", *settings, force=custom)
+    if settings := format_pairs(nvset):
+        yield pcs_call("property", "set", *settings, force=custom)
 
 
-def defaults(nvset: Element, section: Element, pcs: Target) -> Steps:
+def defaults_steps(nvset: Element, section: Element, pcs: Target) -> Steps:
     for_operations = section.tag == "op_defaults"
     head = ["resource", *["op"] * for_operations, "defaults"]
-    only(nvset, ("score",), ("nvpair", "rule"))
-    rules, settings = list(nvset.all("rule")), pairs(nvset)
+    allow_only(nvset, ("score",), ("nvpair", "rule"))
+    rules, settings = list(nvset.all("rule")), format_pairs(nvset)
     if len(section.children) == 1 and not rules and nvset.get("score") is None:
         if settings:
-            yield command(*head, *["update"] * pcs.since("0.10.7"), *settings)
+            yield pcs_call(*head, *["update"] * pcs.since("0.10.7"), *settings)
         return
     if rules[1:] or not pcs.since("0.10.7"):
         raise NoCommandError("this set of defaults")
     allowed = ["date_expression", "rsc_expression", *["op_expression"] * for_operations]
-    rule = [text for rule in rules for text in expression(rule, allowed, pcs)]
+    rule = [text for rule in rules for text in rule_arguments(rule, allowed, pcs)]
     for text in rule:
-        word(text, ("meta", "rule"), "[^-].*")
-    set_options = options(nvset, ("id", "score"))
-    yield command(
-        *head, "set", "create", *set_options, *after("meta", settings), *after("rule", rule)
+        require_word(text, ("meta", "rule"), "[^-].*")
+    set_options = format_options(nvset, ("id", "score"))
+    yield pcs_call(
+        *head,
+        "set",
+        "create",
+        *set_options,
+        *with_keyword("meta", settings),
+        *with_keyword("rule", rule),
     )
 
 
-def node(element: Element) -> Steps:
+def node_steps(element: Element) -> Steps:
     """Yields the steps for the attributes of a node. The node itself comes from corosync.conf, and may get
     another id there."""
     if element.get("type") == "remote" and element.children:
         raise NoCommandError("the attributes of a remote node that has not yet joined")
-    unwritten, name = Rest(element, "uname", "type"), element.get("uname") or element.id
+    unwritten, name = UnwrittenParts(element, "uname", "type"), element.get("uname") or element.id
     try:
-        word(name)
+        require_word(name)
     except NoCommandError:
-        yield Lost(element.span, "a node with such a name")
+        yield Unwritable(element.span, "a node with such a name")
         return
     for verb, tag in (("attribute", "instance_attributes"), ("utilization", "utilization")):
         if settings := unwritten.take(tag):
-            yield command("node", verb, name, *settings)
-    yield from (Lost(child.span, unwritten.what) for child in unwritten.children)
-    yield from (Lost(element.place(name), f"the {name} of a node") for name in unwritten.attributes)
+            yield pcs_call("node", verb, name, *settings)
+    yield from (Unwritable(child.span, unwritten.what) for child in unwritten.children)
+    yield from (
+        Unwritable(element.place(name), f"the {name} of a node") for name in unwritten.attributes
+    )
     if element.get("type") == "ping":
-        yield Lost(element.place("type"), "the type of a node")
+        yield Unwritable(element.place("type"), "the type of a node")
 
 
-def level(element: Element) -> Steps:
+def fencing_level_steps(element: Element) -> Steps:
     targets = ("target", "target-pattern", "target-attribute", "target-value")
-    only(element, ("index", "devices", *targets))
+    allow_only(element, ("index", "devices", *targets))
     name, pattern, attribute, value = map(element.get, targets)
     if attribute:
-        target = f"attrib%{word(attribute)}={value or ''}"
+        target = f"attrib%{require_word(attribute)}={value or ''}"
     else:
-        target = f"regexp%{pattern}" if pattern else word(name)
-    devices = map(word, (element.get("devices") or "").split(","))
-    yield command(
-        "stonith", "level", "add", word(element.get("index"), pattern="[1-9]"), target, *devices
+        target = f"regexp%{pattern}" if pattern else require_word(name)
+    devices = map(require_word, (element.get("devices") or "").split(","))
+    yield pcs_call(
+        "stonith",
+        "level",
+        "add",
+        require_word(element.get("index"), pattern="[1-9]"),
+        target,
+        *devices,
     )
 
 
-def tag(element: Element, other_ids: Collection[str], pcs: Target) -> Steps:
+def tag_steps(element: Element, other_ids: Collection[str], pcs: Target) -> Steps:
     """Yields the step for a tag. `other_ids` holds the ids of everything except resources, which pcs cannot
     tag."""
-    only(element, (), ("obj_ref",))
-    members = [word(member.id) for member in element.children]
+    allow_only(element, (), ("obj_ref",))
+    members = [require_word(member.id) for member in element.children]
     if not pcs.since("0.10.6") or not members or any(name in other_ids for name in members):
         raise NoCommandError("this tag")
-    yield command("tag", "create", word(element.id), *dict.fromkeys(members))
+    yield pcs_call("tag", "create", require_word(element.id), *dict.fromkeys(members))
 
 
-def alert(element: Element) -> Steps:
-    yield from _with_sets(element, ["create"], ("id", "path", "description"), force=False)
+def alert_steps(element: Element) -> Steps:
+    yield from _alert_or_recipient_steps(
+        element, ["create"], ("id", "path", "description"), force=False
+    )
     values = [recipient.get("value") for recipient in element.all("recipient")]
     for recipient in element.all("recipient"):
-        head = ["recipient", "add", word(element.id)]
+        head = ["recipient", "add", require_word(element.id)]
         repeated = len(set(values)) < len(values)
-        yield from _with_sets(recipient, head, ("value", "id", "description"), force=repeated)
+        yield from _alert_or_recipient_steps(
+            recipient, head, ("value", "id", "description"), force=repeated
+        )
 
 
-def _with_sets(element: Element, head: list[str], names: tuple[str, ...], *, force: bool) -> Steps:
+def _alert_or_recipient_steps(
+    element: Element, head: list[str], names: tuple[str, ...], *, force: bool
+) -> Steps:
     """Yields the steps for an alert or recipient, with the attributes in `names` and its attribute
     lists."""
-    unwritten = Rest(element, *names, "recipient")
-    yield command(
-        *("alert", *head, *options(element, names)),
-        *after("options", unwritten.take("instance_attributes")),
-        *after("meta", unwritten.take("meta_attributes")),
+    unwritten = UnwrittenParts(element, *names, "recipient")
+    yield pcs_call(
+        *("alert", *head, *format_options(element, names)),
+        *with_keyword("options", unwritten.take("instance_attributes")),
+        *with_keyword("meta", unwritten.take("meta_attributes")),
         force=force,
     )
     yield from unwritten.steps("alerts")
 
 
-def acl(element: Element) -> Steps:
+def acl_steps(element: Element) -> Steps:
     if element.tag != "acl_role":
-        only(element, (), ("role",))
+        allow_only(element, (), ("role",))
         kind = {"acl_target": "user", "acl_group": "group"}.get(element.tag)
-        roles = (word(role.id) for role in element.children)
-        yield command("acl", word(kind), "create", word(element.id), *roles)
+        roles = (require_word(role.id) for role in element.children)
+        yield pcs_call("acl", require_word(kind), "create", require_word(element.id), *roles)
         return
-    only(element, ("description",), ("acl_permission",))
-    words = ["acl", "role", "create", word(element.id), *options(element, ("description",))]
+    allow_only(element, ("description",), ("acl_permission",))
+    words = [
+        "acl",
+        "role",
+        "create",
+        require_word(element.id),
+        *format_options(element, ("description",)),
+    ]
     for permission in element.children:
-        only(permission, ("kind", "xpath", "reference"))
+        allow_only(permission, ("kind", "xpath", "reference"))
         xpath = permission.get("xpath")
-        words.append(word(permission.get("kind"), pattern="read|write|deny"))
+        words.append(require_word(permission.get("kind"), pattern="read|write|deny"))
         words.append("xpath" if xpath else "id")
-        words.append(word(xpath or permission.get("reference"), pattern="[^-].*"))
-    yield command(*words)
+        words.append(require_word(xpath or permission.get("reference"), pattern="[^-].*"))
+    yield pcs_call(*words)
 
 
 # Rewrites a configuration into an equivalent one that a release of pcs supports: without templates and
 # id-refs, and with that release's names for promotable clones and their roles.
 
-DEEPEST = 64
-_ROLES = {"Master": "Promoted", "Slave": "Unpromoted"}
-_LIMITS = {"master-max": "promoted-max", "master-node-max": "promoted-node-max"}
+MAX_DEPTH = 64
+_NEW_ROLE_NAMES = {"Master": "Promoted", "Slave": "Unpromoted"}
+_NEW_LIMIT_NAMES = {"master-max": "promoted-max", "master-node-max": "promoted-node-max"}
 
 
-def expanded(configuration: Element, pcs: Target) -> Element:
+def expand_configuration(configuration: Element, pcs: Target) -> Element:
     """Returns an equivalent configuration that this release of pcs supports. Raises TooLargeError, because
     nested references can multiply its size."""
     return _Expansion(configuration, pcs).result()
@@ -275,7 +302,11 @@ class _Expansion:
         for element in elements:
             if ("template", element.get("template")) in self.by_id:
                 self.users.setdefault(element.get("template") or "", []).append(element)
-        self.roles = _ROLES if pcs.since("0.11") else {new: old for old, new in _ROLES.items()}
+        self.roles = (
+            _NEW_ROLE_NAMES
+            if pcs.since("0.11")
+            else {new: old for old, new in _NEW_ROLE_NAMES.items()}
+        )
 
     def result(self) -> Element:
         root = self.element(self.configuration, "", 0)
@@ -288,16 +319,19 @@ class _Expansion:
             for value in element.attributes.values()
         }
         if tags := [self.tag(name) for name in self.users if name in referenced]:
-            root.children.append(_new("tags", root, *tags))
+            root.children.append(_new_element("tags", root, *tags))
         return root
 
     def tag(self, name: str) -> Element:
         """Returns a tag that lists the primitives based on the template `name`."""
-        return _new("tag", self.by_id["template", name], *self.references(name), id=name)
+        return _new_element("tag", self.by_id["template", name], *self.references(name), id=name)
 
     def references(self, template: str) -> Iterator[Element]:
         """Yields an `<obj_ref>` for each primitive that is based on a template."""
-        return (_new("obj_ref", primitive, id=primitive.id) for primitive in self.users[template])
+        return (
+            _new_element("obj_ref", primitive, id=primitive.id)
+            for primitive in self.users[template]
+        )
 
     def element(self, original: Element, owner: str, depth: int) -> Element:
         """Returns the expanded copy of an element.
@@ -305,11 +339,11 @@ class _Expansion:
         If the element is copied because of a template or an id-ref, `owner` is the id of the element that
         receives the copy, and the copy gets new ids. Otherwise `owner` is empty."""
         self.budget.spend(original.tag, len(original.attributes))
-        if depth > DEEPEST:
-            raise TooLargeError(f"elements or references are nested more than {DEEPEST} deep")
-        result = copy(original, (), **self.role_names(original))
+        if depth > MAX_DEPTH:
+            raise TooLargeError(f"elements or references are nested more than {MAX_DEPTH} deep")
+        result = copy_element(original, (), **self.renamed_roles(original))
         if owner and original.id and original.tag != "resource_ref":
-            result = copy(result, id=self.new_id(f"{owner}-{original.id}"))
+            result = copy_element(result, id=self.new_id(f"{owner}-{original.id}"))
         for child in original.children:
             result.children += self.children(child, owner, result.id or original.tag, depth + 1)
         if original.get("template") in self.users:
@@ -323,11 +357,13 @@ class _Expansion:
         target = self.by_id.get((child.tag, child.get("id-ref") or "-"))
         if target is not None:
             resolved = self.element(target, owner or parent, depth)
-            yield copy(resolved, resolved.children, name=child.get("name") or resolved.get("name"))
+            yield copy_element(
+                resolved, resolved.children, name=child.get("name") or resolved.get("name")
+            )
         elif child.tag == "obj_ref" and child.id in self.users:
             yield from self.references(child.id)
         elif child.tag == "rsc_location" and self.pcs.since("0.12"):
-            yield from self.for_each_rule(self.element(child, owner, depth))
+            yield from self.split_by_rule(self.element(child, owner, depth))
         elif child.tag != "template" or child.id not in self.users:
             yield self.element(child, owner, depth)
 
@@ -336,7 +372,7 @@ class _Expansion:
         self.ids.add(name)
         return name
 
-    def role_names(self, element: Element) -> dict[str, str]:
+    def renamed_roles(self, element: Element) -> dict[str, str]:
         """Returns the role attributes that this release of pcs spells differently, with their new
         values."""
         names = (name for name in element.attributes if name == "role" or name.endswith("-role"))
@@ -344,22 +380,24 @@ class _Expansion:
             name: self.roles[text] for name in names if (text := element.get(name)) in self.roles
         }
 
-    def for_each_rule(self, location: Element) -> Iterator[Element]:
+    def split_by_rule(self, location: Element) -> Iterator[Element]:
         """Yields one location constraint for each rule, because Pacemaker 3 allows only one rule in a
         constraint."""
         rules = list(location.all("rule"))
         if len(rules) < 2 or len(rules) < len(location.children):
             yield location
             return
-        yield copy(location, rules[:1])
+        yield copy_element(location, rules[:1])
         for number, rule in enumerate(rules[1:], 2):
-            yield copy(location, [rule], id=self.new_id(f"{location.id}-{number}"))
+            yield copy_element(location, [rule], id=self.new_id(f"{location.id}-{number}"))
 
     def with_template(self, primitive: Element, template: Element) -> Element:
         """Returns a primitive with the agent, attribute lists and operations of its template merged in."""
         base = self.element(template, primitive.id, 0)
         children = [
-            nvset for tag in SETS for nvset in _merged([*base.all(tag)], [*primitive.all(tag)])
+            nvset
+            for tag in NVSET_TAGS
+            for nvset in _merge_lists([*base.all(tag)], [*primitive.all(tag)])
         ]
         lists = [*base.all("operations"), *primitive.all("operations")]
         if lists:
@@ -367,11 +405,11 @@ class _Expansion:
                 op for operations in primitive.all("operations") for op in operations.children
             ]
             inherited = [op for operations in base.all("operations") for op in operations.children]
-            replaced = set(map(_operation, overriding))
-            kept = [op for op in inherited if _operation(op) not in replaced]
-            children.append(copy(lists[-1], [*kept, *overriding]))
+            replaced = set(map(_operation_key, overriding))
+            kept = [op for op in inherited if _operation_key(op) not in replaced]
+            children.append(copy_element(lists[-1], [*kept, *overriding]))
         agent = {name: base.get(name) for name in ("class", "provider", "type")}
-        return copy(primitive, children, template=None, **agent)
+        return copy_element(primitive, children, template=None, **agent)
 
     def promotable(self, clone: Element) -> Element:
         """Converts a promotable clone to the form of this release: pcs 0.9 supports only `<master>`, and
@@ -384,38 +422,44 @@ class _Expansion:
         promotable = any(boolean(pair.get("value") or "") for pair in flags)
         if (clone.tag == "master") == old or (old and not promotable):
             return clone
-        names = {new: old for old, new in _LIMITS.items()} if old else _LIMITS
+        names = {new: old for old, new in _NEW_LIMIT_NAMES.items()} if old else _NEW_LIMIT_NAMES
         for nvset in sets:
             kept = (pair for pair in nvset.children if pair not in flags)
             nvset.children = [
-                copy(pair, pair.children, name=names.get(pair.get("name") or "", pair.get("name")))
+                copy_element(
+                    pair, pair.children, name=names.get(pair.get("name") or "", pair.get("name"))
+                )
                 for pair in kept
             ]
         clone.tag = "master" if old else "clone"
         if not old:
             if not (without_rules := [nvset for nvset in sets if nvset.first("rule") is None]):
-                without_rules = [_new("meta_attributes", clone, id=self.new_id(f"{clone.id}-meta"))]
+                without_rules = [
+                    _new_element("meta_attributes", clone, id=self.new_id(f"{clone.id}-meta"))
+                ]
                 clone.children += without_rules
             name = self.new_id(f"{clone.id}-promotable")
             without_rules[0].children.append(
-                _new("nvpair", clone, id=name, name="promotable", value="true")
+                _new_element("nvpair", clone, id=name, name="promotable", value="true")
             )
         return clone
 
 
-def _new(tag: str, at: Element, *children: Element, **attributes: str) -> Element:
+def _new_element(tag: str, at: Element, *children: Element, **attributes: str) -> Element:
     """Returns a new element at the same text position as the element `at`."""
-    return copy(Element(tag, at.source, at.start, at.end, at.head_end), children, **attributes)
+    return copy_element(
+        Element(tag, at.source, at.start, at.end, at.head_end), children, **attributes
+    )
 
 
-def _operation(op: Element) -> tuple[str | None, str]:
+def _operation_key(op: Element) -> tuple[str | None, str]:
     """Returns the key by which Pacemaker decides whether an operation replaces an operation of the
     template."""
     role = op.get("role") or "Started"
     return op.get("name"), "Started" if role in ("Slave", "Unpromoted") else role
 
 
-def _merged(inherited: list[Element], overriding: list[Element]) -> list[Element]:
+def _merge_lists(inherited: list[Element], overriding: list[Element]) -> list[Element]:
     """Merges a template's attribute list with the primitive's, if each has exactly one list without rules
     or score. Otherwise returns all the lists."""
     sets = [*inherited, *overriding]
@@ -425,4 +469,4 @@ def _merged(inherited: list[Element], overriding: list[Element]) -> list[Element
         return sets
     names = {pair.get("name") for pair in overriding[0].children}
     kept = [pair for pair in inherited[0].children if pair.get("name") not in names]
-    return [copy(overriding[0], [*kept, *overriding[0].children])]
+    return [copy_element(overriding[0], [*kept, *overriding[0].children])]

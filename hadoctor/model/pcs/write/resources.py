@@ -5,34 +5,36 @@ from __future__ import annotations
 from hadoctor.model.pacemaker.values import interval
 from hadoctor.model.pcs.write.step import (
     RESOURCES,
-    Call,
     NoCommandError,
-    Rest,
+    PcsCall,
     Steps,
-    after,
-    command,
-    copy,
-    expression,
-    only,
-    options,
-    pairs,
-    word,
+    UnwrittenParts,
+    allow_only,
+    copy_element,
+    format_options,
+    format_pairs,
+    pcs_call,
+    require_word,
+    rule_arguments,
+    with_keyword,
 )
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
 
 # Resources.
 
-_RESOURCES_KEYWORDS = ("op", "meta", "clone", "promotable", "master", "bundle", "group")
-_SWITCHES = ("enabled", "record-pending")
-_OPERATION = (
+_RESOURCE_KEYWORDS = ("op", "meta", "clone", "promotable", "master", "bundle", "group")
+_BOOLEAN_ATTRIBUTES = ("enabled", "record-pending")
+_OPERATION_ATTRIBUTES = (
     *("interval", "timeout", "role", "on-fail", "start-delay", "interval-origin", "description"),
-    *_SWITCHES,
+    *_BOOLEAN_ATTRIBUTES,
 )
-_CONTAINER = "image replicas replicas-per-host promoted-max masters run-command network options"
-_BUNDLE = {
-    "docker": ("container docker", _CONTAINER),
-    "podman": ("container podman", _CONTAINER),
+_CONTAINER_OPTIONS = (
+    "image replicas replicas-per-host promoted-max masters run-command network options"
+)
+_BUNDLE_PARTS = {
+    "docker": ("container docker", _CONTAINER_OPTIONS),
+    "podman": ("container podman", _CONTAINER_OPTIONS),
     "network": ("network", "control-port host-interface host-netmask ip-range-start"),
     "port-mapping": ("port-map", "id port internal-port range"),
     "storage-mapping": ("storage-map", "id source-dir source-dir-root target-dir options"),
@@ -40,150 +42,160 @@ _BUNDLE = {
 """The keywords and the options for each part of a bundle."""
 
 
-def resource(element: Element, pcs: Target) -> Steps:
+def resource_steps(element: Element, pcs: Target) -> Steps:
     if element.tag not in RESOURCES:
         raise NoCommandError(f"<{element.tag}>")
     if element.tag == "primitive":
-        return _primitive(element, pcs)
+        return _primitive_steps(element, pcs)
     if pcs.since("0.11") and any(part.get("class") == "stonith" for part in element.walk()):
         raise NoCommandError(f"a fence device in a {element.tag}")
-    return {"group": _group, "bundle": _bundle}.get(element.tag, _clone)(element, pcs)
+    return {"group": _group_steps, "bundle": _bundle_steps}.get(element.tag, _clone_steps)(
+        element, pcs
+    )
 
 
-def _primitive(primitive: Element, pcs: Target, *placement: str, force: bool = False) -> Steps:
+def _primitive_steps(
+    primitive: Element, pcs: Target, *placement: str, force: bool = False
+) -> Steps:
     """Yields the steps for a primitive. `placement` holds the words that put it into a bundle."""
-    unwritten = Rest(primitive, "class", "provider", "type", "operations")
+    unwritten = UnwrittenParts(primitive, "class", "provider", "type", "operations")
     name, agent, is_device = (
-        word(primitive.id),
-        _agent(primitive),
+        require_word(primitive.id),
+        _agent_name(primitive),
         primitive.get("class") == "stonith",
     )
     parameters, meta = unwritten.take("instance_attributes"), unwritten.take("meta_attributes")
-    operations = _operations(primitive, unwritten)
+    operations = _all_operation_words(primitive, unwritten)
     # pcs demands its special commands for remote and guest nodes, but those also change the hosts, so the
     # ordinary command is forced.
     remote = agent == "ocf:pacemaker:remote" or any(pair.startswith("remote-") for pair in meta)
-    yield command(
+    yield pcs_call(
         *("stonith" if is_device else "resource", "create", name, agent, *parameters),
         *(text for operation in operations for text in ("op", *operation)),
-        *(*after("meta", meta), *placement, "--no-default-ops"),
+        *(*with_keyword("meta", meta), *placement, "--no-default-ops"),
         force=force or remote,
     )
     topic = "stonith" if is_device and pcs.since("0.11.3") else "resource"
     if all(operation[0] != "monitor" for operation in operations):
         # pcs adds a monitor to every resource that has none.
-        yield command(topic, "op", "remove", name, "monitor")
+        yield pcs_call(topic, "op", "remove", name, "monitor")
     if topic == "resource" and (utilization := unwritten.take("utilization")):
-        yield command("resource", "utilization", name, *utilization)
+        yield pcs_call("resource", "utilization", name, *utilization)
     yield from unwritten.steps("resources")
 
 
-def _agent(primitive: Element) -> str:
+def _agent_name(primitive: Element) -> str:
     standard, provider = primitive.get("class"), primitive.get("provider")
     known = standard in ("ocf", "systemd", "service", "lsb", "stonith")
     if not known or (standard == "ocf") != (provider is not None):
         raise NoCommandError(f"this agent of class {standard}")
     names = [
-        word(name, pattern=r"\w[\w.@/+-]*") for name in (provider or "_", primitive.get("type"))
+        require_word(name, pattern=r"\w[\w.@/+-]*")
+        for name in (provider or "_", primitive.get("type"))
     ]
     prefix = {"stonith": "", "ocf": f"ocf:{names[0]}:"}.get(standard or "", f"{standard}:")
     return prefix + names[1]
 
 
-def _operations(primitive: Element, unwritten: Rest) -> list[list[str]]:
+def _all_operation_words(primitive: Element, unwritten: UnwrittenParts) -> list[list[str]]:
     """Returns the words for each operation of a primitive. Operations that pcs cannot write are added to
     `unwritten`."""
     words: dict[tuple[str | None, int | None], list[str]] = {}
     for operations in primitive.all("operations"):
-        only(operations, (), ("op",))
+        allow_only(operations, (), ("op",))
         unsupported, reasons = [], []
         for op in operations.children:
             key = op.get("name"), interval(op.get("interval") or "0")
             try:
                 if key in words:
                     raise NoCommandError("two operations with the same name and interval")
-                words[key] = _operation(op)
+                words[key] = _operation_words(op)
             except NoCommandError as error:
                 unsupported.append(op)
                 reasons.append(str(error))
         if unsupported:
-            unwritten.keep(copy(operations, unsupported, id=None), reasons[0])
+            unwritten.keep(copy_element(operations, unsupported, id=None), reasons[0])
     return list(words.values())
 
 
-def _operation(op: Element) -> list[str]:
-    only(op, ("name", *_OPERATION), ("instance_attributes",))
+def _operation_words(op: Element) -> list[str]:
+    allow_only(op, ("name", *_OPERATION_ATTRIBUTES), ("instance_attributes",))
     if op.get("start-delay") and op.get("interval-origin"):
         raise NoCommandError("start-delay together with interval-origin")
-    for switch in _SWITCHES:
-        word(op.get(switch) or "true", pattern="true|false|0|1")
+    for switch in _BOOLEAN_ATTRIBUTES:
+        require_word(op.get(switch) or "true", pattern="true|false|0|1")
     for child in op.children:
-        only(child, (), ("nvpair",))
-    check_level = [pair for child in op.children for pair in pairs(child)]
+        allow_only(child, (), ("nvpair",))
+    check_level = [pair for child in op.children for pair in format_pairs(child)]
     if check_level[1:] or not all(pair.startswith("OCF_CHECK_LEVEL=") for pair in check_level):
         raise NoCommandError("the parameters of an operation")
-    settings = options(op, _OPERATION) or ["interval=0"]
-    return [word(op.get("name"), _RESOURCES_KEYWORDS), *settings, *check_level]
+    settings = format_options(op, _OPERATION_ATTRIBUTES) or ["interval=0"]
+    return [require_word(op.get("name"), _RESOURCE_KEYWORDS), *settings, *check_level]
 
 
-def _group(group: Element, pcs: Target) -> Steps:
-    unwritten, members = Rest(group, "primitive"), list(group.all("primitive"))
+def _group_steps(group: Element, pcs: Target) -> Steps:
+    unwritten, members = UnwrittenParts(group, "primitive"), list(group.all("primitive"))
     if not members:
         raise NoCommandError("an empty group")
     for member in members:
-        yield from _primitive(member, pcs)
-    yield command("resource", "group", "add", word(group.id), *(member.id for member in members))
+        yield from _primitive_steps(member, pcs)
+    yield pcs_call(
+        "resource", "group", "add", require_word(group.id), *(member.id for member in members)
+    )
     if meta := unwritten.take("meta_attributes"):
-        yield command("resource", "meta", group.id, *meta)
+        yield pcs_call("resource", "meta", group.id, *meta)
     yield from unwritten.steps("resources")
 
 
-def _clone(clone: Element, pcs: Target) -> Steps:
-    unwritten, members = Rest(clone, "primitive", "group"), list(clone.all("primitive", "group"))
+def _clone_steps(clone: Element, pcs: Target) -> Steps:
+    unwritten, members = (
+        UnwrittenParts(clone, "primitive", "group"),
+        list(clone.all("primitive", "group")),
+    )
     if len(members) != 1:
         raise NoCommandError(f"a {clone.tag} of {len(members)} resources")
     (child,), meta = members, unwritten.take("meta_attributes")
     needs_ocf = any(pair.startswith(("promotable=", "globally-unique=")) for pair in meta)
     if needs_ocf and any(part.get("class") not in (None, "ocf") for part in child.walk()):
         raise NoCommandError("a promotable or unique clone of an agent that is not OCF")
-    yield from resource(child, pcs)
-    name = [] if clone.id == f"{child.id}-clone" else [word(clone.id, ("op", "meta"))]
+    yield from resource_steps(child, pcs)
+    name = [] if clone.id == f"{child.id}-clone" else [require_word(clone.id, ("op", "meta"))]
     if clone.tag == "master":
-        yield command("resource", "master", word(clone.id), child.id, *meta)
+        yield pcs_call("resource", "master", require_word(clone.id), child.id, *meta)
     elif name and not pcs.since("0.10.7"):
         raise NoCommandError("a clone with an id of its own")
     else:
-        meta_words = after("meta", meta) if pcs.since("0.10") else meta
-        yield command("resource", "clone", child.id, *name, *meta_words)
+        meta_words = with_keyword("meta", meta) if pcs.since("0.10") else meta
+        yield pcs_call("resource", "clone", child.id, *name, *meta_words)
     yield from unwritten.steps("resources")
 
 
-def _bundle(bundle: Element, pcs: Target) -> Steps:
-    unwritten = Rest(bundle, "primitive", "storage", *_BUNDLE)
-    words = ["resource", "bundle", "create", word(bundle.id, _RESOURCES_KEYWORDS)]
-    parts = [part for child in bundle.all("storage", *_BUNDLE) for part in child.walk()]
+def _bundle_steps(bundle: Element, pcs: Target) -> Steps:
+    unwritten = UnwrittenParts(bundle, "primitive", "storage", *_BUNDLE_PARTS)
+    words = ["resource", "bundle", "create", require_word(bundle.id, _RESOURCE_KEYWORDS)]
+    parts = [part for child in bundle.all("storage", *_BUNDLE_PARTS) for part in child.walk()]
     for part in sorted(parts, key=lambda part: part.tag not in ("docker", "podman")):
-        keywords, names = _BUNDLE.get(part.tag, ("", ""))
-        only(part, names.split(), _BUNDLE)
-        if settings := options(part, names.split()):
+        keywords, names = _BUNDLE_PARTS.get(part.tag, ("", ""))
+        allow_only(part, names.split(), _BUNDLE_PARTS)
+        if settings := format_options(part, names.split()):
             words += [*keywords.split(), *settings]
     if "container" not in words[4:5]:
         raise NoCommandError("this kind of container")
-    yield command(*words, *after("meta", unwritten.take("meta_attributes")))
+    yield pcs_call(*words, *with_keyword("meta", unwritten.take("meta_attributes")))
     reachable = any(part.get("control-port") or part.get("ip-range-start") for part in parts)
     for primitive in bundle.all("primitive"):
-        yield from _primitive(primitive, pcs, "bundle", bundle.id, force=not reachable)
+        yield from _primitive_steps(primitive, pcs, "bundle", bundle.id, force=not reachable)
     yield from unwritten.steps("resources")
 
 
 # Constraints.
 
-_CONSTRAINTS_KEYWORDS = "with then set setoptions rule add remove delete show config list".split()
+_CONSTRAINT_KEYWORDS = "with then set setoptions rule add remove delete show config list".split()
 _SCORE = r"[+-]?(INFINITY|\d+)"
 _ROLE = "Started|Stopped|Promoted|Unpromoted|Master|Slave"
 _ACTION = "start|stop|promote|demote"
-_SET = ("sequential", "require-all", "action", "role")
-_OF_SETS = {
+_SET_OPTIONS = ("sequential", "require-all", "action", "role")
+_SET_CONSTRAINT_OPTIONS = {
     "rsc_colocation": ("score",),
     "rsc_order": ("kind", "symmetrical"),
     "rsc_ticket": ("ticket", "loss-policy"),
@@ -191,7 +203,7 @@ _OF_SETS = {
 """The options of the constraints that pcs can create with sets."""
 
 
-class Constraints:
+class ConstraintWriter:
     """Writes constraints. Whether pcs accepts a constraint depends on the resources and on the earlier
     constraints, so this class tracks both."""
 
@@ -213,7 +225,7 @@ class Constraints:
         key = (constraint.tag, constraint.get("node"), constraint.get("rsc-pattern"), *names)
         is_duplicate = key in self.seen
         self.seen.add(key)
-        if self.tags.intersection([word(name, _CONSTRAINTS_KEYWORDS) for name in names]):
+        if self.tags.intersection([require_word(name, _CONSTRAINT_KEYWORDS) for name in names]):
             raise NoCommandError("a constraint on a tag or template")
         groups = [self.groups[name] for name in names if name in self.groups]
         if constraint.tag == "rsc_order" and len(set(groups)) < len(groups):
@@ -222,109 +234,137 @@ class Constraints:
             raise NoCommandError("a second constraint for the same resource and node")
         for name in ("symmetrical", "sequential", "require-all"):
             for part in constraint.walk():
-                word(part.get(name) or "true", pattern="true|false")
+                require_word(part.get(name) or "true", pattern="true|false")
         force = is_duplicate or not self.cloned.isdisjoint(names)
         if constraint.first("resource_set") is not None:
-            yield self._command(_with_sets(constraint), force)
+            yield self._command(_set_constraint_words(constraint), force)
         elif constraint.tag == "rsc_location":
-            yield from self._location(constraint, force)
-        elif constraint.tag in _PLAIN:
-            yield self._command(_PLAIN[constraint.tag](constraint), force)
+            yield from self._location_steps(constraint, force)
+        elif constraint.tag in _WORDS_WITHOUT_SETS:
+            yield self._command(_WORDS_WITHOUT_SETS[constraint.tag](constraint), force)
         else:
             raise NoCommandError(f"<{constraint.tag}>")
 
-    def _command(self, words: list[str], force: bool) -> Call:
+    def _command(self, words: list[str], force: bool) -> PcsCall:
         """Returns a `pcs constraint` command. Since 0.10.8, `--` must come before a negative score."""
         negative = [index for index, text in enumerate(words) if text.startswith("-")]
         if negative and self.pcs.since("0.10.8"):
             first = negative[0]
-            return command("constraint", *words[:first], *["--force"] * force, "--", *words[first:])
-        return command("constraint", *words, force=force)
+            return pcs_call(
+                "constraint", *words[:first], *["--force"] * force, "--", *words[first:]
+            )
+        return pcs_call("constraint", *words, force=force)
 
-    def _location(self, constraint: Element, force: bool) -> Steps:
+    def _location_steps(self, constraint: Element, force: bool) -> Steps:
         pattern = constraint.get("rsc-pattern")
-        resource = f"regexp%{pattern}" if pattern else word(constraint.get("rsc"))
+        resource = f"regexp%{pattern}" if pattern else require_word(constraint.get("rsc"))
         if constraint.children:
             yield from self._rules(constraint, resource, force)
             return
-        only(constraint, ("rsc", "rsc-pattern", "node", "score", "role", "resource-discovery"))
-        node, score = word(constraint.get("node")), word(constraint.get("score"), pattern=_SCORE)
-        extra = options(constraint, ("resource-discovery", "role"))
+        allow_only(
+            constraint, ("rsc", "rsc-pattern", "node", "score", "role", "resource-discovery")
+        )
+        node, score = (
+            require_word(constraint.get("node")),
+            require_word(constraint.get("score"), pattern=_SCORE),
+        )
+        extra = format_options(constraint, ("resource-discovery", "role"))
         if constraint.id in ("", f"location-{resource}-{node}-{score}") and not extra:
             verb, amount = ("avoids", score[1:]) if score[0] == "-" else ("prefers", score)
             words = [resource, verb, node if amount == "INFINITY" else f"{node}={amount}"]
         else:
             score_word = f"score={score}" if self.pcs.since("0.12") else score
-            words = ["add", word(constraint.id), resource, node, score_word, *extra]
+            words = ["add", require_word(constraint.id), resource, node, score_word, *extra]
         yield self._command(["location", *words], force or constraint.get("role") is not None)
 
     def _rules(self, constraint: Element, resource: str, force: bool) -> Steps:
-        only(constraint, ("rsc", "rsc-pattern", "resource-discovery"), ("rule",))
-        head = ["location", resource, "rule", f"constraint-id={word(constraint.id)}"]
-        head += options(constraint, ("resource-discovery",))
+        allow_only(constraint, ("rsc", "rsc-pattern", "resource-discovery"), ("rule",))
+        head = ["location", resource, "rule", f"constraint-id={require_word(constraint.id)}"]
+        head += format_options(constraint, ("resource-discovery",))
         for rule in constraint.children:
             if rule.get("score-attribute") is None:
-                word(rule.get("score"), pattern=_SCORE)
-            word(rule.get("role") or "Promoted", ("started", "stopped"), _ROLE)
-            settings = options(rule, ("role", "score", "score-attribute"))
-            words = expression(rule, ("expression", "date_expression"), self.pcs)
+                require_word(rule.get("score"), pattern=_SCORE)
+            require_word(rule.get("role") or "Promoted", ("started", "stopped"), _ROLE)
+            settings = format_options(rule, ("role", "score", "score-attribute"))
+            words = rule_arguments(rule, ("expression", "date_expression"), self.pcs)
             yield self._command([*head, *settings, *words], force)
             head = ["rule", "add", constraint.id]
 
 
-def _with_role(constraint: Element, attribute: str) -> list[str]:
+def _role_and_resource(constraint: Element, attribute: str) -> list[str]:
     """Returns `[ROLE] RESOURCE` for the resource that a constraint names in this attribute."""
     role = constraint.get(f"{attribute}-role")
-    return [*([word(role, pattern=_ROLE)] if role else []), word(constraint.get(attribute))]
+    return [
+        *([require_word(role, pattern=_ROLE)] if role else []),
+        require_word(constraint.get(attribute)),
+    ]
 
 
-def _colocation(constraint: Element) -> list[str]:
+def _colocation_words(constraint: Element) -> list[str]:
     option_names = ("score", "node-attribute", "influence", "id")
-    only(constraint, ("rsc", "rsc-role", "with-rsc", "with-rsc-role", *option_names))
-    word(constraint.get("score"), pattern=_SCORE)
-    pair = [*_with_role(constraint, "rsc"), "with", *_with_role(constraint, "with-rsc")]
-    return ["colocation", "add", *pair, *options(constraint, option_names)]
+    allow_only(constraint, ("rsc", "rsc-role", "with-rsc", "with-rsc-role", *option_names))
+    require_word(constraint.get("score"), pattern=_SCORE)
+    pair = [
+        *_role_and_resource(constraint, "rsc"),
+        "with",
+        *_role_and_resource(constraint, "with-rsc"),
+    ]
+    return ["colocation", "add", *pair, *format_options(constraint, option_names)]
 
 
-def _order(constraint: Element) -> list[str]:
+def _order_words(constraint: Element) -> list[str]:
     option_names = ("kind", "score", "symmetrical", "require-all", "id")
-    only(constraint, ("first", "first-action", "then", "then-action", *option_names))
-    first_action = word(constraint.get("first-action") or "start", pattern=_ACTION)
+    allow_only(constraint, ("first", "first-action", "then", "then-action", *option_names))
+    first_action = require_word(constraint.get("first-action") or "start", pattern=_ACTION)
     # Without then-action, Pacemaker uses first-action, but pcs would write start.
-    then_action = word(constraint.get("then-action") or first_action, pattern=_ACTION)
+    then_action = require_word(constraint.get("then-action") or first_action, pattern=_ACTION)
     pair = [
         first_action,
-        word(constraint.get("first")),
+        require_word(constraint.get("first")),
         "then",
         then_action,
-        word(constraint.get("then")),
+        require_word(constraint.get("then")),
     ]
-    return ["order", *pair, *options(constraint, option_names)]
+    return ["order", *pair, *format_options(constraint, option_names)]
 
 
-def _ticket(constraint: Element) -> list[str]:
-    only(constraint, ("rsc", "rsc-role", "ticket", "loss-policy"))
-    settings = options(constraint, ("loss-policy", "id"))
+def _ticket_words(constraint: Element) -> list[str]:
+    allow_only(constraint, ("rsc", "rsc-role", "ticket", "loss-policy"))
+    settings = format_options(constraint, ("loss-policy", "id"))
     return [
         "ticket",
         "add",
-        word(constraint.get("ticket")),
-        *_with_role(constraint, "rsc"),
+        require_word(constraint.get("ticket")),
+        *_role_and_resource(constraint, "rsc"),
         *settings,
     ]
 
 
-def _with_sets(constraint: Element) -> list[str]:
-    if constraint.tag not in _OF_SETS:
+def _set_constraint_words(constraint: Element) -> list[str]:
+    if constraint.tag not in _SET_CONSTRAINT_OPTIONS:
         raise NoCommandError(f"sets in <{constraint.tag}>")
-    only(constraint, _OF_SETS[constraint.tag], ("resource_set",))
+    allow_only(constraint, _SET_CONSTRAINT_OPTIONS[constraint.tag], ("resource_set",))
     if constraint.tag == "rsc_colocation":
-        word(constraint.get("score"), pattern=_SCORE)
+        require_word(constraint.get("score"), pattern=_SCORE)
     words = [constraint.tag.removeprefix("rsc_")]
     for members in constraint.children:
-        only(members, _SET, ("resource_ref",))
-        words += ["set", *(member.id for member in members.children), *options(members, _SET)]
-    return [*words, *after("setoptions", options(constraint, (*_OF_SETS[constraint.tag], "id")))]
+        allow_only(members, _SET_OPTIONS, ("resource_ref",))
+        words += [
+            "set",
+            *(member.id for member in members.children),
+            *format_options(members, _SET_OPTIONS),
+        ]
+    return [
+        *words,
+        *with_keyword(
+            "setoptions",
+            format_options(constraint, (*_SET_CONSTRAINT_OPTIONS[constraint.tag], "id")),
+        ),
+    ]
 
 
-_PLAIN = {"rsc_colocation": _colocation, "rsc_order": _order, "rsc_ticket": _ticket}
+_WORDS_WITHOUT_SETS = {
+    "rsc_colocation": _colocation_words,
+    "rsc_order": _order_words,
+    "rsc_ticket": _ticket_words,
+}

@@ -13,17 +13,17 @@ from hadoctor.source import Span
 from hadoctor.syntax.element import Element, Value
 from hadoctor.target import Target
 
-SETS = ("instance_attributes", "meta_attributes", "utilization")
+NVSET_TAGS = ("instance_attributes", "meta_attributes", "utilization")
 RESOURCES = ("primitive", "group", "clone", "master", "bundle")
 
 
-class Call(NamedTuple):
+class PcsCall(NamedTuple):
     """A pcs command. `words` holds its arguments, without `-f`."""
 
     words: tuple[str, ...]
 
 
-class Xml(NamedTuple):
+class CibadminCall(NamedTuple):
     """A cibadmin command. `words` holds its arguments, and `what` describes the part of the configuration
     that pcs has no command for."""
 
@@ -32,14 +32,14 @@ class Xml(NamedTuple):
     what: str
 
 
-class Lost(NamedTuple):
+class Unwritable(NamedTuple):
     """A part of the configuration that neither pcs nor cibadmin can write. `what` describes it."""
 
     at: Span
     what: str
 
 
-Step = Call | Xml | Lost
+Step = PcsCall | CibadminCall | Unwritable
 Steps = Iterator[Step]
 
 
@@ -47,11 +47,13 @@ class NoCommandError(Exception):
     """pcs cannot write an element. The text completes "pcs has no command for"."""
 
 
-def command(*words: str, force: bool = False) -> Call:
-    return Call((*words, "--force") if force else words)
+def pcs_call(*words: str, force: bool = False) -> PcsCall:
+    return PcsCall((*words, "--force") if force else words)
 
 
-def word(text: str | None, keywords: Collection[str] = (), pattern: str = r"\w[\w.:@-]*") -> str:
+def require_word(
+    text: str | None, keywords: Collection[str] = (), pattern: str = r"\w[\w.:@-]*"
+) -> str:
     """Returns a text that is safe as a positional argument. Raises NoCommandError if it does not match
     `pattern` or is one of the `keywords`, so that pcs could mistake it for an option, a pair or a
     keyword."""
@@ -60,7 +62,9 @@ def word(text: str | None, keywords: Collection[str] = (), pattern: str = r"\w[\
     return text
 
 
-def only(element: Element, attributes: Collection[str], children: Collection[str] = ()) -> None:
+def allow_only(
+    element: Element, attributes: Collection[str], children: Collection[str] = ()
+) -> None:
     """Raises NoCommandError if the element has anything besides an id, these attributes and children with
     these tags."""
     if unsupported := [name for name in element.attributes if name not in (*attributes, "id")]:
@@ -69,7 +73,7 @@ def only(element: Element, attributes: Collection[str], children: Collection[str
         raise NoCommandError(f"<{unsupported[0]}> in <{element.tag}>")
 
 
-def options(element: Element, names: Iterable[str]) -> list[str]:
+def format_options(element: Element, names: Iterable[str]) -> list[str]:
     """Returns `name=value` for each of the named attributes that the element has."""
     present = [(name, text) for name in names if (text := element.get(name)) is not None]
     if empty := [name for name, text in present if not text]:
@@ -77,27 +81,29 @@ def options(element: Element, names: Iterable[str]) -> list[str]:
     return [f"{name}={text}" for name, text in present]
 
 
-def pairs(nvset: Element) -> list[str]:
+def format_pairs(nvset: Element) -> list[str]:
     """Returns `name=value` for each pair of a list. An empty value raises NoCommandError, because pcs
     treats it as a request to delete the pair."""
     values: dict[str, str] = {}
     for pair in nvset.all("nvpair"):
-        only(pair, ("name", "value"))
-        name, value = word(pair.get("name"), pattern=r"[\w#][^=\s]*"), pair.get("value")
+        allow_only(pair, ("name", "value"))
+        name, value = require_word(pair.get("name"), pattern=r"[\w#][^=\s]*"), pair.get("value")
         if not value or name in values:
             raise NoCommandError(f"{'a second' if value else 'an empty'} value of {name}")
         if nvset.tag == "utilization":
-            word(value, pattern=r"-?[0-9]+")
+            require_word(value, pattern=r"-?[0-9]+")
         values[name] = value
     return [f"{name}={value}" for name, value in values.items()]
 
 
-def after(keyword: str, words: list[str]) -> list[str]:
+def with_keyword(keyword: str, words: list[str]) -> list[str]:
     """Returns the keyword followed by the words, or nothing if there are no words."""
     return [keyword, *words] if words else []
 
 
-def copy(element: Element, children: Iterable[Element] = (), **attributes: str | None) -> Element:
+def copy_element(
+    element: Element, children: Iterable[Element] = (), **attributes: str | None
+) -> Element:
     """Returns a copy of an element with the given children and changed attributes. None removes an
     attribute."""
     result = Element(element.tag, element.source, element.start, element.end, element.head_end)
@@ -111,11 +117,15 @@ def copy(element: Element, children: Iterable[Element] = (), **attributes: str |
     return result
 
 
-def cibadmin(element: Element, what: str, *arguments: str, at: Element | None = None) -> Xml:
-    return Xml((*arguments, "--xml-text", render(element).strip()), (at or element).span, what)
+def cibadmin_call(
+    element: Element, what: str, *arguments: str, at: Element | None = None
+) -> CibadminCall:
+    return CibadminCall(
+        (*arguments, "--xml-text", render(element).strip()), (at or element).span, what
+    )
 
 
-class Rest:
+class UnwrittenParts:
     """Keeps track of the parts of an element that no command has written yet."""
 
     def __init__(self, element: Element, *written: str) -> None:
@@ -137,8 +147,8 @@ class Rest:
             if len(sets) > 1:
                 raise NoCommandError(f"several <{tag}>")
             for nvset in sets:
-                only(nvset, (), ("nvpair",))
-            settings = [pair for nvset in sets for pair in pairs(nvset)]
+                allow_only(nvset, (), ("nvpair",))
+            settings = [pair for nvset in sets for pair in format_pairs(nvset)]
         except NoCommandError as error:
             self._reasons.append(str(error))
             return []
@@ -159,106 +169,113 @@ class Rest:
     def steps(self, section: str) -> Steps:
         """Yields the cibadmin step that adds the unwritten parts to the element, if there are any."""
         if self.attributes or self.children:
-            remainder = copy(self._element, self.children, **dict.fromkeys(self._written))
-            yield cibadmin(remainder, self.what, "--modify", "--scope", section)
+            remainder = copy_element(self._element, self.children, **dict.fromkeys(self._written))
+            yield cibadmin_call(remainder, self.what, "--modify", "--scope", section)
 
 
 # Rule expressions.
 
 _COMPARISONS = ("lt", "gt", "lte", "gte", "eq", "ne")
-_TYPES = {"string": r".*", "integer": r"-?\d+", "number": r"-?[\d.]+", "version": r"\d+(\.\d+)*"}
-_KEYWORDS = (
+_VALUE_PATTERNS = {
+    "string": r".*",
+    "integer": r"-?\d+",
+    "number": r"-?[\d.]+",
+    "version": r"\d+(\.\d+)*",
+}
+_RULE_KEYWORDS = (
     *("and", "or", "defined", "not_defined", "date", "date-spec", "in_range", "to", "duration"),
-    *("resource", "op", *_COMPARISONS, *_TYPES),
+    *("resource", "op", *_COMPARISONS, *_VALUE_PATTERNS),
 )
 _TOKEN = r"-\d+|[^\s()='\"-][^\s()='\"]*"
-_DURATION = ("years", "months", "weeks", "hours")
-_DATE_SPEC = (*_DURATION, "monthdays", "weekdays", "yeardays", "weekyears")
+_DURATION_FIELDS = ("years", "months", "weeks", "hours")
+_DATE_SPEC_FIELDS = (*_DURATION_FIELDS, "monthdays", "weekdays", "yeardays", "weekyears")
 """The fields that all releases of pcs know."""
 
 
-def expression(rule: Element, allowed: Collection[str], pcs: Target) -> list[str]:
+def rule_arguments(rule: Element, allowed: Collection[str], pcs: Target) -> list[str]:
     """Returns the pcs arguments for a rule. `allowed` holds the tags of the expressions that it may
     contain."""
-    words = _rule(rule, (*allowed, "rule"), pcs)
+    words = _rule_words(rule, (*allowed, "rule"), pcs)
     return [" ".join(words)] if pcs.since("0.12") else words
 
 
-def _rule(rule: Element, allowed: Collection[str], pcs: Target) -> list[str]:
-    only(rule, ("boolean-op", "score", "score-attribute", "role"), allowed)
+def _rule_words(rule: Element, allowed: Collection[str], pcs: Target) -> list[str]:
+    allow_only(rule, ("boolean-op", "score", "score-attribute", "role"), allowed)
     if not rule.children:
         raise NoCommandError("an empty rule")
-    operator, words = word(rule.get("boolean-op") or "and", pattern="and|or"), []
+    operator, words = require_word(rule.get("boolean-op") or "and", pattern="and|or"), []
     for child in rule.children:
         if child.tag != "rule":
-            words += [operator, *_simple(child, pcs)]
+            words += [operator, *_expression_words(child, pcs)]
         elif child.get("role") or child.get("score-attribute"):
             raise NoCommandError("the options of a nested rule")
         else:
-            words += [operator, "(", *_rule(child, allowed, pcs), ")"]
+            words += [operator, "(", *_rule_words(child, allowed, pcs), ")"]
     return words[1:]
 
 
-def _simple(element: Element, pcs: Target) -> list[str]:
+def _expression_words(element: Element, pcs: Target) -> list[str]:
     if element.tag == "date_expression":
-        return _date(element)
+        return _date_words(element)
     if element.tag == "rsc_expression":
-        only(element, names := ("class", "provider", "type"))
+        allow_only(element, names := ("class", "provider", "type"))
         parts = (
-            word(text, pattern=r"[\w.@/-]+") if (text := element.get(name)) else ""
+            require_word(text, pattern=r"[\w.@/-]+") if (text := element.get(name)) else ""
             for name in names
         )
-        return ["resource", _token(":".join(parts))]
+        return ["resource", _require_token(":".join(parts))]
     if element.tag == "op_expression":
-        only(element, ("name", "interval"))
-        word(element.get("interval") or "0", pattern=r"\d+[a-z]*")
-        return ["op", _token(element.get("name")), *options(element, ("interval",))]
-    attribute, operation = _token(element.get("attribute")), element.get("operation")
+        allow_only(element, ("name", "interval"))
+        require_word(element.get("interval") or "0", pattern=r"\d+[a-z]*")
+        return ["op", _require_token(element.get("name")), *format_options(element, ("interval",))]
+    attribute, operation = _require_token(element.get("attribute")), element.get("operation")
     if operation in ("defined", "not_defined"):
-        only(element, ("attribute", "operation"))
+        allow_only(element, ("attribute", "operation"))
         return [operation, attribute]
     literal = ("value-source",) if element.get("value-source") == "literal" else ()
-    only(element, ("attribute", "operation", "type", "value", *literal))
+    allow_only(element, ("attribute", "operation", "type", "value", *literal))
     words = [
         attribute,
-        word(operation, pattern="|".join(_COMPARISONS)),
-        _token(element.get("value")),
+        require_word(operation, pattern="|".join(_COMPARISONS)),
+        _require_token(element.get("value")),
     ]
     if kind := element.get("type"):
         # Before 0.10.7, pcs stores the type integer as number.
-        if kind not in _TYPES or (kind in ("integer", "number") and not pcs.since("0.10.7")):
+        if kind not in _VALUE_PATTERNS or (
+            kind in ("integer", "number") and not pcs.since("0.10.7")
+        ):
             raise NoCommandError(f"the type {kind}")
-        words[2:] = [kind, word(words[2], pattern=_TYPES[kind])]
+        words[2:] = [kind, require_word(words[2], pattern=_VALUE_PATTERNS[kind])]
     return words
 
 
-def _date(element: Element) -> list[str]:
+def _date_words(element: Element) -> list[str]:
     operation = element.get("operation")
     if operation in ("gt", "lt"):
         limit = "start" if operation == "gt" else "end"
-        only(element, ("operation", limit))
-        return ["date", operation, _token(element.get(limit))]
+        allow_only(element, ("operation", limit))
+        return ["date", operation, _require_token(element.get(limit))]
     if operation == "date_spec":
-        only(element, ("operation",), ("date_spec",))
-        return ["date-spec", *_fields(element, _DATE_SPEC)]
-    only(element, ("operation", "start", "end"), () if element.get("end") else ("duration",))
+        allow_only(element, ("operation",), ("date_spec",))
+        return ["date-spec", *_date_fields(element, _DATE_SPEC_FIELDS)]
+    allow_only(element, ("operation", "start", "end"), () if element.get("end") else ("duration",))
     if not element.get("start") or not (element.get("end") or element.children):
         raise NoCommandError("an open range of dates")
     end = (
-        ["duration", *_fields(element, _DURATION)]
+        ["duration", *_date_fields(element, _DURATION_FIELDS)]
         if element.children
-        else [_token(element.get("end"))]
+        else [_require_token(element.get("end"))]
     )
-    return ["date", "in_range", _token(element.get("start")), "to", *end]
+    return ["date", "in_range", _require_token(element.get("start")), "to", *end]
 
 
-def _fields(element: Element, names: tuple[str, ...]) -> list[str]:
+def _date_fields(element: Element, names: tuple[str, ...]) -> list[str]:
     """Returns `name=value` for the fields of the `<date_spec>` or `<duration>` in a date expression."""
     for child in element.children:
-        only(child, names)
-    fields = [field for child in element.children for field in options(child, names)]
-    return [word(field, pattern=r"\w+=\d+(-\d+)?") for field in fields or [""]]
+        allow_only(child, names)
+    fields = [field for child in element.children for field in format_options(child, names)]
+    return [require_word(field, pattern=r"\w+=\d+(-\d+)?") for field in fields or [""]]
 
 
-def _token(text: str | None) -> str:
-    return word(text, _KEYWORDS, _TOKEN)
+def _require_token(text: str | None) -> str:
+    return require_word(text, _RULE_KEYWORDS, _TOKEN)

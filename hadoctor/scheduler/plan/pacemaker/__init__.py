@@ -10,12 +10,12 @@ from __future__ import annotations
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.scheduler.plan import Outcome
+from hadoctor.scheduler.plan import PlanOutcome
 from hadoctor.scheduler.verdict import Verdict
 from hadoctor.source import Span
 
 
-class Kind(Enum):
+class ActionKind(Enum):
     FENCE = "fence"
     DEMOTE = "demote"
     STOP = "stop"
@@ -29,11 +29,11 @@ class Kind(Enum):
     @property
     def disturbs(self) -> bool:
         """Returns whether the action can interrupt a service."""
-        return self not in (Kind.RELOAD, Kind.START, Kind.PROMOTE)
+        return self not in (ActionKind.RELOAD, ActionKind.START, ActionKind.PROMOTE)
 
 
-class Action(NamedTuple):
-    kind: Kind
+class PredictedAction(NamedTuple):
+    kind: ActionKind
     resource: str
     """A primitive; empty if a node is fenced."""
     node: str
@@ -41,7 +41,7 @@ class Action(NamedTuple):
     """The node that it moves to."""
 
 
-class Mode(Enum):
+class LoadMode(Enum):
     """How a text is applied to the current configuration."""
 
     REPLACE = "replace"
@@ -49,7 +49,7 @@ class Mode(Enum):
     COMMANDS = "commands"
 
 
-class Edit(NamedTuple):
+class ConfigurationEdit(NamedTuple):
     """One difference between the old and the new configuration."""
 
     text: str
@@ -59,14 +59,14 @@ class Edit(NamedTuple):
     old one."""
 
 
-class Cause(NamedTuple):
+class ActionCause(NamedTuple):
     """A set of edits that together cause these actions, and from which no edit can be left out."""
 
-    edits: tuple[Edit, ...]
-    actions: tuple[Action, ...]
+    edits: tuple[ConfigurationEdit, ...]
+    actions: tuple[PredictedAction, ...]
     links: dict[str, str]
     """Maps resources that were not edited to how they depend on another resource that has an action."""
-    later: frozenset[Action] = frozenset()
+    later: frozenset[PredictedAction] = frozenset()
     """The actions that follow in a later transition."""
     minimal: bool = True
     """False if the search did not narrow the edits down."""
@@ -75,32 +75,32 @@ class Cause(NamedTuple):
 class Effects(NamedTuple):
     """The effects of one commit, or of the end of maintenance."""
 
-    actions: tuple[Action, ...] = ()
-    causes: tuple[Cause, ...] = ()
+    actions: tuple[PredictedAction, ...] = ()
+    causes: tuple[ActionCause, ...] = ()
     """An action appears in several causes if each of them is enough to cause it."""
-    harmless: tuple[Edit, ...] = ()
+    harmless: tuple[ConfigurationEdit, ...] = ()
 
 
-class Note(NamedTuple):
+class PredictionNote(NamedTuple):
     text: str
     at: Span | None = None
 
 
-class Prediction(NamedTuple):
+class PacemakerPrediction(NamedTuple):
     """The predicted effects of a change on Pacemaker."""
 
-    mode: Mode
+    mode: LoadMode
     program: str = ""
     """The scheduler and its version."""
     commits: tuple[Effects, ...] = ()
     deferred: Effects = Effects()
     """What the change would add when maintenance ends and all resources are managed again."""
-    pending: tuple[Action, ...] = ()
+    pending: tuple[PredictedAction, ...] = ()
     """What the cluster would do without the change."""
-    rejected: tuple[Note, ...] = ()
-    unknown: tuple[Note, ...] = ()
+    rejected: tuple[PredictionNote, ...] = ()
+    unknown: tuple[PredictionNote, ...] = ()
     """What could not be predicted."""
-    warnings: tuple[Note, ...] = ()
+    warnings: tuple[PredictionNote, ...] = ()
     assumed: tuple[str, ...] = ()
     verdict: Verdict | None = None
     """Whether the cluster survives the loss of each node afterwards."""
@@ -109,12 +109,12 @@ class Prediction(NamedTuple):
     afterwards."""
 
     @property
-    def actions(self) -> tuple[Action, ...]:
+    def actions(self) -> tuple[PredictedAction, ...]:
         return tuple(action for commit in self.commits for action in commit.actions)
 
     @property
-    def outcome(self) -> Outcome:
+    def outcome(self) -> PlanOutcome:
         if self.rejected or self.unknown:
-            return Outcome.REJECTED if self.rejected else Outcome.INCOMPLETE
+            return PlanOutcome.REJECTED if self.rejected else PlanOutcome.INCOMPLETE
         disturbs = any(action.kind.disturbs for action in (*self.actions, *self.deferred.actions))
-        return Outcome.DISRUPTIVE if disturbs else Outcome.HARMLESS
+        return PlanOutcome.DISRUPTIVE if disturbs else PlanOutcome.HARMLESS

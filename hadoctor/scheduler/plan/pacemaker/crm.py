@@ -6,33 +6,33 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Sequence
 
-from hadoctor.model.cib.load import newest, number_of
-from hadoctor.model.crm.ids import Ids
-from hadoctor.model.crm.merging import mend
-from hadoctor.model.crm.objects import DEFAULTS, KINDS, SETTINGS, Dialect, lists_of
-from hadoctor.model.crm.reading import read
+from hadoctor.model.cib.load import newest_schema, schema_version_text
+from hadoctor.model.crm.ids import IdRegistry
+from hadoctor.model.crm.merging import correct_parameter_names
+from hadoctor.model.crm.objects import DEFAULTS, KINDS, OPTION_SETS, Dialect, schema_values
+from hadoctor.model.crm.reading import read_statement
 from hadoctor.model.crm.session import COMMANDS
 from hadoctor.model.pcs import resources
-from hadoctor.model.refusal import Refusal
+from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.scheduler.plan.pacemaker.draft import (
-    EXPIRES,
-    SETS,
-    Draft,
+    LIFETIME_ASSUMPTION,
+    SET_TAGS,
+    ConfigurationDraft,
     ExistsError,
     RejectedError,
-    UnknownError,
+    UnpredictableError,
     all_nodes,
-    ban,
+    ban_resource,
     clean_up,
-    clear,
-    delete,
-    move,
-    note,
-    put,
-    rename,
-    set_nodes,
-    set_resource,
-    unknown,
+    clear_constraints,
+    delete_object,
+    move_resource,
+    put_object,
+    refusal_note,
+    rename_object,
+    set_node_attribute,
+    set_resource_attribute,
+    unknown_name_error,
 )
 from hadoctor.source import Span
 from hadoctor.syntax.crm import Statement
@@ -42,43 +42,43 @@ CONFIGURE = "configure"
 _LEVEL = re.compile(
     r"(cfg|conf(?:i|ig|igu|igur|igure)?)|(res|reso|resou|resour|resourc|resource)|node"
 )
-_META = {
+_META_BY_VERB = {
     "start": ("target-role", "Started"),
     "stop": ("target-role", "Stopped"),
     "manage": ("is-managed", "true"),
     "unmanage": ("is-managed", "false"),
 }
-_OF_NODES = {
+_NODE_ATTRIBUTE_BY_VERB = {
     "standby": ("standby", "on"),
     "online": ("standby", ""),
     "maintenance": ("maintenance", "true"),
     "ready": ("maintenance", ""),
 }
-_CLEARS = ("clear", "unmove", "unban", "unmigrate")
+_CLEAR_VERBS = ("clear", "unmove", "unban", "unmigrate")
 _VERBS = {
-    "resource": {*_META, *SETS, *_CLEARS}.union(
+    "resource": {*_META_BY_VERB, *SET_TAGS, *_CLEAR_VERBS}.union(
         "restart move migrate ban cleanup refresh reprobe maintenance promote demote failcount"
         " secret trace untrace status show list locate constraints operations scores".split()
     ),
-    "node": {*_OF_NODES}.union(
+    "node": {*_NODE_ATTRIBUTE_BY_VERB}.union(
         "attribute utilization status-attr fence clearstate delete show list status server".split()
     ),
 }
-_READS = frozenset(
+_READ_ONLY_VERBS = frozenset(
     "status show list ls help ? verify validate-all get-property get_property graph ptest simulate"
     " save ra locate constraints operations scores server history report".split()
 )
-_LEAVES = frozenset("commit up cd end back .. quit exit bye".split())
-_NOT_KNOWN = "the effect of this crm command on the cluster is unknown"
+_COMMITTING_VERBS = frozenset("commit up cd end back .. quit exit bye".split())
+_UNKNOWN_EFFECT = "the effect of this crm command on the cluster is unknown"
 
 
-def only_reads(words: Sequence[str]) -> bool:
+def is_read_only_crm(words: Sequence[str]) -> bool:
     """Returns whether a command that begins with these words changes nothing, whatever follows."""
     has_level = bool(words and (_LEVEL.fullmatch(words[0]) or words[0] in ("cluster", "corosync")))
-    return not _READS.isdisjoint(words[has_level:][:1])
+    return not _READ_ONLY_VERBS.isdisjoint(words[has_level:][:1])
 
 
-class Crm:
+class CrmInterpreter:
     """One run of the crm shell.
 
     `loads` has the ids in a file for `load update`, which may replace existing objects. `at_top` is for a
@@ -86,7 +86,7 @@ class Crm:
 
     def __init__(
         self,
-        draft: Draft,
+        draft: ConfigurationDraft,
         *,
         force: bool = False,
         loads: Collection[str] = (),
@@ -94,7 +94,7 @@ class Crm:
     ) -> None:
         self.draft, self.force, self.loads, self.at_top = draft, force, loads, at_top
         self.level = CONFIGURE
-        lists = lists_of(number_of(newest(draft.targets.pacemaker)))
+        lists = schema_values(schema_version_text(newest_schema(draft.targets.pacemaker)))
         self.dialect = Dialect(draft.targets.crmsh, session=not loads, lists=lists)
 
     def run(self, statement: Statement) -> None:
@@ -108,43 +108,47 @@ class Crm:
             if named_level == CONFIGURE or words[1] in _VERBS[named_level] or self.at_top:
                 level, skipped = named_level, 1
         verb, *arguments = words[skipped:] or [""]
-        if verb in _LEAVES:
+        if verb in _COMMITTING_VERBS:
             self.level = self.level if verb == "commit" else CONFIGURE
             self.draft.commit(at)
-        elif verb in _READS or (verb in ("cluster", "corosync") and only_reads(words)):
+        elif verb in _READ_ONLY_VERBS or (
+            verb in ("cluster", "corosync") and is_read_only_crm(words)
+        ):
             return
         elif level != CONFIGURE:
             self.draft.commit(at)
-            (self._resource if level == "resource" else self._run_node)(verb, arguments, at)
+            (self._run_resource if level == "resource" else self._run_node)(verb, arguments, at)
             self.draft.commit(at)
         elif verb in COMMANDS and not self.loads:
             self._run_configure(verb, arguments, at)
         elif verb in ("cluster", "corosync", "maintenance", "options", "site", "script", "sbd"):
-            raise UnknownError(_NOT_KNOWN)
+            raise UnpredictableError(_UNKNOWN_EFFECT)
         else:
             self._define_object(statement._replace(words=statement.words[skipped:]))
 
     # The `configure` level
 
     def _define_object(self, statement: Statement) -> None:
-        element = read(statement, self.dialect)
-        if isinstance(element, Refusal):
-            raise RejectedError(note(element).text)
+        element = read_statement(statement, self.dialect)
+        if isinstance(element, ConfigRefusal):
+            raise RejectedError(refusal_note(element).text)
         if element.tag not in KINDS:
-            raise UnknownError(_NOT_KNOWN)
-        exists = element.tag not in (*SETTINGS, "node") and self.draft.cib.find(element.id, *KINDS)
+            raise UnpredictableError(_UNKNOWN_EFFECT)
+        exists = element.tag not in (*OPTION_SETS, "node") and self.draft.cib.find(
+            element.id, *KINDS
+        )
         if exists and not self.loads:
             raise ExistsError(element.id)
         self._generate_ids(element)
-        put(self.draft, element, self.loads)
+        put_object(self.draft, element, self.loads)
 
     def _generate_ids(self, element: Element) -> None:
         """Gives the element the ids that the shell generates."""
-        ids = Ids(self.dialect.crmsh)
+        ids = IdRegistry(self.dialect.crmsh)
         if element.tag == "op":
             ids.identify(element, element.get("rsc") or "")
         for target in element.children if element.tag in DEFAULTS else [element]:
-            if element.tag in SETTINGS and not target.id:
+            if element.tag in OPTION_SETS and not target.id:
                 target.attributes["id"] = Value(KINDS[element.tag].default_id)
             for referring in ids.fill(target):
                 owner = self.draft.cib.find(referring.get("id-ref") or "", *KINDS)
@@ -153,12 +157,12 @@ class Crm:
                 ):
                     referring.attributes["id-ref"] = Value(referenced.id)
         if element.tag in ("primitive", "template"):
-            mend(element, self.draft.targets.pacemaker)
+            correct_parameter_names(element, self.draft.targets.pacemaker)
 
-    def _object(self, name: str) -> Element:
+    def _find_object(self, name: str) -> Element:
         element = self.draft.cib.find(name, *KINDS)
         if element is None:
-            raise unknown("object", name, self.draft.cib.configuration)
+            raise unknown_name_error("object", name, self.draft.cib.configuration)
         return element
 
     def _run_configure(self, verb: str, words: Sequence[str], at: Span) -> None:
@@ -169,16 +173,16 @@ class Crm:
             if verb == "rename" and len(words) == 2:
                 if cib.find(words[1]):
                     raise RejectedError(f"'{words[1]}' already exists")
-                self._refuse_running(self._object(words[0]), "rename")
-                rename(cib, self._object(words[0]), words[1])
+                self._refuse_running(self._find_object(words[0]), "rename")
+                rename_object(cib, self._find_object(words[0]), words[1])
             elif verb == "modgroup" and words[2:] and words[1] in ("add", "remove"):
                 self._modgroup(*words[:5])
             elif verb == "set" and len(words) == 2 and words[0].count(".") in (1, 2):
                 self._set(words[0].split("."), words[1])
             elif verb in ("load", "edit"):
-                raise UnknownError("the configuration that it loads is not in this text")
+                raise UnpredictableError("the configuration that it loads is not in this text")
             else:
-                raise UnknownError(_NOT_KNOWN)
+                raise UnpredictableError(_UNKNOWN_EFFECT)
 
     def _is_running(self, element: Element) -> bool:
         """Returns whether the shell considers the resource running.
@@ -200,14 +204,16 @@ class Crm:
 
     def _delete(self, names: Sequence[str], force: bool, at: Span) -> None:
         force |= self.force
-        elements = [self._object(name) for name in names if not force or self.draft.cib.find(name)]
+        elements = [
+            self._find_object(name) for name in names if not force or self.draft.cib.find(name)
+        ]
         if force and (active := [element.id for element in elements if self._is_running(element)]):
             self._set_meta(active, "target-role", "Stopped", at)
         for name in (element.id for element in elements):
             with self.draft.command(at) as cib:
                 if element := cib.find(name):
                     self._refuse_running(element, "delete")
-                    delete(cib, element)
+                    delete_object(cib, element)
 
     def _modgroup(self, name: str, verb: str, id_: str, where: str = "", other: str = "") -> None:
         cib, group, member = self.draft.cib, self.draft.resource(name), self.draft.resource(id_)
@@ -225,7 +231,7 @@ class Crm:
         tag, name = "op" if path[2:] else "nvpair", path[1]
         matches = [
             child
-            for child in self._object(path[0]).walk()
+            for child in self._find_object(path[0]).walk()
             if (child.tag, child.get("name")) == (tag, name)
         ]
         if len(matches) != 1:
@@ -243,7 +249,7 @@ class Crm:
             for id_ in tagged + [word for word, tag in zip(names, tags, strict=True) if not tag]:
                 resource = self.draft.resource(id_)
                 if cib.parent(resource).tag != "group":
-                    resource = (resource, *resources.around(cib, resource))[-1]
+                    resource = (resource, *resources.enclosing_resources(cib, resource))[-1]
                 for member in (
                     resources.members(resource) if resource.tag in resources.CLONES else ()
                 ):
@@ -251,22 +257,24 @@ class Crm:
                 resources.set_meta(cib, resource, name, value, at)
                 group_members = (
                     child
-                    for child in resources.inside(resource)
+                    for child in resources.with_descendants(resource)
                     if cib.parent(child).tag == "group"
                 )
                 others = (child for child in group_members if child is not resource)
-                if any(resources.setting(child, resources.META, name) for child in others):
-                    raise UnknownError(f"the shell asks whether to override {name} of the members")
+                if any(resources.setting_value(child, resources.META, name) for child in others):
+                    raise UnpredictableError(
+                        f"the shell asks whether to override {name} of the members"
+                    )
         self.draft.commit(at)
 
-    def _resource(self, verb: str, words: list[str], at: Span) -> None:
+    def _run_resource(self, verb: str, words: list[str], at: Span) -> None:
         draft, force = self.draft, self.force or "force" in words[1:]
         name, second, *further_words = *(word for word in words if word != "force"), "", ""
-        if verb in _META and name:
-            self._set_meta(words, *_META[verb], at)
+        if verb in _META_BY_VERB and name:
+            self._set_meta(words, *_META_BY_VERB[verb], at)
         elif verb == "restart" and name:
-            self._set_meta(words, *_META["stop"], at)
-            self._set_meta(words, *_META["start"], at)
+            self._set_meta(words, *_META_BY_VERB["stop"], at)
+            self._set_meta(words, *_META_BY_VERB["start"], at)
         elif verb == "maintenance" and name:
             self._set_meta([name], verb, "false" if second in ("off", "false") else "true", at)
         elif verb in ("promote", "demote") and name:
@@ -274,38 +282,38 @@ class Crm:
             self._set_meta([name], "target-role", role, at)
         elif verb in ("move", "migrate", "ban") and name:
             if any(re.match(r"P[\dT]", word) for word in (second, *further_words)):
-                draft.simulation.assumed.append(EXPIRES)
+                draft.simulation.assumed.append(LIFETIME_ASSUMPTION)
             node = "" if re.match(r"P[\dT]", second) else second
             if verb == "ban":
-                ban(draft, name, node, at)
+                ban_resource(draft, name, node, at)
             elif node or force:
-                move(draft, name, node, at, force=force)
+                move_resource(draft, name, node, at, force=force)
             else:
                 raise RejectedError("a move needs a node or 'force'")
-        elif verb in _CLEARS and name:
-            clear(draft, name, "", at)
+        elif verb in _CLEAR_VERBS and name:
+            clear_constraints(draft, name, "", at)
         elif verb in ("cleanup", "refresh", "reprobe"):
             clean_up(draft, name, second, at)
-        elif verb in SETS and (pair := _pair(words[1:])):
-            set_resource(draft, name, verb, *pair, at)
+        elif verb in SET_TAGS and (pair := _parse_assignment(words[1:])):
+            set_resource_attribute(draft, name, verb, *pair, at)
         elif "show" not in words[1:2]:
-            raise UnknownError(_NOT_KNOWN)
+            raise UnpredictableError(_UNKNOWN_EFFECT)
 
     def _run_node(self, verb: str, words: list[str], at: Span) -> None:
         draft = self.draft
-        if verb in _OF_NODES:
+        if verb in _NODE_ATTRIBUTE_BY_VERB:
             names = [word for word in words if word not in ("reboot", "forever")]
             nodes = all_nodes(draft) if "--all" in names else names
-            set_nodes(draft, nodes, *_OF_NODES[verb], at)
-        elif verb == "attribute" and (pair := _pair(words[1:])):
-            set_nodes(draft, words[:1], *pair, at)
-        elif verb == "utilization" and (pair := _pair(words[1:])):
-            set_nodes(draft, words[:1], *pair, at, verb)
+            set_node_attribute(draft, nodes, *_NODE_ATTRIBUTE_BY_VERB[verb], at)
+        elif verb == "attribute" and (pair := _parse_assignment(words[1:])):
+            set_node_attribute(draft, words[:1], *pair, at)
+        elif verb == "utilization" and (pair := _parse_assignment(words[1:])):
+            set_node_attribute(draft, words[:1], *pair, at, verb)
         elif "show" not in words[1:2]:
-            raise UnknownError(_NOT_KNOWN)
+            raise UnpredictableError(_UNKNOWN_EFFECT)
 
 
-def _pair(words: Sequence[str]) -> tuple[str, str] | None:
+def _parse_assignment(words: Sequence[str]) -> tuple[str, str] | None:
     """Returns the name and value from `set NAME VALUE`, or with an empty value from `delete NAME`."""
     if (len(words), *words[:1]) in ((3, "set"), (2, "delete")):
         return words[1], "".join(words[2:])

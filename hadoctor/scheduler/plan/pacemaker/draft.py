@@ -8,20 +8,20 @@ from contextlib import contextmanager
 
 from hadoctor.facts.node.cluster import plain
 from hadoctor.finding import Finding
-from hadoctor.model.cib.load import newest, number_of
+from hadoctor.model.cib.load import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import validate
-from hadoctor.model.crm.objects import DEFAULTS, KINDS, RESOURCES, bare, deep
+from hadoctor.model.crm.objects import DEFAULTS, KINDS, RESOURCES, copy_without_children, deep_copy
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pcs import resources
-from hadoctor.model.pcs.arguments import implied
-from hadoctor.model.pcs.cib import REFERENCES, Attributes, Cib
+from hadoctor.model.pcs.arguments import implied_setting
+from hadoctor.model.pcs.cib import REFERENCE_TAGS, Attributes, Cib
 from hadoctor.model.pcs.commands.cluster import set_for_node
-from hadoctor.model.redaction import discreet
-from hadoctor.model.refusal import Refusal
-from hadoctor.model.versions import Part, changed, objects, with_unique_ids
+from hadoctor.model.redaction import redact_finding
+from hadoctor.model.refusal import ConfigRefusal
+from hadoctor.model.versions import ObjectPart, changed_parts, config_objects, with_unique_ids
 from hadoctor.phrase import did_you_mean
-from hadoctor.scheduler.plan.pacemaker import Edit, Note
-from hadoctor.scheduler.plan.pacemaker.trial import Trial
+from hadoctor.scheduler.plan.pacemaker import ConfigurationEdit, PredictionNote
+from hadoctor.scheduler.plan.pacemaker.trial import SimulatedCluster
 from hadoctor.source import Span, suggest
 from hadoctor.syntax.derived import origin
 from hadoctor.syntax.element import Element
@@ -38,30 +38,32 @@ class ExistsError(RejectedError):
         super().__init__(f"'{name}' already exists")
 
 
-class UnknownError(Exception):
+class UnpredictableError(Exception):
     """The effect of the command cannot be predicted. The text is for the user."""
 
 
-def note(refusal: Refusal) -> Note:
+def refusal_note(refusal: ConfigRefusal) -> PredictionNote:
     """Returns the note for a refusal, with secrets redacted."""
-    return Note(discreet(Finding(refusal.text, refusal.at)).message, origin(refusal.at))
+    return PredictionNote(
+        redact_finding(Finding(refusal.text, refusal.at)).message, origin(refusal.at)
+    )
 
 
-class Draft:
+class ConfigurationDraft:
     """A configuration that commands change until it is committed to the simulated cluster."""
 
     cib: Cib
 
-    def __init__(self, simulation: Trial, targets: Targets) -> None:
+    def __init__(self, simulation: SimulatedCluster, targets: Targets) -> None:
         self.simulation, self.targets = simulation, targets
         self.reload()
-        self.edit_spans: dict[Part, Span] = {}
+        self.edit_spans: dict[ObjectPart, Span] = {}
         """The command that changed each part since the last commit."""
 
     @contextmanager
     def command(self, at: Span) -> Iterator[Cib]:
         """Yields the CIB for one command to edit. If the command raises an error, nothing is changed."""
-        before = deep(self.cib.configuration)
+        before = deep_copy(self.cib.configuration)
         self.cib.source = at.source
         try:
             yield self.cib
@@ -69,7 +71,7 @@ class Draft:
             self.cib = Cib.of(before, self.targets)
             raise
         self.edit_spans |= dict.fromkeys(
-            changed(objects(before), objects(self.cib.configuration)), at
+            changed_parts(config_objects(before), config_objects(self.cib.configuration)), at
         )
 
     def commit(self, at: Span) -> None:
@@ -77,29 +79,29 @@ class Draft:
         dropped."""
         old, new = self.simulation.pacemaker.configuration, with_unique_ids(self.cib.configuration)
         spans, self.edit_spans = self.edit_spans, {}
-        before, after = objects(old), objects(new)
+        before, after = config_objects(old), config_objects(new)
         orders = {
             tuple(key for key in version if key.section == "resources")
             for version in (before, after)
         }
-        if len(orders) == 1 and not any(changed(before, after)):
+        if len(orders) == 1 and not any(changed_parts(before, after)):
             return
-        schema = number_of(newest(self.targets.pacemaker))
+        schema = schema_version_text(newest_schema(self.targets.pacemaker))
         refusal = next((problem for problem in validate(new, schema) if problem.refused), None)
         if refusal and not any(validate(old, schema)):
             self.reload()
-            self.simulation.rejected.append(Note(refusal.text, origin(at)))
+            self.simulation.rejected.append(PredictionNote(refusal.text, origin(at)))
         else:
             self.simulation.commit(new, spans)
 
     def reload(self) -> None:
         """Replaces the draft with the last committed configuration."""
-        self.cib = Cib.of(deep(self.simulation.pacemaker.configuration), self.targets)
+        self.cib = Cib.of(deep_copy(self.simulation.pacemaker.configuration), self.targets)
 
     def resource(self, name: str) -> Element:
         element = self.cib.find(name, *RESOURCES)
         if element is None:
-            raise unknown("resource", name, self.cib.section("resources"))
+            raise unknown_name_error("resource", name, self.cib.section("resources"))
         return element
 
     def node(self, name: str) -> Element | None:
@@ -109,11 +111,11 @@ class Draft:
         nodes = self.cib.section("nodes")
         element = next((child for child in nodes.children if child.get("uname") == name), None)
         if element is None and all(node.name != name for node in self.simulation.state().nodes):
-            raise unknown("node", name, nodes)
+            raise unknown_name_error("node", name, nodes)
         return element
 
 
-def unknown(kind: str, name: str, section: Element) -> RejectedError:
+def unknown_name_error(kind: str, name: str, section: Element) -> RejectedError:
     """Returns the error for an unknown name, with a suggestion from the resources and nodes in
     `section`."""
     names = [
@@ -126,11 +128,11 @@ def unknown(kind: str, name: str, section: Element) -> RejectedError:
 
 # Changes to the objects of a configuration, as the crm shell makes them.
 
-MEMBER = "crmsh-ref"
-_NAMING = ("rsc", "with-rsc", "first", "then", "reference")
+MEMBER_TAG = "crmsh-ref"
+_REFERENCE_ATTRIBUTES = ("rsc", "with-rsc", "first", "then", "reference")
 
 
-def put(draft: Draft, element: Element, moves: Collection[str] = ()) -> None:
+def put_object(draft: ConfigurationDraft, element: Element, moves: Collection[str] = ()) -> None:
     """Adds an object, or replaces the one with its id. Settings and nodes are merged.
 
     `moves` names the containers from which the object may take members, because they are replaced too."""
@@ -149,7 +151,7 @@ def put(draft: Draft, element: Element, moves: Collection[str] = ()) -> None:
         cib.remove(cib.section(element.tag))
         cib.insert(element, cib.configuration)
     else:
-        _replace(draft, element, moves)
+        _replace_object(draft, element, moves)
 
 
 def _merge_node(cib: Cib, node: Element) -> None:
@@ -184,9 +186,9 @@ def _merge_pairs(cib: Cib, existing: Element | None, new: Element, parent: Eleme
         cib.insert(child, existing)
 
 
-def _replace(draft: Draft, element: Element, moves: Collection[str]) -> None:
-    cib, replacement = draft.cib, bare(element)
-    for name in (member.id for member in element.all(MEMBER)):
+def _replace_object(draft: ConfigurationDraft, element: Element, moves: Collection[str]) -> None:
+    cib, replacement = draft.cib, copy_without_children(element)
+    for name in (member.id for member in element.all(MEMBER_TAG)):
         container = cib.parent(draft.resource(name))
         if name == element.id or container.id not in ("", element.id, *moves):
             raise RejectedError(f"'{name}' is already in '{container.id or name}'")
@@ -200,51 +202,53 @@ def _replace(draft: Draft, element: Element, moves: Collection[str]) -> None:
     cib.insert(replacement, parent, index)
     for child in element.children:
         if child.tag in RESOURCES:
-            _replace(draft, child, moves)
-        if child.tag in (MEMBER, *RESOURCES):
+            _replace_object(draft, child, moves)
+        if child.tag in (MEMBER_TAG, *RESOURCES):
             cib.move(draft.resource(child.id), replacement)
         else:
             cib.insert(child, replacement)
 
 
-def delete(cib: Cib, element: Element) -> None:
+def delete_object(cib: Cib, element: Element) -> None:
     """Deletes an object. The members of a container stay, and the first member inherits its constraints."""
-    deleted = resources.outermost(cib, element) if element.tag in RESOURCES else element
+    deleted = resources.outermost_wrapper(cib, element) if element.tag in RESOURCES else element
     members = resources.members(element)
     for member in members:
         cib.move(member, cib.section("resources"))
-    for resource in resources.inside(deleted):
+    for resource in resources.with_descendants(deleted):
         if members:
-            _rename_in(cib, resource.id, members[0].id, lists=False)
+            _rename_references(cib, resource.id, members[0].id, lists=False)
         resources.remove_references(cib, resource.id)
     cib.remove(deleted)
     for child in list(cib.section("constraints").children):
-        names = [name for name in map(child.get, _NAMING) if name]
+        names = [name for name in map(child.get, _REFERENCE_ATTRIBUTES) if name]
         if len(set(names)) < len(names):
             cib.remove(child)
 
 
-def rename(cib: Cib, element: Element, name: str) -> None:
-    _rename_in(cib, element.id, name, lists=True)
+def rename_object(cib: Cib, element: Element, name: str) -> None:
+    _rename_references(cib, element.id, name, lists=True)
     cib.update(element, {"id": name})
 
 
-def _rename_in(cib: Cib, old: str, new: str, *, lists: bool) -> None:
+def _rename_references(cib: Cib, old: str, new: str, *, lists: bool) -> None:
     """Updates the references to `old`. With `lists`, this includes the members of sets and tags."""
-    for element in cib.mentions(old):
-        keys = ("id",) if lists and element.tag in REFERENCES else _NAMING
+    for element in cib.references_to(old):
+        keys = ("id",) if lists and element.tag in REFERENCE_TAGS else _REFERENCE_ATTRIBUTES
         cib.update(element, {key: new for key in keys if element.get(key) == old})
 
 
 # The commands that operate a cluster, which both shells leave to crm_resource and crm_attribute.
 
-EXPIRES = "a constraint with a lifetime does not expire"
-SETS = {"param": resources.PARAMETERS, "meta": resources.META, "utilization": "utilization"}
+LIFETIME_ASSUMPTION = "a constraint with a lifetime does not expire"
+SET_TAGS = {"param": resources.PARAMETERS, "meta": resources.META, "utilization": "utilization"}
 
 
-def running(draft: Draft, resource: Element, *, promoted: bool = False) -> list[str]:
+def running_nodes(
+    draft: ConfigurationDraft, resource: Element, *, promoted: bool = False
+) -> list[str]:
     """Returns the nodes where any part of the resource runs."""
-    names = {member.id for member in resources.inside(resource)}
+    names = {member.id for member in resources.with_descendants(resource)}
     states = (
         resource for resource in draft.simulation.state().resources if plain(resource.id) in names
     )
@@ -252,23 +256,29 @@ def running(draft: Draft, resource: Element, *, promoted: bool = False) -> list[
     return sorted({node for state in wanted for node in state.nodes})
 
 
-def move(
-    draft: Draft, name: str, node: str, at: Span, *, promoted: bool = False, force: bool = False
+def move_resource(
+    draft: ConfigurationDraft,
+    name: str,
+    node: str,
+    at: Span,
+    *,
+    promoted: bool = False,
+    force: bool = False,
 ) -> None:
     """Moves a resource to a node. Without a node, or with `force`, it is banned from where it runs."""
     resource = draft.resource(name)
     if not node:
-        ban(draft, name, "", at, promoted=promoted)
+        ban_resource(draft, name, "", at, promoted=promoted)
         return
     draft.node(node)
-    current_nodes = running(draft, resource, promoted=promoted)
+    current_nodes = running_nodes(draft, resource, promoted=promoted)
     if current_nodes == [node]:
         raise RejectedError(f"'{name}' is already on {node}")
     with draft.command(at):
-        _remove(draft, [f"cli-prefer-{name}", f"cli-ban-{name}-on-{node}"])
-        _locate(draft, f"cli-prefer-{name}", name, node, "INFINITY", promoted, at)
+        _remove_by_id(draft, [f"cli-prefer-{name}", f"cli-ban-{name}-on-{node}"])
+        _add_location(draft, f"cli-prefer-{name}", name, node, "INFINITY", promoted, at)
         for current_node in current_nodes if force and len(current_nodes) == 1 else ():
-            _locate(
+            _add_location(
                 draft,
                 f"cli-ban-{name}-on-{current_node}",
                 name,
@@ -280,25 +290,27 @@ def move(
     draft.commit(at)
 
 
-def ban(draft: Draft, name: str, node: str, at: Span, *, promoted: bool = False) -> None:
+def ban_resource(
+    draft: ConfigurationDraft, name: str, node: str, at: Span, *, promoted: bool = False
+) -> None:
     """Bans a resource from a node. The default is the node where it runs, or where a clone is promoted."""
     resource = draft.resource(name)
     if node:
         draft.node(node)
     else:
-        current_nodes = running(draft, resource, promoted=promoted)
+        current_nodes = running_nodes(draft, resource, promoted=promoted)
         current_nodes = (
-            running(draft, resource, promoted=True) if current_nodes[1:] else current_nodes
+            running_nodes(draft, resource, promoted=True) if current_nodes[1:] else current_nodes
         )
         if len(current_nodes) != 1:
             raise RejectedError(f"name a node: '{name}' does not run on exactly one")
         node = current_nodes[0]
     with draft.command(at):
-        _locate(draft, f"cli-ban-{name}-on-{node}", name, node, "-INFINITY", promoted, at)
+        _add_location(draft, f"cli-ban-{name}-on-{node}", name, node, "-INFINITY", promoted, at)
     draft.commit(at)
 
 
-def clear(draft: Draft, name: str, node: str, at: Span) -> None:
+def clear_constraints(draft: ConfigurationDraft, name: str, node: str, at: Span) -> None:
     """Removes the constraints that moves and bans of a resource have left, for one node or for all."""
     draft.resource(name)
     constraints = draft.cib.section("constraints").children
@@ -313,38 +325,40 @@ def clear(draft: Draft, name: str, node: str, at: Span) -> None:
         )
     ]
     with draft.command(at):
-        _remove(draft, ids)
+        _remove_by_id(draft, ids)
     draft.commit(at)
 
 
-def _remove(draft: Draft, ids: Iterable[str]) -> None:
+def _remove_by_id(draft: ConfigurationDraft, ids: Iterable[str]) -> None:
     for element in filter(None, map(draft.cib.find, ids)):
         draft.cib.remove(element)
 
 
-def _locate(
-    draft: Draft, id_: str, name: str, node: str, score: str, promoted: bool, at: Span
+def _add_location(
+    draft: ConfigurationDraft, id_: str, name: str, node: str, score: str, promoted: bool, at: Span
 ) -> None:
-    _remove(draft, [id_])
+    _remove_by_id(draft, [id_])
     role = "Master" if draft.targets.pacemaker.before("2.1") else "Promoted"
     attributes: Attributes = {"id": id_, "rsc": name, "node": node, "score": score}
     attributes = {**attributes, "role": role if promoted else "Started"}
     draft.cib.add(draft.cib.section("constraints"), "rsc_location", at, attributes)
 
 
-def set_resource(draft: Draft, name: str, kind: str, key: str, value: str, at: Span) -> None:
+def set_resource_attribute(
+    draft: ConfigurationDraft, name: str, kind: str, key: str, value: str, at: Span
+) -> None:
     """Sets a parameter, meta attribute or utilization; `kind` says which. An empty value removes the
     setting."""
     with draft.command(at) as cib:
         resource = draft.resource(name)
         if cib.parent(resource).tag in resources.CLONES and kind == "meta":
-            raise UnknownError("name the clone: crm_resource may change either of the two")
-        cib.set_list(resource, SETS[kind], [implied(key, value, at)])
+            raise UnpredictableError("name the clone: crm_resource may change either of the two")
+        cib.set_list(resource, SET_TAGS[kind], [implied_setting(key, value, at)])
     draft.commit(at)
 
 
-def set_nodes(
-    draft: Draft,
+def set_node_attribute(
+    draft: ConfigurationDraft,
     nodes: Sequence[str],
     name: str,
     value: str,
@@ -353,43 +367,45 @@ def set_nodes(
 ) -> None:
     """Sets an attribute of nodes. An empty value removes the attribute, even a transient one."""
     if not nodes:
-        raise UnknownError("name the node: the command acts on the one where it is run")
+        raise UnpredictableError("name the node: the command acts on the one where it is run")
     with draft.command(at) as cib:
         for node in nodes:
             if draft.node(node) is None:
                 attributes = {"id": node, "uname": node, "type": "remote"}
                 cib.add(cib.section("nodes"), "node", at, attributes)
-            set_for_node(cib, Word(node, at), tag, [implied(name, value, at)])
+            set_for_node(cib, Word(node, at), tag, [implied_setting(name, value, at)])
     transient_nodes = [
         node for node in nodes if not value and draft.simulation.status.attribute(node, name)
     ]
     for node in transient_nodes:
         draft.simulation.status.set_attribute(node, name, None)
     if transient_nodes:
-        edit = Edit(f"{', '.join(transient_nodes)}: {name} is removed", origin(at))
+        edit = ConfigurationEdit(f"{', '.join(transient_nodes)}: {name} is removed", origin(at))
         draft.simulation.commit(draft.cib.configuration, draft.edit_spans, edit)
     draft.commit(at)
 
 
-def all_nodes(draft: Draft) -> list[str]:
+def all_nodes(draft: ConfigurationDraft) -> list[str]:
     return [child.get("uname") or child.id for child in draft.cib.section("nodes").children]
 
 
-def clean_up(draft: Draft, name: str, node: str, at: Span) -> None:
+def clean_up(draft: ConfigurationDraft, name: str, node: str, at: Span) -> None:
     """Cleans up a resource, or all resources if `name` is empty. A group or clone is cleaned up as a
     whole."""
     top = draft.cib.section("resources")
     if name:
         resource = draft.resource(name)
-        top = (resource, *resources.around(draft.cib, resource))[-1]
+        top = (resource, *resources.enclosing_resources(draft.cib, resource))[-1]
     if node:
         draft.node(node)
     simulation = draft.simulation
-    state_known = simulation.status.clean_up({member.id for member in resources.inside(top)}, node)
+    state_known = simulation.status.clean_up(
+        {member.id for member in resources.with_descendants(top)}, node
+    )
     simulation.assumed.append(
         "after a cleanup, the probes find each resource in its recorded state"
     )
     what = f"cleanup of '{name}'" if name else "cleanup of all resources"
-    simulation.commit(draft.cib.configuration, {}, Edit(what, origin(at)))
+    simulation.commit(draft.cib.configuration, {}, ConfigurationEdit(what, origin(at)))
     if not state_known:
-        raise UnknownError("the last action failed, so only a probe can tell what runs")
+        raise UnpredictableError("the last action failed, so only a probe can tell what runs")

@@ -9,31 +9,31 @@ from posixpath import basename
 from hadoctor.model.cib.text import canonical
 from hadoctor.model.pcs import resources
 from hadoctor.model.pcs.arguments import NotUnderstoodError
-from hadoctor.model.pcs.catalogue import MisspeltError, handler
-from hadoctor.model.pcs.load import file_of
-from hadoctor.model.versions import changed, objects
+from hadoctor.model.pcs.catalogue import MisspeltError, find_handler
+from hadoctor.model.pcs.load import cib_file_name
+from hadoctor.model.versions import changed_parts, config_objects
 from hadoctor.phrase import did_you_mean
-from hadoctor.scheduler.plan.pacemaker import Note
+from hadoctor.scheduler.plan.pacemaker import PredictionNote
 from hadoctor.scheduler.plan.pacemaker.draft import (
-    EXPIRES,
-    Draft,
+    LIFETIME_ASSUMPTION,
+    ConfigurationDraft,
     ExistsError,
     RejectedError,
-    UnknownError,
+    UnpredictableError,
     all_nodes,
-    ban,
+    ban_resource,
     clean_up,
-    clear,
-    move,
-    note,
-    running,
-    set_nodes,
+    clear_constraints,
+    move_resource,
+    refusal_note,
+    running_nodes,
+    set_node_attribute,
 )
 from hadoctor.source import Span
 from hadoctor.syntax.derived import origin
 from hadoctor.syntax.pcs import Invocation
 
-_READS = re.compile(
+_READ_ONLY_COMMAND = re.compile(
     r"(?:status|client|pcsd|host)\b.*|\w*"
     r"|\S+(?: (?:op|defaults|location|order|colocation|ticket|level|group|device|sbd|checkpoint))*"
     r"(?: (?:show|config|status|list|describe|ref|help|agents|providers|standards|relations)"
@@ -41,37 +41,41 @@ _READS = re.compile(
     r"|(?:resource|stonith) (?:failcount show|history).*|config backup.*"
     r"|cluster (?:cib|verify|enable|disable|auth|sync|corosync|report|cib-upgrade)(?: .*)?"
 )
-_FOR_COROSYNC = re.compile(r"cluster (?:config update|link|reload)\b|quorum (?:update|device)\b")
-_OF_NODES = re.compile(r"(?:node|cluster) (un)?(standby|maintenance)\b")
-_NOT_KNOWN = "the effect of this pcs command on the cluster is unknown"
+_COROSYNC_COMMAND = re.compile(
+    r"cluster (?:config update|link|reload)\b|quorum (?:update|device)\b"
+)
+_NODE_COMMAND = re.compile(r"(?:node|cluster) (un)?(standby|maintenance)\b")
+_UNKNOWN_EFFECT = "the effect of this pcs command on the cluster is unknown"
 
 
-def only_reads(words: Sequence[str], *, cut: bool = False) -> bool:
+def is_read_only_pcs(words: Sequence[str], *, cut: bool = False) -> bool:
     """Returns whether a command changes nothing. `cut` means that unknown words follow."""
     line = " ".join(word for word in words if not word.startswith("-"))
     suffixes = (" x", " update x") if line in ("", "cluster config") else (" x",)
-    return all(_READS.fullmatch(line + suffix) for suffix in (suffixes if cut else ("",)))
+    return all(
+        _READ_ONLY_COMMAND.fullmatch(line + suffix) for suffix in (suffixes if cut else ("",))
+    )
 
 
 def is_for_corosync(words: Sequence[str]) -> bool:
     line = " ".join(word for word in words if not word.startswith("-"))
-    return bool(_FOR_COROSYNC.match(line) or re.match(r"cluster (?:setup|node|start)\b", line))
+    return bool(_COROSYNC_COMMAND.match(line) or re.match(r"cluster (?:setup|node|start)\b", line))
 
 
-class Pcs:
+class PcsInterpreter:
     """Interprets a sequence of pcs commands.
 
     `corosync` says whether the commands for corosync.conf are predicted separately."""
 
-    def __init__(self, draft: Draft, *, corosync: bool) -> None:
+    def __init__(self, draft: ConfigurationDraft, *, corosync: bool) -> None:
         self.draft, self.corosync = draft, corosync
-        self.files: dict[str, tuple[Draft, int]] = {}
+        self.files: dict[str, tuple[ConfigurationDraft, int]] = {}
         """Each copy of the CIB, with the number of commits before it was made."""
 
     def run(self, invocation: Invocation, outputs: Sequence[str] = ()) -> None:
         """Applies one command. `outputs` are the files to which its output is redirected."""
         words = [word.text for word in invocation.words]
-        line, file = " ".join(words), file_of(invocation)
+        line, file = " ".join(words), cib_file_name(invocation)
         if (
             "--simulate" in invocation.options
             or {"-h", "--help", "--version"} & invocation.options.keys()
@@ -84,7 +88,9 @@ class Pcs:
             self.files |= {basename(name): self._copy() for name in names}
         elif words[:2] == ["cluster", "cib-push"]:
             self._push(words[2:], invocation.at)
-        elif _READS.fullmatch(line) or (self.corosync and _FOR_COROSYNC.match(line)):
+        elif _READ_ONLY_COMMAND.fullmatch(line) or (
+            self.corosync and _COROSYNC_COMMAND.match(line)
+        ):
             return
         elif file is None:
             if not self._operate(invocation, words):
@@ -102,31 +108,34 @@ class Pcs:
                 self.draft.simulation.assumed.append(f"the file '{name}' is pushed to the cluster")
                 self._push([name], max(copy.edit_spans.values(), key=lambda at: at.start))
 
-    def _copy(self) -> tuple[Draft, int]:
-        return Draft(self.draft.simulation, self.draft.targets), len(self.draft.simulation.commits)
+    def _copy(self) -> tuple[ConfigurationDraft, int]:
+        return ConfigurationDraft(self.draft.simulation, self.draft.targets), len(
+            self.draft.simulation.commits
+        )
 
     def _push(self, words: list[str], at: Span) -> None:
         name = next((basename(word) for word in words if "=" not in word), "")
         if name not in self.files:
-            raise UnknownError("the content of the pushed file is not in this text")
+            raise UnpredictableError("the content of the pushed file is not in this text")
         copy, commits = self.files[name]
         partly = any("=" in word and word != "scope=configuration" for word in words)
         if partly and (commits != len(copy.simulation.commits) or "scope=" in " ".join(words)):
-            raise UnknownError("only a part of the file is pushed")
+            raise UnpredictableError("only a part of the file is pushed")
         if commits != len(copy.simulation.commits):
             # The push reverts what has been changed since the copy was made.
             current, pushed = copy.simulation.pacemaker.configuration, copy.cib.configuration
             copy.edit_spans = (
-                dict.fromkeys(changed(objects(current), objects(pushed)), at) | copy.edit_spans
+                dict.fromkeys(changed_parts(config_objects(current), config_objects(pushed)), at)
+                | copy.edit_spans
             )
         copy.commit(at)
         self.files[name] = copy, len(copy.simulation.commits)
         self.draft.reload()
 
-    def _configure(self, draft: Draft, invocation: Invocation) -> None:
+    def _configure(self, draft: ConfigurationDraft, invocation: Invocation) -> None:
         words = [word.text for word in invocation.words]
         if words[0] == "cluster" and not re.search("-(?:remote|guest)", " ".join(words[:3])):
-            raise UnknownError(_NOT_KNOWN)
+            raise UnpredictableError(_UNKNOWN_EFFECT)
         if words[1:2] == ["create"] and words[2:] and draft.cib.find(words[2]):
             raise ExistsError(words[2])
         if words[0] == "node" and words[2:]:
@@ -136,18 +145,18 @@ class Pcs:
             for notices in cib.notices:
                 notices.clear()
             try:
-                dispatch = handler(invocation)
+                dispatch = find_handler(invocation)
                 if dispatch is None or words[0] in ("quorum", "booth") or words[1] == "sbd":
-                    raise UnknownError(_NOT_KNOWN)
+                    raise UnpredictableError(_UNKNOWN_EFFECT)
                 dispatch[0](cib, dispatch[1])
             except MisspeltError as error:
                 raise RejectedError(f"{error.why}{did_you_mean(error.near)}") from None
             except NotUnderstoodError as error:
-                raise UnknownError(f"the command was not understood: {error.why}") from None
+                raise UnpredictableError(f"the command was not understood: {error.why}") from None
             if refused := [refusal for refusal in cib.notices.refusals if refusal.refused]:
-                raise RejectedError(note(refused[0]).text)
+                raise RejectedError(refusal_note(refused[0]).text)
             if cib.notices.unchecked:
-                raise UnknownError(_NOT_KNOWN)
+                raise UnpredictableError(_UNKNOWN_EFFECT)
             removes = not {"delete", "remove"}.isdisjoint(words[1:3])
             if cib.notices.elsewhere or (removes and canonical(cib.configuration) == before):
                 raise RejectedError("what it removes is not in the configuration")
@@ -159,9 +168,9 @@ class Pcs:
         draft, at, options = self.draft, invocation.at, invocation.options
         settings = dict(word.split("=", 1) for word in words[2:] if "=" in word)
         names = [word for word in words[2:] if "=" not in word]
-        if node_command := _OF_NODES.match(" ".join(words)):
+        if node_command := _NODE_COMMAND.match(" ".join(words)):
             nodes = all_nodes(draft) if "--all" in options else names
-            set_nodes(draft, nodes, node_command[2], "" if node_command[1] else "on", at)
+            set_node_attribute(draft, nodes, node_command[2], "" if node_command[1] else "on", at)
             return True
         verb = words[1] if words[0] in ("resource", "stonith") else ""
         if verb == "failcount" and names[:1] == ["reset"]:
@@ -169,29 +178,29 @@ class Pcs:
         name, node, *_ = *names, "", ""
         promoted = "--promoted" in options or "--master" in options
         if "lifetime" in settings:
-            draft.simulation.assumed.append(EXPIRES)
+            draft.simulation.assumed.append(LIFETIME_ASSUMPTION)
         if verb in ("cleanup", "refresh"):
             node_option = options["--node"].value if "--node" in options else None
             clean_up(
                 draft, name, node_option.text if node_option else settings.get("node", node), at
             )
         elif verb in ("move", "move-with-constraint") and name:
-            move(draft, name, node, at, promoted=promoted)
+            move_resource(draft, name, node, at, promoted=promoted)
             if verb == "move" and (draft.targets.pcs.since("0.11") or "--autodelete" in options):
-                self._unconstrain(name, at)
+                self._remove_move_constraint(name, at)
         elif verb == "ban" and name:
-            ban(draft, name, node, at, promoted=promoted)
+            ban_resource(draft, name, node, at, promoted=promoted)
         elif verb == "clear" and name and "--expired" not in options:
-            clear(draft, name, node, at)
+            clear_constraints(draft, name, node, at)
         elif verb == "restart" and name and not node:
             self._restart(name, at)
         else:
             if verb in ("delete", "remove") and "--force" not in options:
-                self._stop_first(names, at)
+                self._stop_before_delete(names, at)
             return False
         return True
 
-    def _unconstrain(self, name: str, at: Span) -> None:
+    def _remove_move_constraint(self, name: str, at: Span) -> None:
         """Removes the constraint of a move, as pcs does since 0.11 once the resource has arrived."""
         constraints = self.draft.cib.section("constraints").children
         with self.draft.command(at) as cib:
@@ -200,13 +209,16 @@ class Pcs:
             ]:
                 cib.remove(added)
         self.draft.commit(at)
-        simulation, moved = self.draft.simulation, resources.inside(self.draft.resource(name))
+        simulation, moved = (
+            self.draft.simulation,
+            resources.with_descendants(self.draft.resource(name)),
+        )
         actions = (action for last in simulation.commits[-1:] for action in last.actions)
         if {resource.id for resource in moved}.intersection(action.resource for action in actions):
             text = f"'{name}' would move back, so pcs refuses this; use move-with-constraint"
-            simulation.warnings.append(Note(text, origin(at)))
+            simulation.warnings.append(PredictionNote(text, origin(at)))
 
-    def _target_role(self, names: list[str], role: str, at: Span) -> None:
+    def _set_target_role(self, names: list[str], role: str, at: Span) -> None:
         with self.draft.command(at) as cib:
             for name in names:
                 resources.set_meta(cib, self.draft.resource(name), "target-role", role, at)
@@ -214,16 +226,16 @@ class Pcs:
 
     def _restart(self, name: str, at: Span) -> None:
         resource = self.draft.resource(name)
-        if not running(self.draft, resource):
+        if not running_nodes(self.draft, resource):
             raise RejectedError(f"'{name}' does not run")
-        ancestors = resources.around(self.draft.cib, resource)
+        ancestors = resources.enclosing_resources(self.draft.cib, resource)
         restarted = ancestors[-1] if ancestors and ancestors[-1].tag != "group" else resource
-        role = resources.setting(restarted, resources.META, "target-role") or ""
-        self._target_role([restarted.id], "Stopped", at)
-        self._target_role([restarted.id], role, at)
+        role = resources.setting_value(restarted, resources.META, "target-role") or ""
+        self._set_target_role([restarted.id], "Stopped", at)
+        self._set_target_role([restarted.id], role, at)
 
-    def _stop_first(self, names: list[str], at: Span) -> None:
+    def _stop_before_delete(self, names: list[str], at: Span) -> None:
         """Stops resources before they are deleted. Their constraints still apply, so their dependents stop
         too."""
-        active = [name for name in names if running(self.draft, self.draft.resource(name))]
-        self._target_role(active, "Stopped", at)
+        active = [name for name in names if running_nodes(self.draft, self.draft.resource(name))]
+        self._set_target_role(active, "Stopped", at)

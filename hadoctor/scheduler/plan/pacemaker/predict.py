@@ -12,89 +12,111 @@ from hadoctor.collect.inputs.language import CIB, CRM
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.subject import Subject, Template
-from hadoctor.model.cib.load import NAMES, SHIPPED, first_with_schema, newest, number
+from hadoctor.model.cib.load import (
+    SCHEMA_NAMES,
+    SHIPPED_SCHEMAS,
+    first_release_with_schema,
+    newest_schema,
+    schema_version,
+)
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.crm.objects import DEFAULTS, SECTIONS, bare, deep
-from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
-from hadoctor.model.pcs.arguments import implied
+from hadoctor.model.crm.objects import DEFAULTS, SECTIONS, copy_without_children, deep_copy
+from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
+from hadoctor.model.pcs.arguments import implied_setting
 from hadoctor.model.pcs.cib import Cib
 from hadoctor.model.versions import is_masked
 from hadoctor.phrase import listed
-from hadoctor.scheduler.plan.pacemaker import Effects, Mode, Note, Prediction
-from hadoctor.scheduler.plan.pacemaker.draft import Draft, ExistsError, RejectedError, note, put
-from hadoctor.scheduler.plan.pacemaker.script import Script
-from hadoctor.scheduler.plan.pacemaker.status import Status, parsed
-from hadoctor.scheduler.plan.pacemaker.trial import Trial, managed, with_other_parameters
-from hadoctor.scheduler.preview import has_status, situation
-from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
-from hadoctor.scheduler.start import FEATURE_SET, lean
+from hadoctor.scheduler.plan.pacemaker import Effects, LoadMode, PacemakerPrediction, PredictionNote
+from hadoctor.scheduler.plan.pacemaker.draft import (
+    ConfigurationDraft,
+    ExistsError,
+    RejectedError,
+    put_object,
+    refusal_note,
+)
+from hadoctor.scheduler.plan.pacemaker.script import ScriptInterpreter
+from hadoctor.scheduler.plan.pacemaker.status import SimulatedStatus, parse_xml
+from hadoctor.scheduler.plan.pacemaker.trial import (
+    SimulatedCluster,
+    changed_primitives,
+    without_maintenance_settings,
+)
+from hadoctor.scheduler.preview import build_situation, has_status
+from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
+from hadoctor.scheduler.start import FEATURE_SET, without_monitors
 from hadoctor.scheduler.verdict import Verdict
-from hadoctor.scheduler.verdict.survive import Configuration, judge
+from hadoctor.scheduler.verdict.survive import Configuration, simulate_losses
 from hadoctor.source import Source
 from hadoctor.syntax.derived import origin
 from hadoctor.syntax.element import Element
 from hadoctor.target import leading_release
 
 if TYPE_CHECKING:
-    from hadoctor.collect.remote.route import Route
+    from hadoctor.collect.remote.route import SshRoute
 
-LIMIT = 120.0
+TIMEOUT = 120.0
 """The timeout in seconds for all runs of the scheduler together."""
 
 
-class Old(NamedTuple):
+class OldCluster(NamedTuple):
     """The cluster before the change."""
 
-    text: Text
+    text: ConfigurationText
     corosync: Corosync | None = None
     taken: float = 0.0
     """When the status was saved, in seconds since the epoch."""
     live: bool = False
-    route: Route | None = None
+    route: SshRoute | None = None
 
 
-class Predicted(NamedTuple):
+class PredictionResult(NamedTuple):
     """A prediction, with the configurations before and after the change."""
 
-    prediction: Prediction
+    prediction: PacemakerPrediction
     before: Element
     """The old configuration, whose findings can be compared with those of the new one."""
     after: Element
 
 
-def predict(scheduler: Scheduler, change: Change, old: Old, mode: Mode | None = None) -> Predicted:
+def predict(
+    scheduler: Scheduler, change: ProposedChange, old: OldCluster, mode: LoadMode | None = None
+) -> PredictionResult:
     """Predicts the effects of a change. `mode` overrides the automatic choice of how its text is
     applied."""
-    load_mode = mode if mode and change.text else mode_of(change, old.text)
+    load_mode = mode if mode and change.text else choose_mode(change, old.text)
     before = old.text.pacemaker.configuration
-    if problems := tuple(_doubts(old)):
-        return Predicted(Prediction(load_mode, unknown=problems), before, before)
+    if problems := tuple(_baseline_problems(old)):
+        return PredictionResult(PacemakerPrediction(load_mode, unknown=problems), before, before)
     try:
         version = scheduler.version()
-        simulation = _trial(scheduler, old, change, version)
+        simulation = _start_trial(scheduler, old, change, version)
     except SchedulerError as error:
-        return Predicted(Prediction(load_mode, unknown=(Note(str(error)),)), before, before)
+        return PredictionResult(
+            PacemakerPrediction(load_mode, unknown=(PredictionNote(str(error)),)), before, before
+        )
     initial, deferred = simulation.pacemaker, Effects()
     idle = [] if has_status(old.text.file) else list(_never_started(simulation))
     try:
-        _apply(Draft(simulation, old.text.file.targets), change, load_mode, old.text)
+        _apply(ConfigurationDraft(simulation, old.text.file.targets), change, load_mode, old.text)
         deferred = simulation.after_maintenance()
     except ExistsError:
-        return predict(scheduler, change, old, Mode.REPLACE)
+        return predict(scheduler, change, old, LoadMode.REPLACE)
     except SchedulerError as error:
-        simulation.unknown.append(Note(str(error)))
+        simulation.unknown.append(PredictionNote(str(error)))
     except RejectedError as error:
-        simulation.rejected.append(Note(str(error)))
-    _about_stars(simulation, old)
-    _about_idle(simulation, initial, idle)
+        simulation.rejected.append(PredictionNote(str(error)))
+    _note_masked_values(simulation, old)
+    _note_never_started(simulation, initial, idle)
     if simulation.commits[1:]:
         simulation.assumed.append("the cluster is idle before each commit")
-    verdict = _verdict(simulation, simulation.pacemaker, old) if simulation.commits else None
+    verdict = (
+        _simulate_losses(simulation, simulation.pacemaker, old) if simulation.commits else None
+    )
     fails_on_loss = verdict is not None and not all(loss.survived for loss in verdict.losses)
-    earlier_losses = _verdict(simulation, initial, old).losses if fails_on_loss else None
-    prediction = Prediction(
+    earlier_losses = _simulate_losses(simulation, initial, old).losses if fails_on_loss else None
+    prediction = PacemakerPrediction(
         load_mode,
-        f"{NAME} {version}".strip(),
+        f"{CRM_SIMULATE} {version}".strip(),
         tuple(simulation.commits),
         deferred,
         simulation.pending,
@@ -109,17 +131,21 @@ def predict(scheduler: Scheduler, change: Change, old: Old, mode: Mode | None = 
         if earlier_losses is None
         else frozenset(loss.node for loss in earlier_losses if loss.survived),
     )
-    return Predicted(prediction, initial.configuration, simulation.pacemaker.configuration)
+    return PredictionResult(prediction, initial.configuration, simulation.pacemaker.configuration)
 
 
-def _apply(draft: Draft, change: Change, mode: Mode, old: Text) -> None:
+def _apply(
+    draft: ConfigurationDraft, change: ProposedChange, mode: LoadMode, old: ConfigurationText
+) -> None:
     """Applies the change to the draft.
 
     Raises ExistsError for a new version of the script that has built the cluster."""
-    builds = mode is Mode.COMMANDS and change.text is not None and is_new_version(change.text, old)
-    script = Script(draft, corosync=change.corosync, builds=builds)
-    if change.text and mode is not Mode.COMMANDS:
-        load(draft, change.text, mode)
+    builds = (
+        mode is LoadMode.COMMANDS and change.text is not None and is_new_version(change.text, old)
+    )
+    script = ScriptInterpreter(draft, corosync=change.corosync, builds=builds)
+    if change.text and mode is not LoadMode.COMMANDS:
+        load_text(draft, change.text, mode)
         if isinstance(change.commands, Commands):
             draft.simulation.unknown += script.ignored_commands(change.commands, old.file.source)
     elif isinstance(change.commands, Commands):
@@ -128,32 +154,40 @@ def _apply(draft: Draft, change: Change, mode: Mode, old: Text) -> None:
         script.load(change.commands, update=False)
 
 
-def _doubts(old: Old) -> Iterator[Note]:
+def _baseline_problems(old: OldCluster) -> Iterator[PredictionNote]:
     """Yields the reasons why the current configuration cannot be the basis of a prediction."""
     pacemaker, file, template = old.text
     if old.live and not has_status(file):
-        yield Note("Pacemaker is not running; to compare with its stored CIB, use --against")
+        yield PredictionNote(
+            "Pacemaker is not running; to compare with its stored CIB, use --against"
+        )
     elif template or not pacemaker.sure or file.elsewhere:
-        yield Note("the current configuration is incomplete", origin(file.source.span(0, 0)))
+        yield PredictionNote(
+            "the current configuration is incomplete", origin(file.source.span(0, 0))
+        )
     elif not has_status(file):
-        for text, at in (note(refusal) for refusal in file.refusals if refusal.refused):
-            yield Note(f"the current configuration is not valid: {text}", at)
+        for text, at in (refusal_note(refusal) for refusal in file.refusals if refusal.refused):
+            yield PredictionNote(f"the current configuration is not valid: {text}", at)
 
 
-def _trial(scheduler: Scheduler, old: Old, change: Change, version: str) -> Trial:
+def _start_trial(
+    scheduler: Scheduler, old: OldCluster, change: ProposedChange, version: str
+) -> SimulatedCluster:
     """Returns the simulated cluster in its state before the change."""
     pacemaker, file, _ = old.text
     assumed: list[str] = []
     if not has_status(file):
-        pacemaker = _runnable(old, change.text, assumed)
+        pacemaker = _add_nodes_and_fencing(old, change.text, assumed)
     # In maintenance nothing would start.
-    simplified = lean(managed(pacemaker.configuration), pacemaker.target)
+    simplified = without_monitors(
+        without_maintenance_settings(pacemaker.configuration), pacemaker.target
+    )
     working = Pacemaker(simplified, pacemaker.target, notation="cib")
-    initial = situation(scheduler, working, file, Facts({}), old.taken)
-    status = Status(parsed(initial.cib), assumed=bool(initial.assumed))
+    initial = build_situation(scheduler, working, file, Facts({}), old.taken)
+    status = SimulatedStatus(parse_xml(initial.cib), assumed=bool(initial.assumed))
     if old.taken:
         status.attributes.setdefault("execution-date", str(int(old.taken)))
-    assumed += _for_scheduler(status, version)
+    assumed += _adapt_to_scheduler(status, version)
     if initial.assumed:
         for node in change.text.pacemaker.members if change.text else ():
             status.join(node.id or node.name or "", node.name or "")
@@ -161,39 +195,47 @@ def _trial(scheduler: Scheduler, old: Old, change: Change, version: str) -> Tria
     masked = (
         primitive
         for primitive in pacemaker.primitives
-        if any(_stars(primitive.element)) and not old.live
+        if any(_masked_pairs(primitive.element)) and not old.live
     )
     status.record_restart_parameters(pacemaker.primitives if initial.assumed else masked)
-    simulation = Trial(scheduler, pacemaker, status)
+    simulation = SimulatedCluster(scheduler, pacemaker, status)
     simulation.assumed += (*initial.assumed, *assumed)
     if initial.assumed:
         simulation.assumed.insert(1, "resources run where they would first start")
     return simulation
 
 
-def _for_scheduler(status: Status, version: str) -> Iterator[str]:
+def _adapt_to_scheduler(status: SimulatedStatus, version: str) -> Iterator[str]:
     """Adapts the schema and feature set to the scheduler, and yields what that assumes.
 
     The shells raise the schema of a CIB if a change needs that. crm_simulate can neither read a later
     schema than its own, nor record actions with a later feature set."""
     release, schema = leading_release(version), status.attributes.get("validate-with", "")
-    supported = next((name for name in SHIPPED if first_with_schema(name) <= release), None)
+    supported = next(
+        (name for name in SHIPPED_SCHEMAS if first_release_with_schema(name) <= release), None
+    )
     status.attributes["crm_feature_set"] = FEATURE_SET
-    if supported and schema in NAMES and number(schema)[0] >= number(supported)[0]:
+    if (
+        supported
+        and schema in SCHEMA_NAMES
+        and schema_version(schema)[0] >= schema_version(supported)[0]
+    ):
         status.attributes["validate-with"] = supported
-        status.is_current = True
-        if number(schema) > number(supported):
-            yield f"the cluster's later release decides as {NAME} {version} does"
+        status.schema_is_current = True
+        if schema_version(schema) > schema_version(supported):
+            yield f"the cluster's later release decides as {CRM_SIMULATE} {version} does"
 
 
-def _runnable(old: Old, new: Text | None, assumed: list[str]) -> Pacemaker:
+def _add_nodes_and_fencing(
+    old: OldCluster, new: ConfigurationText | None, assumed: list[str]
+) -> Pacemaker:
     """Returns the configuration with nodes and fencing added if it lacks them, and appends that to
     `assumed`.
 
     Files often leave both to the cluster. Without them nothing would run, and every change would look
     harmless."""
     pacemaker, file, _ = old.text
-    cib = Cib.of(deep(pacemaker.configuration), file.targets)
+    cib = Cib.of(deep_copy(pacemaker.configuration), file.targets)
     at = cib.source.span(0, 0)
     if not pacemaker.members:
         texts = (pacemaker, *([new.pacemaker] if new else []))
@@ -214,12 +256,12 @@ def _runnable(old: Old, new: Text | None, assumed: list[str]) -> Pacemaker:
     unfenced = pacemaker.fencing is not False and not pacemaker.fence_devices
     if unfenced and not pacemaker.property("have-watchdog"):
         nvset = cib.add(cib.section("crm_config"), "cluster_property_set", at, {"id": "assumed"})
-        cib.set_pairs(nvset, [implied("have-watchdog", "true", at)])
+        cib.set_pairs(nvset, [implied_setting("have-watchdog", "true", at)])
         assumed.append("fencing works, although no device is configured")
     return Pacemaker(cib.configuration, pacemaker.target, notation=pacemaker.notation)
 
 
-def _never_started(simulation: Trial) -> Iterator[str]:
+def _never_started(simulation: SimulatedCluster) -> Iterator[str]:
     started = simulation.status.started()
     for primitive in simulation.pacemaker.primitives:
         role = primitive.meta("target-role")
@@ -227,7 +269,9 @@ def _never_started(simulation: Trial) -> Iterator[str]:
             yield primitive.id
 
 
-def _about_idle(simulation: Trial, initial: Pacemaker, idle: Sequence[str]) -> None:
+def _note_never_started(
+    simulation: SimulatedCluster, initial: Pacemaker, idle: Sequence[str]
+) -> None:
     """Adds notes about the resources that never start in the simulation.
 
     They may depend on an attribute that only the real cluster has."""
@@ -235,55 +279,59 @@ def _about_idle(simulation: Trial, initial: Pacemaker, idle: Sequence[str]) -> N
         simulation.assumed.append(f"not running, as in the simulation: {listed(idle)}")
     deleted = (name for name in idle if name not in simulation.pacemaker.resources)
     for name in sorted(
-        {*deleted, *with_other_parameters(initial, simulation.pacemaker)}.intersection(idle)
+        {*deleted, *changed_primitives(initial, simulation.pacemaker)}.intersection(idle)
     ):
         why = (
             "never starts in the simulation; to see whether it runs, compare with a CIB with status"
         )
-        simulation.unknown.append(Note(f"'{name}' {why}"))
+        simulation.unknown.append(PredictionNote(f"'{name}' {why}"))
 
 
-def _stars(element: Element) -> Iterator[Element]:
+def _masked_pairs(element: Element) -> Iterator[Element]:
     return (
         pair for pair in element.walk() if pair.tag == "nvpair" and is_masked(pair.get("value"))
     )
 
 
-def _about_stars(simulation: Trial, old: Old) -> None:
+def _note_masked_values(simulation: SimulatedCluster, old: OldCluster) -> None:
     """Adds a note for each new value that is masked with asterisks.
 
     If the current value is masked too, it is unknown whether the asterisks change it."""
     current = old.text.pacemaker
-    masked = {(pair.get("name"), pair.get("value")) for pair in _stars(current.configuration)}
-    for pair in _stars(simulation.pacemaker.configuration):
+    masked = {
+        (pair.get("name"), pair.get("value")) for pair in _masked_pairs(current.configuration)
+    }
+    for pair in _masked_pairs(simulation.pacemaker.configuration):
         if pair.source.file is not current.source.file:
             text = f"'{pair.get('name')}' is masked: the stars would be stored as its value"
             unknown = old.live and (pair.get("name"), pair.get("value")) in masked
             (simulation.unknown if unknown else simulation.warnings).append(
-                Note(text, origin(pair.span))
+                PredictionNote(text, origin(pair.span))
             )
 
 
-def _verdict(simulation: Trial, pacemaker: Pacemaker, old: Old) -> Verdict:
-    schema = simulation.status.attributes.get("validate-with") or newest(pacemaker.target)
-    schemas = ("none", schema) if simulation.status.is_current else (schema,)
+def _simulate_losses(
+    simulation: SimulatedCluster, pacemaker: Pacemaker, old: OldCluster
+) -> Verdict:
+    schema = simulation.status.attributes.get("validate-with") or newest_schema(pacemaker.target)
+    schemas = ("none", schema) if simulation.status.schema_is_current else (schema,)
     configuration = Configuration("", pacemaker, old.corosync, old.text.file.cib, schemas)
-    return judge(configuration, on=old.route)
+    return simulate_losses(configuration, on=old.route)
 
 
 # Decides whether a text replaces the configuration or is applied to it, and does that.
 
-OF_PACEMAKER = frozenset(
+AUTOMATIC_PROPERTIES = frozenset(
     "dc-version cluster-infrastructure cluster-name have-watchdog last-lrm-refresh".split()
 )
 """Properties that the cluster writes itself."""
-_BATCH = (
+_CRM_BATCH_COMMAND = (
     r"(?m)^[ \t]*(?:(?:resource|node) (?:start|stop|restart|move|ban|clear|cleanup|standby|online) \S"
     r"|(?:configure )?(?:delete|rename|modgroup|set) [\w.-]+(?: |$)|configure\b|commit$)"
 )
 
 
-class Text(NamedTuple):
+class ConfigurationText(NamedTuple):
     """A Pacemaker configuration, as `hadoctor check` reads it."""
 
     pacemaker: Pacemaker
@@ -291,53 +339,55 @@ class Text(NamedTuple):
     template: bool = False
 
 
-class Change(NamedTuple):
+class ProposedChange(NamedTuple):
     """The proposed change: a configuration, commands, or both."""
 
-    text: Text | None
+    text: ConfigurationText | None
     commands: Commands | Source | None
     """The commands of a script, a document or a playbook; or input for the crm shell."""
     corosync: bool = False
     """Whether the commands for corosync.conf are predicted separately."""
 
 
-def read_change(source: Source, texts: Sequence[Text], *, corosync: bool) -> Change | None:
+def read_change(
+    source: Source, texts: Sequence[ConfigurationText], *, corosync: bool
+) -> ProposedChange | None:
     """Returns the change in a source, or None if it has nothing for Pacemaker.
 
     `texts` are the configurations in the source."""
     text = texts[0] if texts else None
     script: Commands | Source | None = commands(source, any_script=not (text or corosync))
     if script is None and (text is None or text.file.notation == CRM):
-        is_batch = re.search(_BATCH, source.text) or (text and text.file.session)
+        is_batch = re.search(_CRM_BATCH_COMMAND, source.text) or (text and text.file.session)
         script = source if is_batch and (text or not corosync) else None
-    return Change(text, script, corosync) if text or script else None
+    return ProposedChange(text, script, corosync) if text or script else None
 
 
-def text_of(subject: Subject) -> Text | None:
+def configuration_text(subject: Subject) -> ConfigurationText | None:
     pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
     if isinstance(pacemaker, Unknown) or isinstance(file, Unknown):
         return None
-    return Text(pacemaker, file, isinstance(subject.facts.get(Template), Template))
+    return ConfigurationText(pacemaker, file, isinstance(subject.facts.get(Template), Template))
 
 
-def mode_of(change: Change, old: Text) -> Mode:
+def choose_mode(change: ProposedChange, old: ConfigurationText) -> LoadMode:
     """Returns how to apply a change whose mode the user has not chosen.
 
     A text that lists most of the resources is meant to list all. An unclear text replaces the
     configuration, as that predicts more stops."""
     if change.commands or change.text is None:
-        return Mode.COMMANDS
+        return LoadMode.COMMANDS
     new, file, _ = change.text
     if file.notation == CIB:
-        return Mode.REPLACE if not _is_made(new.configuration) else Mode.UPDATE
-    if Hidden.STATEMENTS in new.hidden or file.elsewhere:
-        return Mode.UPDATE
+        return LoadMode.REPLACE if not _is_generated(new.configuration) else LoadMode.UPDATE
+    if HiddenParts.STATEMENTS in new.hidden or file.elsewhere:
+        return LoadMode.UPDATE
     if file.notation != CRM or (new.whole and new.nodes and new.primitives):
-        return Mode.REPLACE
-    return Mode.REPLACE if is_new_version(change.text, old) else Mode.UPDATE
+        return LoadMode.REPLACE
+    return LoadMode.REPLACE if is_new_version(change.text, old) else LoadMode.UPDATE
 
 
-def is_new_version(text: Text, old: Text) -> bool:
+def is_new_version(text: ConfigurationText, old: ConfigurationText) -> bool:
     """Returns whether `text` repeats at least half of the old resources, and is as complete as the old
     text."""
     new, before = text.pacemaker, old.pacemaker
@@ -347,61 +397,63 @@ def is_new_version(text: Text, old: Text) -> bool:
     return complete and (len(names) == 1 or 0 < len(before.primitives) <= 2 * repeated)
 
 
-def _is_made(element: Element) -> bool:
+def _is_generated(element: Element) -> bool:
     """Returns whether the XML reader has generated the element, to wrap a bare section or object."""
     return element.start == element.end
 
 
-def load(draft: Draft, text: Text, mode: Mode) -> None:
+def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode) -> None:
     """Applies a whole text in one commit."""
     simulation, (new, file, template) = draft.simulation, text
     at = file.source.span(0, 0)
     if template:
-        simulation.unknown.append(Note("it has placeholders: pass the rendered file", origin(at)))
-    elif mode is Mode.UPDATE and not re.search(r"(?m)^[ \t]*[^#\s]", file.source.text):
+        simulation.unknown.append(
+            PredictionNote("it has placeholders: pass the rendered file", origin(at))
+        )
+    elif mode is LoadMode.UPDATE and not re.search(r"(?m)^[ \t]*[^#\s]", file.source.text):
         why = "it has no statements; to predict an empty configuration, add --load replace"
-        simulation.unknown.append(Note(why, origin(at)))
-    elif mode is Mode.UPDATE and file.notation == CRM:
-        Script(draft).load(file.source, update=True)
+        simulation.unknown.append(PredictionNote(why, origin(at)))
+    elif mode is LoadMode.UPDATE and file.notation == CRM:
+        ScriptInterpreter(draft).load(file.source, update=True)
     elif refused := [refusal for refusal in file.refusals if refusal.refused]:
-        simulation.rejected += map(note, refused[:10])
-    elif mode is Mode.REPLACE:
-        draft.cib = Cib.of(_replaced(simulation.pacemaker, new), draft.targets)
+        simulation.rejected += map(refusal_note, refused[:10])
+    elif mode is LoadMode.REPLACE:
+        draft.cib = Cib.of(_replacement_configuration(simulation.pacemaker, new), draft.targets)
         draft.commit(at)
     else:
-        _update(draft, deep(new.configuration), whole_sections=file.notation == CIB)
+        _update(draft, deep_copy(new.configuration), whole_sections=file.notation == CIB)
         draft.commit(at)
     unread = (*file.not_understood, *file.unchecked)
     simulation.unknown += (
-        Note(skipped.why, skipped.at and origin(skipped.at)) for skipped in unread
+        PredictionNote(skipped.why, skipped.at and origin(skipped.at)) for skipped in unread
     )
     simulation.unknown += (
-        Note("the value of a variable is not known", origin(at)) for at in file.variables
+        PredictionNote("the value of a variable is not known", origin(at)) for at in file.variables
     )
-    if mode is Mode.REPLACE:
+    if mode is LoadMode.REPLACE:
         simulation.rejected += (
-            Note(f"'{at.text}' is not defined", origin(at)) for at in file.elsewhere
+            PredictionNote(f"'{at.text}' is not defined", origin(at)) for at in file.elsewhere
         )
 
 
-def _update(draft: Draft, configuration: Element, *, whole_sections: bool) -> None:
+def _update(draft: ConfigurationDraft, configuration: Element, *, whole_sections: bool) -> None:
     """Merges a configuration into the draft.
 
     With `whole_sections`, a section replaces that of the cluster, as with `cibadmin --replace --scope`."""
     for section in configuration.children:
-        if whole_sections and not _is_made(section):
+        if whole_sections and not _is_generated(section):
             draft.cib.remove(draft.cib.section(section.tag))
             draft.cib.insert(section, draft.cib.configuration)
         elif section.tag in (*DEFAULTS, "fencing-topology"):
-            put(draft, section)
+            put_object(draft, section)
         else:
             for child in section.children:
-                put(draft, child)
+                put_object(draft, child)
 
 
-def _replaced(old: Pacemaker, new: Pacemaker) -> Element:
+def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
     """Returns the new configuration, with the nodes and properties that Pacemaker would put back."""
-    copy = deep(new.configuration)
+    copy = deep_copy(new.configuration)
     missing = (tag for tag in SECTIONS if copy.first(tag) is None)
     copy.children += [Element(tag, copy.source, 0, 0) for tag in missing]
     if new.notation != CIB:
@@ -415,25 +467,29 @@ def _replaced(old: Pacemaker, new: Pacemaker) -> Element:
     for node in (node.element for node in old.nodes):
         new_node = listed.get(node.get("uname"))
         if new_node is None:
-            nodes.children.append(new_node := bare(node))
+            nodes.children.append(new_node := copy_without_children(node))
         new_node.attributes["id"] = node.attributes["id"]
         for tag, hidden in (
-            ("instance_attributes", Hidden.NODE_ATTRIBUTES),
-            ("utilization", Hidden.CAPACITIES),
+            ("instance_attributes", HiddenParts.NODE_ATTRIBUTES),
+            ("utilization", HiddenParts.CAPACITIES),
         ):
             if (hidden in new.hidden or not listed) and new_node.first(tag) is None:
-                new_node.children = [*new_node.children, *map(deep, node.all(tag))]
+                new_node.children = [*new_node.children, *map(deep_copy, node.all(tag))]
     for nvset in properties.children:
         nvset.children = [
-            child for child in nvset.children if child.get("name") not in OF_PACEMAKER
+            child for child in nvset.children if child.get("name") not in AUTOMATIC_PROPERTIES
         ]
     for around in (
         child for section in old.configuration.all("crm_config") for child in section.children
     ):
-        kept = [deep(child) for child in around.children if child.get("name") in OF_PACEMAKER]
+        kept = [
+            deep_copy(child)
+            for child in around.children
+            if child.get("name") in AUTOMATIC_PROPERTIES
+        ]
         new_set = next((child for child in properties.children if child.id == around.id), None)
         if kept and new_set is None:
-            properties.children.append(new_set := bare(around))
+            properties.children.append(new_set := copy_without_children(around))
         if new_set is not None:
             new_set.children += kept
     return copy

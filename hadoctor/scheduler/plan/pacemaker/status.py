@@ -15,9 +15,9 @@ from hadoctor.facts.node.cluster import plain
 from hadoctor.model.cib.text import render
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.scheduler.graph import digest
+from hadoctor.scheduler.graph import parameter_digest
 from hadoctor.scheduler.simulate import SchedulerError
-from hadoctor.scheduler.start import lean
+from hadoctor.scheduler.start import without_monitors
 from hadoctor.scheduler.status import (
     node_states,
     read_attributes,
@@ -26,10 +26,10 @@ from hadoctor.scheduler.status import (
     transient_sets,
 )
 
-_FAILURES = re.compile(r"(?:fail-count|last-failure)-([^#]+)")
+_FAILURE_ATTRIBUTE = re.compile(r"(?:fail-count|last-failure)-([^#]+)")
 
 
-def parsed(text: bytes) -> Element:
+def parse_xml(text: bytes) -> Element:
     """Parses XML. Raises SchedulerError if it is not well-formed."""
     try:
         return fromstring(text)
@@ -37,7 +37,7 @@ def parsed(text: bytes) -> Element:
         raise SchedulerError(f"the CIB is not valid XML: {error}") from None
 
 
-class Status:
+class SimulatedStatus:
     """The status section of the simulated CIB.
 
     `assumed` means that the status is synthetic. Nothing has failed then, so probes and monitors can be
@@ -47,20 +47,20 @@ class Status:
         self.assumed = assumed
         self.attributes = cib.attrib
         """The attributes of the `<cib>` element."""
-        self.is_current = False
+        self.schema_is_current = False
         """Whether the scheduler can use the CIB's schema without an upgrade."""
         section = cib.find("status")
         self._status = Element("status") if section is None else section
 
-    def copy(self) -> Status:
+    def copy(self) -> SimulatedStatus:
         return deepcopy(self)
 
-    def after(self, cib: bytes) -> Status:
+    def after(self, cib: bytes) -> SimulatedStatus:
         """Returns the status in `cib`, which is the result of a simulation."""
-        status = Status(parsed(cib), assumed=self.assumed)
-        if self.is_current:
+        status = SimulatedStatus(parse_xml(cib), assumed=self.assumed)
+        if self.schema_is_current:
             status.attributes["validate-with"] = self.attributes["validate-with"]
-        status.is_current = self.is_current
+        status.schema_is_current = self.schema_is_current
         return status
 
     def cib(self, pacemaker: Pacemaker, *, validate: bool = False) -> bytes:
@@ -68,8 +68,10 @@ class Status:
 
         Validation takes half of the time of a run, so callers ask for it only once for each
         configuration."""
-        overrides = {"validate-with": "none"} if self.is_current and not validate else {}
-        configuration = pacemaker.once(_lean_text if self.assumed else _text)
+        overrides = {"validate-with": "none"} if self.schema_is_current and not validate else {}
+        configuration = pacemaker.once(
+            _render_without_monitors if self.assumed else _render_configuration
+        )
         head = tostring(Element("cib", self.attributes | overrides), short_empty_elements=False)
         body = configuration.encode("utf-8", "replace") + tostring(self._status)
         return head.removesuffix(b"</cib>") + body + b"</cib>"
@@ -111,7 +113,7 @@ class Status:
         )
         return {plain(history.get("id", "")) for history in active}
 
-    def compare_secrets(self, names: Collection[str]) -> None:
+    def remove_secure_digests(self, names: Collection[str]) -> None:
         """Makes the scheduler notice changed passwords, by removing `op-secure-digest`.
 
         With that digest, crm_simulate treats a new password as a masked one, and ignores it."""
@@ -124,12 +126,15 @@ class Status:
         for history in self._histories(by_name, node):
             resource = by_name[plain(history.get("id", ""))]
             recorded = (op.get("op-force-restart") for op in history)
-            names = next(filter(None, recorded), None) or _needing_restart(resource)
+            names = next(filter(None, recorded), None) or _restart_parameters(resource)
             for op in history if names else ():
                 if op.get("id", "").endswith("_last_0"):
                     settings = filter(None, map(resource.param, names.split()))
                     values = {setting.name: setting.value or "" for setting in settings}
-                    op.attrib |= {"op-force-restart": names, "op-restart-digest": digest(values)}
+                    op.attrib |= {
+                        "op-force-restart": names,
+                        "op-restart-digest": parameter_digest(values),
+                    }
 
     def record_agents(self, resources: Iterable[Resource]) -> None:
         """Writes the current agents of the resources to their history.
@@ -149,11 +154,11 @@ class Status:
         resource."""
         remove_attributes(
             transient_sets(self._nodes(node)),
-            lambda name: (match := _FAILURES.match(name)) and plain(match[1]) in names,
+            lambda name: (match := _FAILURE_ATTRIBUTE.match(name)) and plain(match[1]) in names,
         )
         state_known = True
         for history in self._histories(names, node):
-            for op in [op for op in history if _failed(op)]:
+            for op in [op for op in history if _has_failed(op)]:
                 history.remove(op)
                 state_known &= op.get("operation") in (
                     "monitor",
@@ -162,15 +167,15 @@ class Status:
         return state_known
 
 
-def _text(pacemaker: Pacemaker) -> str:
+def _render_configuration(pacemaker: Pacemaker) -> str:
     return render(pacemaker.configuration, 0)
 
 
-def _lean_text(pacemaker: Pacemaker) -> str:
-    return render(lean(pacemaker.configuration, pacemaker.target), 0)
+def _render_without_monitors(pacemaker: Pacemaker) -> str:
+    return render(without_monitors(pacemaker.configuration, pacemaker.target), 0)
 
 
-def _failed(op: Element) -> bool:
+def _has_failed(op: Element) -> bool:
     """Returns whether an operation failed. The third field of its transition key is the expected exit
     code."""
     expected = op.get("transition-key", "").split(":")[2:3]
@@ -180,12 +185,12 @@ def _failed(op: Element) -> bool:
     return op.get("op-status") != "-1" and expected not in ([], [op.get("rc-code")])
 
 
-def _needing_restart(resource: Resource) -> str:
+def _restart_parameters(resource: Resource) -> str:
     """Returns the parameters that cannot be reloaded, as the controller writes them to `op-force-restart`.
 
     The result is empty if the agent cannot reload."""
     agent = resource.facts
-    if agent is None or agent.presumed or resource.is_fencing:
+    if agent is None or agent.is_presumed_copy or resource.is_fencing:
         return ""
     actions, parameters = {action.name for action in agent.actions}, agent.parameters.items()
     if "reload-agent" in actions:

@@ -16,8 +16,8 @@ from hadoctor.command import Command
 from hadoctor.facts.node.cluster import NodeState
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resources import KINDS
-from hadoctor.scheduler.graph import Outcome
+from hadoctor.model.pacemaker.resources import RESOURCE_KINDS
+from hadoctor.scheduler.graph import TransitionOutcome
 from hadoctor.scheduler.status import (
     node_states,
     read_attributes,
@@ -25,15 +25,23 @@ from hadoctor.scheduler.status import (
     set_transient,
     transient_sets,
 )
-from hadoctor.scheduler.why.answer import Fact, Kind, Step, available, where
+from hadoctor.scheduler.why.answer import (
+    Fact,
+    FactKind,
+    RemedyStep,
+    describe_placement,
+    is_available,
+)
 from hadoctor.source import Span
 from hadoctor.util.secrets import is_secret
 
 
-class Scene:
+class ClusterView:
     """The unchanged cluster, in which obstacles are looked for."""
 
-    def __init__(self, pacemaker: Pacemaker, cib: Draft, outcome: Outcome, shell: Shell) -> None:
+    def __init__(
+        self, pacemaker: Pacemaker, cib: CibDraft, outcome: TransitionOutcome, shell: Shell
+    ) -> None:
         self.pacemaker, self.cib, self.outcome, self.shell = pacemaker, cib, outcome, shell
 
     @cached_property
@@ -53,7 +61,7 @@ class Scene:
     def candidates(self, wanted: str) -> list[str]:
         """Returns the nodes on which to try a remedy, the most promising first; only `wanted` if it is
         given."""
-        nodes = sorted(self.hosts.values(), key=lambda node: (not available(node), node.type))
+        nodes = sorted(self.hosts.values(), key=lambda node: (not is_available(node), node.type))
         return [wanted] if wanted else [node.name for node in nodes]
 
     def permanent_span(self, node: str, name: str) -> Span | None:
@@ -70,7 +78,7 @@ class Scene:
     def format_attribute(self, node: str, name: str) -> str:
         """Returns the value of a node's attribute for a message, with secrets masked."""
         value = self.attributes[node].get(name)
-        return "not set" if value is None else hidden(name, value)
+        return "not set" if value is None else mask_secret(name, value)
 
     def mask_message(self, message: str) -> str:
         """Returns an agent's error message with passwords masked, as the agent may repeat them."""
@@ -84,34 +92,37 @@ class Scene:
         """Returns the name of a resource with its state, such as `'db', which is stopped`."""
         if (resource := self.pacemaker.resources.get(name)) is None:
             return f"'{name}'"
-        current, after = where(resource, self.outcome.now), where(resource, self.outcome.after)
+        current, after = (
+            describe_placement(resource, self.outcome.now),
+            describe_placement(resource, self.outcome.after),
+        )
         return f"'{name}', which {current if current == after else f'{after} after the next transition'}"
 
 
-def hidden(name: str, value: str) -> str:
+def mask_secret(name: str, value: str) -> str:
     return "******" if is_secret(name, value) else value
 
 
-class Way(NamedTuple):
+class RemedyOption(NamedTuple):
     """One way to remove an obstacle: the step for the user, and the edit that it makes to the CIB."""
 
-    step: Step
-    edit: Edit
+    step: RemedyStep
+    edit: CibEdit
 
 
 class Obstacle:
     """A fact that may defeat a goal. It can remove itself from a CIB, describe itself, and propose
     remedies."""
 
-    kind: Kind
+    kind: FactKind
     resources: tuple[str, ...] = ()
     """The resources that the obstacle is about; empty if it can affect all."""
     node = ""
 
-    def __init__(self, cluster: Scene) -> None:
+    def __init__(self, cluster: ClusterView) -> None:
         self.cluster = cluster
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         """Edits the draft so that the obstacle no longer applies."""
         raise NotImplementedError
 
@@ -119,7 +130,7 @@ class Obstacle:
         """Returns the description of the obstacle."""
         raise NotImplementedError
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         """Yields the ways in which a person can remove the obstacle, the best first.
 
         Each comes as a list of variants, e.g. one for each node. The first variant that works is shown."""
@@ -130,26 +141,28 @@ class Obstacle:
     ) -> Fact:
         return Fact(self.kind, text, at, self.resources, self.node, id_, tuple(details))
 
-    def _lifting(self, text: str, *commands: Command) -> list[Way]:
+    def _lifting_option(self, text: str, *commands: Command) -> list[RemedyOption]:
         """Returns the single variant of a remedy whose commands have the same effect as `lift`."""
-        return [Way(Step(text, commands), self.lift)]
+        return [RemedyOption(RemedyStep(text, commands), self.lift)]
 
 
-Edit = Callable[["Draft"], object]
+CibEdit = Callable[["CibDraft"], object]
 
 
-class Draft:
+class CibDraft:
     """A copy of a CIB that obstacles and remedies edit. An edit of a missing object does nothing."""
 
     def __init__(self, root: Element, prefix: str = "edit") -> None:
         self.root, self._prefix = root, prefix
-        self._made = 0
+        self._added_count = 0
 
     def add(self, parent: Element, tag: str, attributes: dict[str, str] | None = None) -> Element:
         """Adds a child element with a new, unique id."""
-        self._made += 1
+        self._added_count += 1
         return SubElement(
-            parent, tag, {"id": f"hadoctor-{self._prefix}-{self._made}", **(attributes or {})}
+            parent,
+            tag,
+            {"id": f"hadoctor-{self._prefix}-{self._added_count}", **(attributes or {})},
         )
 
     def section(self, path: str) -> Element:
@@ -171,7 +184,9 @@ class Draft:
     @cached_property
     def resources(self) -> dict[str, Element]:
         elements = self.section("configuration/resources").iter()
-        return {element.get("id", ""): element for element in elements if element.tag in KINDS}
+        return {
+            element.get("id", ""): element for element in elements if element.tag in RESOURCE_KINDS
+        }
 
     @cached_property
     def constraints(self) -> dict[str, Element]:

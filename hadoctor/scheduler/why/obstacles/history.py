@@ -7,53 +7,55 @@ from collections.abc import Iterator, Sequence
 from xml.etree.ElementTree import Element
 
 from hadoctor.command import sh
-from hadoctor.facts.node.cluster import RESULTS, plain
+from hadoctor.facts.node.cluster import EXIT_CODE_NAMES, plain
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.scheduler.graph import Outcome
-from hadoctor.scheduler.why.answer import Aim, Fact, Goal, Kind
-from hadoctor.scheduler.why.obstacles import Draft, Obstacle, Scene, Way
+from hadoctor.scheduler.graph import TransitionOutcome
+from hadoctor.scheduler.why.answer import Aim, Fact, FactKind, Goal
+from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
 
-_COUNTED = re.compile(r"(fail-count|last-failure)-([^#]+)(?:#.*)?")
-_IN_BUNDLE = re.compile(r"(.+?)(?:-(?:docker|podman|rkt))?-\d+|(.+?)-ip-.+")
-_STATUSES = {
+_FAILURE_ATTRIBUTE = re.compile(r"(fail-count|last-failure)-([^#]+)(?:#.*)?")
+_BUNDLE_MEMBER_ID = re.compile(r"(.+?)(?:-(?:docker|podman|rkt))?-\d+|(.+?)-ip-.+")
+_OP_STATUS_TEXTS = {
     "2": "timed out",
     "3": "not supported",
     "4": "error",
     "5": "error",
     "7": "not installed",
 }
-_FATAL = "6"
+_FATAL_EXIT_CODE = "6"
 
 
-def history(cluster: Scene, goal: Goal) -> Iterator[Obstacle]:
+def history_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
     for node in cluster.outcome.state.nodes:
-        entries = _entries(cluster.cib, node.name)
-        failed = [plain(entry.get("id", "")) for entry in entries if any(map(_failed, entry))]
-        counts = (_COUNTED.fullmatch(name) for name in cluster.attributes[node.name])
+        entries = _history_entries(cluster.cib, node.name)
+        failed = [plain(entry.get("id", "")) for entry in entries if any(map(_has_failed, entry))]
+        counts = (_FAILURE_ATTRIBUTE.fullmatch(name) for name in cluster.attributes[node.name])
         failed += [plain(count[2]) for count in counts if count and count[1] == "fail-count"]
         for id_ in dict.fromkeys(failed):
-            if resource := _owner(cluster.pacemaker, id_):
-                yield Failed(cluster, resource, id_, node.name, goal)
+            if resource := _configured_resource(cluster.pacemaker, id_):
+                yield ResourceFailure(cluster, resource, id_, node.name, goal)
         for entry in entries:
             locked = entry.get("shutdown-lock", "0") != "0"
-            if locked and (resource := _owner(cluster.pacemaker, plain(entry.get("id", "")))):
-                yield Locked(cluster, resource, node.name)
+            if locked and (
+                resource := _configured_resource(cluster.pacemaker, plain(entry.get("id", "")))
+            ):
+                yield ShutdownLock(cluster, resource, node.name)
     for resource in cluster.pacemaker.primitives:
-        for name in _active(resource, cluster.outcome) if resource.promotable else ():
-            score = _score(cluster, resource, name)
-            wanted = goal.aim is Aim.PROMOTED and goal.node == _host(cluster.outcome, name)
+        for name in _active_nodes(resource, cluster.outcome) if resource.promotable else ():
+            score = _promotion_score(cluster, resource, name)
+            wanted = goal.aim is Aim.PROMOTED and goal.node == _host_node(cluster.outcome, name)
             if wanted or score is None or (values.score(score) or 0) <= 0:
-                yield Unready(cluster, resource, name, wanted=wanted)
+                yield LowPromotionScore(cluster, resource, name, wanted=wanted)
 
 
-def _entries(draft: Draft, node: str) -> list[Element]:
+def _history_entries(draft: CibDraft, node: str) -> list[Element]:
     return draft.state(node).findall("lrm/lrm_resources/lrm_resource")
 
 
-def _failed(operation: Element) -> bool:
+def _has_failed(operation: Element) -> bool:
     code, status = operation.get("rc-code", "0"), operation.get("op-status", "0")
     if status in ("-1", "1"):  # pending or cancelled
         return False
@@ -63,12 +65,12 @@ def _failed(operation: Element) -> bool:
     return status != "0" or code not in (expected or ("0", "8"))
 
 
-def _owner(pacemaker: Pacemaker, id_: str) -> Resource | None:
+def _configured_resource(pacemaker: Pacemaker, id_: str) -> Resource | None:
     """Returns the configured resource for an id, also for those that Pacemaker adds to bundles and guest
     nodes."""
     if id_ in pacemaker.resources:
         return pacemaker.resources[id_]
-    if match := _IN_BUNDLE.fullmatch(id_):
+    if match := _BUNDLE_MEMBER_ID.fullmatch(id_):
         bundle = pacemaker.resources.get(match[1] or match[2])
         if bundle and bundle.kind == "bundle":
             return bundle
@@ -78,27 +80,31 @@ def _owner(pacemaker: Pacemaker, id_: str) -> Resource | None:
     return next((primitive for primitive, name in guests if name and name.value == id_), None)
 
 
-class Failed(Obstacle):
+class ResourceFailure(Obstacle):
     """A failure or a fail count of a resource on a node."""
 
-    kind = Kind.FAILURE
+    kind = FactKind.FAILURE
 
-    def __init__(self, cluster: Scene, resource: Resource, id_: str, node: str, goal: Goal) -> None:
+    def __init__(
+        self, cluster: ClusterView, resource: Resource, id_: str, node: str, goal: Goal
+    ) -> None:
         super().__init__(cluster)
         self.resource, self.id, self.node, self.goal = resource, id_, node, goal
         self.resources = (resource.id,)
 
-    def _resource_entries(self, draft: Draft) -> list[Element]:
+    def _resource_entries(self, draft: CibDraft) -> list[Element]:
         return [
-            entry for entry in _entries(draft, self.node) if plain(entry.get("id", "")) == self.id
+            entry
+            for entry in _history_entries(draft, self.node)
+            if plain(entry.get("id", "")) == self.id
         ]
 
     def _is_failure_attribute(self, name: str) -> bool:
         """Returns whether a node attribute is a fail count or last failure of this resource."""
-        counted = _COUNTED.fullmatch(name)
+        counted = _FAILURE_ATTRIBUTE.fullmatch(name)
         return counted is not None and plain(counted[2]) == self.id
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         """Removes the failures as a cleanup does. The following probe finds the resource running if it has
         recovered."""
         recovered = self.goal.aim is Aim.UNDISTURBED or any(
@@ -106,14 +112,17 @@ class Failed(Obstacle):
             for resource in self.cluster.outcome.state.resources
         )
         for entry in self._resource_entries(draft):
-            entry[:] = [op for op in entry if recovered and not _failed(op)]
+            entry[:] = [op for op in entry if recovered and not _has_failed(op)]
             for parent in () if len(entry) else draft.state(self.node).iter("lrm_resources"):
                 parent[:] = [child for child in parent if child is not entry]
         draft.remove_attributes(self.node, self._is_failure_attribute)
 
     def fact(self) -> Fact:
         failures = [
-            op for entry in self._resource_entries(self.cluster.cib) for op in entry if _failed(op)
+            op
+            for entry in self._resource_entries(self.cluster.cib)
+            for op in entry
+            if _has_failed(op)
         ]
         last = max(
             failures, key=lambda op: values.integer(op.get("call-id", "")) or 0, default=None
@@ -122,15 +131,15 @@ class Failed(Obstacle):
         if last is not None:
             task, code = last.get("operation", "?"), last.get("rc-code", "")
             probe = task == "monitor" and last.get("interval", "0") == "0"
-            meaning = RESULTS.get(values.integer(code) or 0, f"exit code {code}")
+            meaning = EXIT_CODE_NAMES.get(values.integer(code) or 0, f"exit code {code}")
             meaning = "unexpectedly running" if code == "0" and task == "monitor" else meaning
-            meaning = _STATUSES.get(last.get("op-status", ""), meaning)
+            meaning = _OP_STATUS_TEXTS.get(last.get("op-status", ""), meaning)
             text = (
                 f"the {'probe' if probe else task} of '{self.id}' failed on {self.node} ({meaning})"
             )
             if exit_reason := last.get("exit-reason"):
                 details.append(f"the agent said: {self.cluster.mask_message(exit_reason)}")
-            if code == _FATAL:
+            if code == _FATAL_EXIT_CODE:
                 details.append("this error keeps it off all nodes")
             for operation in self.resource.operations:
                 if operation.name == task and (policy := operation.element.get("on-fail")):
@@ -160,23 +169,23 @@ class Failed(Obstacle):
             at = limit.span
         return self._fact(text, at, details=details)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         name = self.id if self.resource.kind == "primitive" else self.resource.id
         text = f"correct the cause of the failure on {self.node}, then clean it up"
-        yield self._lifting(text, self.cluster.shell.cleanup(name, self.node))
+        yield self._lifting_option(text, self.cluster.shell.cleanup(name, self.node))
 
 
-class Locked(Obstacle):
+class ShutdownLock(Obstacle):
     """A resource that `shutdown-lock` ties to a node that was shut down."""
 
-    kind = Kind.LOCK
+    kind = FactKind.LOCK
 
-    def __init__(self, cluster: Scene, resource: Resource, node: str) -> None:
+    def __init__(self, cluster: ClusterView, resource: Resource, node: str) -> None:
         super().__init__(cluster)
         self.resources, self.node = (resource.id,), node
 
-    def lift(self, draft: Draft) -> None:
-        for entry in _entries(draft, self.node):
+    def lift(self, draft: CibDraft) -> None:
+        for entry in _history_entries(draft, self.node):
             if plain(entry.get("id", "")) in self.resources:
                 entry.attrib.pop("shutdown-lock", None)
 
@@ -187,17 +196,17 @@ class Locked(Obstacle):
         )
         return self._fact(text, setting.span if setting else None, "shutdown-lock")
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         command = sh("crm_resource --refresh --resource {} --node {}", self.resources, self.node)
-        yield self._lifting("release the lock", command)
+        yield self._lifting_option("release the lock", command)
 
 
-def _active(resource: Resource, outcome: Outcome) -> list[str]:
+def _active_nodes(resource: Resource, outcome: TransitionOutcome) -> list[str]:
     states = (instance for instance in outcome.state.resources if plain(instance.id) == resource.id)
     return list(dict.fromkeys(node for state in states for node in state.nodes))
 
 
-def _host(outcome: Outcome, node: str) -> str:
+def _host_node(outcome: TransitionOutcome, node: str) -> str:
     """Returns the node that runs the replica of a bundle; for any other node, the node itself."""
     replicas = (resource for resource in outcome.state.resources if resource.around == "bundle")
     return next(
@@ -205,9 +214,9 @@ def _host(outcome: Outcome, node: str) -> str:
     )
 
 
-def _score(cluster: Scene, resource: Resource, node: str) -> str | None:
+def _promotion_score(cluster: ClusterView, resource: Resource, node: str) -> str | None:
     attribute_maps = (
-        cluster.attributes.get(name, {}) for name in (node, _host(cluster.outcome, node))
+        cluster.attributes.get(name, {}) for name in (node, _host_node(cluster.outcome, node))
     )
     scores = (
         value
@@ -218,7 +227,9 @@ def _score(cluster: Scene, resource: Resource, node: str) -> str | None:
     return next(scores, None)
 
 
-def _set_score(draft: Draft, outcome: Outcome, resource: Resource, node: str, score: int) -> None:
+def _set_score(
+    draft: CibDraft, outcome: TransitionOutcome, resource: Resource, node: str, score: int
+) -> None:
     """Sets the promotion score on a node, also for the instances of a unique clone, which have their own
     attributes."""
     names = (
@@ -229,7 +240,7 @@ def _set_score(draft: Draft, outcome: Outcome, resource: Resource, node: str, sc
         draft.set_attribute(node, f"master-{name}", str(score))
 
 
-def assume_scores(cluster: Scene, draft: Draft) -> set[tuple[str, str]]:
+def assume_scores(cluster: ClusterView, draft: CibDraft) -> set[tuple[str, str]]:
     """Sets the lowest promotion score where an instance could start, and returns these resources and nodes.
 
     No agent runs in a simulation, so an instance that starts would otherwise never be promoted."""
@@ -239,45 +250,50 @@ def assume_scores(cluster: Scene, draft: Draft) -> set[tuple[str, str]]:
     known = [node.name for node in nodes if node.online or not node.unclean]
     for resource in cluster.pacemaker.primitives:
         if resource.promotable:
-            active = _active(resource, cluster.outcome)
-            active += [_host(cluster.outcome, name) for name in active]
+            active = _active_nodes(resource, cluster.outcome)
+            active += [_host_node(cluster.outcome, name) for name in active]
             for node in known:
-                if node not in active and _score(cluster, resource, node) is None:
+                if node not in active and _promotion_score(cluster, resource, node) is None:
                     _set_score(draft, cluster.outcome, resource, node, 1)
                     scored.add((resource.id, node))
     return scored
 
 
-class Unready(Obstacle):
+class LowPromotionScore(Obstacle):
     """A promotion score that is missing or too low. `wanted` says whether the goal is a promotion on this
     node."""
 
-    kind = Kind.PROMOTION_SCORE
+    kind = FactKind.PROMOTION_SCORE
 
-    def __init__(self, cluster: Scene, resource: Resource, node: str, *, wanted: bool) -> None:
+    def __init__(
+        self, cluster: ClusterView, resource: Resource, node: str, *, wanted: bool
+    ) -> None:
         super().__init__(cluster)
         self.resource, self.instance_node, self.wanted = resource, node, wanted
-        self.resources, self.node = (resource.id,), _host(cluster.outcome, node)
+        self.resources, self.node = (resource.id,), _host_node(cluster.outcome, node)
 
     def _other_scores(self) -> dict[str, int]:
         """Returns the promotion scores on the other nodes where the resource is active."""
         nodes = (
             node
-            for node in _active(self.resource, self.cluster.outcome)
+            for node in _active_nodes(self.resource, self.cluster.outcome)
             if node != self.instance_node
         )
         return {
-            node: values.score(_score(self.cluster, self.resource, node) or "") or 0
+            node: values.score(_promotion_score(self.cluster, self.resource, node) or "") or 0
             for node in nodes
         }
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         score = max((0, *self._other_scores().values())) + 1 if self.wanted else 1
         for node in {self.node, self.instance_node}:
             _set_score(draft, self.cluster.outcome, self.resource, node, score)
 
     def fact(self) -> Fact:
-        id_, score = self.resource.id, _score(self.cluster, self.resource, self.instance_node)
+        id_, score = (
+            self.resource.id,
+            _promotion_score(self.cluster, self.resource, self.instance_node),
+        )
         score_text = "no promotion score" if score is None else f"the promotion score {score}"
         own_score = values.score(score or "") or 0
         higher = [
@@ -290,8 +306,8 @@ class Unready(Obstacle):
             f"'{id_}' has {score_text} on {self.node}", id_=f"master-{id_}", details=details
         )
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
-        yield self._lifting(
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
+        yield self._lifting_option(
             f"find out why the agent of '{self.resource.id}' does not offer {self.node} for promotion;"
             " check its log and the replication"
         )

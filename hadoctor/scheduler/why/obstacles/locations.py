@@ -8,25 +8,31 @@ from functools import partial
 from hadoctor.command import sh
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY, Location
-from hadoctor.model.pacemaker.placement import writers
+from hadoctor.model.pacemaker.placement import ping_resources
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed, quoted
-from hadoctor.scheduler.why.answer import Aim, Fact, Goal, Kind, Step, nodes_of
-from hadoctor.scheduler.why.obstacles import Draft, Obstacle, Scene, Way, hidden
+from hadoctor.scheduler.why.answer import Aim, Fact, FactKind, Goal, RemedyStep, nodes_of
+from hadoctor.scheduler.why.obstacles import (
+    CibDraft,
+    ClusterView,
+    Obstacle,
+    RemedyOption,
+    mask_secret,
+)
 from hadoctor.syntax.element import Element
 
-LEFTOVERS = ("cli-ban-", "cli-prefer-", "cli-standby-")
+LEFTOVER_PREFIXES = ("cli-ban-", "cli-prefer-", "cli-standby-")
 PROMOTED = "Master"
 """The name of the role that all releases accept."""
 
 
-def locations(cluster: Scene, goal: Goal) -> Iterator[Obstacle]:
+def location_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
     pacemaker = cluster.pacemaker
     for location in pacemaker.locations:
         elsewhere = goal.node and (location.node or "").lower() != goal.node.lower()
-        if _bans(location) or _exclusive(location) or (elsewhere and any(_scores(location))):
-            yield Located(cluster, location, goal)
+        if _is_ban(location) or _is_exclusive(location) or (elsewhere and any(_scores(location))):
+            yield LocationObstacle(cluster, location, goal)
     symmetric = pacemaker.property("symmetric-cluster")
     if symmetric and values.boolean(symmetric.value or "") is False:
         yield from (OptIn(cluster, resource, goal) for resource in pacemaker.top)
@@ -44,50 +50,52 @@ def _scores(location: Location) -> list[int]:
     return [score or 0 for score in (rule_scores if location.rules else [location.score])]
 
 
-def _bans(location: Location) -> bool:
+def _is_ban(location: Location) -> bool:
     return min(_scores(location)) < 0
 
 
-def _exclusive(location: Location) -> bool:
+def _is_exclusive(location: Location) -> bool:
     return location.element.get("resource-discovery") == "exclusive"
 
 
-def _names(cluster: Scene, location: Location) -> tuple[str, ...]:
+def _resource_ids(cluster: ClusterView, location: Location) -> tuple[str, ...]:
     named = (cluster.pacemaker.named(member.name) for member in location.members())
     return tuple(dict.fromkeys(resource.id for resources in named for resource in resources))
 
 
-def moving(cluster: Scene, goal: Goal) -> list[Way]:
+def move_options(cluster: ClusterView, goal: Goal) -> list[RemedyOption]:
     """Returns the remedy that moves the resource, which leaves a constraint.
 
     A clone can only have its promoted role moved."""
     resource, promoted = cluster.pacemaker.resources[goal.resource], goal.aim is Aim.PROMOTED
     moved = resource.top
 
-    def edit(draft: Draft) -> None:
+    def edit(draft: CibDraft) -> None:
         if not moved.clone:
             draft.remove_constraint(f"cli-prefer-{moved.id}")
         draft.add_location(moved.id, goal.node, "INFINITY", PROMOTED if promoted else "")
 
     if not moved.clone:
         text = f"move it, and remove the constraint later with: {cluster.shell.clear(moved.id)}"
-        return [Way(Step(text, (cluster.shell.move(moved.id, goal.node),)), edit)]
+        return [RemedyOption(RemedyStep(text, (cluster.shell.move(moved.id, goal.node),)), edit)]
     command = cluster.shell.locate(moved.id, goal.node, "INFINITY", promoted=promoted)
-    return [Way(Step(f"let '{moved.id}' prefer {goal.node}", (command,)), edit)]
+    return [RemedyOption(RemedyStep(f"let '{moved.id}' prefer {goal.node}", (command,)), edit)]
 
 
-class Located(Obstacle):
+class LocationObstacle(Obstacle):
     """A location constraint that bans a resource, or prefers another node."""
 
-    def __init__(self, cluster: Scene, location: Location, goal: Goal) -> None:
+    def __init__(self, cluster: ClusterView, location: Location, goal: Goal) -> None:
         super().__init__(cluster)
         self.location, self.goal = location, goal
-        self.resources, self.node = _names(cluster, location), location.node or ""
-        self.kind = Kind.BAN if _bans(location) or _exclusive(location) else Kind.PREFERENCE
-        if location.id.startswith(LEFTOVERS):
-            self.kind = Kind.LEFTOVER
+        self.resources, self.node = _resource_ids(cluster, location), location.node or ""
+        self.kind = (
+            FactKind.BAN if _is_ban(location) or _is_exclusive(location) else FactKind.PREFERENCE
+        )
+        if location.id.startswith(LEFTOVER_PREFIXES):
+            self.kind = FactKind.LEFTOVER
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         draft.remove_constraint(self.location.id)
 
     def fact(self) -> Fact:
@@ -101,66 +109,67 @@ class Located(Obstacle):
         if any(map(is_promoted, (*roles, *(rule.get("role") for rule in location.rules)))):
             subject = f"the promoted role of {subject}"
         scores = _scores(location)
-        score = min(scores) if _bans(location) else max(scores)
+        score = min(scores) if _is_ban(location) else max(scores)
         relevant_rules = [
             rule
             for rule, points in zip(location.rules, scores, strict=False)
             if (points < 0) == (score < 0)
         ]
-        nodes = location.node or rules_nodes(relevant_rules)
+        nodes = location.node or describe_matching_nodes(relevant_rules)
         if attribute := next(
             filter(None, (rule.get("score-attribute") for rule in relevant_rules)), None
         ):
             text = f"scores {subject} by the attribute '{attribute}' on {nodes}"
         elif score <= -INFINITY:
             text = f"bans {subject} from {nodes}"
-        elif score >= 0 and _exclusive(location):
+        elif score >= 0 and _is_exclusive(location):
             text = f"limits {subject} to {nodes} (resource-discovery=exclusive)"
         else:
             text = (
                 f"gives {subject} the score {'INFINITY' if score >= INFINITY else score} on {nodes}"
             )
-        details = ["it is left over from a move or ban"] * (self.kind is Kind.LEFTOVER)
-        details += evidence(self.cluster, relevant_rules)
+        details = ["it is left over from a move or ban"] * (self.kind is FactKind.LEFTOVER)
+        details += describe_attributes(self.cluster, relevant_rules)
         return self._fact(f"location '{location.id}' {text}", location.span, location.id, details)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         cluster, location = self.cluster, self.location
-        if self.kind is Kind.PREFERENCE and self.goal.resource:
-            yield moving(cluster, self.goal)
-        if self.kind is Kind.BAN:
+        if self.kind is FactKind.PREFERENCE and self.goal.resource:
+            yield move_options(cluster, self.goal)
+        if self.kind is FactKind.BAN:
             banning = [
                 rule
                 for rule, score in zip(location.rules, _scores(location), strict=False)
                 if score < 0
             ]
-            yield [*escapes(cluster, banning, self.goal.node)]
+            yield [*attribute_options(cluster, banning, self.goal.node)]
         command = cluster.shell.delete_constraint(location.id)
         name = location.element.get("rsc") or ""
         usual = f"cli-prefer-{name}", f"cli-ban-{name}-on-{location.node}"
         others = (other for other in cluster.pacemaker.locations if other is not location)
         # The command clears all such constraints of the resource.
         if location.id in usual and not any(
-            other.id.startswith(LEFTOVERS) and other.element.get("rsc") == name for other in others
+            other.id.startswith(LEFTOVER_PREFIXES) and other.element.get("rsc") == name
+            for other in others
         ):
             command = cluster.shell.clear(name)
-        yield self._lifting(f"remove location '{location.id}'", command)
+        yield self._lifting_option(f"remove location '{location.id}'", command)
 
 
 class OptIn(Obstacle):
     """A resource in an opt-in cluster, which may only run where a location allows it."""
 
-    kind = Kind.OPT_IN
+    kind = FactKind.OPT_IN
 
-    def __init__(self, cluster: Scene, resource: Resource, goal: Goal) -> None:
+    def __init__(self, cluster: ClusterView, resource: Resource, goal: Goal) -> None:
         super().__init__(cluster)
         self.resource, self.goal = resource, goal
         self.resources = (resource.id,)
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         self._allow([*self.cluster.hosts], draft)
 
-    def _allow(self, nodes: Sequence[str], draft: Draft) -> None:
+    def _allow(self, nodes: Sequence[str], draft: CibDraft) -> None:
         for node in nodes:
             draft.add_location(self.resource.id, node, "0")
 
@@ -170,13 +179,15 @@ class OptIn(Obstacle):
         allowing = [
             location
             for location in cluster.pacemaker.locations
-            if max(_scores(location)) >= 0 and not ids.isdisjoint(_names(cluster, location))
+            if max(_scores(location)) >= 0 and not ids.isdisjoint(_resource_ids(cluster, location))
         ]
         details = [
-            f"location '{location.id}' allows {location.node or rules_nodes(location.rules)}"
+            f"location '{location.id}' allows {location.node or describe_matching_nodes(location.rules)}"
             for location in allowing
         ]
-        details += evidence(cluster, [rule for location in allowing for rule in location.rules])
+        details += describe_attributes(
+            cluster, [rule for location in allowing for rule in location.rules]
+        )
         nodes = list(dict.fromkeys(location.node or "" for location in allowing))
         text = f"'{id_}' may only run where a location allows it"
         if (
@@ -189,30 +200,32 @@ class OptIn(Obstacle):
         text += " (opt-in cluster: symmetric-cluster=false)"
         return self._fact(text, setting.span if setting else None, "symmetric-cluster", details)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         nodes = self.cluster.candidates(self.goal.node)
         yield [
             self._allow_option(allowed)
             for allowed in (*([node] for node in nodes), [*self.cluster.hosts])
         ]
 
-    def _allow_option(self, nodes: Sequence[str]) -> Way:
+    def _allow_option(self, nodes: Sequence[str]) -> RemedyOption:
         id_ = self.resource.id
         commands = tuple(self.cluster.shell.locate(id_, node, "0") for node in nodes)
-        return Way(Step(f"allow '{id_}' on {listed(nodes)}", commands), partial(self._allow, nodes))
+        return RemedyOption(
+            RemedyStep(f"allow '{id_}' on {listed(nodes)}", commands), partial(self._allow, nodes)
+        )
 
 
 class NoPreference(Obstacle):
     """The lack of a preference for the goal's node. Among equal nodes, the scheduler takes the one with the
     least load."""
 
-    kind = Kind.NO_PREFERENCE
+    kind = FactKind.NO_PREFERENCE
 
-    def __init__(self, cluster: Scene, goal: Goal) -> None:
+    def __init__(self, cluster: ClusterView, goal: Goal) -> None:
         super().__init__(cluster)
         self.goal, self.resources, self.node = goal, (goal.resource,), goal.node
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         top = self.cluster.pacemaker.resources[self.goal.resource].top
         draft.add_location(
             top.id, self.node, "1", PROMOTED if self.goal.aim is Aim.PROMOTED else ""
@@ -224,29 +237,29 @@ class NoPreference(Obstacle):
             details=["among equal nodes, the scheduler spreads the load"],
         )
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
-        yield moving(self.cluster, self.goal)
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
+        yield move_options(self.cluster, self.goal)
 
 
 # The rules of a location: their description, the attributes that they read, and the values with which they
 # no longer match a node. Only the scheduler evaluates the rules.
 
-_SIGNS = {"eq": "is", "ne": "is not", "lt": "<", "lte": "<=", "gt": ">", "gte": ">="}
-_DEPTH_MAX = 8
+_OPERATOR_TEXTS = {"eq": "is", "ne": "is not", "lt": "<", "lte": "<=", "gt": ">", "gte": ">="}
+_MAX_DEPTH = 8
 
 
-def rules_nodes(rules: Sequence[Element]) -> str:
+def describe_matching_nodes(rules: Sequence[Element]) -> str:
     """Describes the nodes that the rules match, such as `nodes where pingd <= 0`."""
     expressions = [
         element for rule in rules for element in rule.walk() if element.tag == "expression"
     ]
-    condition = " or ".join(map(_words, rules))
+    condition = " or ".join(map(_describe_condition, rules))
     if not expressions:
         return f"all nodes while {condition}"
     if (
         len(expressions) == 1
         and expressions[0].get("attribute") == "#uname"
-        and condition == _words(expressions[0])
+        and condition == _describe_condition(expressions[0])
     ):
         name = expressions[0].get("value") or ""
         by_operation = {"eq": name, "ne": f"all nodes except {name}", "defined": "all nodes"}
@@ -254,25 +267,25 @@ def rules_nodes(rules: Sequence[Element]) -> str:
     return f"nodes where {condition}"
 
 
-def _words(element: Element, depth: int = 0) -> str:
+def _describe_condition(element: Element, depth: int = 0) -> str:
     name, operation = element.get("attribute") or "", element.get("operation") or ""
-    if element.tag == "rule" and depth < _DEPTH_MAX:
-        parts = [_words(child, depth + 1) for child in element.children]
+    if element.tag == "rule" and depth < _MAX_DEPTH:
+        parts = [_describe_condition(child, depth + 1) for child in element.children]
         text = (
             f" {element.get('boolean-op') or 'and'} ".join(parts)
             or f"rule '{element.get('id-ref')}' holds"
         )
         return f"({text})" if depth and parts[1:] else text
     if element.tag == "date_expression":
-        return _date(element)
+        return _describe_date(element)
     if element.tag != "expression":
         return f"'{element.id}' holds"
-    if operation not in _SIGNS:
+    if operation not in _OPERATOR_TEXTS:
         return f"{name} is {'set' if operation == 'defined' else 'not set'}"
-    return f"{name} {_SIGNS[operation]} {hidden(name, element.get('value') or '')}"
+    return f"{name} {_OPERATOR_TEXTS[operation]} {mask_secret(name, element.get('value') or '')}"
 
 
-def _date(expression: Element) -> str:
+def _describe_date(expression: Element) -> str:
     fields = " ".join(
         f"{name}={value.text}"
         for child in expression.children
@@ -286,7 +299,7 @@ def _date(expression: Element) -> str:
     return f"the date is {' and '.join(filter(None, limits))}"
 
 
-def _read(rules: Sequence[Element]) -> dict[str, list[Element]]:
+def _expressions_by_attribute(rules: Sequence[Element]) -> dict[str, list[Element]]:
     """Returns the expressions by attribute, without the attributes that Pacemaker sets itself."""
     by_attribute: dict[str, list[Element]] = {}
     for element in (child for rule in rules for child in rule.walk()):
@@ -296,9 +309,9 @@ def _read(rules: Sequence[Element]) -> dict[str, list[Element]]:
     return by_attribute
 
 
-def evidence(cluster: Scene, rules: Sequence[Element]) -> Iterator[str]:
+def describe_attributes(cluster: ClusterView, rules: Sequence[Element]) -> Iterator[str]:
     """Yields the current values of the attributes that the rules read, and the resources that set them."""
-    for name in _read(rules):
+    for name in _expressions_by_attribute(rules):
         by_value: dict[str, list[str]] = {}
         for node in cluster.hosts.values():
             if node.online:
@@ -306,13 +319,18 @@ def evidence(cluster: Scene, rules: Sequence[Element]) -> Iterator[str]:
         if by_value:
             groups = (f"{value} on {listed(nodes)}" for value, nodes in by_value.items())
             yield f"{name} is {'; '.join(groups)}"
-        if writer := cluster.pacemaker.once(writers).get(name):
+        if writer := cluster.pacemaker.once(ping_resources).get(name):
             yield f"{name} is set by {cluster.describe_resource(writer.id)}"
 
 
-def escapes(cluster: Scene, rules: Sequence[Element], wanted: str) -> Iterator[Way]:
+def attribute_options(
+    cluster: ClusterView, rules: Sequence[Element], wanted: str
+) -> Iterator[RemedyOption]:
     """Yields, for each node, the changes of attributes after which no expression of the rules is true."""
-    safe_values = {name: _escape(expressions) for name, expressions in _read(rules).items()}
+    safe_values = {
+        name: _non_matching_value(expressions)
+        for name, expressions in _expressions_by_attribute(rules).items()
+    }
     for node in cluster.candidates(wanted):
         attributes = cluster.attributes[node]
         changes = {
@@ -322,11 +340,16 @@ def escapes(cluster: Scene, rules: Sequence[Element], wanted: str) -> Iterator[W
             *([change] for change in changes.items() if len(changes) > 1),
             [*changes.items()],
         ):
-            if subset and all(hidden(name, value or "") == (value or "") for name, value in subset):
-                yield Way(_step(cluster, node, dict(subset)), partial(_set, node, dict(subset)))
+            if subset and all(
+                mask_secret(name, value or "") == (value or "") for name, value in subset
+            ):
+                yield RemedyOption(
+                    _attribute_step(cluster, node, dict(subset)),
+                    partial(_apply_attributes, node, dict(subset)),
+                )
 
 
-def _escape(expressions: Sequence[Element]) -> str | None:
+def _non_matching_value(expressions: Sequence[Element]) -> str | None:
     """Returns a value for which the expressions are false, or None if the attribute must not be set."""
     for expression in expressions:
         operation, value = expression.get("operation"), expression.get("value") or ""
@@ -338,7 +361,7 @@ def _escape(expressions: Sequence[Element]) -> str | None:
     return "VALUE" if "not_defined" in operations else "1" if None in operations else None
 
 
-def _set(node: str, changes: dict[str, str | None], draft: Draft) -> None:
+def _apply_attributes(node: str, changes: dict[str, str | None], draft: CibDraft) -> None:
     for name, value in changes.items():
         if value is None:
             draft.remove_attributes(node, name.__eq__)
@@ -346,7 +369,7 @@ def _set(node: str, changes: dict[str, str | None], draft: Draft) -> None:
             draft.set_attribute(node, name, value)
 
 
-def _step(cluster: Scene, node: str, changes: dict[str, str | None]) -> Step:
+def _attribute_step(cluster: ClusterView, node: str, changes: dict[str, str | None]) -> RemedyStep:
     """Returns the step that gives a node these attributes.
 
     It has no commands if an agent sets the attribute, as the agent would overwrite it."""
@@ -354,19 +377,21 @@ def _step(cluster: Scene, node: str, changes: dict[str, str | None]) -> Step:
         f"no {name}" if value is None else f"{name}={value}" for name, value in changes.items()
     )
     for name in changes:
-        if writer := cluster.pacemaker.once(writers).get(name):
+        if writer := cluster.pacemaker.once(ping_resources).get(name):
             if node not in nodes_of(writer, cluster.outcome.now):
                 if node in nodes_of(writer, cluster.outcome.after):
-                    return Step(f"wait until '{writer.id}' has started and has set {name}")
+                    return RemedyStep(f"wait until '{writer.id}' has started and has set {name}")
                 command = sh("hadoctor why {} --not-on {}", writer.id, node)
-                return Step(
+                return RemedyStep(
                     f"get '{writer.id}' running on {node}, so that it sets {name}: {command}"
                 )
             hosts = writer.param("host_list")
-            return Step(
+            return RemedyStep(
                 f"restore the connection from {node} to {hosts.value if hosts else 'the hosts'}"
             )
         if any(cluster.has_transient(host, name) for host in cluster.hosts):
-            return Step(f"find out why the agent that sets {name} does not give {node} {wanted}")
+            return RemedyStep(
+                f"find out why the agent that sets {name} does not give {node} {wanted}"
+            )
     commands = tuple(cluster.shell.node_attribute(node, *change) for change in changes.items())
-    return Step(f"if {node} really qualifies, let it have {wanted}", commands)
+    return RemedyStep(f"if {node} really qualifies, let it have {wanted}", commands)

@@ -9,58 +9,62 @@ from functools import partial
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import NodeState
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.placement import writers
-from hadoctor.model.pacemaker.settings import Settings
+from hadoctor.model.pacemaker.placement import ping_resources
+from hadoctor.model.pacemaker.settings import AttributeSets
 from hadoctor.phrase import listed
-from hadoctor.scheduler.start import reached_by
-from hadoctor.scheduler.why.answer import Fact, Kind, Step
-from hadoctor.scheduler.why.obstacles import Draft, Obstacle, Scene, Way
+from hadoctor.scheduler.start import full_ping_score
+from hadoctor.scheduler.why.answer import Fact, FactKind, RemedyStep
+from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
 
-PLENTY = 10**9
-_HEALTH = "#health"
-_LEAVING = ("shutdown", "terminate")
+UNLIMITED_CAPACITY = 10**9
+_HEALTH_PREFIX = "#health"
+_LEAVING_ATTRIBUTES = ("shutdown", "terminate")
 
 
-def nodes(cluster: Scene, related: Sequence[str]) -> Iterator[Obstacle]:
+def node_obstacles(cluster: ClusterView, related: Sequence[str]) -> Iterator[Obstacle]:
     """Yields the obstacles of all nodes. `related` are the resources that the question is about, the
     closest first."""
     if not values.boolean(cluster.cib.root.get("have-quorum", "")):
         yield NoQuorum(cluster)
     for node in cluster.hosts.values():
         attributes = cluster.attributes[node.name]
-        for kind in (Kind.STANDBY, Kind.MAINTENANCE):
+        for kind in (FactKind.STANDBY, FactKind.MAINTENANCE):
             if values.boolean(attributes.get(kind.name.lower(), "")):
-                yield SetAside(cluster, node.name, kind)
+                yield StandbyOrMaintenance(cluster, node.name, kind)
         is_absent = node.type != "remote" and (node.pending or not node.online)
-        if is_absent or any(attributes.get(name, "0") not in ("0", "false") for name in _LEAVING):
-            yield Absent(cluster, node)
-        if _chosen(cluster, "node-health-strategy", "none") and _symptoms(attributes):
-            yield Unhealthy(cluster, node.name)
-        if _chosen(cluster, "placement-strategy", "default"):
-            yield Full(cluster, node.name, related)
+        if is_absent or any(
+            attributes.get(name, "0") not in ("0", "false") for name in _LEAVING_ATTRIBUTES
+        ):
+            yield AbsentNode(cluster, node)
+        if _non_default_property(
+            cluster, "node-health-strategy", "none"
+        ) and _bad_health_attributes(attributes):
+            yield UnhealthyNode(cluster, node.name)
+        if _non_default_property(cluster, "placement-strategy", "default"):
+            yield LowCapacity(cluster, node.name, related)
 
 
-def _chosen(cluster: Scene, name: str, default: str) -> str:
+def _non_default_property(cluster: ClusterView, name: str, default: str) -> str:
     """Returns `name=value` if a cluster property differs from its default; otherwise an empty string."""
     setting = cluster.pacemaker.property(name)
     return f"{name}={setting.value}" if setting and setting.value != default else ""
 
 
-def _symptoms(attributes: dict[str, str]) -> dict[str, str]:
+def _bad_health_attributes(attributes: dict[str, str]) -> dict[str, str]:
     """Returns the health attributes that report a problem."""
     return {
         name: value
         for name, value in attributes.items()
-        if name.startswith(_HEALTH)
+        if name.startswith(_HEALTH_PREFIX)
         and (value.lower() in ("red", "yellow") or (values.score(value) or 0) < 0)
     }
 
 
-def _pings(cluster: Scene, node: str) -> dict[str, str]:
+def _ping_attributes(cluster: ClusterView, node: str) -> dict[str, str]:
     """Returns the attributes that ping resources set when they start on a node that returns."""
     return {
-        name: str(reached_by(writer))
-        for name, writer in cluster.pacemaker.once(writers).items()
+        name: str(full_ping_score(writer))
+        for name, writer in cluster.pacemaker.once(ping_resources).items()
         if writer.clone
         and not writer.passive
         and name not in cluster.attributes[node]
@@ -68,28 +72,30 @@ def _pings(cluster: Scene, node: str) -> dict[str, str]:
     }
 
 
-class _Returning(Obstacle):
+class _UnavailableNode(Obstacle):
     """An obstacle whose removal brings a node back, so that ping resources start there."""
 
-    def _set_ping_attributes(self, draft: Draft) -> None:
-        for name, value in _pings(self.cluster, self.node).items():
+    def _set_ping_attributes(self, draft: CibDraft) -> None:
+        for name, value in _ping_attributes(self.cluster, self.node).items():
             draft.set_attribute(self.node, name, value)
 
     @property
     def _ping_condition(self) -> str:
         return (
-            ", provided that it reaches the ping hosts" if _pings(self.cluster, self.node) else ""
+            ", provided that it reaches the ping hosts"
+            if _ping_attributes(self.cluster, self.node)
+            else ""
         )
 
 
-class SetAside(_Returning):
+class StandbyOrMaintenance(_UnavailableNode):
     """A node in standby or maintenance."""
 
-    def __init__(self, cluster: Scene, node: str, kind: Kind) -> None:
+    def __init__(self, cluster: ClusterView, node: str, kind: FactKind) -> None:
         super().__init__(cluster)
         self.node, self.kind, self.name = node, kind, kind.name.lower()
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         draft.remove_attributes(self.node, self.name.__eq__)
         self._set_ping_attributes(draft)
 
@@ -102,28 +108,30 @@ class SetAside(_Returning):
         )
         return self._fact(f"{self.node} is in {self.name}{'' if at else until}", at, self.name)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         shell, commands = self.cluster.shell, []
         if self.cluster.permanent_span(self.node, self.name):
-            commands.append((shell.online if self.kind is Kind.STANDBY else shell.ready)(self.node))
+            commands.append(
+                (shell.online if self.kind is FactKind.STANDBY else shell.ready)(self.node)
+            )
         if self.cluster.has_transient(self.node, self.name):
             commands.append(shell.end_transient(self.node, self.name))
         text = f"end the {self.name} of {self.node}{self._ping_condition}"
-        yield self._lifting(text, *dict.fromkeys(commands))
+        yield self._lifting_option(text, *dict.fromkeys(commands))
 
 
-class Absent(_Returning):
+class AbsentNode(_UnavailableNode):
     """A node that is offline, unclean, joining or leaving."""
 
-    kind = Kind.ABSENT
+    kind = FactKind.ABSENT
 
-    def __init__(self, cluster: Scene, state: NodeState) -> None:
+    def __init__(self, cluster: ClusterView, state: NodeState) -> None:
         super().__init__(cluster)
         self.state, self.node = state, state.name
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         state = draft.state(self.node)
-        draft.remove_attributes(self.node, _LEAVING.__contains__)
+        draft.remove_attributes(self.node, _LEAVING_ATTRIBUTES.__contains__)
         if self.state.type != "remote":
             state.attrib.update(in_ccm="true", crmd="online", join="member", expected="member")
         if not self.state.online:
@@ -152,10 +160,10 @@ class Absent(_Returning):
             details.append("its corosync is a member, but its Pacemaker does not run")
         return self._fact(f"{self.node} {text}", details=details)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         diagnose = sh("hadoctor diagnose --on {}", self.node)
         if self.state.unclean or self.state.pending or self.state.online:
-            yield self._lifting(
+            yield self._lifting_option(
                 f"find out why with '{diagnose}', and let {self.node} join again{self._ping_condition}"
             )
         else:
@@ -164,27 +172,27 @@ class Absent(_Returning):
                 f"start the cluster on {self.node}{self._ping_condition}"
                 f" (if it already runs there: '{diagnose}')"
             )
-            yield self._lifting(text, self.cluster.shell.start_node(self.node))
+            yield self._lifting_option(text, self.cluster.shell.start_node(self.node))
 
 
-class Unhealthy(Obstacle):
-    kind = Kind.HEALTH
+class UnhealthyNode(Obstacle):
+    kind = FactKind.HEALTH
 
-    def __init__(self, cluster: Scene, node: str) -> None:
+    def __init__(self, cluster: ClusterView, node: str) -> None:
         super().__init__(cluster)
-        self.node, self.symptoms = node, _symptoms(cluster.attributes[node])
+        self.node, self.symptoms = node, _bad_health_attributes(cluster.attributes[node])
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         draft.remove_attributes(self.node, self.symptoms.__contains__)
 
     def fact(self) -> Fact:
         symptoms = listed(f"{name} is {value}" for name, value in self.symptoms.items())
-        strategy = _chosen(self.cluster, "node-health-strategy", "none")
+        strategy = _non_default_property(self.cluster, "node-health-strategy", "none")
         first_name = next(iter(self.symptoms))
         at = self.cluster.permanent_span(self.node, first_name)
         return self._fact(f"{self.node} is unhealthy: {symptoms} ({strategy})", at, first_name)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         shell, node = self.cluster.shell, self.node
         commands = (
             shell.end_transient(node, name)
@@ -193,13 +201,13 @@ class Unhealthy(Obstacle):
             for name in self.symptoms
         )
         text = f"correct what {listed(self.symptoms)} reports on {node}, then reset it"
-        yield self._lifting(text, *commands)
+        yield self._lifting_option(text, *commands)
 
 
 class NoQuorum(Obstacle):
-    kind = Kind.QUORUM
+    kind = FactKind.QUORUM
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         draft.root.set("have-quorum", "1")
 
     def fact(self) -> Fact:
@@ -212,31 +220,31 @@ class NoQuorum(Obstacle):
             details=[f"missing: {listed(offline)}"] if offline else [],
         )
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
-        yield self._lifting("bring back enough nodes for quorum: hadoctor diagnose --all")
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
+        yield self._lifting_option("bring back enough nodes for quorum: hadoctor diagnose --all")
 
 
-def _amounts(utilization: Settings) -> Counter[str]:
+def _amounts(utilization: AttributeSets) -> Counter[str]:
     return Counter(
         {setting.name: values.integer(setting.value or "") or 0 for setting in utilization}
     )
 
 
-class Full(Obstacle):
+class LowCapacity(Obstacle):
     """A node without enough free capacity.
 
     One obstacle for each resource that uses capacity would make the reason long and the search slow."""
 
-    kind = Kind.CAPACITY
+    kind = FactKind.CAPACITY
 
-    def __init__(self, cluster: Scene, node: str, related: Sequence[str]) -> None:
+    def __init__(self, cluster: ClusterView, node: str, related: Sequence[str]) -> None:
         super().__init__(cluster)
         self.node, self.related = node, related
 
-    def lift(self, draft: Draft) -> None:
-        self._resize(dict.fromkeys(self._total_utilization(), PLENTY), draft)
+    def lift(self, draft: CibDraft) -> None:
+        self._resize(dict.fromkeys(self._total_utilization(), UNLIMITED_CAPACITY), draft)
 
-    def _resize(self, amounts: dict[str, int], draft: Draft) -> None:
+    def _resize(self, amounts: dict[str, int], draft: CibDraft) -> None:
         node = draft.node(self.node)
         if node is None:
             attributes = {"id": self.node, "uname": self.node, "type": "remote"}
@@ -248,7 +256,9 @@ class Full(Obstacle):
         resources = self.cluster.pacemaker.resources.values()
         return sum((_amounts(resource.utilization) for resource in resources), Counter())
 
-    def _usage(self) -> tuple[Settings | None, dict[str, Counter[str]], dict[str, Counter[str]]]:
+    def _usage(
+        self,
+    ) -> tuple[AttributeSets | None, dict[str, Counter[str]], dict[str, Counter[str]]]:
         """Returns the node's capacity, the resources that use it, and the closest resource that needs
         capacity."""
         pacemaker, after = self.cluster.pacemaker, self.cluster.outcome.after
@@ -292,11 +302,11 @@ class Full(Obstacle):
             )
             details.append(f"{name}: has {offered[name]}; used: {users or 0}; needed: {askers}")
         setting = capacity.get(short[0]) if capacity and short else None
-        strategy = _chosen(self.cluster, "placement-strategy", "default")
+        strategy = _non_default_property(self.cluster, "placement-strategy", "default")
         text = f"{self.node} has too little free capacity for the utilization ({strategy})"
         return self._fact(text, setting.span if setting else None, details=details)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         capacity, using, waiting = self._usage()
         offered = _amounts(capacity) if capacity else Counter[str]()
         # Other stopped resources may take the new room first.
@@ -309,10 +319,10 @@ class Full(Obstacle):
             for size in sizes
         ]
 
-    def _resize_option(self, amounts: dict[str, int]) -> Way:
+    def _resize_option(self, amounts: dict[str, int]) -> RemedyOption:
         shell = self.cluster.shell
         commands = tuple(
             shell.capacity(self.node, name, str(amount)) for name, amount in amounts.items()
         )
         text = f"if {self.node} really has that much, raise its capacity; or make room there"
-        return Way(Step(text, commands), partial(self._resize, amounts))
+        return RemedyOption(RemedyStep(text, commands), partial(self._resize, amounts))

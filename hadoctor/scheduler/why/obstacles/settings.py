@@ -13,82 +13,82 @@ from hadoctor.model.pacemaker.constraints import (
     INFINITY,
     Colocation,
     Constraint,
+    ConstraintMember,
     Location,
-    Member,
     Order,
     Ticket,
 )
 from hadoctor.model.pacemaker.relations import is_promoted
-from hadoctor.model.pacemaker.resources import UNPROMOTED, Resource
-from hadoctor.model.pacemaker.settings import Setting, Settings
+from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.settings import AttributeSets, Setting
 from hadoctor.phrase import quoted
-from hadoctor.scheduler.why.answer import Fact, Goal, Kind, nodes_of
-from hadoctor.scheduler.why.obstacles import Draft, Obstacle, Scene, Way
-from hadoctor.scheduler.why.obstacles.locations import moving
+from hadoctor.scheduler.why.answer import Fact, FactKind, Goal, nodes_of
+from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
+from hadoctor.scheduler.why.obstacles.locations import move_options
 
 # Meta attributes and cluster properties.
 
 STICKINESS = "resource-stickiness"
-Restricts = Callable[[str], bool]
+ValueTest = Callable[[str], bool]
 
 
-def _on(value: str) -> bool:
+def _is_true(value: str) -> bool:
     return values.boolean(value) is True
 
 
-def _off(value: str) -> bool:
+def _is_false(value: str) -> bool:
     return values.boolean(value) is False
 
 
-def _below(least: int) -> Restricts:
+def _less_than(least: int) -> ValueTest:
     return lambda value: (values.integer(value) or 0) < least
 
 
-def _restrictive(
-    cluster: Scene, resource: Resource, goal: Goal
-) -> dict[str, tuple[Restricts, str]]:
+def _restrictions(
+    cluster: ClusterView, resource: Resource, goal: Goal
+) -> dict[str, tuple[ValueTest, str]]:
     """Maps each meta attribute to a test for its restrictive values, and to the value that lifts the
     restriction."""
-    restrictions: dict[str, tuple[Restricts, str]] = {
-        "target-role": (lambda value: value.lower() in ("stopped", *UNPROMOTED), "Started"),
-        "is-managed": (_off, "true"),
-        "maintenance": (_on, "false"),
+    restrictions: dict[str, tuple[ValueTest, str]] = {
+        "target-role": (lambda value: value.lower() in ("stopped", *UNPROMOTED_ROLES), "Started"),
+        "is-managed": (_is_false, "true"),
+        "maintenance": (_is_true, "false"),
         "multiple-active": (lambda value: value in ("block", "stop_only"), "stop_start"),
     }
     if resource.clone is resource:
         node_count = len(cluster.hosts)
-        restrictions["clone-max"] = _below(node_count), str(node_count)
+        restrictions["clone-max"] = _less_than(node_count), str(node_count)
         limits = "clone-node-max promoted-max promoted-node-max master-max master-node-max"
         for name in limits.split():
-            restrictions[name] = _below(1), "1"
-        restrictions["clone-min"] = lambda value: not _below(2)(value), "1"
+            restrictions[name] = _less_than(1), "1"
+        restrictions["clone-min"] = lambda value: not _less_than(2)(value), "1"
     return restrictions
 
 
-def settings(cluster: Scene, goal: Goal) -> Iterator[Obstacle]:
+def setting_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
     pacemaker = cluster.pacemaker
     for resource in pacemaker.resources.values():
-        for name, (restricts, value) in _restrictive(cluster, resource, goal).items():
+        for name, (restricts, value) in _restrictions(cluster, resource, goal).items():
             inherits = resource is resource.top and resource.own_meta.get(name) is None
             owners = resource.own_meta, *[pacemaker.rsc_defaults] * inherits
-            candidates = (_restricting(owner, name, restricts) for owner in owners)
+            candidates = (_find_restrictive(owner, name, restricts) for owner in owners)
             if setting := next(filter(None, candidates), None):
-                yield Meta(cluster, resource, setting, value)
+                yield MetaObstacle(cluster, resource, setting, value)
         nodes = nodes_of(resource, cluster.outcome.now) if resource is resource.top else ()
         if goal.node and nodes and (goal.node not in nodes or resource.clone):
             yield Stickiness(cluster, resource, goal)
     for name, restricts, value in (
-        ("maintenance-mode", _on, "false"),
-        ("stop-all-resources", _on, "false"),
-        ("is-managed-default", _off, "true"),
+        ("maintenance-mode", _is_true, "false"),
+        ("stop-all-resources", _is_true, "false"),
+        ("is-managed-default", _is_false, "true"),
     ):
-        if setting := _restricting(pacemaker.properties, name, restricts):
-            yield Property(cluster, setting, value)
+        if setting := _find_restrictive(pacemaker.properties, name, restricts):
+            yield PropertyObstacle(cluster, setting, value)
     if pacemaker.fencing is not False and not pacemaker.fence_devices:
         yield NoFenceDevice(cluster)
 
 
-def _restricting(owner: Settings, name: str, restricts: Restricts) -> Setting | None:
+def _find_restrictive(owner: AttributeSets, name: str, restricts: ValueTest) -> Setting | None:
     """Returns a setting with a restrictive value, if there is one.
 
     This includes settings with a rule; the scheduler will tell whether they apply."""
@@ -108,7 +108,7 @@ def _restricting(owner: Settings, name: str, restricts: Restricts) -> Setting | 
     )
 
 
-def _in_place(setting: Setting, value: str) -> Command:
+def _modify_command(setting: Setting, value: str) -> Command:
     """Returns the cibadmin command that changes this very `nvpair`.
 
     The shells cannot choose among several settings with the same name."""
@@ -116,33 +116,35 @@ def _in_place(setting: Setting, value: str) -> Command:
     return sh("cibadmin --modify --xml-text {}", pair)
 
 
-def _written(setting: Setting) -> str:
+def _format_setting(setting: Setting) -> str:
     return f"{setting.name}={setting.value}{' under a rule' if setting.conditional else ''}"
 
 
-class Meta(Obstacle):
+class MetaObstacle(Obstacle):
     """A meta attribute that restricts a resource."""
 
-    kind = Kind.SETTING
+    kind = FactKind.SETTING
 
-    def __init__(self, cluster: Scene, resource: Resource, setting: Setting, value: str) -> None:
+    def __init__(
+        self, cluster: ClusterView, resource: Resource, setting: Setting, value: str
+    ) -> None:
         super().__init__(cluster)
         self.resource, self.setting, self.value = resource, setting, value
         self.resources = (resource.id,)
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         draft.set_meta(self.resource.id, self.setting.name, self.value)
 
     def fact(self) -> Fact:
         resource, setting = self.resource, self.setting
-        text = f"'{resource.id}' has {_written(setting)}"
+        text = f"'{resource.id}' has {_format_setting(setting)}"
         if setting.set in self.cluster.pacemaker.rsc_defaults.sets:
-            text = f"'{resource.id}' inherits {_written(setting)} from rsc_defaults"
+            text = f"'{resource.id}' inherits {_format_setting(setting)} from rsc_defaults"
         elif resource.template and setting.set in resource.template.children:
             text += f" from template '{resource.template.id}'"
         return self._fact(text, setting.span, setting.name)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         resource, setting, value = self.resource, self.setting, self.value
         id_, name = resource.id, setting.name
         # pcs has other commands for fence devices, depending on its release.
@@ -154,25 +156,25 @@ class Meta(Obstacle):
             is_own and name not in self.cluster.pacemaker.rsc_defaults
         )
         if is_own and setting.pair.id and (setting.conditional or not alone):
-            command = _in_place(setting, value)
+            command = _modify_command(setting, value)
         elif has_shortcut and name == "target-role":
             command = shell.start(id_)
         elif has_shortcut and name == "is-managed":
             command = shell.manage(id_)
         else:
             command = shell.set_meta(id_, name, value)
-        yield self._lifting(f"set {name}={value} for '{id_}'", command)
+        yield self._lifting_option(f"set {name}={value} for '{id_}'", command)
 
 
 class Stickiness(Obstacle):
-    kind = Kind.STICKINESS
+    kind = FactKind.STICKINESS
 
-    def __init__(self, cluster: Scene, resource: Resource, goal: Goal) -> None:
+    def __init__(self, cluster: ClusterView, resource: Resource, goal: Goal) -> None:
         super().__init__(cluster)
         self.resource, self.goal = resource, goal
         self.resources = (resource.id,)
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         for member in self.resource.walk():
             draft.set_meta(member.id, STICKINESS, "0")
 
@@ -183,84 +185,95 @@ class Stickiness(Obstacle):
         text = f"'{resource.id}' stays {'where it runs' if nodes[1:] else f'on {nodes[0]}'}"
         if setting is None:
             return self._fact(f"{text} ({STICKINESS})", id_=STICKINESS)
-        return self._fact(f"{text} ({_written(setting)})", setting.span, STICKINESS)
+        return self._fact(f"{text} ({_format_setting(setting)})", setting.span, STICKINESS)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
-        yield moving(self.cluster, self.goal)
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
+        yield move_options(self.cluster, self.goal)
 
 
-class Property(Obstacle):
+class PropertyObstacle(Obstacle):
     """A cluster property that restricts all resources."""
 
-    kind = Kind.PROPERTY
+    kind = FactKind.PROPERTY
 
-    def __init__(self, cluster: Scene, setting: Setting, value: str) -> None:
+    def __init__(self, cluster: ClusterView, setting: Setting, value: str) -> None:
         super().__init__(cluster)
         self.setting, self.value = setting, value
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         draft.set_property(self.setting.name, self.value)
 
     def fact(self) -> Fact:
         setting = self.setting
-        return self._fact(f"the cluster has {_written(setting)}", setting.span, setting.name)
+        return self._fact(f"the cluster has {_format_setting(setting)}", setting.span, setting.name)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         name, properties = self.setting.name, self.cluster.pacemaker.properties
         same_name = [setting for setting in properties.all if setting.name == name]
         commands = [self.cluster.shell.set_property(name, self.value)]
         if same_name[1:] or self.setting.set is not properties.sets[0] or self.setting.conditional:
             commands = [
-                _in_place(setting, self.value)
+                _modify_command(setting, self.value)
                 for setting in same_name
                 if setting.value != self.value
             ]
-        yield self._lifting(f"set {name}={self.value} for the whole cluster", *commands)
+        yield self._lifting_option(f"set {name}={self.value} for the whole cluster", *commands)
 
 
 class NoFenceDevice(Obstacle):
-    kind = Kind.NO_FENCE_DEVICE
+    kind = FactKind.NO_FENCE_DEVICE
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         device = {"class": "stonith", "type": "fence_dummy"}
         draft.add(draft.section("configuration/resources"), "primitive", device)
 
     def fact(self) -> Fact:
-        switch = self.cluster.pacemaker.fencing_switch
+        switch = self.cluster.pacemaker.fencing_enabled_setting
         how = f"{switch.name}={switch.value}" if switch else "stonith-enabled is true by default"
         text = f"fencing is enabled ({how}), but there is no fence device"
         return self._fact(text, switch.span if switch else None)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         example = self.cluster.shell.new_fence_device(next(iter(self.cluster.hosts), "NODE"))
-        yield self._lifting(f"add a fence device for each node{f': {example}' if example else ''}")
+        yield self._lifting_option(
+            f"add a fence device for each node{f': {example}' if example else ''}"
+        )
 
 
 # Orders, colocations and tickets.
 
-_KINDS = {Order: Kind.ORDER, Colocation: Kind.COLOCATION, Ticket: Kind.NEEDS_TICKET}
-_DOES = {"start": "starts", "stop": "stops", "promote": "is promoted", "demote": "is demoted"}
-_AFTER = {"stop": "the stop of ", "promote": "the promotion of ", "demote": "the demotion of "}
+_KINDS = {Order: FactKind.ORDER, Colocation: FactKind.COLOCATION, Ticket: FactKind.NEEDS_TICKET}
+_ACTION_PREDICATES = {
+    "start": "starts",
+    "stop": "stops",
+    "promote": "is promoted",
+    "demote": "is demoted",
+}
+_ACTION_NOUNS = {
+    "stop": "the stop of ",
+    "promote": "the promotion of ",
+    "demote": "the demotion of ",
+}
 
 
-def dependencies(cluster: Scene) -> Iterator[Obstacle]:
+def dependency_obstacles(cluster: ClusterView) -> Iterator[Obstacle]:
     for constraint in cluster.pacemaker.constraints:
         if not isinstance(constraint, Location):
             yield Dependency(cluster, constraint)
     for name in dict.fromkeys(ticket.ticket for ticket in cluster.pacemaker.tickets):
-        state = _state(cluster.cib, name)
+        state = _ticket_state(cluster.cib, name)
         granted, standby = (values.boolean(state.get(key, "")) for key in ("granted", "standby"))
         if standby or not granted:
-            yield Withheld(cluster, name, granted=bool(granted), standby=bool(standby))
+            yield UnavailableTicket(cluster, name, granted=bool(granted), standby=bool(standby))
 
 
-def _state(draft: Draft, ticket: str) -> Element:
+def _ticket_state(draft: CibDraft, ticket: str) -> Element:
     tickets = draft.section("status/tickets")
     state = next((child for child in tickets if child.get("id") == ticket), None)
     return SubElement(tickets, "ticket_state", id=ticket) if state is None else state
 
 
-def _role(member: Member) -> str:
+def _role_prefix(member: ConstraintMember) -> str:
     role = (member.role or "").lower()
     return "the promoted " if is_promoted(role) else f"the {role} " * (role not in ("", "started"))
 
@@ -268,7 +281,7 @@ def _role(member: Member) -> str:
 class Dependency(Obstacle):
     """An order, colocation or ticket constraint."""
 
-    def __init__(self, cluster: Scene, constraint: Constraint) -> None:
+    def __init__(self, cluster: ClusterView, constraint: Constraint) -> None:
         super().__init__(cluster)
         self.constraint, self.kind = constraint, _KINDS[type(constraint)]
         named = (cluster.pacemaker.named(member.name) for member in constraint.members())
@@ -277,13 +290,13 @@ class Dependency(Obstacle):
         )
         self.noun = constraint.kind.removeprefix("rsc_").replace("ticket", "ticket constraint")
 
-    def lift(self, draft: Draft) -> None:
+    def lift(self, draft: CibDraft) -> None:
         draft.remove_constraint(self.constraint.id)
 
     def fact(self) -> Fact:
         constraint = self.constraint
         name = f"{self.noun} '{constraint.id}'"
-        if self.kind is Kind.COLOCATION and abs(constraint.score or 0) < INFINITY:
+        if self.kind is FactKind.COLOCATION and abs(constraint.score or 0) < INFINITY:
             name += f" (score {constraint.score or 0})"
         if attribute := constraint.element.get("node-attribute"):
             name += f" (by the node attribute '{attribute}')"
@@ -298,44 +311,47 @@ class Dependency(Obstacle):
             if not (constraint.first and constraint.then):
                 return f"{names} depend on each other in this sequence"
             first_action = constraint.first.role or "start"
-            predicate = _DOES.get(constraint.then.role or first_action, "acts")
-            awaited = f"{_AFTER.get(first_action, '')}{describe(constraint.first.name)}"
+            predicate = _ACTION_PREDICATES.get(constraint.then.role or first_action, "acts")
+            awaited = f"{_ACTION_NOUNS.get(first_action, '')}{describe(constraint.first.name)}"
             return f"'{constraint.then.name}' {predicate} after {awaited}"
         score = constraint.score or 0
         verb = "must" if abs(score) >= INFINITY else "should"
         verb += " not run" if score < 0 else " run"
         if not (isinstance(constraint, Colocation) and constraint.dependent and constraint.primary):
             return f"{names} {verb} together"
-        dependent = f"{_role(constraint.dependent)}'{constraint.dependent.name}'"
-        return f"{dependent} {verb} with {_role(constraint.primary)}{describe(constraint.primary.name)}"
+        dependent = f"{_role_prefix(constraint.dependent)}'{constraint.dependent.name}'"
+        return (
+            f"{dependent} {verb} with"
+            f" {_role_prefix(constraint.primary)}{describe(constraint.primary.name)}"
+        )
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         id_ = self.constraint.id
         text = f"if it is not needed, remove {self.noun} '{id_}'"
-        yield self._lifting(text, self.cluster.shell.delete_constraint(id_))
+        yield self._lifting_option(text, self.cluster.shell.delete_constraint(id_))
 
 
-class Withheld(Obstacle):
+class UnavailableTicket(Obstacle):
     """A ticket that is not granted, or is in standby."""
 
-    kind = Kind.TICKET
+    kind = FactKind.TICKET
 
-    def __init__(self, cluster: Scene, ticket: str, *, granted: bool, standby: bool) -> None:
+    def __init__(self, cluster: ClusterView, ticket: str, *, granted: bool, standby: bool) -> None:
         super().__init__(cluster)
         self.ticket, self.granted, self.standby = ticket, granted, standby
 
-    def lift(self, draft: Draft) -> None:
-        _state(draft, self.ticket).attrib.update(granted="true", standby="false")
+    def lift(self, draft: CibDraft) -> None:
+        _ticket_state(draft, self.ticket).attrib.update(granted="true", standby="false")
 
     def fact(self) -> Fact:
         state = "is in standby" if self.granted else "is not granted to this site"
         return self._fact(f"ticket '{self.ticket}' {state}", id_=self.ticket)
 
-    def remedy_options(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         commands = [sh("crm_ticket --ticket {} --activate", self.ticket)] * self.standby
         text = "activate the ticket"
         if not self.granted:
             commands.append(sh("crm_ticket --ticket {} --grant --force", self.ticket))
             booth = sh("booth grant -- {}", self.ticket)
             text = f"grant the ticket, but only if no other site has it (with booth: {booth})"
-        yield self._lifting(text, *commands)
+        yield self._lifting_option(text, *commands)
