@@ -16,11 +16,11 @@ from hadoctor.engine.settings import USUAL_IN_A_LAB
 from hadoctor.target import PROGRAMS
 from tests.cli.test_baseline import report, resource
 from tests.cli.test_check import BAD
-from tests.rules.cases import base
+from tests.rules.cases import load_base
 
 SCHEMA = json.loads(schema_text())
 MANUAL = (Path(__file__).parents[2] / "docs/settings.md").read_text()
-CONF = base("two-nodes").text + "quorum {\n provider: corosync_votequorum\n two_node: 1\n}\n"
+CONF = load_base("two-nodes").text + "quorum {\n provider: corosync_votequorum\n two_node: 1\n}\n"
 
 
 def put(name, text):

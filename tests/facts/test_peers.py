@@ -7,7 +7,7 @@ import io
 import json
 from typing import Any
 
-from hadoctor.rules.many_nodes._sides import sides, table
+from hadoctor.rules.many_nodes._sides import format_groups, group_by_value
 
 from hadoctor.engine import Report
 from hadoctor.engine.registry import select_rules, selection_of
@@ -23,7 +23,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.report import human
 from hadoctor.report.summary import describe_targets
 from hadoctor.rule import Findings, rule
-from tests.examples import check, saved
+from tests.examples import check, saved_node_subjects
 from tests.rules.fleets import conf
 
 SHOP = conf("shop", "10.0.0.1", "10.0.0.2", "10.0.0.3")
@@ -36,7 +36,7 @@ def key(digest: str) -> dict[str, Any]:
 
 
 def nodes(text: str, **said: dict[str, Any]) -> list[Subject]:
-    return [one for one in saved(text, json.dumps(said)) if isinstance(one, Subject)]
+    return [one for one in saved_node_subjects(text, json.dumps(said)) if isinstance(one, Subject)]
 
 
 def report_on(*clusters: list[Subject]) -> Report:
@@ -182,9 +182,9 @@ def test_rules_that_need_a_node_say_so() -> None:
 def test_sides() -> None:
     subjects = nodes(SHOP, shop1=key("a"), shop2=key("b"), shop3=key("a"))
     (peers,) = group_peers([s for s in subjects if s.language == NODE]).clusters
-    assert not sides((peer, 1) for peer in peers.members)
-    found = sides((peer, fact.file.digest) for peer, fact in peers.each(Authkey))
-    assert table(found) == "shop1, shop3: a; shop2: b"
+    assert not group_by_value((peer, 1) for peer in peers.members)
+    found = group_by_value((peer, fact.file.digest) for peer, fact in peers.each(Authkey))
+    assert format_groups(found) == "shop1, shop3: a; shop2: b"
     assert len(list(peers.silent(Clock))) == 3
 
 

@@ -11,7 +11,7 @@ from hadoctor.facts import NODE_FACTS_PREFIX
 from hadoctor.finding import Severity
 from hadoctor.rule import Rule, When
 from tests.examples import check, codes
-from tests.rules.cases import HERE, examples, read
+from tests.rules.cases import HERE, examples, parse_examples
 
 RULES = pytest.mark.parametrize("rule", all_rules(), ids=lambda r: r.code)
 
@@ -31,7 +31,7 @@ def test_page_is_complete(rule: Rule) -> None:
     assert page.lead
     assert tuple(page.sections) == SECTIONS
     assert all(page.sections.values())
-    assert all(read(page.sections[heading]) for heading in ("Bad", "Good"))
+    assert all(parse_examples(page.sections[heading]) for heading in ("Bad", "Good"))
 
 
 def test_pages_show_one_bad_and_one_good_example() -> None:
@@ -39,7 +39,8 @@ def test_pages_show_one_bad_and_one_good_example() -> None:
         rule.code
         for rule in all_rules()
         if any(
-            len(read(parse_page(rule.page).sections[heading])) > 1 for heading in ("Bad", "Good")
+            len(parse_examples(parse_page(rule.page).sections[heading])) > 1
+            for heading in ("Bad", "Good")
         )
     ]
     assert several == []

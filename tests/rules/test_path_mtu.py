@@ -4,7 +4,7 @@ had these MTUs."""
 from __future__ import annotations
 
 import pytest
-from hadoctor.rules.host._path_mtu import narrow
+from hadoctor.rules.host._path_mtu import find_narrow_links
 
 from hadoctor.facts.interfaces import Interfaces, read_interfaces
 from hadoctor.facts.node.links import KnetLinks, LinkState
@@ -64,27 +64,29 @@ def test_a_path_that_takes_what_the_interface_takes(
     keys: dict[str, str], mtu: int, data: int
 ) -> None:
     running = RunningMap(MEMBERS | keys)
-    assert not list(narrow(running, interfaces(mtu), links(data), None, None))
-    (found,) = narrow(running, interfaces(mtu + 40), links(data), None, None)
+    assert not list(find_narrow_links(running, interfaces(mtu), links(data), None, None))
+    (found,) = find_narrow_links(running, interfaces(mtu + 40), links(data), None, None)
     assert mtu <= found.max_size < mtu + 40
 
 
 def test_what_knet_has_not_found_out_yet_tells_nothing() -> None:
     running = RunningMap(MEMBERS | crypto("aes256", "sha256"))
     for data in (0, 469):
-        assert not list(narrow(running, interfaces(1500), links(data), None, None))
+        assert not list(find_narrow_links(running, interfaces(1500), links(data), None, None))
 
 
 def test_a_length_that_is_set_tells_nothing() -> None:
     running = RunningMap({**MEMBERS, "runtime.config.totem.knet_mtu": "800"})
-    assert not list(narrow(running, interfaces(1500), links(746), None, None))
+    assert not list(find_narrow_links(running, interfaces(1500), links(746), None, None))
 
 
 def test_behind_a_router_nothing_is_said() -> None:
     route = Route(0, "10.0.0.1", "10.0.0.2", "eth0", gateway="10.0.0.254")
     running = RunningMap(MEMBERS)
-    assert list(narrow(running, interfaces(1500), links(1000), Routes(()), None))
-    assert not list(narrow(running, interfaces(1500), links(1000), Routes((route,)), None))
+    assert list(find_narrow_links(running, interfaces(1500), links(1000), Routes(()), None))
+    assert not list(
+        find_narrow_links(running, interfaces(1500), links(1000), Routes((route,)), None)
+    )
 
 
 def test_what_knet_writes_of_is_known_before_its_number() -> None:
@@ -94,10 +96,12 @@ def test_what_knet_writes_of_is_known_before_its_number() -> None:
     )
     log = Log((Symptom("mtu", 1, line, "log", 900.0, 900.0),), now=1000.0)
     running = RunningMap(MEMBERS | crypto("aes256", "sha256"))
-    (found,) = narrow(running, interfaces(1500), links(1397), None, log)
+    (found,) = find_narrow_links(running, interfaces(1500), links(1397), None, log)
     assert (found.lost_size, found.max_size) == (1116, 0)
     lossy = KnetLinks((LinkState(2, 0, True, mtu=885, downs=9),))
     downs = (LinkDowns(2, 0, 8, "link: host: 2 link: 0 is down", "log", 990.0),)
-    assert not list(narrow(running, interfaces(1500), lossy, None, log._replace(downs=downs)))
+    assert not list(
+        find_narrow_links(running, interfaces(1500), lossy, None, log._replace(downs=downs))
+    )
     later = log._replace(now=9000.0)
-    assert not list(narrow(running, interfaces(1500), links(1397), None, later))
+    assert not list(find_narrow_links(running, interfaces(1500), links(1397), None, later))

@@ -14,7 +14,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.target import Targets
 from tests.collect.probe.worlds import CONF as TWO_NODES
 from tests.examples import check, codes
-from tests.rules.cases import base
+from tests.rules.cases import load_base
 
 TEXT = (TWO_NODES + "quorum {\n    provider: corosync_votequorum\n}\n").encode()
 FILE = FileState(CONF, "file", 0o640, "root", "www-data")
@@ -46,12 +46,12 @@ def test_two_nodes(path: str, files: ClusterFiles, edits: bool) -> None:
 
 
 def test_a_file_is_recognized_by_its_layout() -> None:
-    (found,) = (one for one in check(base("proxmox").text).findings if one.code == "QUO001")
+    (found,) = (one for one in check(load_base("proxmox").text).findings if one.code == "QUO001")
     assert found.finding.fix.edits == ()
 
 
 def test_on_a_node_the_host_decides() -> None:
-    facts = from_bytes("corosync.conf", base("proxmox").text.encode(), Targets()).facts
+    facts = from_bytes("corosync.conf", load_base("proxmox").text.encode(), Targets()).facts
     assert facts.get(Proxmox).present
     assert not facts.merged(Facts({ClusterFiles: ClusterFiles()})).get(Proxmox).present
 
@@ -60,7 +60,7 @@ def test_on_a_node_the_host_decides() -> None:
     "line", ["quorum_votes: 1", "secauth: on", "ip_version: ipv4-6", "debug: off"]
 )
 def test_a_similar_file_is_not_enough(line) -> None:
-    text = base("proxmox").text.replace("config_version: 3", "")
+    text = load_base("proxmox").text.replace("config_version: 3", "")
     assert "COR130" in codes(check(text))
     assert "COR130" not in codes(check(text.replace(line, "")))
 
@@ -76,13 +76,13 @@ def test_a_similar_file_is_not_enough(line) -> None:
     ],
 )
 def test_edits_that_only_proxmox_minds(old, new, code) -> None:
-    report = check(base("proxmox").text.replace(old, new))
+    report = check(load_base("proxmox").text.replace(old, new))
     assert code in codes(report)
     assert not any(one.finding.blocks for one in report.findings)
 
 
 def test_no_missing_line_brings_advice_for_pacemaker() -> None:
-    lines = base("proxmox").text.splitlines(keepends=True)
+    lines = load_base("proxmox").text.splitlines(keepends=True)
     for number in range(len(lines)):
         for one in check("".join(lines[:number] + lines[number + 1 :]), name=CONF).findings:
             found = one.finding
@@ -99,7 +99,7 @@ def test_no_missing_line_brings_advice_for_pacemaker() -> None:
     ],
 )
 def test_large_clusters_and_the_watchdog(nodes: int, setting: str, advice: str | None) -> None:
-    text = base("proxmox").text.replace("totem {", f"totem {{\n  {setting}")
+    text = load_base("proxmox").text.replace("totem {", f"totem {{\n  {setting}")
     more = "".join(
         f"  node {{\n    name: n{n}\n    nodeid: {n}\n    quorum_votes: 1\n    ring0_addr: 10.0.0.{n}\n  }}\n"
         for n in range(100 + text.count("nodeid"), 100 + nodes)

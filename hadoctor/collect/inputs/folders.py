@@ -78,7 +78,7 @@ def uncounted_notations(subject: Subject, known: str) -> frozenset[str]:
 _HEAD_SIZE = 65536
 _USUAL_SUFFIXES = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
 _HEAD_SIZES = {".json": 1024} | dict.fromkeys((*embedded.DOCUMENTS, *embedded.YAML, ".sh"), 1 << 20)
-"""How much of a file is searched, if not `_HEAD_SIZE`. In a long guide, the cluster may be the last chapter."""
+"""How much of a file is searched, if not `_HEAD_SIZE`. A long guide may end with the cluster."""
 _IGNORED_SUFFIXES = {
     *foreign.SOURCES,
     *".log .patch .diff .cpp .cs .css .java .jsx .php .po .rs .tsx .vue .map .lock .svg".split(),

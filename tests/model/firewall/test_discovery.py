@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 import pytest
-from hadoctor.rules.firewall._discovery import deaf
+from hadoctor.rules.firewall._discovery import find_blocked_discovery
 
 from hadoctor.model.firewall import nft
 from hadoctor.model.firewall.packets import Direction, Host
@@ -47,5 +47,5 @@ def rules(*drops: str, hook: str = "input") -> str:
 def test_all_of_it_one_way(text: str, wanted: list[tuple[Direction, tuple[str, ...]]]) -> None:
     conf = corosync(nodes=ONE_LINK.replace("10.0.0.", "fd00::"))
     host = Host(conf.nodes[0], {literal("fd00::1"): "eth0"})
-    found = deaf(nft.read(text), conf, host, lambda own, peer: True)
+    found = find_blocked_discovery(nft.read(text), conf, host, lambda own, peer: True)
     assert [(one.direction, one.peers) for one in found] == wanted

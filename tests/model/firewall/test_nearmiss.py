@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from hadoctor.rules.firewall._near_misses import misses
+from hadoctor.rules.firewall._near_misses import find_near_misses
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
@@ -48,7 +48,9 @@ def missed(transport: str, *rules: str, policy: str = "DROP") -> list[tuple[str,
     lines = ("*filter", f":INPUT {policy} [0:0]", ":OUTPUT ACCEPT [0:0]", *rules, "COMMIT", "")
     addresses = [parse("10.0.0.1"), parse("10.0.1.1")]
     own = {a: f"eth{n}" for n, a in enumerate(addresses) if isinstance(a, Literal)}
-    found = list(misses(read("\n".join(lines), 4), corosync, Host(corosync.nodes[0], own)))
+    found = list(
+        find_near_misses(read("\n".join(lines), 4), corosync, Host(corosync.nodes[0], own))
+    )
     luck = transport == "knet" and REPLIES in rules
     assert all(m.standing is (Passage.ONLY_AS_REPLY if luck else Passage.BLOCKED) for m in found)
     return [(m.wanted, m.opened, m.same_protocol) for m in found]
