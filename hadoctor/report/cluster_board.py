@@ -325,10 +325,8 @@ def used_origins(diagnosis: Diagnosis) -> list[BundleOrigin]:
 
 
 def describe_collection_time(diagnosis: Diagnosis) -> str:
-    return (
-        f"collected"
-        f" {format_date(max(origin.taken for origin in used_origins(diagnosis)), used_origins(diagnosis)[0].zone)}"
-    )
+    origins = used_origins(diagnosis)
+    return f"collected {format_date(max(origin.taken for origin in origins), origins[0].zone)}"
 
 
 def bundle_lines(diagnosis: Diagnosis, *, verbose: bool) -> Lines:
