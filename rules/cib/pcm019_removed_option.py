@@ -43,7 +43,8 @@ from hadoctor.model.outline import repetition_notes
 from hadoctor.model.pacemaker.cib_release import is_written_before
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
-from rules.cib._removed_in_3 import RemovedSetting, find_removed_settings
+
+from ._removed_in_3 import RemovedSetting, find_removed_settings
 
 
 @rule("PCM019", severity=Severity.WARNING, reach=Reach.WORD)

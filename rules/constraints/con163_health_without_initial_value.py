@@ -47,7 +47,8 @@ from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule
-from rules.constraints._attributes import transient_attribute_names
+
+from ._attributes import transient_attribute_names
 
 SET_AT_START = ("#health-cpu", "#health-iowait", "#health-smart", "#health_disk")
 """The attributes that Pacemaker's own health agents set."""

@@ -54,7 +54,8 @@ from hadoctor.phrase import did_you_mean
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
-from rules.constraints._attributes import transient_attribute_names
+
+from ._attributes import transient_attribute_names
 
 SKIPPED_PREFIXES = (
     "#",

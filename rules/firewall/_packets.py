@@ -11,7 +11,8 @@ from hadoctor.model.firewall.packets import Direction
 from hadoctor.model.firewall.ruleset import RuleSet, Verb
 from hadoctor.source import Span
 from hadoctor.thing import Thing, links, node, port
-from rules.firewall._near_misses import NearMiss
+
+from ._near_misses import NearMiss
 
 
 def obstacle_message(obstacle: FirewallObstacle) -> str:

@@ -66,7 +66,8 @@ from hadoctor.model.firewall.obstacles import FirewallObstacle, Passage, obstacl
 from hadoctor.model.firewall.packets import Direction
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.firewall._packets import (
+
+from ._packets import (
     affected_things,
     obstacle_evidence,
     obstacle_manager,

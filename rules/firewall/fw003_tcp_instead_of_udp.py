@@ -54,8 +54,9 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import Passage
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.firewall._near_misses import find_near_misses
-from rules.firewall._packets import near_miss_things
+
+from ._near_misses import find_near_misses
+from ._packets import near_miss_things
 
 
 @rule(

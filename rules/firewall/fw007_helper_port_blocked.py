@@ -66,7 +66,8 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import Passage, obstacles_for
 from hadoctor.model.firewall.packets import other_service_packets
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.firewall._packets import affected_things, obstacle_evidence
+
+from ._packets import affected_things, obstacle_evidence
 
 
 @rule(

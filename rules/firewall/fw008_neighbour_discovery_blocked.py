@@ -74,7 +74,8 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.packets import Direction
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.firewall._discovery import find_blocked_discovery
+
+from ._discovery import find_blocked_discovery
 
 
 @rule("FW008", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)

@@ -64,7 +64,8 @@ from hadoctor.model.firewall.packets import (
 )
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
-from rules.firewall._packets import affected_things, obstacle_evidence
+
+from ._packets import affected_things, obstacle_evidence
 
 NTP_PORT = single_port(123)
 WHY = "the clock drifts away from those of the other nodes"

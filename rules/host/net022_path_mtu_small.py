@@ -65,7 +65,8 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.host._path_mtu import NarrowLink, find_narrow_links, find_small_interfaces
+
+from ._path_mtu import NarrowLink, find_narrow_links, find_small_interfaces
 
 ADVICE = "set the same MTU on all interfaces of the link and on the switch"
 

@@ -46,7 +46,8 @@ from hadoctor.facts.node.pings import Ping
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.host._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_things
+
+from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_things
 
 
 @rule("NET340", severity=Severity.WARNING, when=When.NOW, may_cause=BAD_PATH_EFFECTS)

@@ -46,7 +46,8 @@ from hadoctor.facts.node.packet_paths import Measured, OnPath
 from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.host._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_things
+
+from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_things
 
 
 @rule(

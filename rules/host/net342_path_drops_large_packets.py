@@ -45,7 +45,8 @@ from hadoctor.facts.node.packet_paths import Measured, OnPath
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.host._measured import describe_path, describe_suspects, path_things
+
+from ._measured import describe_path, describe_suspects, path_things
 
 
 @rule("NET342", severity=Severity.WARNING, when=When.NOW, causes=Condition.LARGE_PACKETS_LOST)

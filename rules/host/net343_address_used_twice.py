@@ -59,9 +59,9 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import address, links, node
-from rules.host._measured import BAD_PATH_EFFECTS
 
 from ._dead_routes import dead_routes
+from ._measured import BAD_PATH_EFFECTS
 
 WHY = "packets for {} go to whichever host answered last"
 

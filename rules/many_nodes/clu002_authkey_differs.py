@@ -68,8 +68,9 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
-from rules.many_nodes._paths import list_names
-from rules.many_nodes._sides import (
+
+from ._paths import list_names
+from ._sides import (
     ValueGroup,
     group_by_value,
     group_locations,

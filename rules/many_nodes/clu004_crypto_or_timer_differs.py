@@ -43,13 +43,14 @@ During an upgrade, if the file sets the transport and the cipher.
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, rule
-from rules.many_nodes._effective import (
+
+from ._effective import (
     KEYS_BY_SETTING,
     running_settings,
     settings_from_file,
     written_values,
 )
-from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
+from ._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 SPLITTING_SETTINGS = ("transport", "crypto_cipher", "crypto_hash")
 """Nodes that differ in one of these settings cannot communicate."""

@@ -43,7 +43,8 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
-from rules.many_nodes._sides import node_things
+
+from ._sides import node_things
 
 FIX = guided("give each host the name and the addresses of its own entry")
 

@@ -44,7 +44,8 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, rule
-from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
+
+from ._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 DAEMONS = ("corosync", "pacemaker")
 

@@ -46,7 +46,8 @@ from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.model.pacemaker.services import service_units
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
-from rules.many_nodes._sides import node_things
+
+from ._sides import node_things
 
 
 @rule("CLU008", severity=Severity.ERROR, layer="resources", causes=Condition.RESOURCE_DOWN)

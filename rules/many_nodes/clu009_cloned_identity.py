@@ -49,7 +49,8 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
-from rules.many_nodes._sides import node_things
+
+from ._sides import node_things
 
 MACHINE_ID = "machine-id"
 FIX = guided("give each host its own")

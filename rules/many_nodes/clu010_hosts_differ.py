@@ -73,7 +73,8 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.rule import Condition, Findings, rule
-from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
+
+from ._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 FIX = guided("write the same lines into the hosts file of all nodes")
 

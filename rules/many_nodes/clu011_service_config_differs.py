@@ -45,7 +45,8 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.model.pacemaker.services import service_files
 from hadoctor.rule import Findings, rule
-from rules.many_nodes._sides import group_by_value, group_locations, minority_nodes
+
+from ._sides import group_by_value, group_locations, minority_nodes
 
 FIX = guided("copy the correct file to all nodes that can run the service")
 

@@ -43,7 +43,8 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import links
-from rules.many_nodes._sides import (
+
+from ._sides import (
     format_groups,
     group_by_value,
     group_locations,

@@ -43,7 +43,8 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import daemon
-from rules.many_nodes._sides import ValueGroup, group_by_value, group_locations, node_things
+
+from ._sides import ValueGroup, group_by_value, group_locations, node_things
 
 EFFECT_IF_NOT_STARTED = {
     "corosync": "stays out of the cluster",

@@ -42,8 +42,9 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.source import Span
-from rules.many_nodes._paths import list_names
-from rules.many_nodes._sides import node_things
+
+from ._paths import list_names
+from ._sides import node_things
 
 TOLERATED_SECONDS = 0.5
 ERROR_SECONDS = 5.0

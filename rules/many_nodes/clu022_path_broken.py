@@ -54,7 +54,8 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
-from rules.many_nodes._paths import (
+
+from ._paths import (
     Pair,
     PathFailure,
     connected_pairs,
@@ -67,7 +68,7 @@ from rules.many_nodes._paths import (
     separated_pairs,
     unchecked_not_simultaneous,
 )
-from rules.many_nodes._sides import node_things
+from ._sides import node_things
 
 
 class Clue(NamedTuple):

@@ -46,8 +46,9 @@ from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
-from rules.many_nodes._paths import group_failures, list_names, pings_by_pair
-from rules.many_nodes._sides import node_things
+
+from ._paths import group_failures, list_names, pings_by_pair
+from ._sides import node_things
 
 
 @rule(

@@ -64,14 +64,15 @@ from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
-from rules.many_nodes._paths import (
+
+from ._paths import (
     group_failures,
     peers_without_ring,
     pings_by_pair,
     separated_pairs,
     unchecked_not_simultaneous,
 )
-from rules.many_nodes._sides import node_things
+from ._sides import node_things
 
 FIX = guided("enable an IGMP querier on the switch, or change to a unicast transport (knet, udpu)")
 

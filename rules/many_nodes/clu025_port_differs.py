@@ -41,7 +41,8 @@ from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, option
-from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
+
+from ._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 FIX = guided(
     "set the same mcastport on all nodes, and restart the cluster services where it changes"

@@ -54,14 +54,15 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import address, links
-from rules.many_nodes._paths import (
+
+from ._paths import (
     knet_states,
     list_names,
     peers_without_ring,
     separated_pairs,
     unchecked_not_simultaneous,
 )
-from rules.many_nodes._sides import node_things
+from ._sides import node_things
 
 
 @rule(

@@ -47,8 +47,9 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
-from rules.many_nodes._paths import group_failures, knet_states, list_names
-from rules.many_nodes._sides import node_things
+
+from ._paths import group_failures, knet_states, list_names
+from ._sides import node_things
 
 
 @rule(

@@ -39,8 +39,9 @@ from hadoctor.facts.node.services import CONF, Stack
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.many_nodes._paths import list_names
-from rules.many_nodes._sides import node_things
+
+from ._paths import list_names
+from ._sides import node_things
 
 
 @rule(

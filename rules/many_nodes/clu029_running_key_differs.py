@@ -53,7 +53,8 @@ No packet has been rejected for a while:
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.many_nodes._paths import (
+
+from ._paths import (
     group_failures,
     list_names,
     logged_rejections,
@@ -61,7 +62,7 @@ from rules.many_nodes._paths import (
     separated_pairs,
     unchecked_not_simultaneous,
 )
-from rules.many_nodes._sides import node_things
+from ._sides import node_things
 
 
 @rule(

@@ -49,7 +49,8 @@ from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
-from rules.many_nodes._sides import node_things
+
+from ._sides import node_things
 
 
 @rule("CLU030", severity=Severity.ERROR, layer="network", when=When.NOW)

@@ -64,7 +64,8 @@ from hadoctor.model.addresses import overridden
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import links
-from rules.many_nodes._sides import format_groups, group_by_value, group_locations, minority_nodes
+
+from ._sides import format_groups, group_by_value, group_locations, minority_nodes
 
 
 @rule("NET354", severity=Severity.WARNING, clues=("NET006",))

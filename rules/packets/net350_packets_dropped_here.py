@@ -46,7 +46,8 @@ from hadoctor.command import sh
 from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trail, Trails
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.packets._shared import AffectedPaths, group_paths
+
+from ._shared import AffectedPaths, group_paths
 
 WRONG_INTERFACE, FIREWALL, SOCKET = "on another interface", "before the socket", "at the socket"
 BAD_CHECKSUM = "with wrong checksums"

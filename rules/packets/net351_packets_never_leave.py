@@ -44,7 +44,8 @@ from hadoctor.command import sh
 from hadoctor.facts.node.packet_paths import Trails
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.packets._shared import group_paths
+
+from ._shared import group_paths
 
 
 @rule(

@@ -43,7 +43,8 @@ from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trail, Trails
 from hadoctor.facts.node.traffic import CLOSED, LOOP, PROHIBITED
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.packets._shared import group_paths
+
+from ._shared import group_paths
 
 ICMP_NAMES = {CLOSED: "port unreachable", PROHIBITED: "prohibited", LOOP: "time exceeded"}
 

@@ -50,7 +50,8 @@ from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.packets._shared import group_paths
+
+from ._shared import group_paths
 
 COMPARE_FIX = guided("compare corosync.conf on the nodes: hadoctor diagnose --all")
 

@@ -48,7 +48,8 @@ from hadoctor.facts.node.packet_paths import MIN_PACKETS, Trail, Trails
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.packets._shared import group_paths
+
+from ._shared import group_paths
 
 RECENT_SECONDS = 60.0
 """A log message counts as current for this many seconds, as in RUN010."""

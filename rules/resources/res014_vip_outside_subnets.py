@@ -71,7 +71,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
-from rules.resources._vip_network import find_vip_fault
+
+from ._vip_network import find_vip_fault
 
 FIX = guided("set nic and cidr_netmask, or use an address in a network of the nodes")
 

@@ -35,7 +35,8 @@ from hadoctor.facts.node.cluster import ClusterState, FailedOn, plain
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
-from rules.runtime._trouble import crm_mon_evidence
+
+from ._trouble import crm_mon_evidence
 
 LONG_SECONDS = 20
 """Pacemaker's default operation timeout."""

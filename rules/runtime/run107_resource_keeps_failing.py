@@ -44,7 +44,8 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
-from rules.runtime._trouble import TroubleKind, find_troubles, with_agent_error
+
+from ._trouble import TroubleKind, find_troubles, with_agent_error
 
 MIN_FAILURES = 3
 RECENT_SECONDS = 300

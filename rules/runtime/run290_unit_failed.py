@@ -38,7 +38,8 @@ from hadoctor.facts.node.services import Daemons
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon, unit
-from rules.runtime.run001_stack_down import reported_down_finding
+
+from .run001_stack_down import reported_down_finding
 
 WITH_OWN_RULE = ("corosync", "pacemaker", "sbd", "corosync-qdevice")
 CONSEQUENCES = {

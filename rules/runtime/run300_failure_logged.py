@@ -38,7 +38,8 @@ If the lines are old, and the cause is gone.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
-from rules.runtime._complaints import complaint_finding, known_complaints
+
+from ._complaints import complaint_finding, known_complaints
 
 
 @rule("RUN300", severity=Severity.ERROR, when=When.NOW)

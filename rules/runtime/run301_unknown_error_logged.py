@@ -36,7 +36,8 @@ from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, UNKNOWN_ERROR
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime._complaints import known_complaints, quote_complaint
+
+from ._complaints import known_complaints, quote_complaint
 
 DAEMON_DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN | Condition.SBD_DOWN
 EXIT_WINDOW_SECONDS = 10.0

@@ -38,7 +38,8 @@ from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.rule import Condition, Findings, rule
-from rules.sap._instances import Instance, enqueue_pairs, sap_instances
+
+from ._instances import Instance, enqueue_pairs, sap_instances
 
 WHY = "the agent manages the wrong instance, or fails to start"
 

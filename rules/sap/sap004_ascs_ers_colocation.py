@@ -44,7 +44,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import colocation_pairs
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
-from rules.sap._instances import enqueue_pairs, ties_between
+
+from ._instances import enqueue_pairs, ties_between
 
 WHY_TOGETHER = "the loss of their node destroys both the locks and their copy"
 

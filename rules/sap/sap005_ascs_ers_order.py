@@ -42,7 +42,8 @@ from hadoctor.model.pacemaker.edits import add_attribute, fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import order_pairs
 from hadoctor.rule import Findings, rule
-from rules.sap._instances import enqueue_pairs, ties_between
+
+from ._instances import enqueue_pairs, ties_between
 
 
 @rule("SAP005", severity=Severity.WARNING)

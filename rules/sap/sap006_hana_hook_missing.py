@@ -55,7 +55,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
-from rules.sap._hooks import (
+
+from ._hooks import (
     ANGI,
     CLASSIC,
     RED_HAT,

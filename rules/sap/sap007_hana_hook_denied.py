@@ -52,7 +52,8 @@ from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
-from rules.sap._hooks import ANGI, RED_HAT, RISK, is_classic, local_databases, replication_hooks
+
+from ._hooks import ANGI, RED_HAT, RISK, is_classic, local_databases, replication_hooks
 
 SUDOERS_ENTRY = "{}adm ALL=(ALL) NOPASSWD: /usr/sbin/crm_attribute -n hana_{}_site_srHook_*"
 

@@ -64,7 +64,8 @@ from hadoctor.model.pacemaker.node_names import cib_nodeid
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import CibNode
 from hadoctor.rule import Condition, Findings, rule
-from rules.cib_and_conf.pcm006_node_list_mismatch import comparable_node_lists
+
+from . import comparable_node_lists
 
 WHY = "for Pacemaker these are two nodes, and one of them is lost forever"
 

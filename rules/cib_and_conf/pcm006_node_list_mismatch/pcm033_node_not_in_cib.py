@@ -62,7 +62,8 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
-from rules.cib_and_conf.pcm006_node_list_mismatch import comparable_node_lists
+
+from . import comparable_node_lists
 
 
 @rule(

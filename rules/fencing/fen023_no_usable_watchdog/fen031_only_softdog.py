@@ -48,7 +48,8 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-from rules.fencing.fen023_no_usable_watchdog import (
+
+from . import (
     WATCHDOG_FOLDER,
     no_watchdog_setting,
     sbd_starts_at_boot,

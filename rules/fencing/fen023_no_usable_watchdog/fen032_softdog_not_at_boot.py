@@ -51,7 +51,8 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-from rules.fencing.fen023_no_usable_watchdog import no_watchdog_setting, sbd_starts_at_boot
+
+from . import no_watchdog_setting, sbd_starts_at_boot
 
 
 @rule("FEN032", severity=Severity.WARNING, advice="echo softdog > /etc/modules-load.d/softdog.conf")

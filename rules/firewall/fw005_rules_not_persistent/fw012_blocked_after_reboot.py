@@ -64,7 +64,8 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import obstacles_after_reboot
 from hadoctor.rule import Findings, rule
-from rules.firewall._packets import obstacle_message
+
+from .._packets import obstacle_message
 
 
 @rule("FW012", severity=Severity.WARNING)

@@ -40,7 +40,8 @@ Never.
 from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, rule
-from rules.host.fen018_sbd_msgwait import WHY_RUNS_TWICE, differing_timeouts, timeout_evidence
+
+from . import WHY_RUNS_TWICE, differing_timeouts, timeout_evidence
 
 
 @rule(

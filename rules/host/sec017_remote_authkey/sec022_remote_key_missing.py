@@ -42,7 +42,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
-from rules.host.sec017_remote_authkey import resource_needing_key
+
+from . import resource_needing_key
 
 
 @rule("SEC022", severity=Severity.ERROR, advice="copy the key from a node that has it")

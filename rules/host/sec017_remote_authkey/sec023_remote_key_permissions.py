@@ -44,7 +44,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
-from rules.host.sec017_remote_authkey import resource_needing_key
+
+from . import resource_needing_key
 
 
 @rule("SEC023", severity=Severity.ERROR)

@@ -45,7 +45,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
-from rules.host.sys002_network_not_ready import (
+
+from . import (
     WHY,
     corosync_at_boot,
     unawaited_links,

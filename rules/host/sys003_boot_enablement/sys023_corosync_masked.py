@@ -39,7 +39,8 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
-from rules.host.sys003_boot_enablement import is_enabled_command
+
+from . import is_enabled_command
 
 
 @rule("SYS023", severity=Severity.WARNING)

@@ -59,7 +59,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from rules.host.sys003_boot_enablement import is_enabled_command
+
+from . import is_enabled_command
 
 
 @rule("SYS025", severity=Severity.WARNING)

@@ -35,7 +35,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from rules.host.sys006_unstable_hostname import wrong_hostname_effect
+
+from . import wrong_hostname_effect
 
 DEFAULT_HOSTNAMES = ("localhost", "localhost.localdomain", "(none)", "")
 

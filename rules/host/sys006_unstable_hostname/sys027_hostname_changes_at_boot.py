@@ -35,8 +35,9 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from rules.host.sys006_unstable_hostname import wrong_hostname_effect
-from rules.host.sys006_unstable_hostname.sys026_hostname_not_unique import DEFAULT_HOSTNAMES
+
+from . import wrong_hostname_effect
+from .sys026_hostname_not_unique import DEFAULT_HOSTNAMES
 
 
 @rule("SYS027", severity=Severity.ERROR, layer="names")

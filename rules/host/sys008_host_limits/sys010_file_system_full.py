@@ -38,7 +38,8 @@ from hadoctor.facts.node.wording import amount, evidence, percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
-from rules.host.sys008_host_limits import MIB, NEEDED_FOLDERS
+
+from . import MIB, NEEDED_FOLDERS
 
 EFFECTS = (
     ("/var/lib/", "the cluster cannot store its configuration, and the daemons cannot write logs"),

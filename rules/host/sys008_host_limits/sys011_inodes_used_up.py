@@ -40,7 +40,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
-from rules.host.sys008_host_limits import NEEDED_FOLDERS
+
+from . import NEEDED_FOLDERS
 
 
 @rule(

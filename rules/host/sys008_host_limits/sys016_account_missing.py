@@ -36,7 +36,8 @@ from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.host.sys008_host_limits import PACEMAKER_STATE_FOLDER
+
+from . import PACEMAKER_STATE_FOLDER
 
 
 @rule(

@@ -34,7 +34,8 @@ Never.
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.host.sys008_host_limits import (
+
+from . import (
     PACEMAKER_STATE_FOLDER,
     access_denied_finding,
     hacluster_can_enter,

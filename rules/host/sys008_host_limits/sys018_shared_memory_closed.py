@@ -35,7 +35,8 @@ Never.
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.host.sys008_host_limits import access_denied_finding, hacluster_can_write
+
+from . import access_denied_finding, hacluster_can_write
 
 
 @rule(

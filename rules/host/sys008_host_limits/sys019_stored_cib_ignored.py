@@ -35,7 +35,8 @@ Never.
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.host.sys008_host_limits import PACEMAKER_STATE_FOLDER, access_denied_finding
+
+from . import PACEMAKER_STATE_FOLDER, access_denied_finding
 
 CIB_FILES = (f"{PACEMAKER_STATE_FOLDER}/cib/cib.xml", f"{PACEMAKER_STATE_FOLDER}/cib/cib.xml.sig")
 

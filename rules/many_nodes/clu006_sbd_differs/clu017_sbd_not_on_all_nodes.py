@@ -38,7 +38,8 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-from rules.many_nodes._sides import format_groups, group_by_value, group_locations
+
+from .._sides import format_groups, group_by_value, group_locations
 
 
 @rule(

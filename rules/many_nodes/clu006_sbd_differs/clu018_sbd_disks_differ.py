@@ -46,8 +46,9 @@ from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from rules.many_nodes._sides import format_groups, group_by_value, group_locations
-from rules.many_nodes.clu006_sbd_differs import disks_by_node, setting_span
+
+from .._sides import format_groups, group_by_value, group_locations
+from . import disks_by_node, setting_span
 
 UNIQUE_DISK_NAME = re.compile(
     r"/dev/disk/by-id/(wwn-0x|scsi-3|dm-uuid-mpath-3|nvme-eui\.)[0-9a-f]+"

@@ -38,8 +38,9 @@ from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-from rules.many_nodes._sides import format_groups, group_by_value, group_locations
-from rules.many_nodes.clu006_sbd_differs import disks_by_node, setting_span
+
+from .._sides import format_groups, group_by_value, group_locations
+from . import disks_by_node, setting_span
 
 
 @rule("CLU019", severity=Severity.WARNING, advice="set the same SBD_WATCHDOG_TIMEOUT on all nodes")

@@ -61,7 +61,8 @@ from hadoctor.model.links import NodelistNode
 from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
-from rules.network.net012_node_address_not_local import format_address, this_node
+
+from . import format_address, this_node
 
 DISABLE_IPV6_SYSCTL = "net.ipv6.conf.all.disable_ipv6"
 

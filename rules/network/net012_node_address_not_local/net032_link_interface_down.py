@@ -45,7 +45,8 @@ from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import Thing, ThingKind, links
-from rules.network.net012_node_address_not_local import format_address, this_node
+
+from . import format_address, this_node
 
 
 @rule(

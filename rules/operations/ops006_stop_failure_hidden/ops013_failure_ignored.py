@@ -34,7 +34,8 @@ from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option, resources
-from rules.operations.ops006_stop_failure_hidden import (
+
+from . import (
     IGNORE_VALUES,
     operations_with_on_fail,
     remove_on_fail,

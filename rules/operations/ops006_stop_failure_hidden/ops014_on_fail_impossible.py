@@ -36,7 +36,8 @@ from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
 from hadoctor.model.pacemaker.settings import ConfiguredOperation
 from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.rule import Findings, rule
-from rules.operations.ops006_stop_failure_hidden import operations_with_on_fail, remove_on_fail
+
+from . import operations_with_on_fail, remove_on_fail
 
 INVALID_FOR_STOP = ("standby", "demote", "stop")
 

@@ -50,7 +50,8 @@ quorum {
 from hadoctor.finding import Applicability, Blocks, Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from rules.quorum.quo014_qdevice_votes import one_vote_fix, read_qdevice, uneven_vote_notes
+
+from . import one_vote_fix, read_qdevice, uneven_vote_notes
 
 
 @rule("QUO021", severity=Severity.ERROR)

@@ -52,7 +52,8 @@ quorum {
 from hadoctor.finding import Blocks, Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from rules.quorum.quo014_qdevice_votes import read_qdevice
+
+from . import read_qdevice
 
 
 @rule("QUO022", severity=Severity.ERROR)

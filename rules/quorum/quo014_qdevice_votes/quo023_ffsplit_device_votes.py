@@ -51,7 +51,8 @@ quorum {
 from hadoctor.finding import Applicability, Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
-from rules.quorum.quo014_qdevice_votes import one_vote_fix, read_qdevice
+
+from . import one_vote_fix, read_qdevice
 
 
 @rule("QUO023", severity=Severity.ERROR, causes=Condition.QDEVICE_LOST, explains=("RUN021",))

@@ -71,7 +71,8 @@ quorum {
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from rules.quorum.quo014_qdevice_votes import read_qdevice, uneven_vote_notes
+
+from . import read_qdevice, uneven_vote_notes
 
 
 @rule("QUO024", severity=Severity.ERROR)

@@ -52,7 +52,8 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.cmap_edits import remove_keys
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from rules.quorum.quo014_qdevice_votes import read_qdevice
+
+from . import read_qdevice
 
 
 @rule("QUO025", severity=Severity.WARNING)

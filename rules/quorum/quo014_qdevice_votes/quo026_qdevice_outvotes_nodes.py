@@ -48,7 +48,8 @@ quorum {
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from rules.quorum.quo014_qdevice_votes import read_qdevice
+
+from . import read_qdevice
 
 
 @rule("QUO026", severity=Severity.WARNING)

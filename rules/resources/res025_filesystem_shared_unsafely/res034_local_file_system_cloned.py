@@ -36,7 +36,8 @@ from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import LOCAL_FILE_SYSTEMS
 from hadoctor.rule import Findings, rule
-from rules.resources.res025_filesystem_shared_unsafely import file_systems, fstype_of, mount_options
+
+from . import file_systems, fstype_of, mount_options
 
 NOT_IN_CLONES = frozenset("ext3 ext4 ext4dev xfs jfs reiserfs reiser4".split())
 """File systems that the agent rejects in a clone even if they are mounted read-only."""

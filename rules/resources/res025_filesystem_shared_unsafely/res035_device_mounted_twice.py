@@ -35,7 +35,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import LOCAL_FILE_SYSTEMS
 from hadoctor.rule import Findings, rule
-from rules.resources.res025_filesystem_shared_unsafely import file_systems, fstype_of, mount_options
+
+from . import file_systems, fstype_of, mount_options
 
 
 @rule("RES035", severity=Severity.ERROR)

@@ -43,7 +43,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import constrained_resources
 from hadoctor.model.pacemaker.services import LOCAL_FILE_SYSTEMS
 from hadoctor.rule import Findings, rule
-from rules.resources.res025_filesystem_shared_unsafely import file_systems, fstype_of
+
+from . import file_systems, fstype_of
 
 
 @rule("RES037", severity=Severity.ERROR)

@@ -52,7 +52,8 @@ from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Note, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
-from rules.runtime.run001_stack_down import log_note, not_running_finding, reported_down_finding
+
+from . import log_note, not_running_finding, reported_down_finding
 
 EXIT_CODES = {
     7: "; exit code 7 means that it rejects its logging section",

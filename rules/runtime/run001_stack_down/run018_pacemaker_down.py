@@ -36,7 +36,8 @@ from hadoctor.facts.node.services import DAEMONS, Daemons, Services
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
-from rules.runtime.run001_stack_down import (
+
+from . import (
     not_running_finding,
     reported_down_finding,
     stopped_by_pacemaker,

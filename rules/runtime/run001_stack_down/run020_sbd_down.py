@@ -44,7 +44,8 @@ from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.services import Daemons
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run001_stack_down import not_running_finding
+
+from . import not_running_finding
 
 
 @rule("RUN020", severity=Severity.ERROR, layer="fencing", when=When.NOW, shows=Condition.SBD_DOWN)

@@ -71,7 +71,8 @@ from hadoctor.facts.node.services import NSSDB, Services, Stack
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run001_stack_down import lacks_certificates, not_running_finding
+
+from . import lacks_certificates, not_running_finding
 
 
 @rule(

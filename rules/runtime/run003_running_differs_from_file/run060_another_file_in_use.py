@@ -39,7 +39,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run003_running_differs_from_file import is_alone
+
+from . import is_alone
 
 
 @rule(

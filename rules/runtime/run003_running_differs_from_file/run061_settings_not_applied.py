@@ -59,7 +59,8 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.source import Span
 from hadoctor.thing import node
-from rules.runtime.run003_running_differs_from_file import CMAPCTL, is_alone
+
+from . import CMAPCTL, is_alone
 
 MAX_DIFFERENCES = 20
 

@@ -34,7 +34,8 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run003_running_differs_from_file import CMAPCTL
+
+from . import CMAPCTL
 
 RELOAD_KEY = "config.totemconfig_reload_in_progress"
 

@@ -15,13 +15,14 @@ from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Note
 from hadoctor.phrase import listed
-from rules.runtime.run004_membership_incomplete._evidence import (
+
+from ._evidence import (
     PeerEvidence,
     check_hosts_file,
     find_same_mac_node,
     gather_evidence,
 )
-from rules.runtime.run004_membership_incomplete._suspects import (
+from ._suspects import (
     DIAGNOSE_ALL,
     SUPPORTED_WEIGHT,
     MissingNodeCause,

@@ -4,7 +4,7 @@ ranking."""
 from collections.abc import Callable
 from typing import NamedTuple
 
-from rules.runtime.run004_membership_incomplete._evidence import PeerEvidence
+from ._evidence import PeerEvidence
 
 DIAGNOSE_ALL = "hadoctor diagnose --all"
 SUPPORTED_WEIGHT = 50

@@ -76,7 +76,7 @@ def no_ring(
         line = f"stats.srp.time_since_token_last_received = {ring.token_age}"
     else:
         return
-    from rules.runtime.run004_membership_incomplete._elimination import MissingNodeFacts
+    from ._elimination import MissingNodeFacts
 
     facts = MissingNodeFacts(running, paths, pings, hosts, key, interfaces)
     nodes = other_nodes(

@@ -79,7 +79,7 @@ def node_missing(
     absent = membership.absent
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
     if absent:
-        from rules.runtime.run004_membership_incomplete._elimination import (
+        from ._elimination import (
             MissingNodeFacts,
             fencing_reason,
             still_forming_reason,

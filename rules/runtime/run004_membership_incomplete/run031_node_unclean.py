@@ -43,7 +43,8 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
-from rules.runtime._trouble import crm_mon_evidence
+
+from .._trouble import crm_mon_evidence
 
 
 @rule(

@@ -49,7 +49,8 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Fix, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
-from rules.runtime._trouble import crm_mon_evidence
+
+from .._trouble import crm_mon_evidence
 
 
 @rule("RUN032", severity=Severity.ERROR, when=When.NOW, shows=Condition.NOT_JOINED)

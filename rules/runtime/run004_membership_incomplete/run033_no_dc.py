@@ -32,7 +32,8 @@ elects one. That is only a warning.
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime._trouble import crm_mon_evidence
+
+from .._trouble import crm_mon_evidence
 
 NO_DC_LINE = '<current_dc present="false"/>'
 

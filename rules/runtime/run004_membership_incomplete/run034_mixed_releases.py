@@ -37,7 +37,8 @@ During an upgrade.
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
-from rules.runtime._trouble import crm_mon_evidence
+
+from .._trouble import crm_mon_evidence
 
 
 @rule(

@@ -36,7 +36,8 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
-from rules.runtime._trouble import crm_mon_evidence
+
+from .._trouble import crm_mon_evidence
 
 
 @rule("RUN283", severity=Severity.ERROR, when=When.NOW, shows=Condition.NODE_ABSENT)

@@ -47,7 +47,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
-from rules.runtime.run005_link_degraded import STATS, address_suffix
+
+from . import STATS, address_suffix
 
 
 @rule(

@@ -48,7 +48,8 @@ from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
-from rules.runtime.run005_link_degraded import address_suffix
+
+from . import address_suffix
 
 
 @rule(

@@ -40,7 +40,8 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.address import Literal, parse
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
-from rules.runtime.run005_link_degraded import address_suffix
+
+from . import address_suffix
 
 
 @rule(

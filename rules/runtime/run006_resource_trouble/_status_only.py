@@ -10,7 +10,8 @@ from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.thing import Thing, resources
-from rules.runtime.run006_resource_trouble._standing_still import is_explainable
+
+from ._standing_still import is_explainable
 
 
 class IdleResource(NamedTuple):

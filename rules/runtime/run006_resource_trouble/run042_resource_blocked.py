@@ -41,7 +41,8 @@ from hadoctor.facts.node.cluster import ClusterState, meaning
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime._trouble import TroubleKind, find_troubles, with_agent_error
+
+from .._trouble import TroubleKind, find_troubles, with_agent_error
 
 
 @rule(

@@ -42,7 +42,8 @@ from hadoctor.facts.reasons import DownExplainer, Question, Reasons
 from hadoctor.finding import Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime._trouble import (
+
+from .._trouble import (
     TroubleKind,
     crm_mon_evidence,
     find_troubles,

@@ -36,7 +36,8 @@ If the failure expires by itself (`failure-timeout`).
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime._trouble import TroubleKind, find_troubles
+
+from .._trouble import TroubleKind, find_troubles
 
 
 @rule(

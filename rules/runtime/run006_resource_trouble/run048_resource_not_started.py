@@ -55,8 +55,9 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-from rules.runtime._trouble import crm_mon_evidence, waiting_note, with_agent_error
-from rules.runtime.run006_resource_trouble._standing_still import (
+
+from .._trouble import crm_mon_evidence, waiting_note, with_agent_error
+from ._standing_still import (
     StoppedResource,
     find_not_started,
     why_command_fix,

@@ -58,7 +58,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-from rules.runtime._trouble import crm_mon_evidence, with_agent_error
+
+from .._trouble import crm_mon_evidence, with_agent_error
 
 
 @rule(

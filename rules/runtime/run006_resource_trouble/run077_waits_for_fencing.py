@@ -44,7 +44,8 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node, resources
-from rules.runtime._trouble import crm_mon_evidence
+
+from .._trouble import crm_mon_evidence
 
 
 @rule(

@@ -50,8 +50,9 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-from rules.runtime._trouble import crm_mon_evidence
-from rules.runtime.run006_resource_trouble._standing_still import rate_stopped, why_command_fix
+
+from .._trouble import crm_mon_evidence
+from ._standing_still import rate_stopped, why_command_fix
 
 
 @rule(

@@ -51,7 +51,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
-from rules.runtime._trouble import crm_mon_evidence
+
+from .._trouble import crm_mon_evidence
 
 
 @rule(

@@ -36,8 +36,9 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime._trouble import crm_mon_evidence
-from rules.runtime.run006_resource_trouble._status_only import cluster_obstacle, find_idle
+
+from .._trouble import crm_mon_evidence
+from ._status_only import cluster_obstacle, find_idle
 
 
 @rule(

@@ -33,8 +33,9 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime._trouble import crm_mon_evidence
-from rules.runtime.run006_resource_trouble._status_only import cluster_obstacle, find_idle
+
+from .._trouble import crm_mon_evidence
+from ._status_only import cluster_obstacle, find_idle
 
 
 @rule(

@@ -39,8 +39,9 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime._trouble import TroubleKind, find_troubles
-from rules.runtime.run008_fencing_unhealthy import with_agent_message
+
+from .._trouble import TroubleKind, find_troubles
+from . import with_agent_message
 
 FAILED_STATES = (
     TroubleKind.BLOCKED,

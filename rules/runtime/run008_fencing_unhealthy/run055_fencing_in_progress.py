@@ -34,7 +34,8 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
-from rules.runtime.run008_fencing_unhealthy import events_by_target, history_evidence
+
+from . import events_by_target, history_evidence
 
 
 @rule(

@@ -45,7 +45,8 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
-from rules.runtime.run008_fencing_unhealthy import (
+
+from . import (
     events_by_target,
     history_evidence,
     with_agent_message,

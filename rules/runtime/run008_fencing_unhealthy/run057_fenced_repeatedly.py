@@ -47,7 +47,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
-from rules.runtime.run008_fencing_unhealthy import events_by_target, history_evidence
+
+from . import events_by_target, history_evidence
 
 MIN_FENCINGS = 3
 REASON_MESSAGES = ("fenced-because", "failed-stop")

@@ -17,7 +17,8 @@ from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.thing import file
 from hadoctor.thing import log as log_entity
-from rules.runtime._complaints import complaint_finding, known_complaints
+
+from .._complaints import complaint_finding, known_complaints
 
 RECENT_SECONDS = 600.0
 """Trouble that ended more than this many seconds ago is over, or was fixed."""

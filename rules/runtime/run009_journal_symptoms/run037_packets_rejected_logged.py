@@ -36,7 +36,8 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run009_journal_symptoms import log_findings
+
+from . import log_findings
 
 QUIET_SECONDS = 10.0
 """The packets of a daemon with another key are rejected several times within this many seconds."""

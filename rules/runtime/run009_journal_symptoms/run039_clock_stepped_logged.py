@@ -33,7 +33,8 @@ When it happened at boot, before the cluster was started.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
-from rules.runtime.run009_journal_symptoms import log_findings
+
+from . import log_findings
 
 
 @rule(

@@ -35,7 +35,8 @@ When the cause is known and gone.
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run009_journal_symptoms import log_findings
+
+from . import log_findings
 
 
 @rule(

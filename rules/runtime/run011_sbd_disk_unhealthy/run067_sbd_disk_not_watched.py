@@ -52,7 +52,8 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run011_sbd_disk_unhealthy import (
+
+from . import (
     is_sbd_watching,
     own_slot_name,
     sbd_list_evidence,

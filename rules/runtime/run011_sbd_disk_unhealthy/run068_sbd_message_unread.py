@@ -45,7 +45,8 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run011_sbd_disk_unhealthy import (
+
+from . import (
     is_sbd_watching,
     own_slot_name,
     sbd_list_evidence,

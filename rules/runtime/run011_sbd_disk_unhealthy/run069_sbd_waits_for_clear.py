@@ -65,7 +65,8 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run011_sbd_disk_unhealthy import own_slot_name, sbd_list_evidence
+
+from . import own_slot_name, sbd_list_evidence
 
 
 @rule(

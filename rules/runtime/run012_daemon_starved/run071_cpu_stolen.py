@@ -40,7 +40,8 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run012_daemon_starved import was_paused
+
+from . import was_paused
 
 MIN_STOLEN_SHARE = 0.1
 """The share of stolen CPU time that is reported. With less, corosync hardly waits, because it has priority

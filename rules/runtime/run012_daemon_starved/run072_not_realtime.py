@@ -42,7 +42,8 @@ from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run012_daemon_starved import was_paused
+
+from . import was_paused
 
 REALTIME = ("SCHED_RR", "SCHED_FIFO")
 

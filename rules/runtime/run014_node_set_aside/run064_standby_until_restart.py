@@ -51,7 +51,8 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run014_node_set_aside import count_usable_nodes
+
+from . import count_usable_nodes
 
 
 @rule(

@@ -52,7 +52,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime.run014_node_set_aside import count_usable_nodes, health_strategy, unhealthy_nodes
+
+from . import count_usable_nodes, health_strategy, unhealthy_nodes
 
 
 @rule(

@@ -42,8 +42,9 @@ from hadoctor.facts.node.cluster import said as told
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
-from rules.runtime._trouble import crm_mon_evidence
-from rules.runtime.run014_node_set_aside import count_usable_nodes
+
+from .._trouble import crm_mon_evidence
+from . import count_usable_nodes
 
 
 @rule(

@@ -30,7 +30,8 @@ SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
-from rules.startup.fen019_sbd_devices import has_wrong_separator
+
+from . import has_wrong_separator
 
 
 @rule("FEN050", severity=Severity.ERROR, advice="separate the disks with ';'")

@@ -32,7 +32,8 @@ SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
-from rules.startup.fen019_sbd_devices import has_wrong_separator
+
+from . import has_wrong_separator
 
 MAX_DISKS = 3
 

@@ -57,7 +57,8 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
-from rules.totem.tot014_mixed_family_on_link import is_excluded_family
+
+from . import is_excluded_family
 
 
 @rule("TOT027", severity=Severity.ERROR)

@@ -50,7 +50,8 @@ from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from rules.totem.tot014_mixed_family_on_link import is_excluded_family
+
+from . import is_excluded_family
 
 
 @rule("TOT029", severity=Severity.ERROR)
