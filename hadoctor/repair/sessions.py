@@ -164,17 +164,10 @@ class Sessions(Mapping[str, NodeSession]):
     def _world(self, name: str) -> Remote:
         try:
             if name not in self._worlds:
-                self._worlds[name] = _Uncached(self._connection(name))
+                self._worlds[name] = Remote(self._connection(name), one_poll=False)
         except LostError as error:
             raise RefusedError(f"{name} cannot be reached: {error}") from error
         return self._worlds[name]
-
-
-class _Uncached(Remote):
-    """A connection that serves many polls, and so caches no answers."""
-
-    def _remember(self, *requests: tuple[Any, ...]) -> None:
-        pass
 
 
 def local_access(name: str, targets: Targets) -> NodeAccess:

@@ -65,13 +65,16 @@ MAX_CLOCK_TIME = 2.0**34
 
 
 class Remote:
-    """The `World` of a remote node, for one poll.
+    """The `World` of a remote node.
+
+    With `one_poll`, the answers that many probes need are fetched once and kept. Without it, each answer is
+    current.
 
     Raises LostError if the agent does not start. After that, a failure is returned as `Unknown`."""
 
     instant = False
 
-    def __init__(self, connection: Connection) -> None:
+    def __init__(self, connection: Connection, *, one_poll: bool = True) -> None:
         self.connection = connection
         self.route = connection.route
         self._common: dict[str, Any] = {}
@@ -79,9 +82,10 @@ class Remote:
         started = self._ask(tuple[bool, tuple[int, int]], "start", " ".join(words).encode())
         self.root, self.python = self._require(started)
         with ThreadPoolExecutor(len(COMMON_REQUESTS) + 1) as pool:
-            # What fails here is asked again when it is needed.
-            pool.submit(self._prefetch, *ORDERED_REQUESTS)
-            pool.map(self._prefetch, COMMON_REQUESTS)
+            if one_poll:
+                # What fails here is asked again when it is needed.
+                pool.submit(self._prefetch, *ORDERED_REQUESTS)
+                pool.map(self._prefetch, COMMON_REQUESTS)
             self.offset = min(
                 (self._offset() for _ in range(CLOCK_SAMPLES)), key=lambda offset: offset.error
             )
@@ -119,8 +123,9 @@ class Remote:
         result = self._ask(tuple[int, bytes, bytes], "run", command, limit, limit=limit)
         if isinstance(result, Unknown):
             return result
+        code, *outputs = result
         return CommandResult(
-            result[0], *(output[:SIZE_MAX].decode("utf-8", "replace") for output in result[1:])
+            code, *(output[:SIZE_MAX].decode("utf-8", "replace") for output in outputs)
         )
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
