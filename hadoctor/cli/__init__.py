@@ -3,9 +3,9 @@
 The commands are `check`, `convert`, `diagnose`, `drill`, `explain`, `generate`, `history`, `lsp`, `plan`,
 `rule`, `show`, `undo` and `why`.
 
-All of them share `options`, `help`, `output`, `terminal` and `exit`. The other modules are parts of
-commands: `apply_fixes` of `check`; `observe`, `repair`, `repair_planner` and `repair_job` of `diagnose`;
-`generate_folder` of `generate`; `cluster_input` of `why` and `plan`."""
+All of them share `options`, `help`, `output`, `terminal`, `all_nodes` and `exit`. The other modules are
+parts of commands: `apply_fixes` of `check`; `observe`, `repair`, `repair_planner` and `repair_job` of
+`diagnose`; `generate_folder` of `generate`; `cluster_input` of `why` and `plan`."""
 
 from __future__ import annotations
 

@@ -108,7 +108,7 @@ def _from_nodes(
 
         nodes = [(probe_configurations(Machine(one_look=True)), None)]
     else:
-        from hadoctor.cli.terminal import poll_all_nodes
+        from hadoctor.cli.all_nodes import poll_all_nodes
 
         nodes = [
             (result.node, result.route)

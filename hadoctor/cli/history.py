@@ -209,7 +209,7 @@ def _read_node_logs(on: Sequence[str] | None, period: Period) -> Logs:
         with showing_progress("reading the logs"):
             node = fetch_logs(period, Machine())
             return join_live_logs({node.name: node})
-    from hadoctor.cli.terminal import poll_all_nodes
+    from hadoctor.cli.all_nodes import poll_all_nodes
 
     survey = poll_all_nodes(on, poll=partial(fetch_logs, period))
     with showing_progress("reading the logs"):

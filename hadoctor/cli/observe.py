@@ -111,7 +111,7 @@ class Collector:
     def _snapshot_all_nodes(
         self, on: Sequence[str], thorough: bool, earlier: Sequence[NodeResult] = ()
     ) -> Snapshots:
-        from hadoctor.cli.terminal import poll_all_nodes
+        from hadoctor.cli.all_nodes import poll_all_nodes
         from hadoctor.collect.remote.survey import run_all_probes
 
         survey = poll_all_nodes(

@@ -129,7 +129,7 @@ def _print_local_facts(*, probe: bool) -> None:
 
 
 def _save_all_facts(on: list[str], folder: str) -> None:
-    from hadoctor.cli.terminal import poll_all_nodes, say_unreachable
+    from hadoctor.cli.all_nodes import poll_all_nodes, say_unreachable
     from hadoctor.collect.inputs.snapshot import dump
     from hadoctor.collect.remote.survey import run_all_probes
 

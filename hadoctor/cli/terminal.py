@@ -1,4 +1,4 @@
-"""The progress line and the prompts, which rich draws on a terminal, and the polling of all nodes."""
+"""The progress line and the prompts, which rich draws on a terminal."""
 
 from __future__ import annotations
 
@@ -8,17 +8,13 @@ import select
 import signal
 import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import cache, partial
 from itertools import count
 from threading import Lock
 from typing import TYPE_CHECKING, TextIO, cast
 
-from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.collect.remote.route import is_destination
-from hadoctor.collect.remote.survey import NodeCollector, NodeResult, Survey, survey
-from hadoctor.facts.kinds import Unreachable
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
@@ -217,52 +213,3 @@ def ask_to_keep_repair() -> bool:
         print()
         return False
     return is_yes(sys.stdin.readline())
-
-
-# `--all` and `--on`: asks all nodes, with progress and the prompt for sudo on the terminal.
-
-
-def poll_all_nodes(
-    on: Sequence[str],
-    meanwhile: Callable[[], object] = lambda: None,
-    poll: NodeCollector | None = None,
-    earlier: Sequence[NodeResult] = (),
-) -> Survey:
-    """Polls all nodes over ssh. `on` has the values of --on, and is empty for --all. Ends the program if no
-    node answers."""
-    destinations = [word.strip() for words in on for word in words.split(",")]
-    for destination in destinations:
-        if not is_destination(destination):
-            fail(
-                f"--on takes NODE or USER@NODE, separated by commas, not {destination!r}",
-                Exit.USAGE,
-            )
-    if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
-        fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
-    with showing_progress("waiting for the nodes"), counting_progress() as advance:
-        results = survey(destinations, _ask_sudo_password, advance, meanwhile, poll, earlier)
-    if not results.visits:
-        say_unreachable(results.unreachable)
-        sys.exit(Exit.INPUT)
-    return results
-
-
-def say_unreachable(nodes: Sequence[Unreachable]) -> None:
-    for node in nodes:
-        say(f"{node.name}: {node.why}")
-        if node.hint:
-            print(printable(f"  {node.hint}"), file=sys.stderr)
-
-
-@cache
-@progress_paused()
-def _ask_sudo_password() -> str | None:
-    """Asks for the sudo password, once per run and only on a terminal."""
-    from getpass import getpass
-
-    if not sys.stdin.isatty():
-        return None
-    try:
-        return getpass("Password for sudo on the nodes: ") or None
-    except EOFError:
-        return None

@@ -10,15 +10,14 @@ from typing import Annotated, NamedTuple
 
 import typer
 
+from hadoctor.cli.all_nodes import poll_all_nodes, say_unreachable
 from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
 from hadoctor.cli.options import AllNodes, On, Yes
 from hadoctor.cli.output import ignore_broken_pipes
 from hadoctor.cli.repair_job import StopConsent
 from hadoctor.cli.terminal import (
     ask_yes_or_no,
-    poll_all_nodes,
     progress_paused,
-    say_unreachable,
     showing_progress,
 )
 from hadoctor.collect.inputs.snapshot import subjects
