@@ -112,7 +112,7 @@ def needed(path: Path, modules: Collection[str]) -> Iterator[str]:
 def test_packages_of_the_model_import_one_way() -> None:
     wrong = []
     for path in sorted((PACKAGE / "model").rglob("*.py")):
-        package = path.relative_to(PACKAGE / "model").parts[0]
+        package = path.relative_to(PACKAGE / "model").with_suffix("").parts[0]
         later = MODEL[MODEL.index(package) + 1 :] if package in MODEL else MODEL
         for node in nodes_of(tree_of(path)):
             if isinstance(node, ast.ImportFrom) and (node.module or "").startswith(

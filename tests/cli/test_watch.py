@@ -26,8 +26,8 @@ def test_a_pipe_gets_only_changes(capsys, monkeypatch):
             raise event
         return SimpleNamespace(report=hadoctor.check(str(event), settings={"select": ["COR006"]}))
 
-    monkeypatch.setattr("hadoctor.cli.diagnose.Looker.poll", poll)
-    monkeypatch.setattr("hadoctor.cli.diagnose.write", lambda *_: print("board"))
+    monkeypatch.setattr("hadoctor.cli.diagnose.Collector.poll", poll)
+    monkeypatch.setattr("hadoctor.cli.diagnose.write_report", lambda *_: print("board"))
     monkeypatch.setattr("hadoctor.cli.diagnose.write_outputs", lambda *_: None)
     with pytest.raises(SystemExit) as ended:
         run_watch(Options(no_config=True), None, 0)

@@ -16,10 +16,10 @@ NOT_PRINTED = (
     # Run without being shown, or matched against what a bundle contains.
     "hadoctor/collect/remote/route.py",
     "hadoctor/repair/apply.py",
-    "hadoctor/bundle/",
+    "hadoctor/collect/bundle/",
     "hadoctor/collect/probe/tasks.py",
     # Files for /bin/sh, which may not know how sh() spells a character that cannot be printed.
-    *(f"hadoctor/generate/{name}.py" for name in ("firewall", "install", "pcs_commands")),
+    *(f"hadoctor/generate/{name}.py" for name in ("files", "node_files", "scripts")),
     "hadoctor/generate/convert.py",
 )
 
@@ -27,7 +27,9 @@ NOT_PRINTED = (
 def is_safe(value):
     """A constant, or a command."""
     text = ast.unparse(value)
-    return re.fullmatch(r"[A-Z_]+|site\.start|(?:sh|on_each|remote|joined)\(.*", text) is not None
+    return (
+        re.fullmatch(r"[A-Z_]+|cluster\.start|(?:sh|on_each|remote|joined)\(.*", text) is not None
+    )
 
 
 def form_of(node):

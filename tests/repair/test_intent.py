@@ -39,8 +39,8 @@ UNKNOWN = "it is not known who set it or when"
 
 @pytest.fixture
 def folder(tmp_path, monkeypatch):
-    monkeypatch.setattr(cib, "FOLDER", f"{tmp_path}/cib")
-    monkeypatch.setattr(cib, "INPUTS", f"{tmp_path}/pengine")
+    monkeypatch.setattr(cib, "CIB_FOLDER", f"{tmp_path}/cib")
+    monkeypatch.setattr(cib, "SCHEDULER_INPUTS", f"{tmp_path}/pengine")
     return shutil.copytree(RECORDED, tmp_path / "cib")
 
 

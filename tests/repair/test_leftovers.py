@@ -144,7 +144,7 @@ def test_other_changes_are_told_with_what_comes_of_them() -> None:
 def set_for(monkeypatch: pytest.MonkeyPatch, hours: float) -> None:
     """Gives the setting with the id o9 an age."""
     changes = Changes(now=hours * 3600, origins=(Origin("o9", 0.0),))
-    for name in ("changes", "only_origins"):
+    for name in ("find_changes", "find_setting_origins"):
         monkeypatch.setattr(run, name, lambda *_: changes)
     monkeypatch.setattr(node, "troubled", lambda _: True)
 

@@ -9,7 +9,6 @@ from jsonschema import Draft202012Validator
 from hadoctor.finding import Hint, HintKind
 from hadoctor.report import diagnosis, html
 from hadoctor.report import json as json_format
-from hadoctor.report import json as json_lines
 from tests.diagnosis.recorded import diagnosed, recorded
 from tests.diagnosis.test_cause import found
 from tests.report.test_json import SCHEMA
@@ -33,9 +32,9 @@ def terminal(made, **options):
     return stream.getvalue()
 
 
-def written(module, made):
+def written(render, made):
     stream = io.StringIO()
-    module.render(made.report, stream, made)
+    render(made.report, stream, made)
     return stream.getvalue()
 
 
@@ -58,17 +57,20 @@ def test_a_defect_has_only_the_best_lead_of_each_kind():
 
 def test_json_has_the_leads_at_their_cause():
     made = with_leads("RUN029", EDIT)
-    document = json.loads(written(json_format, made))
+    document = json.loads(written(json_format.render_json, made))
     Draft202012Validator(SCHEMA).validate(document)
     first, *others = document["findings"]
     assert first["leads"] == [EDIT._asdict() | {"kind": "change", "details": list(DIFF)}]
     assert not any("leads" in one for one in others)
-    assert json.loads(written(json_lines, made).splitlines()[0])["leads"] == first["leads"]
+    assert (
+        json.loads(written(json_format.render_json_lines, made).splitlines()[0])["leads"]
+        == first["leads"]
+    )
 
 
 @pytest.mark.parametrize(("code", "start"), [("RUN029", "<details open>"), ("FW001", "<details>")])
 def test_the_page_opens_the_leads_of_a_symptom(code, start):
-    page = written(html, with_leads(code, EDIT))
+    page = written(html.render, with_leads(code, EDIT))
     assert f"{start}<summary><b>What changed:</b></summary><ul><li>on n2: /etc/hosts" in page
     assert DIFF[-1] in page
 
@@ -82,8 +84,8 @@ def test_text_stays_text_and_secrets_stay_secret():
     )
     lead = Hint(HintKind.CHANGE, "<script>\x1b[2J set passwd=Hunter2c", "\x1b[2J", details)
     made = with_leads("RUN029", lead)
-    page = written(html, made)
-    for text in (terminal(made), page, written(json_format, made)):
+    page = written(html.render, made)
+    for text in (terminal(made), page, written(json_format.render_json, made)):
         assert "token: 3000" in text
         assert "Hunter2" not in text
         assert "\x1b" not in text

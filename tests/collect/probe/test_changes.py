@@ -249,8 +249,8 @@ def test_a_test_of_the_file_does_not_move_the_stop():
 
 
 def test_versions_of_the_cib(tmp_path, monkeypatch):
-    monkeypatch.setattr(cib, "FOLDER", str(tmp_path))
-    monkeypatch.setattr(cib, "INPUTS", str(tmp_path))
+    monkeypatch.setattr(cib, "CIB_FOLDER", str(tmp_path))
+    monkeypatch.setattr(cib, "SCHEDULER_INPUTS", str(tmp_path))
     versions = {
         "cib-99.raw": ("a", "1", "cibadmin"),
         "cib-0.raw": ("hunter2", "1", "crm_resource"),

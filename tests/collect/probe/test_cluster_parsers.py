@@ -24,6 +24,7 @@ from hadoctor.collect.probe.world import (
     COMMAND_TIMEOUT,
     SIZE_MAX,
     CommandResult,
+    DirectWorld,
     FileStat,
     ProcessInfo,
     Space,
@@ -240,7 +241,7 @@ class Systemd(Frozen):
         return CommandResult(1, "", "")
 
 
-class Curious:
+class Curious(DirectWorld):
     """A world in which every file and command exists, and that records the requests."""
 
     root = True

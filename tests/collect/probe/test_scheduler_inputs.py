@@ -34,9 +34,9 @@ def version(epoch, port, password="other"):
 @pytest.fixture
 def store(tmp_path, monkeypatch):
     """Writes a file with its time, in seconds after T."""
-    monkeypatch.setattr(cib, "FOLDER", f"{tmp_path}/cib")
+    monkeypatch.setattr(cib, "CIB_FOLDER", f"{tmp_path}/cib")
     for module in (cib, file_history):
-        monkeypatch.setattr(module, "INPUTS", f"{tmp_path}/pengine")
+        monkeypatch.setattr(module, "SCHEDULER_INPUTS", f"{tmp_path}/pengine")
 
     def write(name, data, seconds):
         path = tmp_path / ("cib" if name.startswith("cib") else "pengine") / name

@@ -72,7 +72,7 @@ def plan(tmp_path, capsys, monkeypatch):
     def run(change, old=CLUSTER, *options, name="new", form="json", losses=False):
         """The loss of each node takes most of the time, so it is only simulated on request."""
         monkeypatch.setattr(
-            predict, "judge", simulate_losses if losses else lambda *_, **__: Verdict("")
+            predict, "simulate_losses", simulate_losses if losses else lambda *_, **__: Verdict("")
         )
         Path(name).write_text(change)
         Path("old").write_text(old)

@@ -31,7 +31,7 @@ def test_same_verdict(more, conf, recorded, monkeypatch):
         return found
 
     monkeypatch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", 0)
-    monkeypatch.setattr(preview, "record", record)
+    monkeypatch.setattr(preview, "record_transition", record)
     assert judged(text, conf) == slow
     assert used == [recorded] * 3
 

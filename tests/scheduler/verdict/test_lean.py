@@ -51,5 +51,5 @@ def test_the_verdict_is_the_same_without_it(monkeypatch: pytest.MonkeyPatch) -> 
     available.require()
     text = THREE + GROUP + DATABASE + FENCED + "location here site 50: bob\n"
     quick = judged(text)
-    monkeypatch.setattr(survive, "lean", lambda configuration, target: configuration)
+    monkeypatch.setattr(survive, "without_monitors", lambda configuration, target: configuration)
     assert judged(text) == quick

@@ -74,7 +74,7 @@ def test_inherited_limits(limits, said):
 def test_nodes_that_there_is_no_time_for_are_named(monkeypatch: pytest.MonkeyPatch) -> None:
     available.require()
     runs = iter([10.0] * 6 + [0.0] * 100)
-    monkeypatch.setattr(Scheduler, "left", property(lambda self: next(runs)))
+    monkeypatch.setattr(Scheduler, "seconds_left", property(lambda self: next(runs)))
     verdict = judged(THREE + GROUP + UNFENCED)
     assert [bool(loss.unchecked) for loss in verdict.losses][-1] is True
     assert not verdict.losses[-1].survived
