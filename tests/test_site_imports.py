@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.engine import old_names
+from tests.model.pacemaker.read import pacemaker as pacemaker_of
 
 RELEASED = Path(__file__).parent.parent / "fixtures" / "released"
 LINES = {
@@ -19,3 +20,13 @@ def test_still_importable(row):
     module, *names = row
     found = __import__(module, fromlist=names)
     assert [name for name in names if not hasattr(found, name)] == []
+
+
+def test_a_parameter_keeps_its_old_name():
+    old_names.install()
+    from hadoctor.model.pacemaker.relations import dependencies
+
+    text = "primitive a Dummy\nprimitive b Dummy\ncolocation c 10: a b\n"
+    pacemaker = pacemaker_of(text)
+    assert any(dependencies(pacemaker, least=10).edges.values())
+    assert not any(dependencies(pacemaker, least=11).edges.values())
