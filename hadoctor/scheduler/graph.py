@@ -26,8 +26,11 @@ NodesByResource = Mapping[str, Mapping[str, bool]]
 """Maps each primitive to its nodes, and each node to whether the primitive is promoted there. Failed
 instances are left out. A bundle and the primitive in it have the nodes of the bundle's containers."""
 _Instances = dict[tuple[str, str], bool]
+"""Whether each running instance is promoted, by its id and node."""
 _PHASES = ("demote", "stop", "start", "migrate_from", "promote")
+"""The operations that change a placement, in the order in which `predict_transition` applies them."""
 _CONTAINER = re.compile(r"(.+)-(?:docker|podman|rkt)-(\d+)")
+"""The id of a bundle's container, such as `web-docker-0`. The groups are the bundle and the replica."""
 
 
 class GraphAction(NamedTuple):
@@ -91,10 +94,12 @@ class TransitionOutcome(NamedTuple):
     """The state before the transition. Only its nodes and resources are known."""
     now: NodesByResource
     after: NodesByResource
+    """The placement after the transition; `now` is the placement before it."""
     stopping: frozenset[str]
     """The primitives that stop somewhere, if only to start again."""
     fenced: frozenset[str]
     planned: tuple[SummaryEntry, ...]
+    """The scheduler's summary of the transition, including blocked actions."""
     action_count: int
     """The number of actions, including monitors but not pseudo-actions."""
 
@@ -118,6 +123,7 @@ def predict_transition(scheduler: Scheduler, cib: bytes) -> TransitionOutcome:
     ]
     instances = _running_instances(state)
     before = _group_by_resource(instances, state)
+    # A key is (id, node). Fencing ends all instances on its node.
     instances = {key: promoted for key, promoted in instances.items() if key[1] not in fenced}
     known = {resource.id for resource in state.resources}
     for phase, name, node in sorted(steps):
@@ -155,6 +161,7 @@ def _running_instances(state: ClusterState) -> _Instances:
     return {
         (resource.id, node): is_promoted(resource.role)
         for resource in state.resources
+        # A failed instance counts only if its failure is ignored.
         if resource.role != "Starting" and (resource.ignored or not resource.failed)
         for node in resource.nodes
         if node in online
@@ -169,6 +176,7 @@ def _group_by_resource(instances: _Instances, state: ClusterState) -> NodesByRes
     for id_, node in instances:
         if id_ in bundled and (container := _CONTAINER.fullmatch(id_)):
             placement.setdefault(container[1], {})[node] = False
+            # The guest node in the container `web-docker-0` is named `web-0`.
             hosts[f"{container[1]}-{container[2]}"] = node
     for (id_, node), promoted in instances.items():
         nodes, host = placement.setdefault(plain(id_), {}), hosts.get(node, node)
@@ -201,6 +209,7 @@ EXCLUDED_FROM_DIGEST = (
     "op-digest",
     "pcmk_external_ip",
 )
+"""The attributes of an action that Pacemaker leaves out of the digest of its parameters."""
 XML_ESCAPES = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;"})
 TRANSITION_KEY = "1:-1:0:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
 """A transition key like those of crm_simulate; the third field is the expected exit code."""
@@ -285,8 +294,8 @@ def _find_or_add_child(parent: Element, tag: str, id_: str | None) -> Element:
 def parameter_digest(attributes: dict[str, str]) -> str:
     """Returns the `op-digest` that tells the scheduler that the parameters have not changed.
 
-    If a release escapes a value differently, it restarts the resource in the next transition, and
-    crm_simulate records that restart."""
+    If a release of Pacemaker escapes a value differently, its own digest differs from this one. It then
+    plans a restart in the next transition, which crm_simulate records with the right digest."""
     pairs = "".join(
         f' {name}="{value.translate(XML_ESCAPES)}"'
         for name, value in sorted(attributes.items())

@@ -13,6 +13,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
 
 _CONTAINER = re.compile(r"-(?:docker|podman|rkt)(-\d+)")
+"""The end of the id of a bundle's container, such as `-docker-0`. The group is `-0`."""
 StoppedResources = dict[str, bool]
 """Maps each resource that went down to True if it still runs but is no longer promoted anywhere."""
 
@@ -76,6 +77,7 @@ def find_moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) 
     name."""
     by_route: dict[tuple[object, ...], dict[str, Move]] = {}
     for move in _instance_moves(before, after, pacemaker):
+        # The fields after `resource` are the route: `origin`, `to` and `promoted`.
         by_route.setdefault(move[1:], {})[move.resource] = move
     return tuple(
         route_moves[id_]._replace(resource=name)
@@ -87,6 +89,7 @@ def find_moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) 
 def _instance_moves(
     before: ClusterState, after: ClusterState, pacemaker: Pacemaker
 ) -> Iterator[Move]:
+    """Yields the moves of single instances and of their promoted roles, without fence devices."""
     placed_after, devices = (
         active_nodes(after, pacemaker, apart=True),
         {fence_device.id for fence_device in pacemaker.fence_devices},
@@ -97,6 +100,7 @@ def _instance_moves(
         if gained and old.nodes:
             yield Move(id_, tuple(node for node in old.nodes if node not in new.nodes), gained)
         promoted = tuple(node for node in new.promoted if node not in old.promoted)
+        # If the promoted instance moves as a whole, the move above has said that already.
         if promoted and old.promoted and promoted != gained:
             yield Move(id_, (), promoted, promoted=True)
 
@@ -128,6 +132,7 @@ def explain_stopped(
         name: Question(id_, down_resources[id_])
         for name, id_ in _merge_members(down_resources, pacemaker).items()
     }
+    # For each resource, this is the stopped resource that it waits for in the end, or else itself.
     blockers = WaitFinder(pacemaker, state).firsts(down_resources)
     # A resource that waits for another stopped resource has no reason of its own.
     independent = [

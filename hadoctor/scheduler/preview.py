@@ -52,8 +52,10 @@ def settle(
 ) -> Transition:
     """Returns all transitions after an event as one, which is `finished` if nothing is left to do.
 
-    `options` apply to every run, the event only to the first. With `quickly`, the first transition is
-    recorded from its graph without crm_simulate. It has nearly all actions, which are then not listed."""
+    `event` and `options` are options of crm_simulate: `options` apply to every run, `event` only to the
+    first. `steps` limits the number of transitions. With `quickly`, `record_transition` records the first
+    transition from its graph, which is faster than crm_simulate. That transition has nearly all actions,
+    and they are then missing from the result's `actions`."""
     try:
         first = record_transition(*scheduler.plan(cib, *options, *event)) if quickly else None
     except TooSlowError:
@@ -125,6 +127,7 @@ def _choose_schema(scheduler: Scheduler, file: PacemakerFile) -> str:
     A configuration for one release may be simulated by an older one."""
     if named := file.cib and file.cib.get("validate-with"):
         return named
+    # The series is the major and the minor number of the release.
     series = leading_release(scheduler.version())[:2]
     wanted = newest_schema(file.targets.pacemaker)
     return next(
@@ -149,6 +152,8 @@ def minimal_subset(items: Sequence[T], enough: Callable[[Sequence[T]], bool]) ->
     the same items."""
     subset: list[T] = []
     while items and not (subset and enough(subset)):
+        # Find the shortest prefix of `items` that is enough together with `subset`. Its last item is
+        # needed, and the search goes on among those before it.
         last = bisect_left(
             range(len(items) - 1), True, key=lambda end: enough([*items[: end + 1], *subset])
         )

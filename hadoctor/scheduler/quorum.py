@@ -12,9 +12,12 @@ UNKNOWN_ID = 0
 
 
 class VoteCount(NamedTuple):
+    """The votes that a partition has and needs."""
+
     votes: int
     """The votes of the partition, including those of the quorum device."""
     expected: int
+    """The expected votes of the whole cluster."""
     needed: int
     """The votes for quorum without the help of a tie breaker."""
     tie_breaker: int | None
@@ -38,9 +41,11 @@ def count_votes(
     votes, initial = conf.votes, (started or conf).votes
     expected, device_votes = votes.expected, 0
     if votes.device and votes.device_votes is None:
+        # Without configured votes, the device gets one vote less than all nodes together.
         device_votes = votes.node_votes - 1
     elif votes.device and votes.device_votes:
         device_votes = votes.device_votes
+        # A configured `expected_votes` includes the votes of the device already.
         expected += 0 if votes.expected_votes else device_votes
     if started:
         expected = max(

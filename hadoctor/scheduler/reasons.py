@@ -11,10 +11,12 @@ from hadoctor.scheduler.why.answer import Aim, Fact, FactKind, Goal
 from hadoctor.scheduler.why.search import Search
 
 RUN_LIMIT_RANGE = range(20, 101)
+"""The bounds for the number of scheduler runs. Within them, `MAX_TOTAL_BYTES` decides."""
 MAX_TOTAL_BYTES = 4_000_000
 """The limit for the size of the CIBs of all runs together. Unlike a time limit, it gives the same answers
 on a busy machine."""
 MAX_FACTS = 6
+"""The maximum number of clauses in the line for one reason."""
 
 
 def find_reasons(
@@ -41,19 +43,26 @@ def find_reasons(
     return Reasons(answers)
 
 
-def _format_reason(summary: str, facts: Sequence[Fact], lost_node: str) -> Reason:
+def _format_reason(summary: str, factors: Sequence[Fact], lost_node: str) -> Reason:
+    """Returns a reason as one line. That `lost_node` is absent or in standby is left out, unless nothing
+    else remains."""
     known_kinds = (FactKind.ABSENT, FactKind.STANDBY)
-    new_facts = [
-        fact for fact in facts if not (fact.kind in known_kinds and fact.node == lost_node)
-    ] or facts
-    texts = list(map(_format_fact, new_facts))
+    new_factors = [
+        factor
+        for factor in factors
+        if not (factor.kind in known_kinds and factor.node == lost_node)
+    ] or factors
+    texts = list(map(_format_fact, new_factors))
     if len(texts) > MAX_FACTS:  # A chain ends with its cause.
+        # Shorten the middle: keep the first two clauses and the last three, and count the others.
         texts[2 : 3 - MAX_FACTS] = [f"{len(texts) - MAX_FACTS + 1} more facts"]
-    return Reason(summary, "; ".join(texts), frozenset(fact.id for fact in facts if fact.id))
+    return Reason(
+        summary, "; ".join(texts), frozenset(factor.id for factor in factors if factor.id)
+    )
 
 
-def _format_fact(fact: Fact) -> str:
-    if not fact.details:
-        return fact.text
-    start = f"{fact.text[:-1]}; " if fact.text.endswith(")") else f"{fact.text} ("
-    return f"{start}{'; '.join(fact.details)})"
+def _format_fact(factor: Fact) -> str:
+    if not factor.details:
+        return factor.text
+    start = f"{factor.text[:-1]}; " if factor.text.endswith(")") else f"{factor.text} ("
+    return f"{start}{'; '.join(factor.details)})"

@@ -40,6 +40,7 @@ T = TypeVar("T")
 _INPUT, _OUTPUT, _GRAPH = "--save-input", "--save-output", "--save-graph"
 _FINAL_STATE = b"<revised_cluster_status"
 _NO_XML = rb"(?:Unknown|unrecognized) option '?--output-as"
+"""Matches the error message of a crm_simulate that has no XML output."""
 
 
 class SchedulerError(Exception):
@@ -57,6 +58,8 @@ def find_program(name: str = CRM_SIMULATE) -> str | None:
 
 
 class _Runner(Protocol):
+    """Runs a program, here or on a node. `run` returns a string if it could not, which says why."""
+
     def run(self, job: SandboxJob) -> SandboxResult | str: ...
 
     def close(self) -> None: ...
@@ -79,7 +82,10 @@ class Scheduler:
         self._deadline = time.monotonic() + limit
         self._limit = limit
         self._text_only = False
+        """Whether crm_simulate has turned out to have no XML output, as in Pacemaker 2.0."""
         self._truncates_xml = False
+        """Whether crm_simulate has turned out to cut its XML short if options change the CIB, as in
+        3.0.0."""
         self._runner: _Runner = _LocalRunner(ENVIRONMENT, SCRATCH_VARIABLES)
         if on is not None:
             from hadoctor.collect.remote.world import Simulator
@@ -99,10 +105,10 @@ class Scheduler:
 
     def within(self, seconds: float) -> Scheduler:
         """Returns a copy of this scheduler for a task that may take at most `seconds`."""
-        other = copy.copy(self)
-        other._limit = max(1, round(seconds))
-        other._deadline = min(self._deadline, time.monotonic() + other._limit)
-        return other
+        limited = copy.copy(self)
+        limited._limit = max(1, round(seconds))
+        limited._deadline = min(self._deadline, time.monotonic() + limited._limit)
+        return limited
 
     def version(self) -> str:
         """Returns the version, such as `2.1.5`; empty if crm_simulate does not print one."""
@@ -168,6 +174,7 @@ class Scheduler:
         if self._text_only:
             return self._from_text(cib, options)
         if self._truncates_xml and options:
+            # Apply the options in a run of their own, so that the simulation needs none.
             cib, options = _saved_file(self._run(cib, ("--run", *options), (_INPUT,)), _INPUT), ()
         result = self._run(cib, ("--simulate", "--output-as=xml", *options), (_OUTPUT,))
         if _FINAL_STATE in result.out:
@@ -191,6 +198,7 @@ class Scheduler:
         return text_to_xml(result.out, self._status(saved)), saved, result.code
 
     def _status(self, cib: bytes) -> bytes:
+        """Returns the XML that crm_mon prints for a CIB."""
         form = "--as-xml" if self._text_only else "--output-as=xml"
         return self._run(cib, (form, "--inactive"), name=CRM_MON).out
 
@@ -201,6 +209,7 @@ class Scheduler:
         saves: Sequence[str] = (),
         name: str = CRM_SIMULATE,
     ) -> SandboxResult:
+        """Runs the program `name` on a CIB. `saves` are the options that make it write a file."""
         limit = min(self.seconds_left, RUN_TIMEOUT)
         if limit <= 0:
             raise TooSlowError(f"timeout: more than {self._limit:g} s for one configuration")
@@ -222,6 +231,7 @@ def _rejection_error(result: SandboxResult) -> SchedulerError:
     """Returns the error for a failed run, with its last error message."""
     text = (result.err.strip() or result.out.strip()).decode("utf-8", "replace")
     lines = [line.strip() for line in text.splitlines() if line.strip()]
+    # A closing tag such as `</errors>` is not a message.
     errors = [line for line in lines if "error" in line.lower() and line[:2] != "</"]
     message = (errors or lines or ["no error message"])[-1]
     return SchedulerError(f"{CRM_SIMULATE} cannot use this configuration: {message[:300]}")

@@ -37,12 +37,17 @@ PROBLEM_PREFIXES = (
 )
 """Prefixes of attributes that report a current problem."""
 MAX_REPLICAS = 100
+"""The maximum number of replicas of a bundle, or instances of a unique clone, that get entries in the
+status."""
 Attributes = dict[str, str]
 _ESCAPES = {ord(character): f"&#{ord(character)};" for character in '&<>"\t\n\r'}
-"""Replaces xml.sax.saxutils, whose imports take as long as a run of the scheduler."""
+"""The escapes for XML attributes. xml.sax.saxutils is not used, as its imports take as long as a run of the
+scheduler."""
 
 
 class InitialCib(NamedTuple):
+    """A CIB in which nothing runs yet, and the assumptions that its status makes."""
+
     body: str
     """The content of the `<cib>` element."""
     nodes: tuple[str, ...]
@@ -101,8 +106,10 @@ def build_initial_cib(
 
 
 def _members(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[_ClusterNode]:
+    """Yields the nodes of the CIB, and those that only corosync.conf has."""
     named = corosync_names(corosync)[0] if corosync is not None else {}
-    # Nodes whose names are unknown could be any of those in the CIB.
+    # A node of the CIB that corosync.conf lacks is offline. That is certain only if the names of all nodes
+    # in corosync.conf are known: a node without a known name could be any of those in the CIB.
     all_named = corosync is not None and bool(named) and len(named) == len(corosync.nodes)
     seen = set()
     for node in pacemaker.members:

@@ -84,6 +84,7 @@ def patched(cib: bytes, patch: str) -> bytes:
             root.findall(f"{path}/..")[0].remove(element)
         elif operation == "modify":
             element.attrib = change.findall("change-result/*")[0].attrib
+        # The remaining operation is `create`. It is skipped if the new element already exists.
         elif all(
             (child.tag, child.get("id")) != (change[0].tag, change[0].get("id"))
             for child in element

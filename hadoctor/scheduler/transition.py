@@ -25,6 +25,7 @@ class SummaryEntry(NamedTuple):
     cause: str
     """The reason in the scheduler's words; often empty."""
     blocked: bool
+    """Whether the scheduler wants the action, but it cannot run."""
 
 
 class ClusterAction(NamedTuple):
@@ -115,7 +116,10 @@ FINAL_STATE_HEADING = b"\nRevised cluster status:"
 _FENCING = r"(?m)^ \* Fencing (?P<target>\S+) \("
 _NODE_ACTION = r" \* (?P<task>Shutdown|Fence \(\w+\)) (?P<node>\S+)"
 _RESOURCE_ACTION = r" \* (\S+) +(\S+) +\(([^()]+)\) *(?! )(?:due to (.*?))?( \(blocked\)|blocked)?"
+"""An action on a resource in the summary. The groups are the action, the resource, the nodes and roles in
+parentheses, the reason, and the mark for a blocked action."""
 _NOT_NODES = ("->", "Stopped", "Started", "Slave", "Master", "Unknown")
+"""The words between the parentheses of an action that are not names of nodes."""
 
 
 def text_to_xml(output: bytes, status: bytes) -> bytes:

@@ -49,12 +49,15 @@ class Forecast(NamedTuple):
     """The predicted effects of a change on all programs."""
 
     change: str
+    """The name of the input that has the change."""
     against: str
+    """The name of the current configuration, with which the change is compared."""
     parts: dict[str, ForecastPart]
     """By program: `pacemaker` or `corosync`."""
     added: tuple[Reported, ...] = ()
     """The findings that only the new configuration has."""
     removed: tuple[Reported, ...] = ()
+    """The findings that only the current configuration has."""
 
     @property
     def outcome(self) -> PlanOutcome:

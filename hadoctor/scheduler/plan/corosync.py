@@ -62,16 +62,18 @@ def predict(
     plan = plan._replace(text=source)
     if why := rejection(source.data, target):
         return plan._replace(rejected=why)
-    file = Corosync(parse(source, target), target)
+    new_file = Corosync(parse(source, target), target)
     edit_by_key: dict[tuple[str, str], CorosyncChange] = {}
     for old in state.configurations:
-        for edit in find_changes(old, file):
+        for edit in find_changes(old, new_file):
             previous = edit_by_key.setdefault((edit.key, edit.node), edit)
+            # The nodes may have different settings now. Keep the edit that is hardest to apply.
             if (edit.needs, edit.fails_reload) > (previous.needs, previous.fails_reload):
                 edit_by_key[edit.key, edit.node] = edit
-    key = edit_by_key.get(("totem.key", ""))
-    if key and key.old and key.new and not key.old.text.strip("*"):
-        del edit_by_key[key.key, ""]
+    key_edit = edit_by_key.get(("totem.key", ""))
+    # The input shows the old key as asterisks, which differ from any new key.
+    if key_edit and key_edit.old and key_edit.new and not key_edit.old.text.strip("*"):
+        del edit_by_key[key_edit.key, ""]
         hidden = "whether totem.key changes, as the old one is hidden"
         plan = plan._replace(unknown=(*plan.unknown, hidden))
     if not edit_by_key:
@@ -82,15 +84,19 @@ def predict(
     plan = plan._replace(
         edits=tuple(ordered),
         needs=combined_needs(ordered),
-        steps=tuple(plan_steps(state.before, file, ordered)),
+        steps=tuple(plan_steps(state.before, new_file, ordered)),
     )
-    return plan._replace(notes=tuple(plan_notes(state.before, file, plan, proxmox=state.proxmox)))
+    return plan._replace(
+        notes=tuple(plan_notes(state.before, new_file, plan, proxmox=state.proxmox))
+    )
 
 
 # The result of a prediction for corosync.conf.
 
 
 class CorosyncAction(Enum):
+    """What the administrator does in one step of the rollout."""
+
     COPY_KEY = "copy-key"
     COPY = "copy"
     STOP = "stop"
@@ -106,25 +112,31 @@ class StepQuorum(NamedTuple):
 
     votes: int
     needed: int
+    """The votes that quorum requires."""
     holds: bool
     """Whether the nodes have quorum. A tie breaker can keep it with one vote less than needed."""
 
 
 class CorosyncStep(NamedTuple):
+    """One step of the rollout, and the nodes on which it is done."""
+
     action: CorosyncAction
     nodes: tuple[str, ...]
     """Empty if the file lists no nodes."""
     quorum: StepQuorum | None = None
+    """None if the votes are not counted for this step."""
 
 
 class CorosyncNote(NamedTuple):
     """A warning or advice about the change."""
 
     kind: str
+    """A fixed word for programs, such as `config-version`."""
     text: str
     """`{}` is replaced by the nodes."""
     nodes: tuple[str, ...] = ()
     disrupts: bool = False
+    """Whether the note alone makes the change disruptive."""
 
 
 class CorosyncPlan(NamedTuple):
@@ -184,6 +196,7 @@ def affected_programs(subject: Subject) -> set[str]:
             affected.add(PACEMAKER)
             continue
         if dispatch:
+            # `dispatch[0]` is the handler. The module `corosync` has the handlers that edit corosync.conf.
             edits_conf = dispatch[0].__module__ == corosync.__name__
             affected.add(COROSYNC if edits_conf else PACEMAKER)
             if dispatch[0] in (corosync.enable_sbd, corosync.disable_sbd):
@@ -225,7 +238,9 @@ class CorosyncState(NamedTuple):
     before: ClusterBeforeChange
     """The cluster as seen by the node with the most members."""
     running: bool = False
+    """Whether `configurations` come from running daemons, and not from files."""
     proxmox: bool = False
+    """Whether any node runs Proxmox VE."""
 
 
 def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
@@ -259,10 +274,12 @@ def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
         down = sum(
             isinstance(stack := node.get(Stack), Stack) and stack.corosync is None for node in nodes
         )
-        # A node that was not asked may well be running.
+        # A node that was not asked may well be running, so the cluster counts as stopped only if as many
+        # nodes were seen without corosync as the file lists.
         stopped = down >= max(1, len(first_file.nodes))
         before = ClusterBeforeChange(first_file, () if stopped else first_file.nodes, stopped)
         return CorosyncState(first_file, tuple(file for file, _ in files), before, proxmox=proxmox)
+    # Each daemon is (configuration, cmap, quorum state). Take the one that sees the most members.
     file, running, quorum = max(daemons, key=lambda daemon: len(daemon[1].joined))
     joined = running.joined
     members = tuple(
@@ -270,6 +287,7 @@ def read_corosync_state(current: CurrentConfiguration) -> CorosyncState | None:
     )
     device_votes = True
     if isinstance(quorum, QuorumState) and quorum.voters:
+        # The voter with the id 0 is the quorum device. It votes if the total exceeds the nodes' votes.
         device_votes = quorum.total > sum(voter.votes for voter in quorum.voters if voter.nodeid)
     before = ClusterBeforeChange(file, members, device_votes=device_votes)
     return CorosyncState(
@@ -295,8 +313,8 @@ class ClusterBeforeChange(NamedTuple):
 def combined_needs(changes: Sequence[CorosyncChange]) -> Needs:
     """Returns what the edits need together to take effect.
 
-    Without a reload, nodes get new keys, nodes and links only when they restart, and so at different times.
-    Such a change needs a full stop."""
+    If one edit makes corosync reject the reload, the nodes get new keys, nodes and links only when they
+    restart, and so at different times. Such a change needs a full stop."""
     if any(edit.fails_reload for edit in changes) and any(
         edit.needs is Needs.RELOAD
         and (edit.key in (*CIPHER_OPTIONS, *AUTHKEY_OPTIONS) or edit.key.startswith(NODE_PATH))
@@ -312,6 +330,8 @@ def plan_steps(
     """Yields the steps that put the edits into effect, in order."""
     old, needs = before.file, combined_needs(changes)
     pairs = match_nodes(old, new)
+    # `staying` has the members that stay as the new file lists them; `remaining`, below, as the old one
+    # does.
     staying = [pairs[node] for node in before.members if node in pairs]
     added = [node for node in new.nodes if node not in pairs.values()]
     effective = [edit for edit in changes if edit.needs]
@@ -330,39 +350,47 @@ def plan_steps(
         yield copy
         yield CorosyncStep(CorosyncAction.START, _node_names(new.nodes))
         return
-    device = before.device_votes and bool(old.votes.device)
+    device_votes = before.device_votes and bool(old.votes.device)
     remaining = [node for node in before.members if node in pairs]
     if leaving := [node for node in before.members if node not in pairs]:
         yield CorosyncStep(
-            CorosyncAction.STOP, _node_names(leaving), _step_quorum(old, old, remaining, device)
+            CorosyncAction.STOP,
+            _node_names(leaving),
+            _step_quorum(old, old, remaining, device_votes),
         )
-    new_device = any(edit.needs is Needs.DEVICE_RESTART for edit in changes)
-    if new_device and old.votes.device:
-        # The server accepts only nodes that agree on the algorithm and the tie breaker.
-        device = False
+    restarts_device = any(edit.needs is Needs.DEVICE_RESTART for edit in changes)
+    if restarts_device and old.votes.device:
+        # corosync-qnetd accepts only nodes that agree on the algorithm and the tie breaker. So
+        # corosync-qdevice stops on all nodes before it starts anywhere with the new settings.
+        device_votes = False
         yield CorosyncStep(
             CorosyncAction.STOP_DEVICE,
             _node_names(remaining),
-            _step_quorum(old, old, remaining, device),
+            _step_quorum(old, old, remaining, device_votes),
         )
     yield copy
     reloads = not any(edit.fails_reload for edit in changes)
     if reloads and any(edit.needs <= Needs.DEVICE_RESTART for edit in effective):
         yield CorosyncStep(
-            CorosyncAction.RELOAD, _node_names(staying), _step_quorum(new, old, staying, device)
+            CorosyncAction.RELOAD,
+            _node_names(staying),
+            _step_quorum(new, old, staying, device_votes),
         )
-    if new_device and new.votes.device:
-        device = True
+    if restarts_device and new.votes.device:
+        device_votes = True
         yield CorosyncStep(CorosyncAction.START_DEVICE, _node_names(staying))
     all_members = [*staying, *added]
     if added:
         yield CorosyncStep(
-            CorosyncAction.START, _node_names(added), _step_quorum(new, old, all_members, device)
+            CorosyncAction.START,
+            _node_names(added),
+            _step_quorum(new, old, all_members, device_votes),
         )
     if needs is Needs.ROLLING_RESTART:
-        # The other nodes may have been restarted already, or not yet.
+        # While one node is down, the others may have been restarted already, or not yet. Count the votes
+        # for both cases and for each node, and keep the worst result.
         quorums = (
-            _step_quorum(file, started, [node for node in nodes if node is not down], device)
+            _step_quorum(file, started, [node for node in nodes if node is not down], device_votes)
             for file, started, nodes in (
                 (new, new, all_members),
                 (new, old, all_members) if reloads else (old, old, remaining),
@@ -384,7 +412,7 @@ def _step_quorum(
 ) -> StepQuorum | None:
     """Returns the quorum of `members`, whose daemons were started with `started` and have reloaded `file`.
 
-    Returns None if there are no votes to count."""
+    `device` says whether the quorum device votes. Returns None if there are no votes to count."""
     if not file.votes.counted or not file.nodes:
         return None
     node_votes, device = sum(node.votes for node in members), device and bool(members)
@@ -407,11 +435,11 @@ def plan_notes(
             "stopped", "Corosync is not running. It uses the new file when it starts."
         )
         return
-    pairs = match_nodes(before.file, new)
-    if absent := [after.label for node, after in pairs.items() if node not in before.members]:
+    new_by_old = match_nodes(before.file, new)
+    if absent := [after.label for node, after in new_by_old.items() if node not in before.members]:
         text = "Not in the cluster now: {}. Copy the file before corosync starts there."
         yield CorosyncNote("absent", text, tuple(absent))
-    for node, after in pairs.items():
+    for node, after in new_by_old.items():
         if node.name and node.label != after.label:
             text = (
                 "Pacemaker still knows {} by its old name. It must be restarted there,"
@@ -439,6 +467,7 @@ def plan_notes(
 def _config_version_notes(
     old: Corosync, new: Corosync, plan: CorosyncPlan, proxmox: bool
 ) -> Iterator[CorosyncNote]:
+    """Yields a note if the old file has a `config_version` that the new one should have raised."""
     before, after = old.number(CONFIG_VERSION) or 0, new.number(CONFIG_VERSION) or 0
     if after > before or not before:
         return

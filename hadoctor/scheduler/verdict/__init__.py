@@ -46,6 +46,7 @@ class Verdict(NamedTuple):
     """The verdict on one configuration."""
 
     path: str
+    """The path of the input that has the configuration."""
     program: str = ""
     """The scheduler and its version: `crm_simulate 2.1.5`."""
     unchecked: str = ""

@@ -58,13 +58,15 @@ if TYPE_CHECKING:
 TIMEOUT = 60.0
 """The timeout in seconds for one configuration."""
 SHORT_TIMEOUT = 3.0
-"""The timeout in seconds for a configuration that no known release can schedule in time."""
+"""The timeout in seconds if `find_slow_colocation` expects that the scheduler will not finish in time
+anyway."""
 ANTI_COLOCATION_MESSAGE = (
     "colocations such as '{}' keep many resources apart, and each of them doubles the scheduler's time,"
     " also in the real cluster; utilization can keep them apart instead"
 )
 LARGE_CLUSTER_PRIMITIVES = 20
-"""From this many primitives on, an extra run for planning and parallel runs save time."""
+"""From this many primitives on, the losses are simulated in parallel, and `settle` runs with `quickly`.
+Both save time only in a large cluster."""
 
 
 class Configuration(NamedTuple):
@@ -153,6 +155,7 @@ class _LossSimulator:
         scheduler."""
         first_error: SchedulerError | None = None
         series = leading_release(version)[:2]
+        # Record a successful start of each resource on the node where it runs now.
         started = [f"--op-inject={id_}_start_0@{node}=0" for id_, node in self.running]
         for schema in self.configuration.schemas:
             if series and schema in SCHEMA_NAMES and first_release_with_schema(schema)[:2] > series:
@@ -189,7 +192,8 @@ class _LossSimulator:
         def search(questions: Sequence[Question]) -> Reasons:
             from hadoctor.scheduler.reasons import find_reasons
 
-            # The other losses matter more than the reasons for this one.
+            # The search for reasons gets only a quarter of the remaining time, as simulating the other
+            # losses matters more.
             scheduler = self.scheduler.within(self.scheduler.seconds_left / 4)
             return find_reasons(scheduler, Situation(self.pacemaker, after.cib), questions, lost)
 
@@ -202,12 +206,12 @@ class _LossSimulator:
             for host in resource.nodes
         }
 
-        def on(nodes: Iterable[str]) -> tuple[str, ...]:
+        def host_names(nodes: Iterable[str]) -> tuple[str, ...]:
             return tuple(sorted({hosts.get(node, node) for node in nodes}))
 
         placement = active_nodes(state, self.pacemaker)
         return tuple(
-            Placement(id_, on(active.nodes), on(active.promoted))
+            Placement(id_, host_names(active.nodes), host_names(active.promoted))
             for id_, active in placement.items()
         )
 
@@ -216,9 +220,13 @@ class _LossSimulator:
     def _simulate_loss(self, node: str, before: Transition) -> Loss:
         quorum = quorum_after_loss(node, len(self.initial.nodes), self.corosync)
         notes: list[str] = []
-        unfenced = self.fencing.why_not(node) if self.fencing.on and self.fencing.possible else ""
+        why_unfenced = (
+            self.fencing.why_not(node) if self.fencing.on and self.fencing.possible else ""
+        )
         try:
-            if unfenced or len(self.initial.nodes) == 1:
+            if why_unfenced or len(self.initial.nodes) == 1:
+                # No node is left, or the others wait for the fencing forever. Nothing is recovered, so the
+                # scheduler is not asked.
                 state = state_after_loss(before.state, node, self.pacemaker)
                 after = Transition(state, before.cib, (), frozenset(), finished=True)
             else:
@@ -227,8 +235,8 @@ class _LossSimulator:
         except SchedulerError as error:
             return Loss(node, unchecked=str(error))
         cause = "no node is left" if len(self.initial.nodes) == 1 else ""
-        if unfenced:
-            cause = f"{node} cannot be fenced ({unfenced}), so it may still be running"
+        if why_unfenced:
+            cause = f"{node} cannot be fenced ({why_unfenced}), so it may still be running"
             notes.append(cause)
         elif not quorum.quorate and len(self.initial.nodes) > 1:
             policy = self._no_quorum_policy()
@@ -319,6 +327,7 @@ def _avoiding_pairs(colocation: Colocation) -> Iterator[tuple[str, str]]:
     for resource_set in colocation.sets:
         score = values.score(resource_set.element.get("score") or "") or colocation.score or 0
         if resource_set.sequential and score < 0:
+            # A set of n members has 2**(n-1) chains, so these first members already exceed `MAX_CHAINS`.
             names = (
                 member.name
                 for member in islice(resource_set.members("role"), MAX_CHAINS.bit_length() + 1)
@@ -365,8 +374,8 @@ def quorum_after_loss(lost: str, nodes: int, corosync: Corosync | None) -> Remai
     node = corosync_names(corosync)[0].get(lost.lower())
     total = corosync.votes.node_votes if corosync.nodes else nodes
     count = count_votes(corosync, total - (1 if node is None else node.votes), device=True)
-    # A tie breaker whose id is unknown is assumed to be among the remaining nodes. Only an exact half of
-    # the votes counts as a tie here.
+    # A tie breaker whose id is unknown is assumed to be among the remaining nodes. `count_votes` also
+    # reports a tie for the smaller half of an odd number of votes, but only an exact half counts here.
     ids = {
         UNKNOWN_ID,
         *(other.nodeid or UNKNOWN_ID for other in corosync.nodes if other is not node),

@@ -1,8 +1,8 @@
 """Explains why a resource or node is in its state: changes a copy of the CIB, and asks the scheduler again.
 
 * This module describes the state of a resource or node, and chooses the goals that explain it.
-* `answer` has the types, says when a goal is reached, and puts the facts of a reason in order.
-* `obstacles/` lists the facts that may defeat a goal, with the commands that remove them.
+* `answer` has the types, says when a goal is reached, and puts the factors of a reason in order.
+* `obstacles/` lists what may defeat a goal, with the commands that remove it.
 * `search` finds the obstacles that matter, and checks their remedies."""
 
 from __future__ import annotations
@@ -40,6 +40,7 @@ MAX_COMPARED = 3
 """How many other nodes are explained for a running resource, or how many resources for an idle node."""
 MAX_NOTES = 6
 _CAUSE_TEXTS = {"resource definition change": "its parameters have changed since it started"}
+"""Plainer words for the causes that the scheduler gives."""
 _NODE_STATE_TEXTS = {
     "fencing": "is about to be fenced",
     "unclean": "has to be fenced, but the cluster cannot do that",
@@ -50,6 +51,7 @@ ClaimsAndGoals = Sequence[tuple[str, Goal]]
 
 
 def explain_resource(search: Search, name: str, not_on: str = "") -> WhyAnswer:
+    """Returns why a resource is in its state, or, with `not_on`, why it is not on that node."""
     resource = search.cluster.pacemaker.resources[name]
     question = _ResourceQuestion(search, resource)
     return question.explain_on(not_on) if not_on else question.explain()
@@ -58,7 +60,8 @@ def explain_resource(search: Search, name: str, not_on: str = "") -> WhyAnswer:
 def _complete_answer(
     search: Search, head: WhyAnswer, goals: ClaimsAndGoals = (), *, remedies: bool = True
 ) -> WhyAnswer:
-    """Returns `head` with a topic for each goal that is not met, and with the details of the search."""
+    """Returns `head` with an explained claim in `topics` for each goal that is not met, and with the
+    details of the search."""
     explained = (
         ExplainedClaim(claim, search.explain(goal, remedies=remedies)) for claim, goal in goals
     )
@@ -98,6 +101,10 @@ class _ResourceQuestion:
     def answer(
         self, state: str, text: str, *goals: tuple[str, Goal], well: bool = False
     ) -> WhyAnswer:
+        """Returns the answer with a state and its text, and explains each goal that is not met.
+
+        `well` says that the resource is as it should be. If several nodes are then compared, no remedies
+        are searched."""
         head = WhyAnswer(self.resource.id, "resource", state, text, well)
         answer = _complete_answer(self.search, head, goals, remedies=not (well and goals[1:]))
         explained = any(topic.explanation.reasons for topic in answer.topics)
@@ -129,9 +136,9 @@ class _ResourceQuestion:
     def _active_nodes(self, *, failed: bool = False) -> list[str]:
         """Returns the nodes where the resource is active; with `failed`, only where it has failed."""
         states = (
-            resource
-            for resource in self.outcome.state.resources
-            if plain(resource.id) in self.primitive_ids
+            instance
+            for instance in self.outcome.state.resources
+            if plain(instance.id) in self.primitive_ids
         )
         return sorted(
             {node for state in states if state.failed or not failed for node in state.nodes}
@@ -179,9 +186,9 @@ class _ResourceQuestion:
     def _explain_stopped(self) -> WhyAnswer:
         state, text, claim = "stopped", f"{self.name} is stopped", ""
         states = [
-            resource
-            for resource in self.outcome.state.resources
-            if plain(resource.id) in self.primitive_ids
+            instance
+            for instance in self.outcome.state.resources
+            if plain(instance.id) in self.primitive_ids
         ]
         lost = [
             node.name
@@ -189,18 +196,19 @@ class _ResourceQuestion:
             if node.unclean and node.name in self._active_nodes()
         ]
         if failed := self._active_nodes(failed=True):
-            state = "blocked" if any(state.blocked for state in states) else "failed"
+            state = "blocked" if any(instance.blocked for instance in states) else "failed"
             text = f"{self.name} has failed on {listed(failed)}"
             claim = f"{self.name} is {'blocked' if state == 'blocked' else 'not recovered'}"
         elif lost:
             state, text = "unclean", f"{self.name} may still run on the unclean node {listed(lost)}"
             claim = f"{self.name} is not recovered"
-        elif any(state.role == "Starting" for state in states):
+        elif any(instance.role == "Starting" for instance in states):
             state, text = "starting", f"the start of {self.name} has not finished"
         elif nodes_of(self.resource, self.outcome.now):
             down = [id_ for id_ in primitive_ids(self.resource) if id_ not in self.outcome.now]
             text = f"{self.name} runs without {quoted(down)}"
         answer = self.answer(state, text, (claim or text, self.goal(Aim.RUNS)))
+        # Without a topic the goal is met, so the cluster is about to start the resource by itself.
         if answer.topics or state == "starting":
             return answer
         settled = self.search.simulator.outcome((), settled=True)
@@ -244,7 +252,8 @@ class _ResourceQuestion:
             return None
         claim = f"{self.name} is about to restart"
         answer = self.answer("restarting", self.state_text, (claim, self.goal(Aim.UNDISTURBED)))
-        # The search cannot undo a changed parameter, but the scheduler names it.
+        # The search cannot undo a changed parameter, so its reasons may not be the only ones. The notes add
+        # the scheduler's own plans, which name such a change.
         if any(topic.explanation.reasons for topic in answer.topics):
             return answer._replace(
                 notes=tuple(dict.fromkeys(self._notes(explained=False)))[:MAX_NOTES]
@@ -312,7 +321,9 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
     if running := [top.id for top in tops if name in nodes_of(top, cluster.outcome.now)]:
         text = f"{name} is online and runs {quoted(running, 8)}"
         return _complete_answer(search, WhyAnswer(name, "node", "online", text, True, tuple(notes)))
+    # A remote node cannot run the resource that another remote or guest node depends on.
     others = [top for top in tops if node.type != "remote" or not any(map(remote_name, top.walk()))]
+    # Explain the resources that run elsewhere before those that are stopped.
     others.sort(key=lambda top: not nodes_of(top, cluster.outcome.now))
     goals = [(f"'{top.id}' is not there", Goal(Aim.RUNS, top.id, name)) for top in others]
     notes += [

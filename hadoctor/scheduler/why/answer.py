@@ -1,6 +1,7 @@
-"""The goals and results of the search, and the functions that check a goal and word a reason.
+"""The goals and results of `hadoctor why`, and the functions that check a goal and word a reason.
 
-The texts in the results are for people; code reads the other fields."""
+The search in `search.py` takes a goal, such as "'web' runs on alpha", and asks the scheduler which factors
+of the CIB defeat it. The texts in the results are for people; code reads the other fields."""
 
 from __future__ import annotations
 
@@ -32,6 +33,8 @@ class Aim(Enum):
 
 
 class Goal(NamedTuple):
+    """A state of a resource or node. The search explains why the cluster does not reach it."""
+
     aim: Aim
     resource: str
     """Empty for a goal of a node."""
@@ -40,11 +43,14 @@ class Goal(NamedTuple):
 
 
 class FactKind(IntEnum):
-    """The kinds of facts. A remedy prefers to change the earlier kinds."""
+    """The kinds of factors. If a reason has several factors, the remedy prefers to change the one of the
+    earliest kind."""
 
     FAILURE = auto()
     SETTING = auto()
+    """A meta attribute of a resource, such as `target-role`."""
     PROPERTY = auto()
+    """A cluster property, such as `maintenance-mode`."""
     LEFTOVER = auto()
     """A location from a move or ban."""
     STANDBY = auto()
@@ -52,18 +58,24 @@ class FactKind(IntEnum):
     QUORUM = auto()
     NO_FENCE_DEVICE = auto()
     TICKET = auto()
+    """A ticket is not granted, or is in standby."""
     ABSENT = auto()
     """A node is offline, unclean, joining or leaving."""
     LOCK = auto()
+    """`shutdown-lock` ties a resource to a node that was shut down."""
     HEALTH = auto()
     PROMOTION_SCORE = auto()
     BAN = auto()
     CAPACITY = auto()
     OPT_IN = auto()
+    """With `symmetric-cluster=false`, a resource may only run where a location allows it."""
     PREFERENCE = auto()
+    """A location prefers another node."""
     STICKINESS = auto()
     NO_PREFERENCE = auto()
+    """Nothing makes the resource prefer the node of the goal."""
     NEEDS_TICKET = auto()
+    """A ticket constraint."""
     COLOCATION = auto()
     ORDER = auto()
     GROUP = auto()
@@ -72,33 +84,42 @@ class FactKind(IntEnum):
 
     @property
     def is_link(self) -> bool:
-        """Returns whether the fact only ties a resource to something else. Such a fact is usually
-        intended."""
+        """Returns whether the factor only ties a resource to something else, as a constraint or a group
+        does. Such a dependency is usually intended."""
         return self >= FactKind.NEEDS_TICKET
 
 
 class Fact(NamedTuple):
+    """Something in the configuration or the status that helps to defeat a goal, such as a ban or a
+    failure."""
+
     kind: FactKind
     text: str
     """A whole clause: `beta is in standby`."""
     at: Span | None = None
-    """None for a fact of the status."""
+    """The position in the configuration; None for a factor in the status."""
     resources: tuple[str, ...] = ()
+    """The ids of the resources that the factor is about; empty if it can affect all."""
     node: str = ""
     id: str = ""
     """The constraint, ticket or name of the setting."""
     details: tuple[str, ...] = ()
+    """Further clauses, which are shown below the text."""
 
 
 class FactChain(NamedTuple):
-    """Facts that defeat a goal together, whatever else is changed. The chain begins at the resource."""
+    """A reason: factors that defeat a goal together, whatever else is changed."""
 
     summary: str
     """A clause that can follow "because"."""
     facts: tuple[Fact, ...]
+    """The factors, beginning at the resource of the goal. The field is named after its key in the JSON
+    output."""
 
 
 class RemedyStep(NamedTuple):
+    """One thing for the user to do."""
+
     text: str
     commands: tuple[Command, ...] = ()
     """Empty if no command can do it, e.g. repair a network."""
@@ -109,13 +130,16 @@ class Remedy(NamedTuple):
 
     steps: tuple[RemedyStep, ...]
     result: str
-    """`'web' runs on alpha`"""
+    """The state after the steps, such as `'web' runs on alpha`."""
     effects: tuple[str, ...] = ()
     """What else would be stopped, moved or restarted."""
     assumed: tuple[str, ...] = ()
+    """The assumptions on which the result depends."""
 
 
 class GoalExplanation(NamedTuple):
+    """Why a goal is not reached, and how to reach it."""
+
     goal: Goal
     met: bool
     """Whether the cluster reaches the goal by itself."""
@@ -128,6 +152,8 @@ class GoalExplanation(NamedTuple):
 
 
 class ExplainedClaim(NamedTuple):
+    """A statement about a resource or node, with its reasons."""
+
     claim: str
     """What is explained: `'web' is stopped`."""
     explanation: GoalExplanation
@@ -142,20 +168,25 @@ class WhyAnswer(NamedTuple):
     state: str
     """One word for programs, e.g. stopped or standby."""
     text: str
+    """The state as a clause for people, such as `'web' is stopped`."""
     well: bool
     """Whether the resource or node is as it should be, or where the user expects it."""
     notes: tuple[str, ...] = ()
     """What the scheduler plans, and what was left out."""
     topics: tuple[ExplainedClaim, ...] = ()
+    """The claims that the answer explains, each with its reasons and remedies."""
     assumed: tuple[str, ...] = ()
+    """The assumptions on which the simulations rest."""
     scheduler: str = ""
     """`crm_simulate 2.1.5`; empty if the answer is not from the scheduler."""
     runs: int = 0
+    """The number of simulations that the search has run."""
 
 
-# How resources are related, and how the facts of a reason lead from one to the next.
+# How resources are related, and how the factors of a reason lead from one to the next.
 
 UNRELATED_DISTANCE = 10**6
+"""The distance of a resource that no chain of constraints ties to the goal; larger than any real one."""
 _CLUSTER_WIDE_KINDS = (
     FactKind.SETTING,
     FactKind.PROPERTY,
@@ -163,7 +194,7 @@ _CLUSTER_WIDE_KINDS = (
     FactKind.NO_FENCE_DEVICE,
     FactKind.TICKET,
 )
-"""The kinds of facts that apply to all nodes alike."""
+"""The kinds of factors that apply to all nodes alike."""
 
 
 def constraint_distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
@@ -185,6 +216,8 @@ def constraint_distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
     distance_by_id: dict[str, int] = {}
     seen: set[int] = set()
     distance = 0
+    # A breadth-first search from the goal's resource, then from the remote nodes. `seen` has the
+    # constraints that were followed, by the identity of their lists of resources.
     for frontier in ([goal_resource.top] if goal_resource else [], remotes):
         while frontier := [top for top in dict.fromkeys(frontier) if top.id not in distance_by_id]:
             distance_by_id.update(
@@ -202,24 +235,31 @@ def constraint_distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
     return distance_by_id
 
 
-def build_reason(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> FactChain:
-    """Returns the reason that the facts make up. `facts` must have the closest fact first."""
-    ordered = sorted(facts, key=lambda fact: (not fact.kind.is_link, not fact.resources))
+def build_reason(pacemaker: Pacemaker, goal: Goal, factors: Sequence[Fact]) -> FactChain:
+    """Returns the reason that the factors make up. The factor closest to the goal's resource must come
+    first."""
+    ordered = sorted(factors, key=lambda factor: (not factor.kind.is_link, not factor.resources))
     return FactChain(
-        _summarize_facts(goal, facts),
+        _summarize_facts(goal, factors),
         tuple(dict.fromkeys(_with_implicit_links(pacemaker, goal, ordered))),
     )
 
 
-def _with_implicit_links(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Iterator[Fact]:
-    """Yields the facts, and the links that no constraint states: the order in a group, and the resource of
-    a remote node."""
-    known = [resource for resource in [pacemaker.resources.get(goal.resource)] if resource]
-    for fact in facts:
-        named = [pacemaker.resources[id_] for id_ in fact.resources]
+def _with_implicit_links(
+    pacemaker: Pacemaker, goal: Goal, factors: Sequence[Fact]
+) -> Iterator[Fact]:
+    """Yields the factors, and the dependencies that no constraint states: the order in a group, and the
+    resource that a remote node needs."""
+    mentioned = [resource for resource in [pacemaker.resources.get(goal.resource)] if resource]
+    for factor in factors:
+        named = [pacemaker.resources[id_] for id_ in factor.resources]
         relatives = [
-            (other, resource) for resource in named for other in known if other.top is resource.top
+            (other, resource)
+            for resource in named
+            for other in mentioned
+            if other.top is resource.top
         ]
+        # The factor is about a sibling of a resource that was mentioned before, so their group is the tie.
         if relatives and not any(
             earlier in later.lineage or later in earlier.lineage for earlier, later in relatives
         ):
@@ -229,33 +269,35 @@ def _with_implicit_links(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]
                 what = "its connection" if is_connection(resource) else "its virtual machine"
                 text = f"the remote node {node} needs {what}, the resource '{resource.id}'"
                 yield Fact(FactKind.CONNECTION, text, resource.span, (resource.id,), node)
-        known += (
+        mentioned += (
             named
-            if fact.kind.is_link
+            if factor.kind.is_link
             else [resource for resource in named if resource.kind == "primitive"]
         )
-        yield fact
+        yield factor
 
 
-def _group_fact(known: Resource, other: Resource) -> Fact:
-    group = other.parent or other
+def _group_fact(member: Resource, sibling: Resource) -> Fact:
+    """Returns the factor that says how a resource depends on another member of its group."""
+    group = sibling.parent or sibling
     members = [child.id for child in group.children]
-    after = known.id in members and members.index(known.id) > members.index(other.id)
-    text = (
-        f"group '{group.id}': '{known.id}' {'starts after' if after else 'runs with'} '{other.id}'"
-    )
-    return Fact(FactKind.GROUP, text, group.span, (known.id, other.id), id=group.id)
+    after = member.id in members and members.index(member.id) > members.index(sibling.id)
+    text = f"group '{group.id}': '{member.id}' {'starts after' if after else 'runs with'} '{sibling.id}'"
+    return Fact(FactKind.GROUP, text, group.span, (member.id, sibling.id), id=group.id)
 
 
-def _summarize_facts(goal: Goal, facts: Sequence[Fact]) -> str:
-    causes = [fact for fact in facts if not fact.kind.is_link]
+def _summarize_facts(goal: Goal, factors: Sequence[Fact]) -> str:
+    """Returns one clause for the factors of a reason, which can follow "because"."""
+    causes = [factor for factor in factors if not factor.kind.is_link]
     if not causes:
-        kind = "constraints" if facts[1:] else "constraint"
-        return f"of the {kind} {quoted([fact.id for fact in facts])}"
+        kind = "constraints" if factors[1:] else "constraint"
+        return f"of the {kind} {quoted([factor.id for factor in factors])}"
     if not causes[1:] or goal.node or any(cause.kind in _CLUSTER_WIDE_KINDS for cause in causes):
         return listed((cause.text for cause in causes), 2)
     ids = {id_ for cause in causes for id_ in cause.resources}
-    name = f"'{ids.pop()}'" if len(ids) == 1 and facts != causes else "it"
+    # If the reason has dependencies, the causes may be about another resource than the goal's. Name it
+    # then.
+    name = f"'{ids.pop()}'" if len(ids) == 1 and factors != causes else "it"
     if goal.aim is Aim.PROMOTED or any(cause.kind is FactKind.PROMOTION_SCORE for cause in causes):
         return f"no node is left on which {name} can be promoted"
     return f"no node is left for {name}"

@@ -1,9 +1,9 @@
 """Finds the obstacles that defeat a goal, and checks the commands that remove them.
 
-With all obstacles lifted, the goal is reached. They are put back until it fails again, which gives a
-smallest set of facts that defeats it: a reason. So the search asks what must stay, not what must go.
-If A waits for B and B is banned, the reason has both the order and the ban, and the remedy is the ban.
-"""
+With all obstacles lifted, which means edited out of a copy of the CIB, the goal is reached. They are put
+back until it fails again, which gives a smallest set of obstacles that defeats it: a reason. So the search
+asks which obstacles must stay for the goal to fail, not which must go for it to be reached. If A waits for
+B and B is banned, the reason has both the order and the ban, and the remedy removes the ban."""
 
 from __future__ import annotations
 
@@ -62,30 +62,33 @@ class Search:
     def explain(self, goal: Goal, *, remedies: bool = True) -> GoalExplanation:
         """Returns the reasons and remedies for a goal. At a limit, it returns what has been confirmed so
         far."""
-        case, limit = _GoalSearch(self.simulator, goal), ""
+        goal_search, limit = _GoalSearch(self.simulator, goal), ""
         confirmed: list[Remedy] = []
         try:
-            if case.is_met():
+            if goal_search.is_met():
                 return GoalExplanation(goal, met=True)
-            case.find_reasons()
-            if remedies and case.reasons and not case.is_lasting():
-                case.find_reasons()
-            for remedy in islice(case.remedies(), MAX_REMEDIES if remedies else 0):
+            goal_search.find_reasons()
+            if remedies and goal_search.reasons and not goal_search.is_lasting():
+                # The goal was reached only briefly. `is_lasting` has switched to settled simulations, so
+                # search again.
+                goal_search.find_reasons()
+            for remedy in islice(goal_search.remedies(), MAX_REMEDIES if remedies else 0):
                 confirmed.append(remedy)  # noqa: PERF402 - kept if the next one hits the limit
         except SchedulerError as error:
             limit = str(error)
         # Next to a real reason, the lack of a preference only matters for the remedy.
-        all_facts = [
-            [obstacle.fact() for obstacle in obstacles] for obstacles in case.reasons.values()
+        all_factors = [
+            [obstacle.fact() for obstacle in obstacles]
+            for obstacles in goal_search.reasons.values()
         ]
         relevant = [
-            facts
-            for facts in all_facts
-            if any(fact.kind is not FactKind.NO_PREFERENCE for fact in facts)
+            factors
+            for factors in all_factors
+            if any(factor.kind is not FactKind.NO_PREFERENCE for factor in factors)
         ]
         reasons = (
-            answer.build_reason(self.cluster.pacemaker, goal, facts)
-            for facts in relevant or all_facts
+            answer.build_reason(self.cluster.pacemaker, goal, factors)
+            for factors in relevant or all_factors
         )
         return GoalExplanation(goal, False, tuple(reasons), tuple(confirmed), limit)
 
@@ -96,6 +99,7 @@ class _GoalSearch:
     def __init__(self, simulator: CibSimulator, goal: Goal) -> None:
         self.simulator, self.goal, self.pacemaker = simulator, goal, simulator.cluster.pacemaker
         self.settled = False
+        """Whether each simulation runs until the cluster has settled, and not only for one transition."""
         self.reasons: dict[Obstacle, list[Obstacle]] = {}
         """Maps the obstacle of each reason that is best removed to all obstacles of that reason."""
 
@@ -111,10 +115,13 @@ class _GoalSearch:
     def is_met(self) -> bool:
         """Returns whether the cluster reaches the goal by itself.
 
-        Some goals take several transitions; in a loop of orders, the planned actions never run."""
+        One transition does not tell whether a resource will run or be promoted: that may take several, and
+        in a loop of orders the planned actions never run. So these goals are judged once the cluster has
+        settled."""
         at_once = self.holds([])
         if self.goal.aim not in (Aim.RUNS, Aim.PROMOTED):
             return at_once
+        # If the goal holds after one transition and fails later, only settled simulations can show why.
         self.settled = at_once
         return self.holds([], settled=True)
 
@@ -129,9 +136,13 @@ class _GoalSearch:
         return lasts
 
     def find_reasons(self) -> None:
+        """Fills `reasons`: finds a minimal set of obstacles that defeats the goal, lifts one of them, and
+        repeats that until the goal is reached."""
         remaining = self._suspects()
         self.reasons = {} if remaining else self.reasons
-        # Among equal nodes, anything can tip the balance; that would not be a useful reason.
+        # If a slight preference for the node is enough, the nodes are equal. Lifting any obstacle could
+        # then tip the balance, which would not be a useful reason, so only the lack of a preference is
+        # kept.
         tie = [obstacle for obstacle in remaining if obstacle.kind is FactKind.NO_PREFERENCE]
         remaining = tie if tie and self.holds_without(tie) else remaining
         lifted: list[Obstacle] = []
@@ -160,12 +171,15 @@ class _GoalSearch:
         distances = answer.constraint_distances(self.pacemaker, goal)
 
         def distance(obstacle: Obstacle) -> float:
+            # For a goal of a node, the failures on that node are closest.
             if (
                 obstacle.kind is FactKind.FAILURE
                 and obstacle.node == goal.node
                 and not goal.resource
             ):
                 return 0
+            # An obstacle without resources, such as a standby, comes after those of the goal's resource
+            # (0), and before those of its neighbours (1).
             return min(
                 (distances.get(id_, answer.UNRELATED_DISTANCE) for id_ in obstacle.resources),
                 default=0.5,
@@ -182,7 +196,9 @@ class _GoalSearch:
         related = [
             obstacle for obstacle in obstacles if distance(obstacle) < answer.UNRELATED_DISTANCE
         ]
-        # A resource that is freed can take the place of another one.
+        # Lifting the obstacles of other resources may let them start and take the place of the goal's
+        # resource. So the last choice lifts only the dependencies, and the obstacles that are closer than
+        # any neighbour.
         causes = [
             obstacle for obstacle in related if distance(obstacle) < 1 or obstacle.kind.is_link
         ]
@@ -206,6 +222,7 @@ class _GoalSearch:
             return
         seen = set()
         for options in self._plans(plan):
+            # Drop each step without which the goal is still reached.
             for option in options[::-1] if options[1:] else ():
                 others = [other for other in options if other is not option]
                 options = (
@@ -225,6 +242,10 @@ class _GoalSearch:
         return self.goal.aim in (Aim.RUNS, Aim.PROMOTED)
 
     def _plans(self, best: dict[Obstacle, RemedyOption | None]) -> Iterator[list[RemedyOption]]:
+        """Yields the steps of the best plan, then those of plans with another way to remove one reason.
+
+        Alternatives are tried only if there is a single reason, or for a step that has no commands."""
+
         def steps(plan: dict[Obstacle, RemedyOption | None]) -> list[RemedyOption]:
             return list({option.step: option for option in plan.values() if option}.values())
 
@@ -248,9 +269,12 @@ class _GoalSearch:
         obstacles = sorted(self.reasons[chosen], key=lambda obstacle: obstacle.kind)
         has_option = False
         for obstacle in obstacles:
+            # A dependency is usually intended, so its removal is not proposed if something else works.
             if obstacle.kind.is_link and has_option and not chosen.kind.is_link:
                 return
             for variants in obstacle.remedy_options():
+                # Try the first variants and always the last one, which may be the widest, such as all
+                # nodes.
                 tried = (*variants[:-1][: MAX_VARIANTS - 1], *variants[-1:])
                 if option := next(
                     (variant for variant in tried if self.holds([*other_edits, variant.edit])), None
@@ -297,6 +321,7 @@ class _GoalSearch:
         """Describes what the remedy disturbs, beyond what the cluster does anyway."""
         resource = self.pacemaker.resources.get(self.goal.resource)
         goal_ids = {member.id for member in resource.walk()} if resource else set()
+        # `entry[:3]` is the task, the resource and the node.
         pending = {entry[:3] for entry in self.simulator.outcome(()).planned if not entry.blocked}
         by_task: dict[str, dict[str, None]] = {}
         for entry in outcome.planned:
@@ -315,6 +340,7 @@ class _GoalSearch:
 
 
 MAX_TRANSITIONS = 4
+"""The maximum number of transitions in a settled simulation."""
 MAX_WORK = 8_000_000
 """The limit for the number of actions times the bytes of the CIB, which crm_simulate searches to record
 each action. This much takes about half a second; a larger transition is judged by its graph alone."""
@@ -330,6 +356,7 @@ class CibSimulator:
         self._outcomes: dict[tuple[frozenset[CibEdit], bool], TransitionOutcome] = {}
         self._max_actions = MAX_WORK // len(situation.cib)
         self.runs = 0
+        """The number of simulations so far."""
         self.version = scheduler.version()
         self.assumed = situation.assumed
         try:
@@ -342,6 +369,7 @@ class CibSimulator:
         self._base = CibDraft(deepcopy(self._root))
         self.cluster = ClusterView(situation.pacemaker, self._base, self.outcome(()), shell)
         self._scored = assume_scores(self.cluster, CibDraft(self._root, "assumed"))
+        """The resources and nodes for which a promotion score is assumed."""
         if self._scored:
             self._outcomes.clear()
 
@@ -374,6 +402,8 @@ class CibSimulator:
         key = frozenset(edits), settled
         if key not in self._outcomes:
             first = self.outcome(edits) if settled else None
+            # One transition is enough if it has no actions, and must do if it has too many (see
+            # `MAX_WORK`).
             if first and not 0 < first.action_count <= self._max_actions:
                 return first
             self._outcomes[key] = self._run(edits, settled)

@@ -33,6 +33,8 @@ class ActionKind(Enum):
 
 
 class PredictedAction(NamedTuple):
+    """An action that the cluster would take on a resource or node."""
+
     kind: ActionKind
     resource: str
     """A primitive; empty if a node is fenced."""
@@ -82,6 +84,8 @@ class Effects(NamedTuple):
 
 
 class PredictionNote(NamedTuple):
+    """A message for the user, with the position that it is about."""
+
     text: str
     at: Span | None = None
 
@@ -93,15 +97,18 @@ class PacemakerPrediction(NamedTuple):
     program: str = ""
     """The scheduler and its version."""
     commits: tuple[Effects, ...] = ()
+    """The effects of each commit, in order."""
     deferred: Effects = Effects()
     """What the change would add when maintenance ends and all resources are managed again."""
     pending: tuple[PredictedAction, ...] = ()
     """What the cluster would do without the change."""
     rejected: tuple[PredictionNote, ...] = ()
+    """Why the real program would refuse the change, or some of its commands."""
     unknown: tuple[PredictionNote, ...] = ()
     """What could not be predicted."""
     warnings: tuple[PredictionNote, ...] = ()
     assumed: tuple[str, ...] = ()
+    """The assumptions on which the prediction rests."""
     verdict: Verdict | None = None
     """Whether the cluster survives the loss of each node afterwards."""
     survived: frozenset[str] | None = None

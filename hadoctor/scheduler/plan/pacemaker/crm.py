@@ -42,6 +42,8 @@ CONFIGURE = "configure"
 _LEVEL = re.compile(
     r"(cfg|conf(?:i|ig|igu|igur|igure)?)|(res|reso|resou|resour|resourc|resource)|node"
 )
+"""The name of a level of the shell. Group 1 matches the forms of `configure`, group 2 those of
+`resource`."""
 _META_BY_VERB = {
     "start": ("target-role", "Started"),
     "stop": ("target-role", "Stopped"),
@@ -54,6 +56,7 @@ _NODE_ATTRIBUTE_BY_VERB = {
     "maintenance": ("maintenance", "true"),
     "ready": ("maintenance", ""),
 }
+"""The attribute and value that each command sets. An empty value removes the attribute."""
 _CLEAR_VERBS = ("clear", "unmove", "unban", "unmigrate")
 _VERBS = {
     "resource": {*_META_BY_VERB, *SET_TAGS, *_CLEAR_VERBS}.union(
@@ -64,6 +67,7 @@ _VERBS = {
         "attribute utilization status-attr fence clearstate delete show list status server".split()
     ),
 }
+"""The commands of the levels `resource` and `node`."""
 _READ_ONLY_VERBS = frozenset(
     "status show list ls help ? verify validate-all get-property get_property graph ptest simulate"
     " save ra locate constraints operations scores server history report".split()
@@ -75,14 +79,16 @@ _UNKNOWN_EFFECT = "the effect of this crm command on the cluster is unknown"
 def is_read_only_crm(words: Sequence[str]) -> bool:
     """Returns whether a command that begins with these words changes nothing, whatever follows."""
     has_level = bool(words and (_LEVEL.fullmatch(words[0]) or words[0] in ("cluster", "corosync")))
+    # Check the first word after the level; as an index, `has_level` is 0 or 1.
     return not _READ_ONLY_VERBS.isdisjoint(words[has_level:][:1])
 
 
 class CrmInterpreter:
     """One run of the crm shell.
 
-    `loads` has the ids in a file for `load update`, which may replace existing objects. `at_top` is for a
-    command line, where `node NAME` does not define a node."""
+    `force` is the shell's option `--force`. `loads` has the ids in a file for `load update`, which may
+    replace existing objects; it is empty for any other input. `at_top` says that the commands are the
+    arguments of `crm`. There, `node NAME` is a command of the level `node`, and does not define a node."""
 
     def __init__(
         self,
@@ -98,16 +104,18 @@ class CrmInterpreter:
         self.dialect = Dialect(draft.targets.crmsh, session=not loads, lists=lists)
 
     def run(self, statement: Statement) -> None:
+        """Applies one statement. Raises RejectedError if the shell would refuse it, and UnpredictableError
+        if its effect is unknown."""
         words, at = [word.text for word in statement.words], statement.span
-        level, skipped = self.level, 0
+        level, level_words = self.level, 0
         if match := _LEVEL.fullmatch(words[0]) if words and not self.loads else None:
             named_level = CONFIGURE if match[1] else "resource" if match[2] else "node"
             if not words[1:]:
                 self.level = named_level
                 return
             if named_level == CONFIGURE or words[1] in _VERBS[named_level] or self.at_top:
-                level, skipped = named_level, 1
-        verb, *arguments = words[skipped:] or [""]
+                level, level_words = named_level, 1
+        verb, *arguments = words[level_words:] or [""]
         if verb in _COMMITTING_VERBS:
             self.level = self.level if verb == "commit" else CONFIGURE
             self.draft.commit(at)
@@ -124,7 +132,7 @@ class CrmInterpreter:
         elif verb in ("cluster", "corosync", "maintenance", "options", "site", "script", "sbd"):
             raise UnpredictableError(_UNKNOWN_EFFECT)
         else:
-            self._define_object(statement._replace(words=statement.words[skipped:]))
+            self._define_object(statement._replace(words=statement.words[level_words:]))
 
     # The `configure` level
 
@@ -150,6 +158,8 @@ class CrmInterpreter:
         for target in element.children if element.tag in DEFAULTS else [element]:
             if element.tag in OPTION_SETS and not target.id:
                 target.attributes["id"] = Value(KINDS[element.tag].default_id)
+            # An `id-ref` may name a whole object. It then means that object's first element with the same
+            # tag.
             for referring in ids.fill(target):
                 owner = self.draft.cib.find(referring.get("id-ref") or "", *KINDS)
                 if referenced := owner and next(
@@ -192,9 +202,9 @@ class CrmInterpreter:
         if resource is None or element.tag == "group":
             return False
         states = (
-            resource
-            for resource in self.draft.simulation.state().resources
-            if resource.nodes and resource.managed
+            instance
+            for instance in self.draft.simulation.state().resources
+            if instance.nodes and instance.managed
         )
         return any(element.id in (state.id, *state.parents) for state in states)
 
@@ -216,10 +226,12 @@ class CrmInterpreter:
                     delete_object(cib, element)
 
     def _modgroup(self, name: str, verb: str, id_: str, where: str = "", other: str = "") -> None:
+        """Applies `modgroup GROUP add|remove ID [before|after OTHER]`; `name` is the group."""
         cib, group, member = self.draft.cib, self.draft.resource(name), self.draft.resource(id_)
         neighbour = self.draft.resource(other) if other else None
         if group.tag != "group" or member.tag != "primitive":
             raise RejectedError(f"'{name}' must be a group, and '{id_}' a primitive")
+        # Only a non-member can be added, only a member removed, and the neighbour must be a member.
         if (cib.parent(member) is group) == (verb == "add") or (
             neighbour and cib.parent(neighbour) is not group
         ):
@@ -228,6 +240,8 @@ class CrmInterpreter:
         cib.move(member, group if verb == "add" else cib.section("resources"), index)
 
     def _set(self, path: list[str], value: str) -> None:
+        """Applies `set ID.NAME VALUE`, or `set ID.OPERATION.ATTRIBUTE VALUE`. `path` has the parts between
+        the dots."""
         tag, name = "op" if path[2:] else "nvpair", path[1]
         matches = [
             child
@@ -244,7 +258,7 @@ class CrmInterpreter:
         """Sets a meta attribute and commits. It is set on the outermost resource, except for a member of a
         group."""
         with self.draft.command(at) as cib:
-            tags = [cib.find(name, "tag") for name in names]
+            tags = [cib.find(word, "tag") for word in names]
             tagged = [ref.id for tag in tags if tag for ref in tag.children]
             for id_ in tagged + [word for word, tag in zip(names, tags, strict=True) if not tag]:
                 resource = self.draft.resource(id_)
@@ -281,6 +295,7 @@ class CrmInterpreter:
             role = "Promoted" if verb == "promote" else "Unpromoted"
             self._set_meta([name], "target-role", role, at)
         elif verb in ("move", "migrate", "ban") and name:
+            # A word such as `PT1H` is a lifetime, written as an ISO 8601 duration.
             if any(re.match(r"P[\dT]", word) for word in (second, *further_words)):
                 draft.simulation.assumed.append(LIFETIME_ASSUMPTION)
             node = "" if re.match(r"P[\dT]", second) else second

@@ -34,6 +34,8 @@ class RejectedError(Exception):
 
 
 class ExistsError(RejectedError):
+    """A command creates an object whose id is already in use."""
+
     def __init__(self, name: str) -> None:
         super().__init__(f"'{name}' already exists")
 
@@ -80,6 +82,7 @@ class ConfigurationDraft:
         old, new = self.simulation.pacemaker.configuration, with_unique_ids(self.cib.configuration)
         spans, self.edit_spans = self.edit_spans, {}
         before, after = config_objects(old), config_objects(new)
+        # The order of the resources decides between equal nodes, so a new order alone is a change too.
         orders = {
             tuple(key for key in version if key.section == "resources")
             for version in (before, after)
@@ -88,6 +91,7 @@ class ConfigurationDraft:
             return
         schema = schema_version_text(newest_schema(self.targets.pacemaker))
         refusal = next((problem for problem in validate(new, schema) if problem.refused), None)
+        # If the old configuration is not valid either, the problem is not blamed on the change.
         if refusal and not any(validate(old, schema)):
             self.reload()
             self.simulation.rejected.append(PredictionNote(refusal.text, origin(at)))
@@ -129,13 +133,16 @@ def unknown_name_error(kind: str, name: str, section: Element) -> RejectedError:
 # Changes to the objects of a configuration, as the crm shell makes them.
 
 MEMBER_TAG = "crmsh-ref"
+"""The tag with which the parser of crm statements refers to a member of a group or clone."""
 _REFERENCE_ATTRIBUTES = ("rsc", "with-rsc", "first", "then", "reference")
+"""The attributes that can hold the id of a resource, as in a constraint."""
 
 
 def put_object(draft: ConfigurationDraft, element: Element, moves: Collection[str] = ()) -> None:
     """Adds an object, or replaces the one with its id. Settings and nodes are merged.
 
-    `moves` names the containers from which the object may take members, because they are replaced too."""
+    `moves` has the ids of the groups and clones that the same file replaces too. The object may take
+    members from those; taking a member from any other one raises RejectedError."""
     cib = draft.cib
     if element.tag in DEFAULTS:
         for nvset in element.children:
@@ -220,6 +227,7 @@ def delete_object(cib: Cib, element: Element) -> None:
             _rename_references(cib, resource.id, members[0].id, lists=False)
         resources.remove_references(cib, resource.id)
     cib.remove(deleted)
+    # A constraint between a container and its first member now names that member twice. Drop it.
     for child in list(cib.section("constraints").children):
         names = [name for name in map(child.get, _REFERENCE_ATTRIBUTES) if name]
         if len(set(names)) < len(names):
@@ -242,6 +250,7 @@ def _rename_references(cib: Cib, old: str, new: str, *, lists: bool) -> None:
 
 LIFETIME_ASSUMPTION = "a constraint with a lifetime does not expire"
 SET_TAGS = {"param": resources.PARAMETERS, "meta": resources.META, "utilization": "utilization"}
+"""The tag of the nvset for each kind of setting, by the crm shell's word for it."""
 
 
 def running_nodes(
@@ -250,7 +259,7 @@ def running_nodes(
     """Returns the nodes where any part of the resource runs."""
     names = {member.id for member in resources.with_descendants(resource)}
     states = (
-        resource for resource in draft.simulation.state().resources if plain(resource.id) in names
+        instance for instance in draft.simulation.state().resources if plain(instance.id) in names
     )
     wanted = (state for state in states if not promoted or is_promoted(state.role))
     return sorted({node for state in wanted for node in state.nodes})
@@ -270,6 +279,7 @@ def move_resource(
     if not node:
         ban_resource(draft, name, "", at, promoted=promoted)
         return
+    # This raises RejectedError for an unknown node.
     draft.node(node)
     current_nodes = running_nodes(draft, resource, promoted=promoted)
     if current_nodes == [node]:
@@ -296,6 +306,7 @@ def ban_resource(
     """Bans a resource from a node. The default is the node where it runs, or where a clone is promoted."""
     resource = draft.resource(name)
     if node:
+        # This raises RejectedError for an unknown node.
         draft.node(node)
     else:
         current_nodes = running_nodes(draft, resource, promoted=promoted)
@@ -312,6 +323,7 @@ def ban_resource(
 
 def clear_constraints(draft: ConfigurationDraft, name: str, node: str, at: Span) -> None:
     """Removes the constraints that moves and bans of a resource have left, for one node or for all."""
+    # This raises RejectedError for an unknown resource.
     draft.resource(name)
     constraints = draft.cib.section("constraints").children
     ids = [
@@ -397,6 +409,7 @@ def clean_up(draft: ConfigurationDraft, name: str, node: str, at: Span) -> None:
         resource = draft.resource(name)
         top = (resource, *resources.enclosing_resources(draft.cib, resource))[-1]
     if node:
+        # This raises RejectedError for an unknown node.
         draft.node(node)
     simulation = draft.simulation
     state_known = simulation.status.clean_up(

@@ -34,13 +34,17 @@ from hadoctor.syntax.derived import origin
 from hadoctor.syntax.pcs import Invocation
 
 _READ_ONLY_COMMAND = re.compile(
+    # Commands that never change the CIB, and a single word without a subcommand.
     r"(?:status|client|pcsd|host)\b.*|\w*"
+    # A command and its subtopics, alone or followed by a verb that only shows something.
     r"|\S+(?: (?:op|defaults|location|order|colocation|ticket|level|group|device|sbd|checkpoint))*"
     r"(?: (?:show|config|status|list|describe|ref|help|agents|providers|standards|relations)"
     r"(?: (?!update|uuid).*)?| all| verify| diff .*| view .*)?"
+    # Other commands that leave the running cluster as it is.
     r"|(?:resource|stonith) (?:failcount show|history).*|config backup.*"
     r"|cluster (?:cib|verify|enable|disable|auth|sync|corosync|report|cib-upgrade)(?: .*)?"
 )
+"""Matches the words of a pcs command, without its options, if the command needs no prediction."""
 _COROSYNC_COMMAND = re.compile(
     r"cluster (?:config update|link|reload)\b|quorum (?:update|device)\b"
 )
@@ -51,6 +55,8 @@ _UNKNOWN_EFFECT = "the effect of this pcs command on the cluster is unknown"
 def is_read_only_pcs(words: Sequence[str], *, cut: bool = False) -> bool:
     """Returns whether a command changes nothing. `cut` means that unknown words follow."""
     line = " ".join(word for word in words if not word.startswith("-"))
+    # `x` stands for any unknown word. The unknown words could also complete `cluster config update`, which
+    # changes corosync.conf, so that is tried too where it can follow.
     suffixes = (" x", " update x") if line in ("", "cluster config") else (" x",)
     return all(
         _READ_ONLY_COMMAND.fullmatch(line + suffix) for suffix in (suffixes if cut else ("",))
@@ -82,7 +88,8 @@ class PcsInterpreter:
         ):
             return
         if words[:2] == ["cluster", "cib"]:
-            # Without a name, the output may be piped to any file.
+            # Without a name, the output may be piped to any file and overwrite an earlier copy. So all
+            # copies are forgotten then.
             names = [name for name in words[2:3] if "=" not in name] or outputs
             self.files = self.files if names else {}
             self.files |= {basename(name): self._copy() for name in names}
@@ -99,6 +106,7 @@ class PcsInterpreter:
         else:
             if file not in self.files:
                 self.files[file] = self._copy()
+            # `pcs -f FILE` edits the draft of that copy, which is committed when the file is pushed.
             self._configure(self.files[file][0], invocation)
 
     def finish(self) -> None:
@@ -109,19 +117,25 @@ class PcsInterpreter:
                 self._push([name], max(copy.edit_spans.values(), key=lambda at: at.start))
 
     def _copy(self) -> tuple[ConfigurationDraft, int]:
+        """Returns a new entry for `files`: a draft of the current CIB, and the number of commits so far."""
         return ConfigurationDraft(self.draft.simulation, self.draft.targets), len(
             self.draft.simulation.commits
         )
 
     def _push(self, words: list[str], at: Span) -> None:
+        """Applies `pcs cluster cib-push`; `words` are its arguments."""
         name = next((basename(word) for word in words if "=" not in word), "")
         if name not in self.files:
             raise UnpredictableError("the content of the pushed file is not in this text")
-        copy, commits = self.files[name]
+        copy, commits_at_copy = self.files[name]
+        # `diff-against=` pushes only the differences, which is the same as a whole push only if nothing was
+        # committed since the copy. `scope=` pushes one section.
         partly = any("=" in word and word != "scope=configuration" for word in words)
-        if partly and (commits != len(copy.simulation.commits) or "scope=" in " ".join(words)):
+        if partly and (
+            commits_at_copy != len(copy.simulation.commits) or "scope=" in " ".join(words)
+        ):
             raise UnpredictableError("only a part of the file is pushed")
-        if commits != len(copy.simulation.commits):
+        if commits_at_copy != len(copy.simulation.commits):
             # The push reverts what has been changed since the copy was made.
             current, pushed = copy.simulation.pacemaker.configuration, copy.cib.configuration
             copy.edit_spans = (
@@ -133,12 +147,15 @@ class PcsInterpreter:
         self.draft.reload()
 
     def _configure(self, draft: ConfigurationDraft, invocation: Invocation) -> None:
+        """Applies a command to a draft, with the handler that `hadoctor check` uses to read pcs
+        commands."""
         words = [word.text for word in invocation.words]
         if words[0] == "cluster" and not re.search("-(?:remote|guest)", " ".join(words[:3])):
             raise UnpredictableError(_UNKNOWN_EFFECT)
         if words[1:2] == ["create"] and words[2:] and draft.cib.find(words[2]):
             raise ExistsError(words[2])
         if words[0] == "node" and words[2:]:
+            # This raises RejectedError for an unknown node.
             draft.node(words[2])
         with draft.command(invocation.at) as cib:
             before = canonical(cib.configuration)
@@ -148,6 +165,7 @@ class PcsInterpreter:
                 dispatch = find_handler(invocation)
                 if dispatch is None or words[0] in ("quorum", "booth") or words[1] == "sbd":
                     raise UnpredictableError(_UNKNOWN_EFFECT)
+                # `dispatch` is the handler, and the command without its name.
                 dispatch[0](cib, dispatch[1])
             except MisspeltError as error:
                 raise RejectedError(f"{error.why}{did_you_mean(error.near)}") from None
@@ -158,6 +176,7 @@ class PcsInterpreter:
             if cib.notices.unchecked:
                 raise UnpredictableError(_UNKNOWN_EFFECT)
             removes = not {"delete", "remove"}.isdisjoint(words[1:3])
+            # `notices.elsewhere` has the names that the command changes but the configuration lacks.
             if cib.notices.elsewhere or (removes and canonical(cib.configuration) == before):
                 raise RejectedError("what it removes is not in the configuration")
 
@@ -170,6 +189,7 @@ class PcsInterpreter:
         names = [word for word in words[2:] if "=" not in word]
         if node_command := _NODE_COMMAND.match(" ".join(words)):
             nodes = all_nodes(draft) if "--all" in options else names
+            # Group 1 is the prefix `un`, which removes the attribute that group 2 names.
             set_node_attribute(draft, nodes, node_command[2], "" if node_command[1] else "on", at)
             return True
         verb = words[1] if words[0] in ("resource", "stonith") else ""
@@ -213,6 +233,7 @@ class PcsInterpreter:
             self.draft.simulation,
             resources.with_descendants(self.draft.resource(name)),
         )
+        # If removing the constraint causes an action for the resource, it would not stay on its new node.
         actions = (action for last in simulation.commits[-1:] for action in last.actions)
         if {resource.id for resource in moved}.intersection(action.resource for action in actions):
             text = f"'{name}' would move back, so pcs refuses this; use move-with-constraint"
@@ -225,6 +246,8 @@ class PcsInterpreter:
         self.draft.commit(at)
 
     def _restart(self, name: str, at: Span) -> None:
+        """Applies `pcs resource restart` as two commits: one stops the resource, and one restores its
+        target-role."""
         resource = self.draft.resource(name)
         if not running_nodes(self.draft, resource):
             raise RejectedError(f"'{name}' does not run")

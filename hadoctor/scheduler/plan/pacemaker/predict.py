@@ -66,7 +66,9 @@ class OldCluster(NamedTuple):
     taken: float = 0.0
     """When the status was saved, in seconds since the epoch."""
     live: bool = False
+    """Whether the CIB was read from a node just now, and not from a file."""
     route: SshRoute | None = None
+    """The route to the node whose scheduler is asked; None for the local one."""
 
 
 class PredictionResult(NamedTuple):
@@ -95,18 +97,20 @@ def predict(
             PacemakerPrediction(load_mode, unknown=(PredictionNote(str(error)),)), before, before
         )
     initial, deferred = simulation.pacemaker, Effects()
-    idle = [] if has_status(old.text.file) else list(_never_started(simulation))
+    never_started = [] if has_status(old.text.file) else list(_never_started(simulation))
     try:
         _apply(ConfigurationDraft(simulation, old.text.file.targets), change, load_mode, old.text)
         deferred = simulation.after_maintenance()
     except ExistsError:
+        # The script creates what already exists, so it is a new version of the script that has built the
+        # cluster (see `_apply`). Start again, and read it as the whole configuration.
         return predict(scheduler, change, old, LoadMode.REPLACE)
     except SchedulerError as error:
         simulation.unknown.append(PredictionNote(str(error)))
     except RejectedError as error:
         simulation.rejected.append(PredictionNote(str(error)))
     _note_masked_values(simulation, old)
-    _note_never_started(simulation, initial, idle)
+    _note_never_started(simulation, initial, never_started)
     if simulation.commits[1:]:
         simulation.assumed.append("the cluster is idle before each commit")
     verdict = (
@@ -178,7 +182,8 @@ def _start_trial(
     assumed: list[str] = []
     if not has_status(file):
         pacemaker = _add_nodes_and_fencing(old, change.text, assumed)
-    # In maintenance nothing would start.
+    # A configuration without a status is first started in a simulation. In maintenance nothing would start,
+    # so those settings are left out for that.
     simplified = without_monitors(
         without_maintenance_settings(pacemaker.configuration), pacemaker.target
     )
@@ -191,7 +196,8 @@ def _start_trial(
     if initial.assumed:
         for node in change.text.pacemaker.members if change.text else ():
             status.join(node.id or node.name or "", node.name or "")
-    # A masked password no longer fits the recorded digests.
+    # A password that the input shows as asterisks no longer fits the digests in the status, so the restart
+    # digests of such resources are calculated again.
     masked = (
         primitive
         for primitive in pacemaker.primitives
@@ -247,6 +253,7 @@ def _add_nodes_and_fencing(
         names = [
             name for name in dict.fromkeys(mentioned) if name and name not in pacemaker.resources
         ]
+        # Fill up with invented names to at least two nodes.
         names += [name for name in ("node1", "node2") if name not in names][
             : max(0, 2 - len(names))
         ]
@@ -262,6 +269,7 @@ def _add_nodes_and_fencing(
 
 
 def _never_started(simulation: SimulatedCluster) -> Iterator[str]:
+    """Yields the primitives that have not started in the simulation, although they are not disabled."""
     started = simulation.status.started()
     for primitive in simulation.pacemaker.primitives:
         role = primitive.meta("target-role")
@@ -270,16 +278,16 @@ def _never_started(simulation: SimulatedCluster) -> Iterator[str]:
 
 
 def _note_never_started(
-    simulation: SimulatedCluster, initial: Pacemaker, idle: Sequence[str]
+    simulation: SimulatedCluster, initial: Pacemaker, never_started: Sequence[str]
 ) -> None:
     """Adds notes about the resources that never start in the simulation.
 
     They may depend on an attribute that only the real cluster has."""
-    if idle:
-        simulation.assumed.append(f"not running, as in the simulation: {listed(idle)}")
-    deleted = (name for name in idle if name not in simulation.pacemaker.resources)
+    if never_started:
+        simulation.assumed.append(f"not running, as in the simulation: {listed(never_started)}")
+    deleted = (name for name in never_started if name not in simulation.pacemaker.resources)
     for name in sorted(
-        {*deleted, *changed_primitives(initial, simulation.pacemaker)}.intersection(idle)
+        {*deleted, *changed_primitives(initial, simulation.pacemaker)}.intersection(never_started)
     ):
         why = (
             "never starts in the simulation; to see whether it runs, compare with a CIB with status"
@@ -302,6 +310,7 @@ def _note_masked_values(simulation: SimulatedCluster, old: OldCluster) -> None:
         (pair.get("name"), pair.get("value")) for pair in _masked_pairs(current.configuration)
     }
     for pair in _masked_pairs(simulation.pacemaker.configuration):
+        # Only a value from the change counts; the others come from the file of the current configuration.
         if pair.source.file is not current.source.file:
             text = f"'{pair.get('name')}' is masked: the stars would be stored as its value"
             unknown = old.live and (pair.get("name"), pair.get("value")) in masked
@@ -313,7 +322,9 @@ def _note_masked_values(simulation: SimulatedCluster, old: OldCluster) -> None:
 def _simulate_losses(
     simulation: SimulatedCluster, pacemaker: Pacemaker, old: OldCluster
 ) -> Verdict:
+    """Returns whether a cluster with this configuration would survive the loss of each node."""
     schema = simulation.status.attributes.get("validate-with") or newest_schema(pacemaker.target)
+    # The schema `none` turns off validation, which takes half of the time of a run.
     schemas = ("none", schema) if simulation.status.schema_is_current else (schema,)
     configuration = Configuration("", pacemaker, old.corosync, old.text.file.cib, schemas)
     return simulate_losses(configuration, on=old.route)
@@ -329,6 +340,7 @@ _CRM_BATCH_COMMAND = (
     r"(?m)^[ \t]*(?:(?:resource|node) (?:start|stop|restart|move|ban|clear|cleanup|standby|online) \S"
     r"|(?:configure )?(?:delete|rename|modgroup|set) [\w.-]+(?: |$)|configure\b|commit$)"
 )
+"""Matches a line that shows a text to be commands for the crm shell, and not a configuration."""
 
 
 class ConfigurationText(NamedTuple):
@@ -337,6 +349,7 @@ class ConfigurationText(NamedTuple):
     pacemaker: Pacemaker
     file: PacemakerFile
     template: bool = False
+    """Whether the text is a template with placeholders."""
 
 
 class ProposedChange(NamedTuple):
@@ -388,11 +401,14 @@ def choose_mode(change: ProposedChange, old: ConfigurationText) -> LoadMode:
 
 
 def is_new_version(text: ConfigurationText, old: ConfigurationText) -> bool:
-    """Returns whether `text` repeats at least half of the old resources, and is as complete as the old
-    text."""
+    """Returns whether `text` seems to be a new version of `old`, and not an addition to it.
+
+    It must be as complete as the old text. It must also have the same file name, or repeat at least half of
+    the old primitives."""
     new, before = text.pacemaker, old.pacemaker
     repeated = sum(primitive.id in new.resources for primitive in before.primitives)
     names = {os.path.basename(file.source.name) for file in (text.file, old.file)}
+    # A partial text is complete enough if it lists nodes, or if the old one is partial too and not a CIB.
     complete = not new.partial or bool(new.nodes) or (before.partial and old.file.cib is None)
     return complete and (len(names) == 1 or 0 < len(before.primitives) <= 2 * repeated)
 
@@ -416,6 +432,7 @@ def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode
     elif mode is LoadMode.UPDATE and file.notation == CRM:
         ScriptInterpreter(draft).load(file.source, update=True)
     elif refused := [refusal for refusal in file.refusals if refusal.refused]:
+        # Report at most ten refusals.
         simulation.rejected += map(refusal_note, refused[:10])
     elif mode is LoadMode.REPLACE:
         draft.cib = Cib.of(_replacement_configuration(simulation.pacemaker, new), draft.targets)
@@ -463,9 +480,9 @@ def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
             key=lambda resource: ranks.get(resource.id, len(ranks))
         )
     nodes, properties = (next(copy.all(tag)) for tag in ("nodes", "crm_config"))
-    listed = {child.get("uname"): child for child in nodes.children}
+    new_nodes = {child.get("uname"): child for child in nodes.children}
     for node in (node.element for node in old.nodes):
-        new_node = listed.get(node.get("uname"))
+        new_node = new_nodes.get(node.get("uname"))
         if new_node is None:
             nodes.children.append(new_node := copy_without_children(node))
         new_node.attributes["id"] = node.attributes["id"]
@@ -473,23 +490,23 @@ def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
             ("instance_attributes", HiddenParts.NODE_ATTRIBUTES),
             ("utilization", HiddenParts.CAPACITIES),
         ):
-            if (hidden in new.hidden or not listed) and new_node.first(tag) is None:
+            if (hidden in new.hidden or not new_nodes) and new_node.first(tag) is None:
                 new_node.children = [*new_node.children, *map(deep_copy, node.all(tag))]
     for nvset in properties.children:
         nvset.children = [
             child for child in nvset.children if child.get("name") not in AUTOMATIC_PROPERTIES
         ]
-    for around in (
+    for old_set in (
         child for section in old.configuration.all("crm_config") for child in section.children
     ):
         kept = [
             deep_copy(child)
-            for child in around.children
+            for child in old_set.children
             if child.get("name") in AUTOMATIC_PROPERTIES
         ]
-        new_set = next((child for child in properties.children if child.id == around.id), None)
+        new_set = next((child for child in properties.children if child.id == old_set.id), None)
         if kept and new_set is None:
-            properties.children.append(new_set := copy_without_children(around))
+            properties.children.append(new_set := copy_without_children(old_set))
         if new_set is not None:
             new_set.children += kept
     return copy

@@ -37,13 +37,17 @@ from hadoctor.syntax import crm, pcs
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, origin
 
 _INLINE_COMMAND = re.compile(r"`(?:sudo )?(pcs|crm|crm_resource|crm_attribute) ([^`\n]{1,300})`")
+"""A cluster command in backticks. The groups are the program and its arguments."""
 _CRM_FLAGS = re.compile(r"-[Fwnd]+|--(?:force|wait|no|debug)")
+"""The options of `crm` with which a command can still be predicted."""
 _CONFIGURING_COMMAND = re.compile(
     r"crm (?:-\S+ )*conf\w*(?: (?:primitive|group|clone|ms|\w*location|order|property|\w+_\w+) |$)"
     r"|pcs (?:-f \S+ )?(?:constraint|property|tag|alert|acl|node (?:attribute|utilization)"
     r"|(?:resource|stonith) (?:create|update|meta|op|group|clone|promotable|defaults|level)) "
 )
+"""Matches the start of a command that builds the configuration."""
 _RANKS = {kind.keyword: kind.rank for kind in KINDS.values()}
+"""The order in which the crm shell creates objects, by the keyword of their statement."""
 
 
 class ScriptInterpreter:
@@ -59,6 +63,8 @@ class ScriptInterpreter:
         self.pcs, self.session = PcsInterpreter(draft, corosync=corosync), CrmInterpreter(draft)
         self._builds = builds
         self._branches: dict[int, int] = {}
+        """The branch that is followed for each `if` or `case`, both by number: the first that has a cluster
+        command."""
 
     def follow(self, commands: Commands) -> None:
         """Applies the commands in order, and commits the result."""
@@ -73,6 +79,8 @@ class ScriptInterpreter:
             if isinstance(step, OtherLine) and step.kind == "comment":
                 continue
             if isinstance(step, Call) and step.program.name in ("crm", "pcs", *PACEMAKER_TOOLS):
+                # A new call of a program ends the session of the crm shell, so commit what that has
+                # changed.
                 self.draft.commit(at)
             at = source.span(piece.start, piece.end)
             with self._errors_as_notes(at, certain=isinstance(step, OtherLine) or step.certain):
@@ -95,6 +103,8 @@ class ScriptInterpreter:
             if update
             else ()
         )
+        # Create objects before those that refer to them. An unknown keyword gets 9, the rank of
+        # constraints.
         if update:
             statements.sort(
                 key=lambda statement: _RANKS.get(
@@ -131,7 +141,8 @@ class ScriptInterpreter:
         except RejectedError as error:
             if self._builds and isinstance(error, ExistsError):
                 raise
-            # A command with a condition or an `||` is written for that case.
+            # A command with a condition or an `||` is not `certain`: the script expects that it may not
+            # apply. Its refusal is therefore only a warning.
             notes = self.simulation.rejected if certain else self.simulation.warnings
             text = str(error) if certain else f"left out, as it would fail: {error}"
             notes.append(PredictionNote(text, origin(at)))
@@ -160,14 +171,16 @@ class ScriptInterpreter:
             self._run_crm_line(OtherLine("crm", call.lead), source)
             return
         if name not in ("crm", "pcs", *PACEMAKER_TOOLS):
+            # Name the program only if the word looks like the name of one.
             label = f"'{name}'" if re.fullmatch(r"[a-z_-]{1,30}", name) else "this command"
             raise UnpredictableError(f"the effect of {label} on the cluster is unknown")
         texts = [argument.text for argument in arguments]
-        count = len(list(takewhile(bool, _known_arguments(call))))
-        is_known = count == len(arguments) + bool(call.input)
-        # The shells also check commands that only read, and `pcs cluster cib` makes a copy.
+        known_count = len(list(takewhile(bool, _known_arguments(call))))
+        is_known = known_count == len(arguments) + bool(call.input)
+        # Skip a command that only reads. A fully known command of crm or pcs goes on to its interpreter
+        # even then, which checks it, and makes a copy for `pcs cluster cib`.
         if (name in PACEMAKER_TOOLS or not is_known) and _is_read_only(
-            name, texts[:count], cut=not is_known
+            name, texts[:known_count], cut=not is_known
         ):
             return
         if not is_known:
@@ -196,6 +209,7 @@ class ScriptInterpreter:
             self._run_crm(call, source)
 
     def _run_crm(self, call: Call, source: Source) -> None:
+        """Applies a call of `crm`, whose commands are in its arguments or in its input."""
         arguments, force = list(call.program.arguments), False
         while arguments and arguments[0].text.startswith("-"):
             if not _CRM_FLAGS.fullmatch(flag := arguments.pop(0).text):
@@ -234,6 +248,7 @@ def _known_arguments(call: Call) -> Iterator[bool]:
     words = [*call.program.arguments, *([call.input.content] if call.input else [])]
     for word in words:
         is_copy = previous in ("-f", "cib", "cib-push") or word.text.startswith("diff-against=")
+        # `{{`, `{%` and `<%` begin a placeholder of a Jinja or ERB template.
         known = word.known and not re.search(r"\{\{|\{%|<%", word.text)
         yield known or (is_copy and call.program.name == "pcs")
         previous = word.text
@@ -298,6 +313,7 @@ _CLUSTER_PATH = re.compile(
     r"|/(?:var/lib/(?:pacemaker|corosync)|usr/lib/ocf|(?:var/)?run/resource-agents|proc|sys)(?:/.*)?"
     r"|/dev/(?!null|std|tty|fd/).*"
 )
+"""Matches the files that the cluster, an agent or the kernel acts on, other than corosync.conf."""
 _COROSYNC_CONF = re.compile(r"(?:/etc/(?:corosync|pve)/)?corosync\.conf")
 
 
@@ -357,6 +373,7 @@ _UNKNOWN_EFFECT = "the effect of {} with these options is unknown"
 def parse_options(program: str, words: Sequence[str]) -> Options:
     """Returns the options of a command; empty if it only reads."""
     table = [option.split(":") for option in _OPTIONS[program].split()]
+    # In the notation of getopt, a colon follows each short option that takes a value.
     shorts = "".join(short + ":" * long.endswith("=") for short, long in table if short)
     names = {f"-{short}": f"--{long.rstrip('=')}" for short, long in table}
     try:
@@ -408,7 +425,7 @@ def _apply_crm_attribute(draft: ConfigurationDraft, options: Options, at: Span) 
     section = (
         options.get("lifetime") or options.get("type") or ("nodes" if for_node else "crm_config")
     )
-    # The CIB calculates a value such as `value++`.
+    # Pacemaker calculates a value such as `value++` or `value+=2` from the old one, which is not predicted.
     if not name or not (value or "delete" in options) or "++" in value or "+=" in value:
         return False
     if section in ("nodes", "forever"):
@@ -420,7 +437,7 @@ def _apply_crm_attribute(draft: ConfigurationDraft, options: Options, at: Span) 
             matching_sets = (
                 child
                 for child in crm_config.children
-                if any(child.get("name") == name for child in child.children)
+                if any(pair.get("name") == name for pair in child.children)
             )
             nvset = next(matching_sets, None) or cib.find(attributes["id"])
             nvset = nvset or cib.add(crm_config, "cluster_property_set", at, attributes)

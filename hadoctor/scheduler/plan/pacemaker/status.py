@@ -27,6 +27,7 @@ from hadoctor.scheduler.status import (
 )
 
 _FAILURE_ATTRIBUTE = re.compile(r"(?:fail-count|last-failure)-([^#]+)")
+"""A node attribute that records failures. The group is the resource, without the `#operation` after it."""
 
 
 def parse_xml(text: bytes) -> Element:
@@ -59,6 +60,7 @@ class SimulatedStatus:
         """Returns the status in `cib`, which is the result of a simulation."""
         status = SimulatedStatus(parse_xml(cib), assumed=self.assumed)
         if self.schema_is_current:
+            # crm_simulate writes back the `none` that `cib()` may have set, so restore the real schema.
             status.attributes["validate-with"] = self.attributes["validate-with"]
         status.schema_is_current = self.schema_is_current
         return status
@@ -128,6 +130,7 @@ class SimulatedStatus:
             recorded = (op.get("op-force-restart") for op in history)
             names = next(filter(None, recorded), None) or _restart_parameters(resource)
             for op in history if names else ():
+                # `_last_0` ends the id of the entry for the last operation that does not recur.
                 if op.get("id", "").endswith("_last_0"):
                     settings = filter(None, map(resource.param, names.split()))
                     values = {setting.name: setting.value or "" for setting in settings}
@@ -160,6 +163,8 @@ class SimulatedStatus:
         for history in self._histories(names, node):
             for op in [op for op in history if _has_failed(op)]:
                 history.remove(op)
+                # The state stays known after a failed monitor or start, or if the entry is not the
+                # resource's last operation (`_last_0`).
                 state_known &= op.get("operation") in (
                     "monitor",
                     "start",
@@ -180,8 +185,10 @@ def _has_failed(op: Element) -> bool:
     code."""
     expected = op.get("transition-key", "").split(":")[2:3]
     probe = op.get("operation") == "monitor" and op.get("interval") == "0"
+    # A probe may find the resource running (0), stopped (7) or promoted (8).
     if probe and op.get("rc-code") in ("0", "7", "8"):
         return False
+    # The status -1 means that the operation is pending.
     return op.get("op-status") != "-1" and expected not in ([], [op.get("rc-code")])
 
 
@@ -189,10 +196,13 @@ def _restart_parameters(resource: Resource) -> str:
     """Returns the parameters that cannot be reloaded, as the controller writes them to `op-force-restart`.
 
     The result is empty if the agent cannot reload."""
+    # `facts` is the metadata of the agent. A presumed copy of a known agent may have been changed.
     agent = resource.facts
     if agent is None or agent.is_presumed_copy or resource.is_fencing:
         return ""
     actions, parameters = {action.name for action in agent.actions}, agent.parameters.items()
+    # Since OCF 1.1, an agent marks the parameters that `reload-agent` can change. With the older `reload`,
+    # all can change but those marked as unique.
     if "reload-agent" in actions:
         return f" {' '.join(name for name, parameter in parameters if not parameter.reloadable)} "
     if "reload" in actions and not any(

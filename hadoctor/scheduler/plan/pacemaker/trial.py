@@ -50,8 +50,11 @@ class SimulatedCluster:
         self._last_managed = None if any(_maintenance_pairs(pacemaker.configuration)) else pacemaker
         """The last configuration without any maintenance."""
         self._edit_spans: dict[ObjectPart, Span] = {}
+        """The command that changed each part, over all commits."""
         self._unchanged = simulate_reaction(scheduler, status, pacemaker, pacemaker)
+        """What the cluster does without any change."""
         self.pending = tuple(self._unchanged.actions)
+        """The actions that the cluster would take without any change."""
         self.commits: list[Effects] = []
         self.rejected: list[PredictionNote] = []
         self.unknown: list[PredictionNote] = []
@@ -122,10 +125,12 @@ class SimulatedCluster:
     def _repeated_reaction(
         self, unchanged: Reaction, old: Pacemaker, new: Pacemaker
     ) -> Reaction | None:
-        """Returns the reaction to the change after the pending actions, if it repeats one of them.
+        """Simulates the change after the pending actions have run, and returns that reaction if it repeats
+        one of them; otherwise None.
 
-        A pending restart must not hide a restart that the change causes: it may only come from names that a
-        support bundle has replaced."""
+        Pending actions are not blamed on the change, so a pending restart would hide a restart that the
+        change causes too. The pending one may not even be real: if a support bundle has replaced names in
+        the parameters, they no longer fit the digests in the status."""
         pending = {action for action in unchanged.actions if action.kind.disturbs}
         if not pending or not unchanged.settled:
             return None
@@ -152,20 +157,21 @@ class SimulatedCluster:
             )
         actions = tuple(action for action in reaction.actions if action not in pending)
         before, after = config_objects(old.configuration), config_objects(new.configuration)
-        split = versions.split_into_edits(before, after)
+        parts_by_edit = versions.split_into_edits(before, after)
         described = [
             ConfigurationEdit(
                 versions.describe_edit(parts, before, after),
                 versions.place_of_edit(parts, before, after, edit_spans),
             )
-            for parts in split
+            for parts in parts_by_edit
         ]
         transitions = 1 + max(reaction.actions.values(), default=0)
 
         def ask(chosen: EditSet) -> Mapping[PredictedAction, int]:
+            """Returns the actions that follow if only the chosen edits are made."""
             if self._scheduler.seconds_left < RESERVED_SECONDS:
                 raise SearchLimitError
-            parts = (part for number in sorted(chosen) for part in split[number])
+            parts = (part for number in sorted(chosen) for part in parts_by_edit[number])
             variant = self._build_model(apply_parts(before, after, parts, old.configuration))
             try:
                 return simulate_reaction(self._scheduler, status, old, variant, transitions).actions
@@ -177,18 +183,19 @@ class SimulatedCluster:
         def cause(
             chosen: EditSet, caused: list[PredictedAction], *, minimal: bool = True
         ) -> ActionCause:
-            edited = {part.key.name for number in chosen for part in split[number]}
+            edited = {part.key.name for number in chosen for part in parts_by_edit[number]}
             return ActionCause(
                 tuple(described[number] for number in sorted(chosen)),
                 tuple(caused),
                 describe_dependencies({action.resource for action in caused}, edited, new),
+                # `reaction.actions` has the number of each action's transition, and the first is 0.
                 frozenset(action for action in caused if reaction.actions[action]),
                 minimal,
             )
 
-        by_edits, harmless = find_causes(len(split), actions, ask)
+        by_edits, harmless = find_causes(len(parts_by_edit), actions, ask)
         causes = [cause(chosen, by_edits[chosen]) for chosen in sorted(by_edits, key=sorted)]
-        all_edits = frozenset(range(len(split)))
+        all_edits = frozenset(range(len(parts_by_edit)))
         unexplained = [
             action
             for action in actions
@@ -267,6 +274,7 @@ class Reaction(NamedTuple):
     """Maps each action to the number of its transition, from 0."""
     status: SimulatedStatus
     settled: bool
+    """Whether the cluster became idle within the permitted number of transitions."""
     assumed: tuple[str, ...]
 
 
@@ -286,10 +294,12 @@ def simulate_reaction(
     assumed = list(_score_new_promotables(scheduler, status, old, new))
     for number in range(transitions):
         cib = status.cib(new)
+        # A new configuration is validated once, in its first transition.
         planned_cib = cib if number or new is old else status.cib(new, validate=True)
         graph = read_graph(parse_xml(scheduler.plan(planned_cib)[1]))
         planned = summarize_graph(graph, partial(_current_placement, scheduler, cib))
         actions |= {action: number for action in planned.actions if action not in actions}
+        # The cluster is idle if nothing is planned. Probes count as work only in the first transition.
         if not planned.actions and not planned.cleared and (number or not planned.probes):
             return Reaction(actions, status, True, tuple(assumed))
         if number + 1 < transitions:
@@ -325,6 +335,8 @@ def changed_primitives(old: Pacemaker, new: Pacemaker) -> Iterator[str]:
 def instance_parameters(
     resource: Resource, pacemaker: Pacemaker
 ) -> set[tuple[str | None, str | None]]:
+    """Returns the names and values of the parameters of a resource, including those of its template and its
+    parents."""
     owners = filter(None, (resource.template, *(ancestor.element for ancestor in resource.lineage)))
     sets = (nvset for owner in owners for nvset in owner.all("instance_attributes"))
     resolved = (pacemaker.find(nvset.get("id-ref") or "") or nvset for nvset in sets)
@@ -362,22 +374,25 @@ def _imitate_agents(
     status: SimulatedStatus, actions: Iterable[PredictedAction], old: Pacemaker, new: Pacemaker
 ) -> Iterator[str]:
     """Updates the status as the agents would, and yields what that assumes."""
-    stopped, started = (
+    # These map each ping resource to the attribute that it sets, in the old and the new configuration.
+    old_pings, new_pings = (
         {writer.id: name for name, writer in ping_resources(model).items()} for model in (old, new)
     )
     for kind, name, node, _ in actions:
         if kind in (ActionKind.STOP, ActionKind.MOVE):
             status.set_attribute(node, f"master-{name}", None)
-        if kind in (ActionKind.STOP, ActionKind.MOVE, ActionKind.RESTART) and name in stopped:
-            status.set_attribute(node, stopped[name], None)
+        if kind in (ActionKind.STOP, ActionKind.MOVE, ActionKind.RESTART) and name in old_pings:
+            status.set_attribute(node, old_pings[name], None)
     for kind, name, node, destination in actions:
         resource = new.resources.get(plain(name))
         if resource is None:
             continue
         if kind in _STARTING_KINDS:
             status.record_restart_parameters([resource], destination or node)
-        if kind in _STARTING_KINDS and name in started:
-            status.set_attribute(destination or node, started[name], str(full_ping_score(resource)))
+        if kind in _STARTING_KINDS and name in new_pings:
+            status.set_attribute(
+                destination or node, new_pings[name], str(full_ping_score(resource))
+            )
             yield f"'{name}' reaches all its hosts"
         if kind in (ActionKind.START, ActionKind.MOVE) and resource.promotable:
             yield from _assume_promotion_score(status, name, destination or node)
@@ -407,7 +422,7 @@ def find_causes(
     """Returns the smallest sets of edits with their actions, and the edits that were shown to cause none.
 
     `count` is the number of edits, and `ask` returns the actions that a set of them causes. If `ask` raises
-    LimitError, some actions and edits are in neither result."""
+    SearchLimitError, some actions and edits are in neither result."""
     all_edits = frozenset(range(count))
     cache: dict[EditSet, Collection[PredictedAction]] = {all_edits: actions, frozenset(): ()}
 
@@ -421,7 +436,8 @@ def find_causes(
     by_edits: dict[EditSet, list[PredictedAction]] = {}
 
     def search(action: PredictedAction, candidates: EditSet) -> None:
-        # One search usually explains all actions of a group, and the cache makes the others free.
+        # The actions of a group usually have the same cause. The searches for them try the same sets of
+        # edits, so all but the first are answered from the cache.
         chosen = frozenset(
             minimal_subset(sorted(candidates), lambda subset: action in caused(subset))
         )
@@ -430,7 +446,8 @@ def find_causes(
     with suppress(SearchLimitError):
         for action in actions if count else ():
             search(action, all_edits)
-        # Of two edits that are each enough, only one has been found so far.
+        # If two edits each cause an action, the search has found only one of them. So search again among
+        # the remaining edits, as long as they cause any action.
         while further_actions := caused(remaining := all_edits.difference(*by_edits)):
             for action in further_actions:
                 search(action, remaining)
@@ -450,6 +467,7 @@ def describe_dependencies(
     ties = {}
     for name in names:
         lineage = _lineage(name, pacemaker)
+        # A resource counts as edited if its clone or bundle was, but not if only its group was.
         if not any(
             ancestor.id in edited
             for ancestor in lineage
@@ -492,6 +510,7 @@ class GraphSummary(NamedTuple):
     cleared: tuple[tuple[str, str], ...]
     """Resources and the nodes where their failures are forgotten, as after a change of a parameter."""
     probes: bool
+    """Whether the graph has any probe."""
 
 
 def summarize_graph(

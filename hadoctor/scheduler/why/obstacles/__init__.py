@@ -1,9 +1,10 @@
-"""The facts in a CIB that can keep a resource from running, or a node from being used.
+"""The obstacles in a CIB, which can keep a resource from running, or a node from being used.
 
 This module has the base class and the editable copy of the CIB. The obstacles are in `history`,
 `locations`, `nodes` and `settings`.
 
-Lifting an obstacle must only ever permit more. Otherwise the search would invent reasons."""
+To lift an obstacle is to edit it out of a copy of the CIB. That must only ever permit more: the search
+blames an obstacle if the goal is reached without it, so any other effect would produce false reasons."""
 
 from __future__ import annotations
 
@@ -53,6 +54,7 @@ class ClusterView:
 
     @cached_property
     def attributes(self) -> dict[str, dict[str, str]]:
+        """Returns the node attributes of each node, permanent and transient, by the name of the node."""
         return {
             node.name: dict(read_attributes(self.cib.attribute_sets(node.name)))
             for node in self.outcome.state.nodes
@@ -111,13 +113,14 @@ class RemedyOption(NamedTuple):
 
 
 class Obstacle:
-    """A fact that may defeat a goal. It can remove itself from a CIB, describe itself, and propose
-    remedies."""
+    """Something in the CIB that may defeat a goal. It can remove itself from a copy of the CIB, describe
+    itself, and propose remedies."""
 
     kind: FactKind
     resources: tuple[str, ...] = ()
     """The resources that the obstacle is about; empty if it can affect all."""
     node = ""
+    """The node that the obstacle is about; empty if it is not about one node."""
 
     def __init__(self, cluster: ClusterView) -> None:
         self.cluster = cluster
@@ -127,7 +130,7 @@ class Obstacle:
         raise NotImplementedError
 
     def fact(self) -> Fact:
-        """Returns the description of the obstacle."""
+        """Returns the obstacle as a factor of a reason, with its description."""
         raise NotImplementedError
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
@@ -150,7 +153,9 @@ CibEdit = Callable[["CibDraft"], object]
 
 
 class CibDraft:
-    """A copy of a CIB that obstacles and remedies edit. An edit of a missing object does nothing."""
+    """A copy of a CIB that obstacles and remedies edit. An edit of a missing object does nothing.
+
+    `prefix` is part of the ids of added elements, so that two drafts of the same tree use different ids."""
 
     def __init__(self, root: Element, prefix: str = "edit") -> None:
         self.root, self._prefix = root, prefix

@@ -17,7 +17,10 @@ from hadoctor.scheduler.why.answer import Aim, Fact, FactKind, Goal
 from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
 
 _FAILURE_ATTRIBUTE = re.compile(r"(fail-count|last-failure)-([^#]+)(?:#.*)?")
+"""A node attribute that records failures. The groups are its kind and the resource."""
 _BUNDLE_MEMBER_ID = re.compile(r"(.+?)(?:-(?:docker|podman|rkt))?-\d+|(.+?)-ip-.+")
+"""The id of a container, guest node or address that Pacemaker adds for a bundle. Either group is the
+bundle."""
 _OP_STATUS_TEXTS = {
     "2": "timed out",
     "3": "not supported",
@@ -25,7 +28,9 @@ _OP_STATUS_TEXTS = {
     "5": "error",
     "7": "not installed",
 }
+"""The words for the values of `op-status` with which the agent's exit code says nothing."""
 _FATAL_EXIT_CODE = "6"
+"""OCF_ERR_CONFIGURED, after which Pacemaker runs the resource on no node."""
 
 
 def history_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
@@ -60,7 +65,9 @@ def _has_failed(operation: Element) -> bool:
     if status in ("-1", "1"):  # pending or cancelled
         return False
     if operation.get("operation") == "monitor" and operation.get("interval", "0") == "0":
+        # A probe may find the resource running (0), stopped (7) or promoted (8).
         return status != "0" or code not in ("0", "7", "8")
+    # The third of the four fields of a transition key is the expected exit code.
     expected = operation.get("transition-key", "").split(":")[2:-1]
     return status != "0" or code not in (expected or ("0", "8"))
 
@@ -105,8 +112,10 @@ class ResourceFailure(Obstacle):
         return counted is not None and plain(counted[2]) == self.id
 
     def lift(self, draft: CibDraft) -> None:
-        """Removes the failures as a cleanup does. The following probe finds the resource running if it has
-        recovered."""
+        """Removes the failures as a cleanup does.
+
+        If the resource has recovered, the probe after a cleanup would find it running, so its successful
+        operations are kept. Otherwise its whole history on the node is removed."""
         recovered = self.goal.aim is Aim.UNDISTURBED or any(
             plain(resource.id) == self.id and self.node in resource.nodes and not resource.failed
             for resource in self.cluster.outcome.state.resources
@@ -158,7 +167,7 @@ class ResourceFailure(Obstacle):
             for name, value in attributes
             if name.startswith("fail-") and self._is_failure_attribute(name)
         )
-        count = sum(values.score(count) or 0 for count in counts)
+        count = sum(values.score(value) or 0 for value in counts)
         limit = self.resource.meta("migration-threshold")
         if count >= INFINITY:
             details.append("its fail count there is INFINITY")
@@ -245,7 +254,8 @@ def assume_scores(cluster: ClusterView, draft: CibDraft) -> set[tuple[str, str]]
 
     No agent runs in a simulation, so an instance that starts would otherwise never be promoted."""
     scored = set()
-    # A `node_state` would make a node that was never seen look as if it had left.
+    # Skip the nodes that are offline and unclean. Setting a score adds a `node_state` if there is none, and
+    # to the scheduler a node that was never seen would then look as if it had left.
     nodes = cluster.outcome.state.nodes
     known = [node.name for node in nodes if node.online or not node.unclean]
     for resource in cluster.pacemaker.primitives:
@@ -285,6 +295,8 @@ class LowPromotionScore(Obstacle):
         }
 
     def lift(self, draft: CibDraft) -> None:
+        # To be promoted on this very node, the instance must beat all others. Otherwise any positive score
+        # will do.
         score = max((0, *self._other_scores().values())) + 1 if self.wanted else 1
         for node in {self.node, self.instance_node}:
             _set_score(draft, self.cluster.outcome, self.resource, node, score)
@@ -297,9 +309,9 @@ class LowPromotionScore(Obstacle):
         score_text = "no promotion score" if score is None else f"the promotion score {score}"
         own_score = values.score(score or "") or 0
         higher = [
-            f"{node} has {other}"
-            for node, other in self._other_scores().items()
-            if other > max(own_score, 0)
+            f"{node} has {other_score}"
+            for node, other_score in self._other_scores().items()
+            if other_score > max(own_score, 0)
         ]
         details = [f"its agent sets the node attribute master-{id_}", *higher * self.wanted]
         return self._fact(

@@ -23,6 +23,7 @@ from hadoctor.scheduler.why.obstacles import (
 from hadoctor.syntax.element import Element
 
 LEFTOVER_PREFIXES = ("cli-ban-", "cli-prefer-", "cli-standby-")
+"""The prefixes of the ids of the locations that a move or ban leaves behind."""
 PROMOTED = "Master"
 """The name of the role that all releases accept."""
 
@@ -145,10 +146,11 @@ class LocationObstacle(Obstacle):
             yield [*attribute_options(cluster, banning, self.goal.node)]
         command = cluster.shell.delete_constraint(location.id)
         name = location.element.get("rsc") or ""
-        usual = f"cli-prefer-{name}", f"cli-ban-{name}-on-{location.node}"
+        clearable_ids = f"cli-prefer-{name}", f"cli-ban-{name}-on-{location.node}"
         others = (other for other in cluster.pacemaker.locations if other is not location)
-        # The command clears all such constraints of the resource.
-        if location.id in usual and not any(
+        # `clear` removes all constraints that moves and bans of the resource have left, so it is proposed
+        # only if this is the only one.
+        if location.id in clearable_ids and not any(
             other.id.startswith(LEFTOVER_PREFIXES) and other.element.get("rsc") == name
             for other in others
         ):
@@ -246,6 +248,7 @@ class NoPreference(Obstacle):
 
 _OPERATOR_TEXTS = {"eq": "is", "ne": "is not", "lt": "<", "lte": "<=", "gt": ">", "gte": ">="}
 _MAX_DEPTH = 8
+"""The depth of nested rules up to which conditions are described."""
 
 
 def describe_matching_nodes(rules: Sequence[Element]) -> str:
@@ -303,6 +306,7 @@ def _expressions_by_attribute(rules: Sequence[Element]) -> dict[str, list[Elemen
     """Returns the expressions by attribute, without the attributes that Pacemaker sets itself."""
     by_attribute: dict[str, list[Element]] = {}
     for element in (child for rule in rules for child in rule.walk()):
+        # An element without an attribute gets `#`, so that it is skipped like `#uname`.
         name = element.get("attribute") or element.get("score-attribute") or "#"
         if not name.startswith("#"):
             by_attribute.setdefault(name, []).append(element)
@@ -336,6 +340,7 @@ def attribute_options(
         changes = {
             name: value for name, value in safe_values.items() if attributes.get(name) != value
         }
+        # Try each change alone, then all together. Skip those whose command would show a secret.
         for subset in (
             *([change] for change in changes.items() if len(changes) > 1),
             [*changes.items()],
@@ -358,6 +363,8 @@ def _non_matching_value(expressions: Sequence[Element]) -> str | None:
         if operation in ("lte", "gte") and (number := values.integer(value)) is not None:
             return str(number + (1 if operation == "lte" else -1))
     operations = {expression.get("operation") for expression in expressions}
+    # Against `not_defined`, any value will do. A rule with `score-attribute` has no operation, and needs a
+    # positive score. Against `eq` and `defined`, the attribute is removed.
     return "VALUE" if "not_defined" in operations else "1" if None in operations else None
 
 

@@ -81,6 +81,7 @@ class _UnavailableNode(Obstacle):
 
     @property
     def _ping_condition(self) -> str:
+        """Returns the words that a remedy adds if it assumes that the node reaches the ping hosts."""
         return (
             ", provided that it reaches the ping hosts"
             if _ping_attributes(self.cluster, self.node)
@@ -176,6 +177,8 @@ class AbsentNode(_UnavailableNode):
 
 
 class UnhealthyNode(Obstacle):
+    """A node whose health attributes report a problem."""
+
     kind = FactKind.HEALTH
 
     def __init__(self, cluster: ClusterView, node: str) -> None:
@@ -205,6 +208,8 @@ class UnhealthyNode(Obstacle):
 
 
 class NoQuorum(Obstacle):
+    """A partition without quorum."""
+
     kind = FactKind.QUORUM
 
     def lift(self, draft: CibDraft) -> None:
@@ -233,7 +238,9 @@ def _amounts(utilization: AttributeSets) -> Counter[str]:
 class LowCapacity(Obstacle):
     """A node without enough free capacity.
 
-    One obstacle for each resource that uses capacity would make the reason long and the search slow."""
+    All resources that use its capacity are covered by this one obstacle, as one for each would make the
+    reason long and the search slow. `related` are the resources that the question is about, the closest
+    first."""
 
     kind = FactKind.CAPACITY
 
@@ -259,8 +266,11 @@ class LowCapacity(Obstacle):
     def _usage(
         self,
     ) -> tuple[AttributeSets | None, dict[str, Counter[str]], dict[str, Counter[str]]]:
-        """Returns the node's capacity, the resources that use it, and the closest resource that needs
-        capacity."""
+        """Returns the node's capacity, the demands of the resources that run there, and the demands of
+        those that wait for room, both by id.
+
+        Of the related resources that wait, only the closest counts, with the rest of its group or clone. A
+        stopped one is preferred to one that runs elsewhere."""
         pacemaker, after = self.cluster.pacemaker, self.cluster.outcome.after
         demands = {
             id_: _amounts(resource.utilization) for id_, resource in pacemaker.resources.items()
@@ -289,9 +299,9 @@ class LowCapacity(Obstacle):
             sum(using.values(), Counter[str]()),
         )
         needed = sum(waiting.values(), Counter[str]())
-        short = [name for name in needed if needed[name] + used[name] > offered[name]] or [*needed]
+        scarce = [name for name in needed if needed[name] + used[name] > offered[name]] or [*needed]
         details = []
-        for name in short:
+        for name in scarce:
             users, askers = (
                 listed(
                     f"{demand[name]} {word} '{id_}'"
@@ -301,7 +311,7 @@ class LowCapacity(Obstacle):
                 for word, demands in (("by", using), ("for", waiting))
             )
             details.append(f"{name}: has {offered[name]}; used: {users or 0}; needed: {askers}")
-        setting = capacity.get(short[0]) if capacity and short else None
+        setting = capacity.get(scarce[0]) if capacity and scarce else None
         strategy = _non_default_property(self.cluster, "placement-strategy", "default")
         text = f"{self.node} has too little free capacity for the utilization ({strategy})"
         return self._fact(text, setting.span if setting else None, details=details)
@@ -309,7 +319,8 @@ class LowCapacity(Obstacle):
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         capacity, using, waiting = self._usage()
         offered = _amounts(capacity) if capacity else Counter[str]()
-        # Other stopped resources may take the new room first.
+        # Try three capacities: just enough, room for twice the demand, and room for all resources. The
+        # first may fail, because other stopped resources can take the new room first.
         used, needed = (sum(demands.values(), Counter[str]()) for demands in (using, waiting))
         sizes = used + needed, used + needed + needed, self._total_utilization()
         yield [

@@ -121,7 +121,7 @@ def _format_setting(setting: Setting) -> str:
 
 
 class MetaObstacle(Obstacle):
-    """A meta attribute that restricts a resource."""
+    """A meta attribute that restricts a resource. `value` is the value that lifts the restriction."""
 
     kind = FactKind.SETTING
 
@@ -151,7 +151,9 @@ class MetaObstacle(Obstacle):
         shell = Shell.NONE if resource.is_fencing else self.cluster.shell
         is_own = setting.set in resource.element.children
         alone = sum(other.name == name for other in resource.own_meta.all) == 1
-        # pcs only removes the setting, so that a default would apply.
+        # The shells have commands to start and to manage a resource. Those of pcs only remove the
+        # resource's own setting, so they do not help if the setting is inherited, or if a default would
+        # apply instead.
         has_shortcut = shell is Shell.CRM or (
             is_own and name not in self.cluster.pacemaker.rsc_defaults
         )
@@ -167,6 +169,8 @@ class MetaObstacle(Obstacle):
 
 
 class Stickiness(Obstacle):
+    """The stickiness that keeps a resource on the nodes where it runs."""
+
     kind = FactKind.STICKINESS
 
     def __init__(self, cluster: ClusterView, resource: Resource, goal: Goal) -> None:
@@ -192,7 +196,7 @@ class Stickiness(Obstacle):
 
 
 class PropertyObstacle(Obstacle):
-    """A cluster property that restricts all resources."""
+    """A cluster property that restricts all resources. `value` is the value that lifts the restriction."""
 
     kind = FactKind.PROPERTY
 
@@ -211,6 +215,7 @@ class PropertyObstacle(Obstacle):
         name, properties = self.setting.name, self.cluster.pacemaker.properties
         same_name = [setting for setting in properties.all if setting.name == name]
         commands = [self.cluster.shell.set_property(name, self.value)]
+        # The shell's command is reliable only for a single setting without a rule in the first set.
         if same_name[1:] or self.setting.set is not properties.sets[0] or self.setting.conditional:
             commands = [
                 _modify_command(setting, self.value)
@@ -221,6 +226,8 @@ class PropertyObstacle(Obstacle):
 
 
 class NoFenceDevice(Obstacle):
+    """The lack of any fence device while fencing is enabled."""
+
     kind = FactKind.NO_FENCE_DEVICE
 
     def lift(self, draft: CibDraft) -> None:
@@ -274,6 +281,7 @@ def _ticket_state(draft: CibDraft, ticket: str) -> Element:
 
 
 def _role_prefix(member: ConstraintMember) -> str:
+    """Returns the words for the role of a member, such as `the promoted `; empty for the default role."""
     role = (member.role or "").lower()
     return "the promoted " if is_promoted(role) else f"the {role} " * (role not in ("", "started"))
 
@@ -304,6 +312,7 @@ class Dependency(Obstacle):
 
     def _clause(self) -> str:
         constraint, describe = self.constraint, self.cluster.describe_resource
+        # The text names at most six members.
         names = quoted([member.name for member in constraint.members()], 6)
         if isinstance(constraint, Ticket):
             return f"ticket '{constraint.ticket}' is required for {names}"
