@@ -1,3 +1,5 @@
 """Rules that check location, colocation and order constraints."""
 
 SCOPE = "pacemaker"
+"""Decides which input these rules check: each Pacemaker configuration."""
+"""Decides which input the rules in this folder check: each Pacemaker configuration."""

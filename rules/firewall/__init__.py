@@ -1,3 +1,5 @@
 """Rules that check the firewall of a node."""
 
 SCOPE = "node"
+"""Decides which input these rules check: each node, with everything that is known about it."""
+"""Decides which input the rules in this folder check: each node, with all its facts."""

@@ -85,7 +85,8 @@ def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
             for member in link.members
             if (local := interfaces.own(member.address))
         ]
-        # With a host mask, which some clouds assign, every other address is behind a router.
+        # The first own address gives the link's network. With a host mask (/31 or /32; /127 or /128 for
+        # IPv6), which some clouds assign, every other address is behind a router anyway.
         if (
             not own_addresses
             or own_addresses[0][1].length >= BITS[own_addresses[0][1].literal.family] - 1

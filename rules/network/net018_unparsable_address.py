@@ -55,7 +55,7 @@ def unparsable_address(corosync: Corosync) -> Findings:
     for use in address_uses(corosync):
         entry, text = use.entry, use.entry.span.text
         if parse(entry.text) is not None or comment_start(entry.text) is not None:
-            continue  # A comment in the value: COR004.
+            continue  # COR004 reports a comment in the value.
         why = "corosync silently ignores it and never contacts that node"
         if use.blocks is Blocks.LOAD:
             why = REJECTED

@@ -51,8 +51,9 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
 CIPHER_BLOCK = 16
-"""The block size of the ciphers in bytes. A cipher pads its last block, so packets can be up to this much
-smaller than knet_mtu."""
+"""The block size of the ciphers in bytes. With encryption, knet rounds its payload down so that whole
+blocks fit into knet_mtu. Its largest packets can thus be up to this much smaller than knet_mtu, and still
+fit the interface."""
 
 
 @rule("NET026", severity=Severity.ERROR, causes=Condition.CUT_OFF, explains=("RUN013",))

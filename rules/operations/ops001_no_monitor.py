@@ -55,6 +55,7 @@ def no_monitor(pacemaker: EachResource) -> Findings:
         first, *others = unmonitored
         advice = [(service, _advised_monitor(service)) for service in unmonitored]
 
+        # An edit is None if the agent's advice is unknown.
         edits = [
             times and add_operations(service.element, NewOperation("monitor", *times))
             for service, times in advice

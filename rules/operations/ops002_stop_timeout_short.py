@@ -62,10 +62,12 @@ def stop_timeout_short(pacemaker: EachResource) -> Findings:
         worst = max(shorts, key=lambda short: short.need / max(short.allowed.milliseconds, 1))
         timeout, needed = worst.allowed, worst.need
 
+        # The stop is far too short if the operation itself sets less than half of what the agent advises.
         far_too_short = (
             timeout.source == "op" and timeout.milliseconds * 2 < needed and not worst.unit
         )
-        # A fragment of a configuration does not show the op_defaults of its cluster.
+        # The default timeout may not really apply in a fragment of a configuration, which does not show the
+        # op_defaults of its cluster. The finding is then only an info.
         lower_severity = (
             Severity.WARNING
             if timeout.written or is_complete_configuration(pacemaker)

@@ -54,6 +54,7 @@ def timeout_below_advised(pacemaker: EachResource) -> Findings:
         timeout, needed = worst.allowed, worst.need
 
         edits = set_timeouts((short.allowed, format_milliseconds(short.need)) for short in shorts)
+        # A timeout is far too short if it is configured, and less than half of what the agent advises.
         far_too_short = timeout.written is not None and timeout.milliseconds * 2 < needed
         yield Finding(
             describe_short_timeouts(shorts, worst, pacemaker),

@@ -178,12 +178,14 @@ def _check_times(pacemaker: Pacemaker, operation: ConfiguredOperation) -> Iterat
 
 
 def _looks_like_milliseconds(text: str) -> bool:
+    """Returns whether a time without a unit is large and a multiple of 1000. Whole hours (multiples of
+    3600) are probably meant as seconds."""
     if not NUMBER.fullmatch(text):
         return False
     number = int(text)
     return number >= SUSPICIOUS_SECONDS and number % 1000 == 0 and number % 3600 != 0
 
 
-def _missing_unit_mistake(operation: str, name: str, text: str, why: str) -> Mistake:
-    message = f"{operation} {name} '{text}' means seconds: {int(text) / 3600:.1f} hours"
-    return Mistake(message, why, Severity.WARNING, name, f"{text}ms")
+def _missing_unit_mistake(operation_name: str, attribute: str, text: str, why: str) -> Mistake:
+    message = f"{operation_name} {attribute} '{text}' means seconds: {int(text) / 3600:.1f} hours"
+    return Mistake(message, why, Severity.WARNING, attribute, f"{text}ms")

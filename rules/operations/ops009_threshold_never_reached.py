@@ -47,6 +47,7 @@ def threshold_never_reached(pacemaker: EachResource) -> Findings:
     for expiry in expiries(pacemaker):
         for resource in expiry.resources:
             monitors = recurring_monitors(pacemaker, resource)
+            # Each monitor is a pair of the operation and its interval in milliseconds.
             fastest = min(monitors, key=lambda monitor: monitor[1], default=None)
             threshold = by_resource.get(resource.id)
             if fastest is None or threshold is None or fastest[1] < expiry.milliseconds:

@@ -54,7 +54,9 @@ def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
                 if meant is None:
                     continue
                 misspelt.setdefault((setting.name, meant), {}).setdefault(setting, resource)
-                # In an explicit list, the right name would still be a parameter.
+                # Renaming only helps on an `op` line of crm text, where the name decides whether a setting
+                # is an attribute of the operation. In an explicit list of name-value pairs, the setting
+                # would stay in that list under its new name.
                 in_explicit_list = (
                     pacemaker.notation != "crm" or "op_params" in operation.element.whole.text
                 )
@@ -86,5 +88,6 @@ def _suggest_attribute(pacemaker: Pacemaker, resource: Resource, name: str) -> s
     return (
         plain_name
         if plain_name in known
+        # A short name may have only one typo, a longer one two.
         else suggest(plain_name, known, distance=1 if len(name) < 7 else 2)
     )

@@ -11,7 +11,10 @@ from hadoctor.thing import Thing, links, node
 
 
 class AffectedPaths:
-    """A group of packet paths that fail in the same way, and are reported in one finding."""
+    """A group of packet paths that fail in the same way, and are reported in one finding.
+
+    `first` is the path that the finding quotes, and `names` lists the other nodes as text. `seconds` is the
+    duration of the capture."""
 
     def __init__(self, paths: list[Trail], seconds: float) -> None:
         self.paths, self.first, self._seconds = paths, paths[0], seconds

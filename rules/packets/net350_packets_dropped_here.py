@@ -53,6 +53,7 @@ WRONG_INTERFACE, FIREWALL, SOCKET = "on another interface", "before the socket",
 BAD_CHECKSUM = "with wrong checksums"
 """The stages at which this node can drop a packet."""
 MIN_DROPPED_SHARE = 0.1
+"""A path is only reported if the firewall drops at least this share of the packets that arrive."""
 
 
 @rule(
@@ -91,13 +92,14 @@ def packets_dropped_here(paths: Trails) -> Findings:
 def _drop_stage(path: Trail, paths: Trails) -> str:
     """Returns where this node drops the packets of a path, or an empty string if it drops none or too
     few."""
+    # If some packets pass, one more dropped packet is required as evidence.
     if path.dropped >= max(MIN_PACKETS + bool(path.passed), MIN_DROPPED_SHARE * path.arrived):
-        elsewhere = path.incoming and path.route.interface not in (
+        on_other_interface = path.incoming and path.route.interface not in (
             "",
             path.incoming.interface,
         )
         filtered = paths.counters.get("TcpExtIPReversePathFilter", 0) >= MIN_PACKETS
-        return WRONG_INTERFACE if elsewhere and filtered else FIREWALL
+        return WRONG_INTERFACE if on_other_interface and filtered else FIREWALL
     if not (path.rejected and paths.at_socket):
         return ""
     return BAD_CHECKSUM if _counter_grew(paths, "UdpInCsumErrors", "Udp6InCsumErrors") else SOCKET

@@ -56,6 +56,7 @@ from ._shared import group_paths
     causes=Condition.CUT_OFF,
 )
 def packets_never_leave(paths: Trails) -> Findings:
+    # `left` is the number of packets that left this node through an interface.
     for group in group_paths(paths, lambda path: path.left == 0):
         route = group.first.route
         yield Finding(

@@ -63,6 +63,8 @@ from hadoctor.rule import Condition, Findings, When, rule
 def foreign_senders(running: RunningMap, paths: Trails, ring: Ring | Unknown) -> Findings:
     flows = [flow for flow in paths.strangers if flow.target == running.group]
     ids = {node.nodeid for node in running.nodes}
+    # The addresses, on link 0, of members that are not in the nodelist. They can only be recognised if
+    # every node in the nodelist has an ID (0 means that it has none).
     joined = [
         member.addresses[0]
         for member in running.members

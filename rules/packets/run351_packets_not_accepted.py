@@ -82,6 +82,7 @@ def packets_not_accepted(
             about=group.about,
             data=path,
         )
+    # RUN010 reports a reason that is in the log, and NET350 packets that the socket drops.
     if logged or paths.at_socket:
         return
     for group in group_paths(
@@ -105,7 +106,8 @@ def packets_not_accepted(
 def _foreign_transport(path: Trail) -> str:
     """Returns the transport that the other node seems to use, if corosync here does not accept its packets.
 
-    udpu does not count the packets that it accepts, so knet packets that pass the firewall are enough."""
+    `path.rejected` relies on knet's counters, which this node lacks if it uses udp or udpu. Then it is
+    enough that knet packets pass the firewall, because those transports cannot read them."""
     not_accepted = path.rejected or (path.transport == "knet" and (path.passed or 0) >= MIN_PACKETS)
     return path.transport if not_accepted else ""
 

@@ -59,9 +59,11 @@ def proxmox_cannot_parse(corosync: Corosync, proxmox: Proxmox) -> Findings:
 
 def _find_parse_error(data: bytes) -> tuple[re.Match[bytes], str] | None:
     """Returns the word at which the parser of Proxmox VE gives up and what to do about it, or None."""
+    # The words without comments, reversed so that `pop` returns the next one.
     words = [
         match for match in re.finditer(rb"#.*|[^\s#]+", data) if not match[0].startswith(b"#")
     ][::-1]
+    # For each open section, the names of the subsections that it has so far.
     sections: list[set[bytes]] = [set()]
     while words:
         word = words.pop()

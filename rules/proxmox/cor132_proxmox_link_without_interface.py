@@ -59,6 +59,7 @@ def proxmox_link_without_interface(corosync: Corosync, proxmox: Proxmox) -> Find
         for child in section.children
         if isinstance(child, Pair) and child.key in ("linknumber", "ringnumber")
     }
+    # The nodes are reversed, so that the first node's address is the one that is kept for each link.
     first_address = {
         link: entry for node in reversed(corosync.nodes) for link, entry in node.addresses.items()
     }

@@ -59,7 +59,9 @@ WATCHDOG_MS = 60_000
 UPDATE_MS = 10_000
 """The longest time between two updates of the watchdog, in milliseconds."""
 MARGIN_MS = 5_000
+"""The time that the nodes need to synchronize after they have formed a new membership."""
 PROXMOX_COEFFICIENT = 125
+"""The token_coefficient with which Proxmox VE creates clusters, in milliseconds."""
 
 
 @rule("TOT130", severity=Severity.WARNING, covers=("TOT023",))
@@ -86,6 +88,8 @@ def _advice(corosync: Corosync) -> str:
     the timers."""
     written = corosync.number("totem.token_coefficient")
     reduction = (DEFAULT_TOKEN_COEFFICIENT if written is None else written) - PROXMOX_COEFFICIENT
+    # Corosync adds the coefficient to the token timeout for each node after the second. By default,
+    # consensus is 1.2 times that timeout.
     token = corosync.timers.token - reduction * (len(corosync.nodes) - 2)
     consensus = corosync.number("totem.consensus") or 1.2 * token
     if token + consensus < WATCHDOG_MS - UPDATE_MS - MARGIN_MS:

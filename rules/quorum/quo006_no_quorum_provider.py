@@ -56,7 +56,7 @@ VOTEQUORUM = PROVIDERS[0]
 def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unknown) -> Findings:
     provider = corosync.entry("quorum.provider")
     if provider is None:
-        # A misplaced or misspelt key has its own finding.
+        # If the key is misplaced or misspelt, another rule reports that.
         elsewhere = any(entry.pair.key.endswith("provider") for entry in corosync.cmap.stored)
         if corosync.sections("totem") and corosync.absent("quorum.provider") and not elsewhere:
             # Without a nodelist, votequorum would have no votes to count (QUO020).
@@ -80,7 +80,8 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unkn
             )
     elif (
         provider.value not in PROVIDERS and comment_start(provider.text) is None
-    ):  # COR004: comment
+    ):  # COR004 reports a comment in the value.
+        # The value is the right one, apart from quotes or further words.
         is_clearly_meant = [word.strip("\"'") for word in provider.text.split()[:1]] == [VOTEQUORUM]
         yield Finding(
             must_be("provider", either(PROVIDERS), provider.text),

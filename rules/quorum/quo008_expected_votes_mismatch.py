@@ -47,8 +47,8 @@ def expected_votes_mismatch(corosync: Corosync) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.expected_votes")
     if not votes.counted or not votes.nodes or not corosync.absent("nodelist.node.quorum_votes"):
         return
-    # expected_votes_tracking adds numbers from the disk. QUO022 reports a device that leaves the nodes too
-    # few votes.
+    # With expected_votes_tracking, corosync uses a number that it has stored on disk, which is unknown
+    # here. QUO022 reports a quorum device that leaves the nodes too few votes.
     if not entry or not votes.expected_votes or votes.tracking or votes.too_few_node_votes:
         return
     expected, node_votes = votes.expected_votes, votes.node_votes
@@ -56,6 +56,7 @@ def expected_votes_mismatch(corosync: Corosync) -> Findings:
     if (votes.device and votes.device_votes is None) or expected in (node_votes, total):
         return
     quorum, device = votes.quorum, " and the quorum device" if total != node_votes else ""
+    # The right quorum is more than half of all votes.
     severity, why = Severity.WARNING, f"quorum is {quorum} instead of {(total + 2) // 2}"
     if quorum > total or (votes.wait_for_all and expected > total):
         severity, why = Severity.ERROR, "the cluster never becomes quorate"

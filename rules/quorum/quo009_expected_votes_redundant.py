@@ -44,11 +44,13 @@ def expected_votes_redundant(corosync: Corosync) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.expected_votes")
     if not votes.counted or not votes.nodes or not corosync.absent("nodelist.node.quorum_votes"):
         return
-    # Without expected_votes, corosync would calculate votes for a device that has none configured.
+    # If a quorum device has no votes configured, expected_votes is not redundant: without it, corosync
+    # would calculate votes for the device.
     if not entry or votes.tracking or (votes.device and votes.device_votes is None):
         return
     if votes.expected_votes and votes.expected_votes == votes.node_votes:
-        # Corosync 2 also uses expected_votes on a node that does not find itself in the nodelist.
+        # Corosync 2 also uses expected_votes on a node that does not find itself in the nodelist. There,
+        # removing it is only safe if this host is known to be in the nodelist (`local`).
         is_safe = corosync.target.since("3.0") or corosync.local is not None
         yield Finding(
             "expected_votes is redundant: corosync counts the nodelist",

@@ -83,33 +83,34 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
         )
 
 
-def _check_tie_breaker_node(corosync: Corosync, node: Entry) -> Findings:
+def _check_tie_breaker_node(corosync: Corosync, entry: Entry) -> Findings:
     """Yields findings for an invalid value of auto_tie_breaker_node."""
     key = "auto_tie_breaker_node"
     if not corosync.votes.auto_tie_breaker:
         yield Finding(
-            must_be(key, "lowest, highest or node ids separated by spaces", node.text),
-            at=node.span if node.text else node.pair.span,
+            must_be(key, "lowest, highest or node ids separated by spaces", entry.text),
+            at=entry.span if entry.text else entry.pair.span,
             why="corosync turns the tie breaker off",
         )
         return
-    if node.value in ("lowest", "highest"):
+    if entry.value in ("lowest", "highest"):
         return
-    ids = tie_breaker_ids(node.text)
-    parts = node.text.split()
+    ids = tie_breaker_ids(entry.text)
+    parts = entry.text.split()
     if len(ids) != len(parts) or not all(part.isdigit() for part in parts):
         parsed = " ".join(map(str, ids))
         yield Finding(
-            f"invalid node id in {key} '{node.text}'; corosync reads only {parsed}",
-            at=node.span,
+            f"invalid node id in {key} '{entry.text}'; corosync reads only {parsed}",
+            at=entry.span,
             why="it must be lowest, highest or node ids separated by spaces",
         )
     nodeids = {node.nodeid for node in corosync.nodes}
     unknown_ids = [str(i) for i in ids if i not in nodeids]
-    # Corosync may also generate a node ID, which only the daemon knows.
+    # If a node has no nodeid, corosync may generate one that only the daemon knows, so the check needs the
+    # IDs of all nodes.
     if unknown_ids and nodeids and None not in nodeids and 0 not in nodeids:
         yield Finding(
             f"{key} has {', '.join(unknown_ids)}, but no node has this nodeid",
-            at=node.span,
+            at=entry.span,
             why="the id of a missing node cannot break a tie",
         )

@@ -93,6 +93,8 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
             severity=Severity.INFO,
         )
     heaviest = max(nodes, key=lambda node: node.votes)
+    # Without its own quorum_votes, the heaviest node has one vote. It then only dominates if the others
+    # have none, so the finding points at one of those.
     entry = heaviest.keys.get("quorum_votes") or next(iter(zero_votes), None)
     if entry and 0 < total <= 0xFFFFFFFF and len(nodes) > 1 and not votes.device:
         other_votes = total - heaviest.votes

@@ -86,6 +86,8 @@ def qdevice_timeouts(corosync: Corosync) -> Findings:
     sync_timeout = corosync.number("quorum.device.sync_timeout")
     sync_timeout = DEFAULT_SYNC_TIMEOUT if sync_timeout is None else sync_timeout
     timeout = corosync.number("quorum.device.timeout")
+    # corosync-qdevice sends a heartbeat every 0.8 times `timeout`. The server notices a lost node after 1.2
+    # times that interval.
     heartbeat = min(
         max((DEFAULT_TIMEOUT if timeout is None else timeout) * 8 // 10, HEARTBEAT_RANGE[0]),
         HEARTBEAT_RANGE[1],

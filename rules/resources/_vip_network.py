@@ -28,9 +28,10 @@ def find_vip_fault(
     """Returns what prevents the agent from starting the address here, or None if nothing does or that is
     unknown."""
     literal, nic = vip.literal, setting_text(vip.nic).partition(":")[0]
-    # An address that this node already has also has an interface.
+    # If this node already has the address, there is evidently an interface for it.
     if literal is None or literal.loopback or interfaces.own(literal) is not None:
         return None
+    # Maps each name of an interface, including its alternative names, to its main name.
     names: dict[str, str] = {}
     if nic:
         names = {interface.name: interface.name for interface in interfaces.interfaces}
@@ -42,6 +43,7 @@ def find_vip_fault(
     if nic and nic not in names:
         return VipFault(f"this node has no interface '{nic}'", ", ".join(names.values()))
     has_mask = setting_text(vip.mask) != ""
+    # With both nic and a netmask, the agent needs no route. RES005 reports an unreadable netmask.
     if (nic and has_mask) or (has_mask and vip.length is None):
         return None
     max_length = vip.length if vip.length is not None else BITS[literal.family]

@@ -62,13 +62,14 @@ def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown)
         agent = resource.agent
         if agent is None or agent.class_ not in ("ocf", "stonith") or agent.name in seen:
             continue
+        # None means that it is unknown whether the agent is installed.
         is_installed = None
         # The agent of a bundled resource is in the container.
         if isinstance(installed, InstalledAgents) and resource.top.kind != "bundle":
             is_installed = installed.has(agent.class_, agent.provider or "", agent.type)
-        facts = agent_metadata(resource)
-        is_copy = facts is not None and facts.is_presumed_copy
-        is_standard = (facts is not None and not is_copy) or agent.name in RETIRED
+        metadata = agent_metadata(resource)
+        is_copy = metadata is not None and metadata.is_presumed_copy
+        is_standard = (metadata is not None and not is_copy) or agent.name in RETIRED
         if (is_installed and not is_copy) or (is_standard and is_installed is None):
             continue
         seen.add(agent.name)

@@ -40,6 +40,7 @@ from hadoctor.phrase import did_you_mean
 from hadoctor.rule import Findings, rule
 
 INTERNAL_PREFIXES = ("CRM_meta_", "OCF_", "trace_", "$")
+"""Parameters with these prefixes are not expected in the meta-data of an agent."""
 
 
 @rule("RES003", severity=Severity.WARNING, reach=Reach.WORD)

@@ -52,6 +52,7 @@ from hadoctor.thing import resources
 MAX_LABEL = 15
 """The maximum length of an interface name, including the alias, in bytes."""
 OCTETS = re.compile(r"[1-9][0-9]{0,2}(?:\.[0-9]{1,3}){3}", re.ASCII)
+"""Matches an IPv4 address that is written as four decimal numbers."""
 ADDRESS_CHARACTERS = re.compile(r"[0-9a-fA-F.:/]*", re.ASCII)
 MASKED = re.compile(r"[$<{%]|[xX*#?]{1,3}\.|\.[xX*#?]{1,3}\Z|\A\*+\Z")
 """Matches script variables, and addresses that somebody masked before publishing the text."""
@@ -87,6 +88,7 @@ def _check_ip(address: FloatingAddress, ip: Setting) -> Iterator[Finding]:
         kind = "a multicast" if literal.multicast else "an unspecified"
         kind = "a loopback" if literal.loopback else kind
         yield _vip_finding(address, ip, f"ip '{text}' is {kind} address", UNREACHABLE)
+    # A network with a prefix longer than 30 has no network and broadcast address.
     elif literal.family == 4 and address.length is not None and 8 <= address.length <= 30:
         subnet = network(literal, address.length)
         name = "network" if literal == subnet.first else "broadcast"

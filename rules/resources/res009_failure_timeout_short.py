@@ -98,7 +98,8 @@ def _is_from_vendor(expiry: Expiry) -> bool:
     """Returns whether the vendor guides of all these resources' agents set this failure-timeout or a
     shorter one.
 
-    A vendor's tool also sets it for the other resources of its cluster."""
+    If a vendor's tool has written the whole configuration (`Traits.generated`), it also set the value for
+    the other resources. Then only the agents of that vendor count."""
     traits = [resource.traits for resource in expiry.resources]
     times = {
         trait.failure_timeout for trait in [trait for trait in traits if trait.generated] or traits

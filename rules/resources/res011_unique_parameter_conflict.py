@@ -49,12 +49,14 @@ IDENTIFYING = frozenset(
 NODE_LOCAL = frozenset({"reader_attribute", "tomcat_name", "slapd", "services", "name"})
 """Parameters that agents declare unique although equal values on different nodes are normal."""
 Holder = tuple[Resource, Setting]
+"""A resource, and its setting of the unique parameter."""
 
 
 @rule("RES011", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, explains=("RUN007",))
 def unique_parameter_conflict(pacemaker: Pacemaker) -> Findings:
     for agent, name, holders in _find_conflicts(pacemaker):
         (_, setting), *others = holders
+        # Only values that identify an object are quoted in the message.
 
         value = f" '{setting.value}'" if name in IDENTIFYING else ""
         yield Finding(
@@ -93,7 +95,7 @@ def _find_conflicts(pacemaker: Pacemaker) -> Iterator[tuple[str, str, list[Holde
 
 
 def _depends_on_rule(resource: Resource, name: str) -> bool:
-    return any(holder.own_params.depends(name) for holder in resource.lineage)
+    return any(owner.own_params.depends(name) for owner in resource.lineage)
 
 
 def _is_isolated(resource: Resource) -> bool:

@@ -165,7 +165,9 @@ def _convert_to_meta(resource: Resource, setting: Setting) -> Edit | None:
         return None
     if text.startswith("params ", nvset.start):
         return Edit(Span(nvset.source, nvset.start, nvset.start + len("params")), "meta")
-    # pcs sorts a list, and several commands can add to it.
+    # pcs has no keyword for parameters, so `meta` is inserted before the first one in the text. That need
+    # not be `pairs[0]`, because pcs sorts the list. There is no edit if a later command has added to the
+    # list.
     start = min(pair.start for pair in pairs)
     if nvset.end <= nvset.start and any(pair.end > nvset.head_end for pair in pairs):
         return None

@@ -87,7 +87,7 @@ def vip_outside_subnets(
 ) -> Findings:
     own_node = None if isinstance(running, Unknown) else running.own
     own_names = {identity.hostname.lower(), *(() if own_node is None else (own_node.name.lower(),))}
-    is_banned = make_exclusion_test(pacemaker, own_names)
+    is_banned_here = make_exclusion_test(pacemaker, own_names)
     agent_types = {
         service.agent.type for service in pacemaker.services if service.agent is not None
     }
@@ -102,7 +102,7 @@ def vip_outside_subnets(
             or vip.resource.param("table") is not None
         ):
             continue
-        if is_banned(vip.resource):
+        if is_banned_here(vip.resource):
             continue
         yield Finding(
             f"'{vip.resource.id}': {problem.message}",

@@ -70,6 +70,8 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
             first.agent_at,
             tuple(Note(other.agent_at, f"'{other.id}'") for other in others),
             why=retired.why,
+            # `gone` is "0" if the removal is not tied to a release of Pacemaker, so the nodes may still
+            # have the agent.
             severity=Severity.ERROR if is_removed and retired.gone != "0" else None,
             fix=fix(f"use {retired.instead}") if retired.instead else None,
             data=ForOlderRelease("pacemaker", proof=is_written_before(pacemaker, "2")),

@@ -57,6 +57,7 @@ class LegacyName(NamedTuple):
     old: str
     new: str
     edits: tuple[Edit | None, ...]
+    """The edits that replace the word. None stands for a change that cannot be made automatically."""
 
 
 @rule("RES019", severity=Severity.INFO, reach=Reach.STATEMENT)
@@ -101,6 +102,8 @@ def _find_legacy_names(pacemaker: Pacemaker) -> Iterator[LegacyName]:
 
 
 def _legacy_master(resource: Resource, notation: str) -> LegacyName:
+    """Returns the deprecated keyword of a `master` resource. Only crm text gets edits, which turn it into a
+    clone with promotable=true."""
     element = resource.element
     source, text = element.source, element.source.text
     name = "ms" if text.startswith("ms", element.start) else "master"

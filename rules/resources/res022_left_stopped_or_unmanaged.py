@@ -181,8 +181,10 @@ def _find_switches(
 
 
 def _inherits(resource: Resource, setting: Setting) -> bool:
-    """Returns whether the setting has an effect on the resource. For a group or clone, only the target-role
-    of its members counts."""
+    """Returns whether the setting has an effect on the resource.
+
+    For target-role, returns False for a group or clone itself, because only the target-role of its members
+    counts."""
     if setting.name == "target-role" and resource.children and resource.kind != "bundle":
         return False
     effective = resource.meta(setting.name)

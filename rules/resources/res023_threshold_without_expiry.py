@@ -48,6 +48,8 @@ def threshold_without_expiry(pacemaker: EachResource) -> Findings:
     unexpiring = [
         (threshold.setting, affected)
         for threshold in thresholds(pacemaker)
+        # A fragment may lack the rsc_defaults, which can set failure-timeout. So it is only checked if the
+        # threshold itself is in rsc_defaults.
         if pacemaker.whole or threshold.setting in tuple(pacemaker.rsc_defaults)
         if (
             affected := [
@@ -60,11 +62,14 @@ def threshold_without_expiry(pacemaker: EachResource) -> Findings:
     if unexpiring:
         (setting, affected), *others = unexpiring
         names = f"'{affected[0].id}'" + (f" and {len(affected) - 1} more" if affected[1:] else "")
-        edits = (add_pair(threshold.set, "failure-timeout", "1h") for threshold, _ in unexpiring)
+        edits = (add_pair(setting.set, "failure-timeout", "1h") for setting, _ in unexpiring)
         yield Finding(
             f"migration-threshold '{setting.value}' without failure-timeout for {names}",
             setting.at,
-            tuple(Note(threshold.at, f"'{resources[0].id}'") for threshold, resources in others),
+            tuple(
+                Note(other_setting.at, f"'{other_resources[0].id}'")
+                for other_setting, other_resources in others
+            ),
             why="failures never expire: after too many, a node stays excluded until someone cleans up",
             fix=fix("add failure-timeout=1h", *edits),
         )

@@ -88,6 +88,7 @@ from hadoctor.source import Span
 from hadoctor.thing import option, resources
 
 StartReason = tuple[str, Span | None]
+"""Why a service starts without the address, and the place of its resource; None if systemd starts it."""
 
 
 @rule("RES028", severity=Severity.WARNING, may_cause=Condition.RESOURCE_DOWN)
@@ -98,12 +99,13 @@ def bind_to_vip(
     interfaces: Interfaces | Unknown,
     unit_files: UnitFiles | Unknown,
 ) -> Findings:
-    # If a program binds several ports of one address, the first is enough.
+    # If a program binds several ports of one address, one finding is enough. The list is reversed so that
+    # the dict keeps the first of them.
     for bind in {(bind.program, bind.address): bind for bind in reversed(binds.binds)}.values():
         literal = parse(bind.address)
         family = 6 if ":" in bind.address else 4
-        name = f"net.ipv{family}.ip_nonlocal_bind"
-        if sysctls.get(name) != "0":
+        sysctl = f"net.ipv{family}.ip_nonlocal_bind"
+        if sysctls.get(sysctl) != "0":
             continue
         for vip in floating_addresses(pacemaker):
             if vip.literal != literal or vip.is_lvs_real_server or vip.resource.clone is not None:
@@ -115,11 +117,11 @@ def bind_to_vip(
                     f" it: {why}",
                     at=evidence(bind.path, bind.line),
                     notes=(Note(at, "the service"),) if at is not None else (),
-                    why=f"without the address the start fails, as {name} is 0",
-                    fix=guided(f"set {name}=1 on all nodes, with sysctl and in /etc/sysctl.d"),
+                    why=f"without the address the start fails, as {sysctl} is 0",
+                    fix=guided(f"set {sysctl}=1 on all nodes, with sysctl and in /etc/sysctl.d"),
                     severity=Severity.ERROR if at is not None and not has_address else None,
                     about=(
-                        option(name),
+                        option(sysctl),
                         *resources(
                             vip.resource.id,
                             *(service.id for service in pacemaker.services if service.id_at == at),

@@ -20,6 +20,7 @@ LAYERS = (
     (Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING | Condition.NOT_JOINED, "pacemaker"),
     (Condition.FENCED | Condition.NODE_UNCLEAN, "fencing"),
 )
+"""The layer of a finding, by the conditions that its message causes or shows. The first match wins."""
 
 
 def known_complaints(log: Log) -> Iterator[tuple[Complaint, MessageExplanation]]:
@@ -42,7 +43,8 @@ def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Lo
     )
     recovered = any(event.values.get("resource") == resource for event in started)
     return Finding(
-        # Several nodes log the same failure, and the scheduler repeats it.
+        # The message of a resource or fencing target gets no count, which would mislead: several nodes log
+        # the same failure, and the scheduler repeats it.
         meaning.says + ("" if resource or target else _describe_repeats(complaint)),
         at=quote_complaint(complaint),
         notes=tuple(_last_messages(resource, meaning, log)),
@@ -85,11 +87,14 @@ def _last_messages(resource: str | None, meaning: MessageExplanation, log: Log) 
 
 
 def _describe_repeats(complaint: Complaint) -> str:
+    """Returns how often and over which time a message was logged, as text to append. Repeats within five
+    seconds are not mentioned."""
     seconds = complaint.last - complaint.first
     if complaint.times == 1 or (complaint.first and seconds < 5):
         return ""
     if not complaint.first:
         return f" (logged {complaint.times} times)"
     units = (("days", 86400), ("hours", 3600), ("min", 60), ("s", 1))
+    # The largest unit of which there are at least two.
     unit, unit_seconds = next(pair for pair in units if seconds >= 2 * pair[1])
     return f" (logged {complaint.times} times in {seconds / unit_seconds:.0f} {unit})"

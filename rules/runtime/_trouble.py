@@ -22,8 +22,8 @@ from hadoctor.facts.node.cluster import (
     merge_failures,
     plain,
     result,
+    said,
 )
-from hadoctor.facts.node.cluster import said as told
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.reasons import WaitFinder
@@ -95,10 +95,10 @@ class ResourceTrouble(NamedTuple):
             explanation or any(map(lacks_agent, failures))
         )
         return Finding(
-            message + (f": {told(failures[0])}" if failures else ""),
+            message + (f": {said(failures[0])}" if failures else ""),
             at=crm_mon_evidence(f'id="{self.instances.id}"'),
             notes=tuple(
-                Note(crm_mon_evidence("failures"), told(failure)) for failure in failures[1:]
+                Note(crm_mon_evidence("failures"), said(failure)) for failure in failures[1:]
             ),
             why=why or cause,
             severity=severity,
@@ -206,14 +206,17 @@ def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
     """Returns the worst state that applies to a resource, or None if there is nothing to report."""
     if not resource.first.role:
         return TroubleKind.UNLISTED
-    # Without quorum the cluster starts nothing. A pasted status does not show the policy.
+    # Without quorum the cluster starts nothing, unless its policy is to ignore that. The policy is empty
+    # for a pasted status, which does not show it.
     quorate = cluster.quorate or cluster.no_quorum_policy in ("ignore", "")
     may_start = quorate and not cluster.stopped and not cluster.maintenance
-    # Pacemaker counts a resource as active where its agent cannot tell.
+    # Pacemaker also counts a resource as active on a node where its agent could not check it. Such nodes do
+    # not show that it runs twice.
     known_nodes = cluster.sure - {
         failure.node for failure in resource.failures if result(failure) in INCONCLUSIVE_CODES
     }
-    # If a pasted status ends before its failed actions, it is unknown whether the agent could tell.
+    # A pasted status may end before its failed actions. It is then unknown whether the agent could check
+    # the resource, so failed instances do not count.
     is_truncated = cluster.unshown and not resource.failures
     active_twice = any(
         _is_active_twice(instance, known_nodes)
@@ -240,7 +243,8 @@ def _classify(resource: Instances, cluster: ClusterState) -> TroubleKind | None:
         return TroubleKind.ORPHANED
     if resource.banned:
         return TroubleKind.BANNED
-    # A resource has not recovered while no instance is promoted. RUN280 quotes that failure.
+    # A failed promote is not RECOVERED while no instance is promoted. For a pasted status, RUN280 reports
+    # the resource and quotes that failure.
     awaits_promotion = (
         cluster.unshown
         and resource.unpromoted

@@ -92,6 +92,8 @@ def _no_quorum_reasons(
         yield f"it has just started and waits until it has seen all nodes (wait_for_all){missing_text}"
     else:
         simple_majority = not {"Qdevice", "AutoTieBreaker", "2Node"} & {*quorum.flags}
+        # Two nodes need both their votes. If the nodelist is unknown, two expected votes count as two
+        # nodes.
         needs_both = (
             simple_majority and (len(running.nodes) or 2) == quorum.expected == quorum.quorum == 2
         )
@@ -101,6 +103,7 @@ def _no_quorum_reasons(
         nodelist_votes = sum(node.votes for node in running.nodes)
         if running.nodes and quorum.expected > nodelist_votes:
             yield f"{quorum.expected} votes are expected, but the nodes in the nodelist have only {nodelist_votes}"
+    # The quorum device is listed as the voter with ID 0.
     elif quorum.voters and not any(voter.nodeid == 0 and voter.votes for voter in quorum.voters):
         if isinstance(device, Unknown) or not device.state:
             yield "the quorum device gives no vote"

@@ -85,6 +85,7 @@ def message_never_arrives(
     fragments = f"netmtu is {netmtu} with an MTU of {mtu}, and the network loses the fragments"
     test = sh(
         "compare the MTU on all nodes (ip link) and of the switch. To test it: ping -M do -s {} PEER",
+        # The payload of the ping is the MTU minus 28 bytes for the IPv4 and ICMP headers.
         max((interface.mtu for interface in by_link.values()), default=1500) - 28,
     )
     yield Finding(

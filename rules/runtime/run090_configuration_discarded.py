@@ -75,7 +75,9 @@ def configuration_discarded(
 ) -> Findings:
     if pacemaker.resources or not discarded.files:
         return
-    newest = next((file for file in discarded.files if file.complete), discarded.files[0])
+    newest = next(
+        (cib_file for cib_file in discarded.files if cib_file.complete), discarded.files[0]
+    )
     logged = (
         []
         if isinstance(log, Unknown)

@@ -62,7 +62,7 @@ def resource_unit_masked(
     if own_name is None or not masked:
         return
     for resource in pacemaker.services:
-        # An OCF agent starts the program itself.
+        # A masked unit does not affect an OCF agent, which starts the program itself.
         if resource.agent is None or resource.agent.class_ != "systemd":
             continue
         (unit,) = service_units(resource)

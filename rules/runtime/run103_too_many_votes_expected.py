@@ -48,7 +48,8 @@ def too_many_votes_expected(
     if "Qdevice" in quorum.flags:
         return
     if isinstance(running, Unknown):
-        # A pasted status lists all nodes if the resources follow them.
+        # A pasted status may be cut off. Its list of nodes is only known to be complete if the resources,
+        # which follow it, are there too.
         if isinstance(cluster, ClusterState) and not {"nodes", "resources"} & {*cluster.unshown}:
             yield from _check_against_status(quorum, cluster)
         return
@@ -74,6 +75,7 @@ def _check_against_status(quorum: QuorumState, cluster: ClusterState) -> Finding
     offline = [node.name for node in cluster.nodes if node.type == "member" and not node.online]
     first_step = f"bring {', '.join(offline)} back; or " if offline else ""
     one_vote_each = all(voter.nodeid and voter.votes == 1 for voter in quorum.voters)
+    # All the voters have one vote each, and more votes are expected than there are nodes.
     if one_vote_each and 0 < len(quorum.voters) == quorum.total <= nodes < quorum.expected:
         costs_quorum = not quorum.quorate and 2 * quorum.total > nodes
         yield Finding(

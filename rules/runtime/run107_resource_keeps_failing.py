@@ -49,6 +49,7 @@ from ._trouble import TroubleKind, find_troubles, with_agent_error
 
 MIN_FAILURES = 3
 RECENT_SECONDS = 300
+"""The last failure must be at most this many seconds old."""
 
 
 @rule("RUN107", severity=Severity.WARNING, layer="resources", when=When.NOW)

@@ -42,6 +42,7 @@ from hadoctor.thing import daemon, unit
 from .run001_stack_down import reported_down_finding
 
 WITH_OWN_RULE = ("corosync", "pacemaker", "sbd", "corosync-qdevice")
+"""The units whose failure RUN001 reports."""
 CONSEQUENCES = {
     "pve-cluster": "without /etc/pve, this node cannot start or manage guests",
     "corosync-qnetd": "the clusters that use this server get no vote from it",
@@ -51,7 +52,10 @@ CONSEQUENCES = {
 
 @rule("RUN290", severity=Severity.WARNING, layer="host", when=When.NOW)
 def unit_failed(daemons: Daemons) -> Findings:
-    names = (*(unit.name for unit in daemons.units), *(tool.unit for tool in daemons.unreachable))
+    names = (
+        *(service.name for service in daemons.units),
+        *(tool.unit for tool in daemons.unreachable),
+    )
     for name in dict.fromkeys(names):
         if name not in WITH_OWN_RULE and daemons.failed(name):
             finding = reported_down_finding(

@@ -56,12 +56,12 @@ def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findin
             service.node == name and service.state in ("fence", "recovery")
             for service in status.services
         )
-        service = "pve-ha-lrm" if dead.kind == "lrm" else "pve-ha-crm"
+        unit_name = "pve-ha-lrm" if dead.kind == "lrm" else "pve-ha-crm"
         yield Finding(
             f"the HA manager on {name} has stopped writing its status",
             at=evidence("ha-manager status", f"{dead.kind} {name} ({dead.state})"),
-            why=f"the node is off or cut off, {service} does not run there, or its clock is wrong",
-            fix=guided(f"on {name}: " + sh("pvecm status; systemctl status {}", service)),
+            why=f"the node is off or cut off, {unit_name} does not run there, or its clock is wrong",
+            fix=guided(f"on {name}: " + sh("pvecm status; systemctl status {}", unit_name)),
             severity=Severity.ERROR if waiting else None,
             about=(node(name),),
         )

@@ -52,6 +52,7 @@ from hadoctor.thing import links
 def ring_on_loopback(
     rings: RingAddresses, corosync: Corosync | Unknown, interfaces: Interfaces | Unknown
 ) -> Findings:
+    # With both of these, the rules about corosync.conf and the host's addresses name the reason.
     if isinstance(corosync, Corosync) and isinstance(interfaces, Interfaces):
         return
     for ring in rings.links:

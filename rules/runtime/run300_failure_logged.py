@@ -47,5 +47,6 @@ def failure_logged(log: Log) -> Findings:
     yield from (
         complaint_finding(complaint, meaning, log)
         for complaint, meaning in known_complaints(log)
+        # A rule of RUN009 reports the messages that are `owned`.
         if not meaning.owned
     )

@@ -51,27 +51,28 @@ def unknown_error_logged(log: Log) -> Findings:
         return
     # The finding for a failed action already quotes its agent.
     failed = {complaint.values.get("resource") for complaint, _ in known} - {None}
-    for hint in log.complaints:
+    for unknown_error in log.complaints:
         meaning = (
-            explain_kind(hint.kind, hint.values)
-            if hint.kind in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR)
+            explain_kind(unknown_error.kind, unknown_error.values)
+            if unknown_error.kind in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR)
             else None
         )
-        if meaning and hint.values.get("resource") not in failed:
+        if meaning and unknown_error.values.get("resource") not in failed:
+            # If a daemon went down right after the message, the message counts as the cause of that.
             conditions = (
                 later.shows
                 for complaint, later in known
-                if 0 <= complaint.first - hint.last <= EXIT_WINDOW_SECONDS
+                if 0 <= complaint.first - unknown_error.last <= EXIT_WINDOW_SECONDS
             )
             ended = next(
                 filter(None, (shows & DAEMON_DOWN for shows in conditions)), Condition.NONE
             )
             yield Finding(
                 meaning.says,
-                at=quote_complaint(hint),
+                at=quote_complaint(unknown_error),
                 why="hadoctor does not know this message, so it may be harmless",
                 fix=guided(meaning.do),
-                layer="resources" if hint.kind == UNKNOWN_AGENT_ERROR else "",
+                layer="resources" if unknown_error.kind == UNKNOWN_AGENT_ERROR else "",
                 causes=ended,
                 shows=ended,
             )

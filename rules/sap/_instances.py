@@ -18,9 +18,13 @@ class Instance(NamedTuple):
 
     resource: Resource
     name: Setting
+    """The parameter InstanceName."""
     sid: str
+    """The SAP system ID: EN2 in the example."""
     kind: str
+    """The type of the instance, such as ASCS or ERS."""
     number: str
+    """The two-digit instance number."""
 
 
 def sap_instances(pacemaker: Pacemaker) -> Iterator[Instance]:
@@ -48,5 +52,5 @@ def enqueue_pairs(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Resource]]:
 def ties_between(
     ties: tuple[ConstraintPair, ...], first: Resource, second: Resource
 ) -> list[ConstraintPair]:
-    """Returns the ties between two resources or their groups, in either direction."""
+    """Returns the constraint pairs that tie two resources or their groups together, in either direction."""
     return [tie for tie in ties if {tie.follower.top, tie.leader.top} == {first.top, second.top}]

@@ -61,30 +61,32 @@ from hadoctor.thing import resources
 from ._instances import enqueue_pairs
 
 LISTENERS = re.compile(r"haproxy|anything|gcp-ilb")
-"""The agents that answer the health checks of a load balancer. Clusters with alias addresses instead need
-the guest agent's routes."""
+"""The resource agents that answer the health checks of a load balancer. A cluster without any of them uses
+alias addresses instead. Those need the routes of Google's guest agent, so the rule skips such a cluster."""
 
 
 @rule("CLD006", severity=Severity.WARNING, layer="network")
 def guest_agent_keeps_address(
-    pacemaker: Pacemaker, agent: GuestAgent | Unknown, identity: Identity | Unknown
+    pacemaker: Pacemaker, guest_agent: GuestAgent | Unknown, identity: Identity | Unknown
 ) -> Findings:
+    # The ASCS and the ERS of the first SAP system.
     pair = next(enqueue_pairs(pacemaker), None)
     types = (service.agent.type for service in pacemaker.services if service.agent)
     if pair is None or not any(map(LISTENERS.match, types)):
         return
-    if isinstance(agent, Unknown):
+    if isinstance(guest_agent, Unknown):
         if isinstance(identity, Identity) and identity.cloud == "gcp":
-            yield Unchecked(agent.why, pair[0].id_at)
+            yield Unchecked(guest_agent.why, pair[0].id_at)
         return
     floating = {str(vip.literal) for vip in floating_addresses(pacemaker)}
-    routes = [route for route in agent.routes if route.network in floating]
+    routes = [route for route in guest_agent.routes if route.network in floating]
     steps = []
-    if agent.forwards:
+    if guest_agent.forwards:
         steps.append(
             f"on all nodes, set {GUEST_AGENT_SETTINGS} of {GUEST_AGENT_FILE}, and restart the agent"
         )
     if routes:
+        # The guest agent marks its routes with the protocol number 66.
         delete = (sh("ip route del table local {} dev {} proto 66", *route) for route in routes)
         steps.append(sh("delete the routes: {}", joined("; ", delete)))
     if steps:
@@ -93,7 +95,7 @@ def guest_agent_keeps_address(
             if routes
             else "Google's guest agent makes the addresses of load balancers local on this node",
             at=evidence(GUEST_AGENT_FILE, "ip_forwarding is not false")
-            if agent.forwards
+            if guest_agent.forwards
             else evidence("ip route show table local", f"local {routes[0].network} proto 66"),
             why=f"'{pair[0].id}' and '{pair[1].id}' cannot reach each other, so the locks have no copy",
             fix=guided("; then ".join(steps)),

@@ -80,6 +80,7 @@ def takeover_blocked(pacemaker: Pacemaker) -> Findings:
         if not is_agent(database, *HANA_AGENTS) or not prefers_takeover:
             continue
         bonuses = by_database.get(database.top, [])
+        # The agent SAPHana is only for scale-up. With other agents, two or three nodes count as scale-up.
         scale_up = is_agent(database, "ocf:suse:SAPHana") or len(pacemaker.nodes) in (2, 3)
         if sum(bonus for bonus, _ in bonuses) >= (
             SCALE_UP_MARGIN if scale_up else SCALE_OUT_MARGIN
@@ -88,6 +89,8 @@ def takeover_blocked(pacemaker: Pacemaker) -> Findings:
 
 
 def _has_influence(tie: ConstraintPair) -> bool:
+    """Returns whether the colocated resource affects the placement of the database. Its meta attribute
+    `critical` is the default for the constraint's `influence`."""
     influence = tie.constraint.element.get("influence") or setting_text(
         tie.follower.meta("critical")
     )
@@ -97,10 +100,12 @@ def _has_influence(tie: ConstraintPair) -> bool:
 def _promotion_bonus(pacemaker: Pacemaker, tie: ConstraintPair) -> int:
     """Returns what the colocated resource adds to the promotion score of its node.
 
-    Both tested releases count it twice, but they weigh the members of a group differently. For other
-    releases, the lower result is used."""
+    Pacemaker 2.1.5 and 3.0.0, the tested releases, both count the resource's stickiness twice, but weigh
+    the members of a group differently (`older` and `newer`). For other releases before 3.0, the lower
+    result is used."""
 
     def share(value: int) -> int:
+        # The value times score/INFINITY, rounded, but at least 1.
         return max(1, (value * tie.score + INFINITY // 2) // INFINITY) if value > 0 else 0
 
     scores = stickiness(tie.follower) or [0]
@@ -118,6 +123,7 @@ def _takeover_finding(tie: ConstraintPair) -> Finding:
         for member, score in zip(tie.follower.children[1:], scores[1:], strict=True)
         if score > 1
     ]
+    # The advised score is 2000, or 4000 for a group. If it is that low already, the stickiness has to go.
     if tie.score > 4000:
         remedy = fix("use the score 2000", set_value(element, "score", "2000"))
     else:

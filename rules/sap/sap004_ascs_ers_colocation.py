@@ -53,19 +53,19 @@ WHY_TOGETHER = "the loss of their node destroys both the locks and their copy"
 @rule("SAP004", severity=Severity.WARNING, covers=("CON162",))
 def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker):
-        pair = f"ASCS '{ascs.id}' and ERS '{ers.id}'"
+        pair_text = f"ASCS '{ascs.id}' and ERS '{ers.id}'"
         colocation_fix = fix(f"colocate '{ers.top.id}' with '{ascs.top.id}' with the score -5000")
         ties = ties_between(pacemaker.once(colocation_pairs), ascs, ers)
         if ascs.top is ers.top:
             yield Finding(
-                f"{pair} are in the same group",
+                f"{pair_text} are in the same group",
                 ers.top.id_at,
                 why=WHY_TOGETHER,
                 fix=fix("give each its own group"),
             )
         elif not ties and pacemaker.whole and not _in_other_colocation(pacemaker, ers):
             yield Finding(
-                f"no colocation keeps {pair} apart",
+                f"no colocation keeps {pair_text} apart",
                 ers.id_at,
                 why="after a failover, both stay on one node",
                 fix=colocation_fix,
@@ -79,14 +79,14 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
             if tie.score == -INFINITY:
                 why = "if only the node of the ERS is left, the ASCS stays down or loses its locks"
                 yield Finding(
-                    f"{pair} can never share a node: the score is {score}",
+                    f"{pair_text} can never share a node: the score is {score}",
                     at,
                     why=why,
                     fix=score_fix,
                 )
             elif tie.score >= 0:
                 yield Finding(
-                    f"{pair} never separate: the score is {score}",
+                    f"{pair_text} never separate: the score is {score}",
                     at,
                     why=WHY_TOGETHER,
                     fix=score_fix,

@@ -62,7 +62,7 @@ def authkey_missing(
     if not corosync.crypto.on:
         return
     if corosync.transport != "knet" and corosync.target.since("3.0"):
-        return  # TOT005: without knet, no key helps
+        return  # TOT005 reports encryption without knet, where no key helps.
     if isinstance(key, Authkey):
         return  # The key exists on the node.
     if key.kind is Missing.NOT_A_FILE:

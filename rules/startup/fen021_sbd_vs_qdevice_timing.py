@@ -88,7 +88,7 @@ def sbd_vs_qdevice_timing(
     file: SbdFile | Unknown,
     services: Services | Unknown,
     disks: SbdDisks | Unknown,
-    cluster: SbdInUse | Unknown,
+    sbd_in_use: SbdInUse | Unknown,
 ) -> Findings:
     if not corosync.votes.counted or not corosync.votes.device:
         return
@@ -100,7 +100,7 @@ def sbd_vs_qdevice_timing(
     if isinstance(services, Services) and (unit is None or unit.enabled is False):
         return
     watchdog = _watchdog_timeout(file.sbd, disks)
-    used = unit is not None or file.sbd.devices or isinstance(cluster, SbdInUse)
+    used = unit is not None or file.sbd.devices or isinstance(sbd_in_use, SbdInUse)
     if watchdog is None or not used:
         yield Unchecked("needs the node: whether it uses SBD, and the timeouts on its disks", place)
         return
@@ -116,19 +116,21 @@ def sbd_vs_qdevice_timing(
             at=at,
             notes=(Note(entry.span if entry else place, f"sync_timeout: {sync_timeout} s"),),
             why=why,
-            fix=guided(_advice(file.sbd, cluster, sync_timeout + MARGIN_SECONDS)),
+            fix=guided(_advice(file.sbd, sbd_in_use, sync_timeout + MARGIN_SECONDS)),
             severity=Severity.ERROR if timeout < sync_timeout and not file.sbd.devices else None,
             data=sync_timeout + MARGIN_SECONDS,
         )
 
 
-def _advice(sbd: Sbd, cluster: SbdInUse | Unknown, seconds: int) -> str:
+def _advice(sbd: Sbd, sbd_in_use: SbdInUse | Unknown, seconds: int) -> str:
     """Returns how to raise the watchdog timeout to `seconds`.
 
     Pacemaker must wait twice as long as the watchdog before it considers a node reset."""
     if sbd.devices:
         return f"create the disks again with a watchdog timeout of {seconds} s and a msgwait of {2 * seconds} s"
-    name = cluster.timeout_name if isinstance(cluster, SbdInUse) else "stonith-watchdog-timeout"
+    name = (
+        sbd_in_use.timeout_name if isinstance(sbd_in_use, SbdInUse) else "stonith-watchdog-timeout"
+    )
     sbd_step = f"SBD_WATCHDOG_TIMEOUT={seconds} on all nodes"
     return f"set {name}={2 * seconds}, then {sbd_step}" if name else f"set {sbd_step}"
 

@@ -47,6 +47,7 @@ def unknown_start_option(defaults: DefaultsFile, corosync: Corosync) -> Findings
     matches = [*re.finditer(OPTIONS_LINE, defaults.source.text)]
     if not matches or corosync.target.before("3.0"):
         return
+    # The letters of the options that take a value.
     with_value = "cl" if corosync.target.since("3.1.9") else "c"
     for option in _unknown_options(matches[-1][1].split(), with_value):
         yield Finding(
@@ -62,9 +63,11 @@ def _unknown_options(words: list[str], with_value: str) -> Iterator[str]:
     """Yields the unknown options. One word can contain several, as for getopt(3)."""
     remaining = iter(words)
     for word in remaining:
+        # `end` is the length of the word up to and including this letter.
         for end, letter in enumerate(word[1:] if word.startswith("-") else "", 2):
             if letter in with_value:
                 if end == len(word):
+                    # The value is not attached, so it is the next word.
                     next(remaining, "")
                 break
             if letter not in FLAGS:

@@ -98,10 +98,11 @@ def _report_ignored(corosync: Corosync, entries: list[Entry]) -> Iterator[Findin
 
 
 def _removal_has_effect(corosync: Corosync) -> bool:
-    """Returns whether removing the keys may change how corosync behaves.
+    """Returns whether removing the keys may change how corosync behaves, although it ignores them
+    otherwise.
 
-    broadcast moves the default ports of further links. Corosync 2 requires a node ID if the multicast
-    address is IPv6, even if that address is not in use."""
+    `broadcast` changes the default ports of the links after the first. Corosync 2 requires a node ID if the
+    multicast address is IPv6, even if that address is not in use."""
     if any(keys.get("broadcast") for keys in corosync.interfaces.values()) and any(
         link.number > 0 and link.port_entry is None for link in corosync.links
     ):

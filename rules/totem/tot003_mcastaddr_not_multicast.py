@@ -74,7 +74,7 @@ def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
         entry = keys.get("mcastaddr")
         literal = address.parse(entry.text) if entry else None
         if entry is None or not isinstance(literal, address.Literal):
-            continue  # NET018, NET009
+            continue  # NET018 reports an unparsable value, and NET009 checks host names.
         message, blocks = _check_address(corosync, literal, links.get(number))
         if not message:
             continue

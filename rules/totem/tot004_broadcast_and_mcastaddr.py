@@ -55,7 +55,8 @@ def broadcast_and_mcastaddr(corosync: Corosync) -> Findings:
         broadcast, mcastaddr = keys.get("broadcast"), keys.get("mcastaddr")
         if broadcast is None or broadcast.value != "yes" or mcastaddr is None:
             continue
-        # Corosync 2 requires a node ID if the multicast address is IPv6.
+        # Corosync 2 requires a node ID if the multicast address is IPv6, even an unused one. So removing
+        # the address may change whether it accepts the file.
         safe = corosync.target.since("3.0") or corosync.families == (4,)
         yield Finding(
             f"mcastaddr '{mcastaddr.span.text}' has no effect because broadcast is on",

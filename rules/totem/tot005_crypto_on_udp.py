@@ -53,16 +53,17 @@ def crypto_on_udp(corosync: Corosync) -> Findings:
     if transport is None or corosync.transport == "knet" or not corosync.crypto.on:
         return
     if corosync.target.before("3.0") or corosync.target.since("3.1.11"):
-        return  # TOT001
+        # Corosync 2 can encrypt with any transport. After 3.1.10, TOT001 reports the transport itself.
+        return
     keys = ("totem.crypto_cipher", "totem.crypto_hash", "totem.secauth")
-    causes = [
+    crypto_entries = [
         entry for entry in map(corosync.entry, keys) if entry and entry.value not in ("none", "off")
     ]
     yield Finding(
         f"transport {transport.text} does not support encryption (cipher {corosync.crypto.cipher}, hash"
         f" {corosync.crypto.hash})",
-        at=causes[0].span if causes else transport.span,
-        notes=(Note(transport.span, "only knet supports it"),) if causes else (),
+        at=crypto_entries[0].span if crypto_entries else transport.span,
+        notes=(Note(transport.span, "only knet supports it"),) if crypto_entries else (),
         why=f"{REJECTED}; if the file is for corosync 2, check it with --target corosync=2.4",
         blocks=Blocks.LOAD,
         fix=Fix(

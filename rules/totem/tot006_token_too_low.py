@@ -40,6 +40,8 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
 LOW_TOKEN_MS, MIN_TOKEN_MS = 1000, 30
+"""A token timeout below LOW_TOKEN_MS is reported here. Corosync rejects one below MIN_TOKEN_MS, which
+TOT024 reports."""
 
 
 @rule("TOT006", severity=Severity.WARNING)

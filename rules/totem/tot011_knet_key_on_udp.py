@@ -56,10 +56,11 @@ CRYPTO_KEYS = ("secauth", "crypto_cipher", "crypto_hash", "crypto_model", "key",
 def knet_key_on_udp(corosync: Corosync) -> Findings:
     transport = corosync.transport
     if transport == "knet" or corosync.target.before("3.0") or corosync.target.since("3.1.11"):
-        return  # TOT001
+        return  # Corosync 2 has no knet. After 3.1.10, TOT001 reports the transport itself.
     refused = [
         link.keys["knet_link_priority"]
         for link in corosync.links
+        # 1 is the default priority, which every transport accepts.
         if link.priority != 1 and "knet_link_priority" in link.keys
     ]
     ignored = [

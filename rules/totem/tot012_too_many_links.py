@@ -67,6 +67,7 @@ REMOVE_LINKS_FIX = guided("remove the extra links")
 @rule("TOT012", severity=Severity.ERROR, covers=("TOT001",))
 def too_many_links(corosync: Corosync) -> Findings:
     is_v2 = corosync.target.before("3.0")
+    # The highest link number is 1 for corosync 2, and 7 for knet.
     yield from _check_link_numbers(corosync, 1 if is_v2 else 7)
     used = [link for link in corosync.links if _has_addresses(corosync, link)]
     places = [_place_of(corosync, link) for link in used]
@@ -103,7 +104,8 @@ def too_many_links(corosync: Corosync) -> Findings:
 def _check_link_numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
     """Yields a finding for each link number that is out of range.
 
-    Corosync checks the numbers that only other nodes use since 3.1."""
+    Before 3.1, corosync only rejects such a number if its own node or an interface section uses it. Since
+    3.1, it also checks the numbers of the other nodes."""
     by_number: dict[int, list[Span]] = {}
     for node in corosync.nodes:
         for number, entry in node.addresses.items():
@@ -139,6 +141,7 @@ def _check_link_numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
 
 def _has_addresses(corosync: Corosync, link: Link) -> bool:
     """Returns whether the link has addresses. COR027 reports a link that has only an interface section."""
+    # `candidates` are the nodes of the nodelist that this host may be.
     has_address = [link.number in node.addresses for node in corosync.candidates]
     return (
         bool(link.members) or "bindnetaddr" in link.keys or (bool(has_address) and all(has_address))

@@ -73,13 +73,16 @@ def uneven_links(corosync: Corosync) -> Findings:
         (node, link)
         for node in sorted(corosync.nodes, key=lambda node: node.position)
         for link in links
-        if node.addresses and link.number not in node.addresses  # COR022: no address at all
+        # COR022 reports a node that has no address at all.
+        if node.addresses and link.number not in node.addresses
     ]
     if not lacking:
         return
     blocks = None
     lacking_here = [link for node, link in lacking if node is corosync.local]
     portless = {link.number for link in links if link.port == 0}
+    # Corosync rejects the file if the links have different numbers of nodes. It also does if its own node,
+    # whichever of the `candidates` that is, has no address on a link that has no port.
     if len({len(link.members) for link in links}) > 1 or all(
         portless - set(node.addresses) for node in corosync.candidates
     ):

@@ -64,7 +64,7 @@ def single_link(corosync: Corosync) -> Findings:
     if len(nodes) < 2 or not all(len(node.addresses) == 1 for node in nodes):
         return
     if len({number for node in nodes for number in node.addresses}) > 1 or len(corosync.links) > 1:
-        return  # TOT013, COR027
+        return  # TOT013 and COR027 report links that only some nodes, or none, have an address on.
     with_knet = corosync.transport != "knet" and corosync.target.since("3.0")
     yield Finding(
         "only one corosync link between the nodes",

@@ -79,28 +79,29 @@ USUAL_PREFIX = {4: 24, 6: 64}
 def links_share_subnet(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     if corosync.target.since("3.0") and corosync.transport != "knet":
         return
-    masks = interfaces if isinstance(interfaces, Interfaces) else None
+    host_interfaces = interfaces if isinstance(interfaces, Interfaces) else None
     links = [link for link in corosync.links if len(link.members) > 1][:LINKS_MAX]
     for link, other in combinations(links, 2):
         if set(_literals(link)) & set(_literals(other)):
-            continue  # COR010
+            continue  # COR010 reports an address that is used twice.
         first, second = link.members[0], other.members[0]
-        pair = f"'{first.entry.text}' of link {link.number} and '{second.entry.text}' of link {other.number}"
+        pair_text = f"'{first.entry.text}' of link {link.number} and '{second.entry.text}' of link {other.number}"
         if (
-            masks
-            and (network := _local_network(link, masks))
-            and (other_network := _local_network(other, masks))
+            host_interfaces
+            and (network := _local_network(link, host_interfaces))
+            and (other_network := _local_network(other, host_interfaces))
         ):
             shared = network if network == other_network else None
         else:
             shared = _infer_shared_network(link, other)
             if shared is None and _may_share_network(link, other):
                 yield Unchecked(
-                    f"needs the node: whether {pair} are in the same network", second.entry.span
+                    f"needs the node: whether {pair_text} are in the same network",
+                    second.entry.span,
                 )
         if shared is not None:
             yield Finding(
-                f"{pair} are in the same network, {shared}",
+                f"{pair_text} are in the same network, {shared}",
                 at=second.entry.span,
                 notes=(Note(first.entry.span, f"link {link.number}"),),
                 why="both links use the same interface, so they fail together",

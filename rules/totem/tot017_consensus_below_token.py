@@ -45,6 +45,7 @@ from hadoctor.phrase import REJECTED, use_default
 from hadoctor.rule import Findings, rule
 
 MIN_CONSENSUS_MS = 30
+"""Corosync rejects a shorter consensus timeout."""
 NEARLY_ENOUGH = 0.9
 """From this share of the token timeout on, consensus is only a little too short."""
 
@@ -60,7 +61,7 @@ def consensus_below_token(corosync: Corosync) -> Findings:
         Applicability.UNSAFE,
     )
     if timers.consensus < MIN_CONSENSUS_MS:
-        return  # TOT024
+        return  # TOT024 reports that.
     if timers.consensus < timers.join:
         cause = written or join
         if cause:
@@ -75,6 +76,7 @@ def consensus_below_token(corosync: Corosync) -> Findings:
             )
         return
     token = corosync.entry("totem.token")
+    # What corosync adds to the configured token timeout, by token_coefficient.
     added = timers.token - token.number if token and token.number else 0
     minimum = timers.token * 6 // 5
     if written and corosync.counted_members > 2 and timers.consensus < minimum:

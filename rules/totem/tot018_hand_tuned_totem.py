@@ -72,7 +72,7 @@ def _check_tuned(
         if (entry := corosync.entry(f"totem.{key}"))
         and entry.number
         and entry.option
-        and entry.number >= (entry.option.low or 0)  # TOT024
+        and entry.number >= (entry.option.low or 0)  # TOT024 reports lower values.
         and str(entry.number) != entry.option.default
     ]
     if not tuned:

@@ -70,7 +70,7 @@ def timer_out_of_range(corosync: Corosync) -> Findings:
 def _invalid_timers(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
     """Yields each entry that puts a timer out of range, with the message for it."""
     timers = corosync.timers
-    written = set()
+    configured_keys = set()
     entries = corosync.cmap.entries
     for path, option in corosync.schema.options.items():
         entry = entries.get(path)
@@ -86,7 +86,7 @@ def _invalid_timers(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
         elif option.low is not None and 0 < number < option.low:
             yield entry, f"{option.key} is {number}{unit} (minimum {option.low}{unit})"
         if number:
-            written.add(option.key)
+            configured_keys.add(option.key)
     token = corosync.entry("totem.token")
     if timers.token < MIN_TIMER_MS:
         cause = token or corosync.entry("totem.token_coefficient")
@@ -94,22 +94,23 @@ def _invalid_timers(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
             yield cause, f"the token timeout is {timers.token} ms (minimum {MIN_TIMER_MS} ms)"
         return
     tries = corosync.entry("totem.token_retransmits_before_loss_const")
-    causes = [
+    # The entries from which corosync derives token_retransmit and hold. The first one is reported.
+    source_entries = [
         entry
         for entry in (corosync.entry("totem.token_retransmit"), tries, token)
         if entry and entry.number
     ]
-    if not causes:
+    if not source_entries:
         return
     min_hold = corosync.schema.options["totem.hold"].low or 0
     if timers.token_retransmit < MIN_TIMER_MS:
-        if "token_retransmit" not in written:
+        if "token_retransmit" not in configured_keys:
             yield (
-                causes[0],
+                source_entries[0],
                 _derived_message("token_retransmit", timers.token_retransmit, MIN_TIMER_MS),
             )
-    elif timers.hold < min_hold and "hold" not in written:
-        yield causes[0], _derived_message("hold", timers.hold, min_hold)
+    elif timers.hold < min_hold and "hold" not in configured_keys:
+        yield source_entries[0], _derived_message("hold", timers.hold, min_hold)
 
 
 def _derived_message(key: str, number: int, minimum: int) -> str:

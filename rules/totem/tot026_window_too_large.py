@@ -41,7 +41,9 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
 QUEUE_SIZE = 16384
+"""The number of places in corosync's retransmit queue."""
 DEFAULT_WINDOW, DEFAULT_MESSAGES = 50, 17
+"""The defaults of window_size and max_messages."""
 
 
 @rule("TOT026", severity=Severity.ERROR)
@@ -50,7 +52,8 @@ def window_too_large(corosync: Corosync) -> Findings:
     messages_entry = corosync.entry("totem.max_messages")
     window = corosync.number("totem.window_size") or DEFAULT_WINDOW
     messages = min(corosync.number("totem.max_messages") or DEFAULT_MESSAGES, window)
-    # The daemon calculates in 32 bits, so larger sums wrap around and pass its check.
+    # The daemon calculates the remaining room in 32 bits, and aborts if that is negative, which means that
+    # bit 31 is set. Very large sums wrap around and pass its check.
     room = (QUEUE_SIZE - window - messages) & 0xFFFFFFFF
     entry = window_entry or messages_entry
     if entry is None or room < 1 << 31:

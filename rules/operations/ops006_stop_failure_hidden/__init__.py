@@ -39,7 +39,8 @@ def remove_on_fail(operation: ConfiguredOperation) -> Edit | None:
     source = operation.element.source
     if value.name_start < 0 or not value.written:
         return None
+    # The edit removes the name and value, with the closing quote and the blank before them, if any.
     start, end = value.name_start, value.end
-    quoted = source.text[value.start - 1 : value.start] in ("'", '"')
+    has_quotes = source.text[value.start - 1 : value.start] in ("'", '"')
     start -= source.text[start - 1 : start] == " "
-    return Edit(Span(source, start, end + quoted), "")
+    return Edit(Span(source, start, end + has_quotes), "")

@@ -19,6 +19,7 @@ class QuorumDeviceVotes(NamedTuple):
 
     votes: Votes
     model: Entry
+    """The entry `quorum.device.model`."""
     votes_entry: Entry | None
     """The entry `quorum.device.votes`, if it is set."""
     expected: Entry | None
@@ -28,7 +29,10 @@ class QuorumDeviceVotes(NamedTuple):
 
     @property
     def incalculable(self) -> bool:
-        """Returns whether corosync would have to calculate the votes of the device but cannot."""
+        """Returns whether corosync would have to calculate the votes of the device but cannot.
+
+        It calculates them if they are not set, but only without expected_votes and with one vote per
+        node."""
         return self.votes.device_votes is None and (
             self.expected is not None or self.votes.nodes != self.votes.node_votes
         )

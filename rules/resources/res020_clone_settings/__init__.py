@@ -17,7 +17,8 @@ def clones(pacemaker: Pacemaker) -> Iterator[Resource]:
 def is_unique(clone: Resource) -> bool | None:
     """Returns the value of globally-unique, or None if it is not set.
 
-    Returns True if a rule decides the value, so that nothing is reported."""
+    Returns True if a Pacemaker rule decides the value, so that RES030, which looks for clones that are not
+    unique, does not report the clone."""
     setting = clone.meta("globally-unique")
     if setting is None:
         return True if clone.meta_depends("globally-unique") else None

@@ -78,7 +78,8 @@ def reported_down_finding(name: str, daemons: Daemons, why: str, more: str = "")
 
 
 def stopped_by_pacemaker(services: Services | Unknown) -> bool:
-    """Returns whether Pacemaker has shut corosync down, as it does after a fatal error."""
+    """Returns whether Pacemaker has shut corosync down, as it does after a fatal error: Pacemaker has given
+    up, and corosync has exited without an error."""
     if isinstance(services, Unknown):
         return False
     pacemaker, corosync = services.get("pacemaker"), services.get("corosync")
@@ -129,6 +130,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
             start,
         )
     if unit is not None and unit.failed_requirements:
+        # The cause is in the journal of the unit that it requires, so the advice below names that.
         name = unit.failed_requirements[0]
     elif unit is not None and error_lines(unit.last_lines):
         return sh(

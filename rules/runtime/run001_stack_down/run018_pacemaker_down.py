@@ -61,8 +61,8 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
         return
     units = Services() if isinstance(services, Unknown) else services
     pacemaker, sbd = units.get("pacemaker"), units.get("sbd")
-    # Its program may be gone while its unit still says that it should run. An enabled unit alone does not
-    # prove that the node ever used Pacemaker, because Debian's package enables it.
+    # Pacemaker's program may be gone while its unit still says that it should run; that counts as installed
+    # too. But Debian's package enables the unit, so the finding also requires `stack.pacemaker_used`.
     installed = stack.pacemaker_installed or (
         pacemaker is not None and (pacemaker.active == "failed" or bool(pacemaker.enabled))
     )

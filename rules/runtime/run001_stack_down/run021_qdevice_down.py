@@ -96,5 +96,6 @@ def qdevice_down(
         return
     if not stack.configured or stack.corosync is None or corosync.votes.device != "net":
         return
+    # The kernel cuts process names to 15 characters. RUN022 reports missing certificates.
     if not stack.process("corosync-qdevic") and not lacks_certificates(stack, corosync):
         yield not_running_finding("corosync-qdevice", services, why)

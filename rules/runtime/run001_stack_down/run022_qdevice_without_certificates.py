@@ -87,6 +87,7 @@ def qdevice_without_certificates(
 ) -> Findings:
     if not stack.configured or stack.corosync is None or corosync.votes.device != "net":
         return
+    # The kernel cuts process names to 15 characters.
     if not stack.process("corosync-qdevic") and lacks_certificates(stack, corosync):
         yield not_running_finding(
             "corosync-qdevice",

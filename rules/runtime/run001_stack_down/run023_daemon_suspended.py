@@ -37,16 +37,19 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
 LAYERS = {"sbd": "fencing", "corosync-qdevice": "quorum", "corosync-qnetd": "quorum"}
+"""The layer of the finding, for daemons that belong to neither corosync nor Pacemaker."""
 EFFECTS = {
     "corosync": Condition.COROSYNC_HANGS,
     "corosync-qdevice": Condition.QDEVICE_LOST | Condition.NO_QUORUM,
 }
+"""What it causes if a daemon is suspended. Any other daemon makes Pacemaker hang."""
 
 
 @rule("RUN023", severity=Severity.ERROR, layer="corosync", when=When.NOW)
 def daemon_suspended(stack: Stack) -> Findings:
     suspended: dict[str, list[int]] = {}  # a daemon may be several processes
     for process in stack.processes if stack.configured else ():
+        # OTHERS are programs outside this cluster stack, such as keepalived.
         if process.stopped and process.name not in OTHERS:
             suspended.setdefault(process.full_name, []).append(process.pid)
     for name, pids in suspended.items():

@@ -58,6 +58,7 @@ def started_by_hand(stack: Stack, services: Services) -> Findings:
             at=evidence(unit.origin or "systemctl show corosync", f"ActiveState={unit.active}"),
             why="it was started by hand: systemd neither stops it nor starts pacemaker with it",
             about=(daemon("corosync"), daemon("pacemaker")),
-            # Pacemaker's unit requires that of corosync, which fails next to the running daemon.
+            # Pacemaker's unit requires that of corosync. That unit fails while the daemon that was started
+            # by hand runs, so Pacemaker cannot start.
             causes=Condition.PACEMAKER_DOWN if unit.active == "failed" else Condition.NONE,
         )

@@ -58,6 +58,6 @@ def status_refused(
     if isinstance(daemons, Daemons) and daemons.stopped("corosync"):
         finding = finding._replace(shows=Condition.COROSYNC_DOWN)
     elif isinstance(quorum, QuorumState):
-        # Corosync answers, so this does not explain a lost link or member.
+        # corosync-quorumtool has answered, so corosync runs, and only Pacemaker is down.
         finding = finding._replace(shows=Condition.PACEMAKER_DOWN)
     yield finding

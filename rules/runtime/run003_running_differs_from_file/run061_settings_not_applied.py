@@ -82,6 +82,7 @@ def settings_not_applied(
     process = None if isinstance(stack, Unknown) else stack.corosync
     if process and process.configuration not in ("", CONF):
         return
+    # The changes that need a stop of the whole cluster come first.
     changes = sorted(
         differences(corosync, running, sockets), key=lambda change: change.needs < Needs.FULL_STOP
     )
@@ -123,8 +124,12 @@ def _added_nodes(corosync: Corosync, running: RunningMap) -> tuple[str, ...]:
     """Returns the names of the nodes that are in the file but unknown to the running corosync."""
     if corosync.transport == "udp" or not running.nodes:
         return ()
-    ids, names = {node.nodeid for node in running.nodes}, {node.name for node in running.nodes}
-    new = (node for node in corosync.nodes if node.nodeid and node.nodeid not in ids)
+    ids, names = {known.nodeid for known in running.nodes}, {known.name for known in running.nodes}
+    new = (
+        configured
+        for configured in corosync.nodes
+        if configured.nodeid and configured.nodeid not in ids
+    )
     return tuple(added.name.text for added in new if added.name and added.name.text not in names)
 
 

@@ -48,8 +48,8 @@ RELOAD_KEY = "config.totemconfig_reload_in_progress"
     shows=Condition.STALE_SETTINGS,
 )
 def reload_rejected(running: RunningMap) -> Findings:
-    # Corosync 3.1.7 leaves this key set if it cannot read the file. A successful reload sets it for some
-    # milliseconds only.
+    # Corosync 3.1.7 leaves RELOAD_KEY set if it cannot read the file. A successful reload sets it for some
+    # milliseconds only, so the rule skips a reload that is still in progress.
     if (
         running.keys.get(RELOAD_KEY) != "1"
         or running.keys.get("config.reload_in_progress", "0") != "0"

@@ -44,8 +44,10 @@ class AbsenceReason(NamedTuple):
 
     why: str
     step: str
+    """The advice on what to do next."""
     notes: tuple[Note, ...] = ()
     alive: Alive | None = None
+    """The data of the finding if all the missing nodes have given a sign of life, otherwise None."""
     guess: str = ""
     """The likeliest cause, if there is evidence for it."""
     repeated: frozenset[str] = frozenset()
@@ -57,7 +59,9 @@ def still_forming_reason(running: RunningMap, log: Log | Unknown) -> AbsenceReas
 
     Right after its start, corosync is alone until its links are up and the others agree."""
     timers = (running.keys.get(f"runtime.config.totem.{name}") for name in ("token", "consensus"))
-    # The period of the log begins one second before corosync's start.
+    # The period of the log begins one second before corosync's start, so its length shows how long corosync
+    # has run. Forming a ring may take token plus consensus (in milliseconds); the 2 covers that first
+    # second and one to spare.
     if (
         isinstance(log, Unknown)
         or not 0 < log.now - log.since <= 2 + sum(map(number, timers)) / 1000
@@ -80,6 +84,7 @@ def fencing_reason(
     last = next((event for event in history.events if event.target == absent.name), None)
     if last is None or not last.took_down or last.time is None or last.time < log.since:
         return None
+    # A link that went down well after the fencing must have been up again, so the node was back.
     if any((down.last or 0) > last.time + LINK_DOWN_SECONDS for down in log.downs):
         return None
     return AbsenceReason(
@@ -121,6 +126,8 @@ class MissingNodeFacts(NamedTuple):
         }
         members = [name for name, joined in peers.items() if joined and name not in names]
         pairs = [(peer, self.evidence_for(peer)) for peer in absent]
+        # Missing nodes that knet is connected to. If other nodes do not answer at all, those are the reason
+        # why these stay out of the ring.
         outsiders = [peer.name for peer in absent if peer.connected and not peers.get(peer.name)]
         unreached = [
             (peer, signs) for peer, signs in pairs if not (signs.answers or signs.port_closed)
@@ -130,13 +137,14 @@ class MissingNodeFacts(NamedTuple):
                 (peer, signs._replace(connected_outsiders=listed(outsiders)))
                 for peer, signs in unreached
             ]
-        alone = (
+        all_fail_alike = (
             len(absent) > 1
             and not members
             and len({signs.failure_pattern for _, signs in pairs}) == 1
         )
-        if alone:
-            # The kernel's entries for the neighbours do not all expire at the same moment.
+        if all_fail_alike:
+            # The kernel's entries for the neighbours do not all expire at the same moment, so some peers
+            # may not look unreachable yet. The strongest evidence therefore stands for all.
             strongest = max(
                 (signs for _, signs in pairs),
                 key=lambda signs: (signs.host_unreachable, signs.answers_late, signs.silent),
@@ -182,6 +190,7 @@ class MissingNodeFacts(NamedTuple):
 
     def _probe_helps(self, result: RankedCauses, signs: PeerEvidence) -> bool:
         """Returns whether --probe was not used and could confirm or rule out a remaining cause."""
+        # The pings of --probe need a live diagnosis, which the packet paths indicate.
         live = not _is_not_given(self.paths)
         measurable = any(cause.measurable for cause in result.remaining) and not signs.peer_down
         return live and measurable and _is_not_given(self.pings)

@@ -36,23 +36,29 @@ class PeerEvidence(NamedTuple):
     misdirected: str = ""
     """The peer's corosync sends to another port or multicast group, or from another address."""
     silent: str = ""
+    """The peer's corosync would have sent something during the capture, but nothing came."""
     port_closed: str = ""
     """The peer's host reports that nothing listens on the port."""
     no_route: str = ""
+    """A router reports that it cannot reach the peer."""
     host_answers: str = ""
     """A host answers for the peer's address now."""
     host_answered_recently: str = ""
     """A host answered for the peer's address within the last minute."""
     arp_unanswered: str = ""
+    """No host answers ARP requests for the peer's address."""
     not_dropped_here: str = ""
     """Our packets leave, and this node drops none of the peer's packets."""
     dropped_here: str = ""
+    """This node drops the peer's packets, or its own never leave."""
     pings_clean: str = ""
     """Pings show no loss, delay or size limit."""
     pings_degraded: str = ""
+    """Pings are lost or slow, or large ones do not come back."""
     single_mac: str = ""
     """Only one host answers for the peer's address in time. A proxy may take longer."""
     several_macs: str = ""
+    """Several hosts answer for the peer's address."""
     multicast_group: str = ""
     """Our multicast address, if we use one."""
     multicast_arrives: str = ""
@@ -64,6 +70,7 @@ class PeerEvidence(NamedTuple):
     other_address: str = ""
     """The reason, from the hosts file, why the peer's address may be wrong."""
     unused_key: str = ""
+    """This node has an authkey, but its knet does not encrypt."""
     answers_late: str = ""
     """The peer's corosync answers, but knet keeps the link down."""
     ignores_probes: str = ""
@@ -142,7 +149,8 @@ def gather_evidence(
     paths = all_paths.to(absent.name)
     peers = dict.fromkeys(route.peer for route in (*absent.routes, *(path.route for path in paths)))
     results = [] if isinstance(pings, Unknown) else [ping for ping in map(pings.to, peers) if ping]
-    # Some clouds answer the kernel's ARP requests, but no ARP probes.
+    # Some clouds answer the kernel's ARP requests, but no ARP probes. So an unanswered probe does not count
+    # if the kernel lists the peer as reachable.
     reachable = [route.peer for route in absent.routes if route.neighbour == "REACHABLE"]
     no_arp_reply = {ping.peer for ping in results if ping.macs == () and ping.peer not in reachable}
     refusals = [path.refusal for path in paths if path.refusal]

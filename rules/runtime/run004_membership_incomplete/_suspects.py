@@ -20,6 +20,7 @@ class MissingNodeCause(NamedTuple):
     text: str
     """The description. `{node}`, `{are}` and the fields of `PeerEvidence` are filled in."""
     step: str
+    """The advice on what to do next. `{node}` is filled in."""
     ruled_out_by: Callable[[PeerEvidence], str]
     """Returns the evidence that rules the cause out, or an empty string."""
     weight: Callable[[PeerEvidence], int]
@@ -54,8 +55,8 @@ def _remote_filter_weight(signs: PeerEvidence) -> int:
 
 
 def _multicast_weight(signs: PeerEvidence) -> int:
-    """Returns the weight of a multicast filter. If the peer's multicast arrives, ours may still be
-    filtered."""
+    """Returns the weight of a multicast filter. It is not 0 if the peer's multicast arrives, because ours
+    may still be filtered."""
     if not signs.multicast_group:
         return 0
     return 48 if signs.multicast_arrives else 60 if signs.packets_arrive else 18
@@ -63,11 +64,14 @@ def _multicast_weight(signs: PeerEvidence) -> int:
 
 def _loss_weight(signs: PeerEvidence) -> int:
     if signs.pings_clean and signs.corosync_runs:
-        # The peer's corosync sends, so pings may pass although some of its packets do not.
+        # The peer's corosync sends, so some of its packets may be lost although pings pass. With the
+        # weight 0, `rank_causes` does not list loss as ruled out.
         return 0
     return 85 if signs.pings_degraded else 49 if signs.answers else 6
 
 
+# Each cause has a label, a text, a step, a function that rules it out, and one that gives its weight. The
+# weights only rank the causes; see `MissingNodeCause.weight` for their scale.
 CAUSES = (
     MissingNodeCause(
         "",
@@ -160,7 +164,8 @@ CAUSES = (
         "corosync is not running on {node}",
         "find out why, on {node}: hadoctor diagnose; or from here: " + DIAGNOSE_ALL,
         lambda signs: signs.corosync_runs or signs.host_unreachable,
-        # The peer's host would report a closed port, unless a firewall prevents that.
+        # Without corosync, the peer's host would report a closed port. Silence makes this cause less
+        # likely, but a firewall may suppress that report.
         lambda signs: 80 if signs.port_closed else 12 if signs.silent else 20,
     ),
     MissingNodeCause(
@@ -177,7 +182,8 @@ CAUSES = (
         "a firewall on {node} or the network drops corosync's packets",
         "compare the firewalls of the nodes: " + DIAGNOSE_ALL,
         lambda signs: signs.answers or signs.host_unreachable,
-        # A filter that lets some packets pass is a separate cause below, and is not ruled out.
+        # If the peer answers, the weight is 0, so that this cause is not listed as ruled out: a filter may
+        # still drop some packets, which is a separate cause below.
         lambda signs: (
             0 if signs.answers else 5 if signs.peer_down else _remote_filter_weight(signs)
         ),
@@ -233,7 +239,8 @@ CAUSES = (
         "",
         "the nodelist on {node} differs",
         "compare corosync.conf on the nodes: " + DIAGNOSE_ALL,
-        # A corosync that is bound to another address leaves the port closed on this one.
+        # A closed port does not rule this out: a corosync that is bound to another address leaves the port
+        # closed on this one.
         lambda signs: signs.host_unreachable,
         lambda signs: 30 if signs.accepted or signs.silent else 9,
     ),

@@ -84,7 +84,8 @@ def no_ring(
         None if isinstance(knet, Unknown) else knet,
         None if isinstance(routes, Unknown) else routes,
     )
-    # A node that is off or down does not prevent a ring, but one that only half works does.
+    # A node that is off or down does not prevent a ring, but one that only half works does. So those come
+    # first, as `reason` explains the first node in full.
     ordered = sorted(
         nodes, key=lambda peer: (bool(facts.evidence_for(peer).peer_down), peer.connected)
     )

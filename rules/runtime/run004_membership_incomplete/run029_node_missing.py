@@ -87,18 +87,18 @@ def node_missing(
 
         names = ", ".join(peer.name for peer in absent)
         are = "is" if len(absent) == 1 else "are"
-        just_started = still_forming_reason(running, log)
+        forming_reason = still_forming_reason(running, log)
         facts = MissingNodeFacts(running, paths, pings, hosts, key, interfaces)
-        was_fenced = (
+        fenced_reason = (
             None
             if facts.evidence_for(absent[0]).corosync_runs
             else fencing_reason(absent[0], history, log)
         )
-        reason = just_started or was_fenced or facts.reason(absent)
+        reason = forming_reason or fenced_reason or facts.reason(absent)
         detailed = [peer for peer in absent if peer.name not in reason.repeated]
         yield Finding(
             f"{len(absent)} of {membership.configured} nodes {are} missing from the cluster: {names}"
-            + (" (not certain yet)" if just_started else ""),
+            + (" (not certain yet)" if forming_reason else ""),
             at=evidence(membership.origin),
             notes=(
                 *(Note(evidence(membership.origin, peer.line), peer.said) for peer in detailed),

@@ -74,6 +74,8 @@ def qdevice_unreachable(
             why="the cluster survives fewer failures than planned",
             about=(daemon("corosync-qnetd"), port("tcp", server_port, out=True)),
         )
+    # The device is the voter with ID 0, here with 0 votes. Each member sees it as alive (A), but not voting
+    # (NV).
     gives_no_vote = Voter(0, 0) in voters and all(
         voter.device.startswith("A,NV") for voter in voters if voter.nodeid
     )
@@ -84,10 +86,12 @@ def qdevice_unreachable(
             why="its server is down or out of reach, or votes for another part of the cluster",
             about=(daemon("corosync-qnetd"),),
         )
-    # For this node, the state of its own daemon is more reliable than the list of members.
+    # The check below skips this node, as the state of its own daemon, checked above, is more reliable than
+    # the list of members.
     own_id = running.own_id or (quorum.nodeid if device and isinstance(quorum, QuorumState) else 0)
     no_device = not any(voter.nodeid == 0 or "," in voter.device for voter in voters)
-    # pcs marks all nodes as not registered in a cluster that has no device.
+    # pcs marks all nodes as not registered (NR) in a cluster that has no device. With a device, the list
+    # has the voter 0, or a member with several flags such as "A,V,NMW".
     for voter in () if no_device else voters:
         # The device may decide not to vote for a member, but a member that cannot reach it is a fault.
         if voter.nodeid != own_id and voter.cut_off:

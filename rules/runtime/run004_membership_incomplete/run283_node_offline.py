@@ -42,11 +42,12 @@ from .._trouble import crm_mon_evidence
 
 @rule("RUN283", severity=Severity.ERROR, when=When.NOW, shows=Condition.NODE_ABSENT)
 def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Findings:
-    # Before there is a DC, all nodes count as offline.
+    # If corosync's membership is known, RUN029 reports missing nodes. Before there is a DC, all nodes count
+    # as offline.
     if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.unshown):
         return
-    offline = [node for node in cluster.nodes if node.type == "member" and not node.online]
-    online = {node.name for node in cluster.nodes if node.online}
+    offline = [member for member in cluster.nodes if member.type == "member" and not member.online]
+    online = {member.name for member in cluster.nodes if member.online}
     for member in offline:
         if member.name in online:
             yield Finding(
@@ -60,7 +61,7 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
                 causes=Condition.NODE_UNCLEAN,
             )
     absent = [member.name for member in offline if member.name not in online]
-    harmless = cluster.quorate and not any(node.unclean for node in cluster.nodes)
+    harmless = cluster.quorate and not any(member.unclean for member in cluster.nodes)
     if absent:
         yield Finding(
             f"node {quoted(absent)} is offline"

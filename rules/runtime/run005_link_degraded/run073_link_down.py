@@ -102,24 +102,25 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
                 ring.link, health, _unanswered_pings(ring.link, running, pings)
             )
         elif running.transport != "knet" and _arp_works(pings):
-            # A firewall may drop the pings on one network, but hardly ARP.
+            # Only a peer that does not answer ARP either counts: a firewall may drop the pings on one
+            # network, but hardly ARP.
             unreachable = [
                 ping for ping in _unanswered_pings(ring.link, running, pings) if ping.macs == ()
             ]
             yield from (_unmarked_ring_finding(ping) for ping in unreachable)
 
 
-def _unanswered_pings(ring: int, running: RunningMap, pings: Pings | Unknown) -> list[Ping]:
-    """Returns the pings on this ring of the members that answer only on the other ring.
+def _unanswered_pings(ring_number: int, running: RunningMap, pings: Pings | Unknown) -> list[Ping]:
+    """Returns the unanswered pings on this ring, to members that answer on the other ring.
 
-    Corosync 2 does not say which node it misses on a ring."""
+    They show which node is missing on the ring, which corosync 2 does not say."""
     results = () if isinstance(pings, Unknown) else pings.pings
     members = {running.name(nodeid) for nodeid in running.joined}
     alive = {ping.node for ping in results if ping.answered} & members
     return [
         ping
         for ping in results
-        if ping.link == ring and ping.node in alive and not (ping.answered or ping.macs)
+        if ping.link == ring_number and ping.node in alive and not (ping.answered or ping.macs)
     ]
 
 
@@ -138,19 +139,21 @@ def _unmarked_ring_finding(ping: Ping) -> Finding:
     )
 
 
-def _faulty_ring_finding(ring: int, health: LinkHealth, silent: list[Ping]) -> Finding:
-    rings, names = health.rings, [ping.name for ping in silent]
+def _faulty_ring_finding(ring_number: int, health: LinkHealth, unanswered: list[Ping]) -> Finding:
+    rings, names = health.rings, [ping.name for ping in unanswered]
     return Finding(
-        f"ring {ring} is marked as faulty"
+        f"ring {ring_number} is marked as faulty"
         + (f": no answer from {', '.join(names)}" if names else ""),
-        at=evidence("corosync-cfgtool -s", f"ring {ring}{address_suffix(rings, ring)}: FAULTY")
-        if address_suffix(rings, ring)
-        else evidence("corosync-cmapctl", f"{FAULTY_RING_KEY.format(ring)} = 1"),
+        at=evidence(
+            "corosync-cfgtool -s", f"ring {ring_number}{address_suffix(rings, ring_number)}: FAULTY"
+        )
+        if address_suffix(rings, ring_number)
+        else evidence("corosync-cmapctl", f"{FAULTY_RING_KEY.format(ring_number)} = 1"),
         notes=tuple(
             Note(
                 evidence(sh("ping -- {}", ping.peer)), f"{ping.name} answers only on the other ring"
             )
-            for ping in silent
+            for ping in unanswered
         ),
         why="no ring works"
         if all(link.faulty for link in rings.links)
@@ -160,6 +163,6 @@ def _faulty_ring_finding(ring: int, health: LinkHealth, silent: list[Ping]) -> F
             if names
             else "check the cables and switch of that ring; to find the node: hadoctor diagnose --probe"
         ),
-        about=(*links(ring), *map(node, names)),
+        about=(*links(ring_number), *map(node, names)),
         layer="network",
     )

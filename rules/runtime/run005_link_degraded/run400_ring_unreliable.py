@@ -96,5 +96,7 @@ def _predecessor(running: RunningMap) -> list[str]:
     }
     if addresses.keys() != running.joined or running.own_id not in addresses or len(addresses) < 2:
         return []
-    ring = sorted(addresses, key=addresses.__getitem__)
-    return [running.name(ring[ring.index(running.own_id) - 1])]
+    # Each node gets the token from the member with the next lower address, and the lowest one from the
+    # highest.
+    token_order = sorted(addresses, key=addresses.__getitem__)
+    return [running.name(token_order[token_order.index(running.own_id) - 1])]

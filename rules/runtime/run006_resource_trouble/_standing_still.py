@@ -24,6 +24,7 @@ from hadoctor.model.pacemaker.constraints import Constraint, Location, Ticket
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 STATE_ATTRIBUTES = ("target-role", "is-managed", "maintenance")
+"""The meta attributes that decide whether the cluster runs a resource."""
 
 
 class StoppedResource(NamedTuple):
@@ -49,7 +50,9 @@ def find_not_started(
 ) -> Iterator[StoppedResource]:
     """Yields the resources that are active on no node and have not failed."""
     stopped = stopped_resources(cluster)
+    # For each stopped resource, the first one in the chain of resources that it waits for.
     roots = WaitFinder(pacemaker, cluster).firsts(stopped)
+    # Other rules report the resources that are disabled or have failed.
     reported = {
         id_
         for id_, instances in stopped.items()
@@ -74,22 +77,31 @@ def rate_stopped(
     severity."""
     if not (candidates and is_explainable(cluster, pacemaker) and can_start_resources(cluster)):
         return
-    set_of, pending = _related_resources(pacemaker), {plain(name) for name in cluster.pending}
+    related_set_of, pending = (
+        _related_resources(pacemaker),
+        {plain(name) for name in cluster.pending},
+    )
     rule_based = (
         resource.id
         for resource in pacemaker.resources.values()
         if any(map(resource.meta_depends, STATE_ATTRIBUTES))
     )
-    unsettled = {set_of.get(name) for name in (*pending, *rule_based)}
+    # The sets of related resources with a running operation, or whose state a Pacemaker rule decides.
+    unsettled = {related_set_of.get(name) for name in (*pending, *rule_based)}
     out_of_service = (
         instances
         for instances in by_resource(cluster)
         if _is_down_after_failure(instances) or not instances.wanted
     )
+    # The sets in which a resource has failed, or is disabled or unmanaged.
     partly_out = {
-        set_of.get(instances.id) for instances in out_of_service if not instances.first.orphaned
+        related_set_of.get(instances.id)
+        for instances in out_of_service
+        if not instances.first.orphaned
     }
-    purposes = {set_of[name]: purpose for name, purpose in _conditional_resources(pacemaker)}
+    purposes = {
+        related_set_of[name]: purpose for name, purpose in _conditional_resources(pacemaker)
+    }
     intended = {
         constraint.id for constraint in pacemaker.constraints if _intended_reason(constraint)
     }
@@ -99,12 +111,14 @@ def rate_stopped(
         if resource is None or resource.is_fencing:
             continue
         related_set, answer = (
-            set_of[instances.id],
+            related_set_of[instances.id],
             reasons.of(Question(instances.id, bool(instances.nodes))),
         )
         is_uncertain = (
             related_set in unsettled or related_set in partly_out or resource.top.kind == "bundle"
         )
+        # The resource may be about to start: the scheduler says so, or it names no obstacle while the set
+        # is unsettled.
         if (is_uncertain and answer.starts) or (related_set in unsettled and not answer.reasons):
             continue
         purpose = purposes.get(related_set, "")

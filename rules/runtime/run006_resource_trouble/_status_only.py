@@ -30,6 +30,7 @@ class IdleResource(NamedTuple):
 
     @property
     def line(self) -> str:
+        # The text that a finding quotes as evidence from crm_mon.
         return f'id="{self.instances.id}" role="{self.instances.first.role}"'
 
     @property
@@ -71,6 +72,7 @@ def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator
             instance.target_role in ("Slave", "Unpromoted") for instance in resource.instances
         )
         failed = any(instance.failed for instance in resource.instances)
+        # Other rules report resources that somebody has stopped or demoted, or that have failed.
         if (
             resource.wanted
             and not (demoted or failed)
@@ -83,7 +85,8 @@ def cluster_obstacle(cluster: ClusterState) -> str:
     """Returns what keeps the cluster from starting any resource, or an empty string if the status shows
     nothing."""
     online = [node for node in cluster.nodes if node.online]
-    # With no-quorum-policy=ignore, resources run without quorum.
+    # With no-quorum-policy=ignore, resources run without quorum. So missing quorum is only an obstacle if
+    # nothing runs.
     running = any(cluster.sure.intersection(resource.nodes) for resource in cluster.resources)
     if not cluster.dc and "dc" not in cluster.unshown:
         return "there is no designated controller"

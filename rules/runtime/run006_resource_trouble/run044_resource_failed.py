@@ -75,11 +75,12 @@ def resource_failed(
         if trouble.state is TroubleKind.FAILED:
             finding = trouble.finding(f"resource '{trouble.instances.id}' has failed")
         elif trouble.state is TroubleKind.UNLISTED:
-            lasting = banned or any(not failure.interval for failure in trouble.failures)
+            # An action without an interval, such as a start or stop, is not a recurring monitor.
+            is_lasting = banned or any(not failure.interval for failure in trouble.failures)
             finding = trouble.finding(
                 f"resource '{trouble.instances.id}' failed"
                 + (f" and may not start on {banned} any more" if banned else ""),
-                severity=None if lasting else Severity.WARNING,
+                severity=None if is_lasting else Severity.WARNING,
             )
         else:
             finding = trouble.finding(

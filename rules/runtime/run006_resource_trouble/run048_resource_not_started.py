@@ -47,8 +47,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 from hadoctor.command import sh
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, meaning, plain
-from hadoctor.facts.node.cluster import said as told
+from hadoctor.facts.node.cluster import ClusterState, meaning, plain, said
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.reasons import DownExplainer, Question, Reasons
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -107,7 +106,7 @@ def _stopped_finding(
     query = Question(instances.id)
     confirmed = reasons.of(query).reasons
     if failed_probes:
-        detail, why = f": {told(failed_probes[0])}", meaning(failed_probes[0])
+        detail, why = f": {said(failed_probes[0])}", meaning(failed_probes[0])
     elif stopped.purpose and confirmed:
         detail, why = f": {confirmed[0].summary}", f"{INTENDED}: {explanation.why(query)}"
     elif stopped.purpose:
@@ -125,7 +124,7 @@ def _stopped_finding(
                 for name in instances.first.parents
             ),
             *(
-                Note(crm_mon_evidence(f'node name="{failure.node}"'), told(failure))
+                Note(crm_mon_evidence(f'node name="{failure.node}"'), said(failure))
                 for failure in failed_probes[1:]
             ),
         ),

@@ -50,8 +50,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, by_resource, meaning, plain
-from hadoctor.facts.node.cluster import said as told
+from hadoctor.facts.node.cluster import ClusterState, by_resource, meaning, plain, said
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -82,11 +81,12 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
             or failure.node in instances.nodes
         ):
             continue
+        # The failed probe is harmless if the configuration keeps the resource off that node anyway.
         if instances.wanted and not make_exclusion_test(pacemaker, {failure.node.lower()})(
             resource
         ):
             finding = Finding(
-                f"resource '{name}' cannot run on {failure.node}: {told(failure)}",
+                f"resource '{name}' cannot run on {failure.node}: {said(failure)}",
                 at=crm_mon_evidence(f'node name="{failure.node}" resource_history id="{name}"'),
                 why=meaning(failure) or "a failover to that node does not work",
                 about=resources(name),

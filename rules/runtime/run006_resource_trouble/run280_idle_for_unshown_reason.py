@@ -46,7 +46,8 @@ from ._status_only import cluster_obstacle, find_idle
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,
-    # Not RESOURCE_STOPPED: any absent node would then count as the reason.
+    # Not RESOURCE_STOPPED, because the diagnosis would then name any absent node as the cause of this
+    # finding.
     shows=Condition.RESOURCE_FAULTY,
     advice="on any node: cibadmin --query > cib.xml; then: hadoctor diagnose cib.xml",
 )
@@ -64,7 +65,8 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
         for instances in by_resource(cluster)
         if not instances.is_fencing and _is_unavailable(instances)
     ]
-    cut_off = [attribute for attribute in cluster.attributes if attribute.value == "0"][:8]
+    # Of the node attributes that `ClusterState` keeps, only those of ping resources can be "0".
+    zero_pings = [attribute for attribute in cluster.attributes if attribute.value == "0"][:8]
     failed_probes = {plain(probe.resource): probe for probe in reversed(cluster.unfit)}
     for resource in find_idle(cluster, pacemaker):
         failed_promotes = (
@@ -91,7 +93,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
                     crm_mon_evidence(f'name="{ping.name}" value="0"'),
                     f"{ping.node} reaches no ping target",
                 )
-                for ping in cut_off
+                for ping in zero_pings
             ),
             why=f"the configuration would show whether it needs {quoted(down[:4])}"
             if down

@@ -46,12 +46,13 @@ from .._trouble import crm_mon_evidence
 )
 def hana_without_replication(cluster: ClusterState) -> Findings:
     roles = [attribute for attribute in cluster.attributes if attribute.name.endswith("_roles")]
+    # The second field of hana_<sid>_roles is P (primary), S (secondary) or N (neither).
     unreplicated = [role for role in roles if role.value.split(":")[1:2] == ["N"]]
     if not unreplicated:
         return
     sid = unreplicated[0].name.split("_")[1]
     has_primary = any(":P:" in role.value for role in roles if role.name == unreplicated[0].name)
-    # Most clones are listed without their agent.
+    # A status lists most clones without their agent. Those are recognised by their id instead.
     databases = [
         instances.id
         for instances in by_resource(cluster)

@@ -37,7 +37,8 @@ def with_agent_message(finding: Finding, log: Log | Unknown, agents: Iterable[st
     if not messages:
         return finding
     last = messages[-1]
-    # All lines of a run have the agent's process ID before "stderr".
+    # To quote only the last run of the agent, its lines are selected by the word before "stderr", which has
+    # the process ID.
     process = last.line.partition(" stderr: ")[0].split()[-1]
     lines = dict.fromkeys(
         strip_log_prefix(message.line) for message in messages if process in message.line

@@ -68,7 +68,9 @@ def fencing_failed(
     running: RunningMap | Unknown,
     log: Log | Unknown,
 ) -> Findings:
-    nodes = {} if isinstance(cluster, Unknown) else {node.name: node for node in cluster.nodes}
+    nodes = (
+        {} if isinstance(cluster, Unknown) else {member.name: member for member in cluster.nodes}
+    )
     agents = (
         {}
         if isinstance(cluster, Unknown)
@@ -86,7 +88,7 @@ def fencing_failed(
         device_names = [
             name for entry in coverage if entry.node == target for name in entry.devices
         ]
-        # stonith_admin --query prints nothing, whatever the result.
+        # stonith_admin --query prints nothing, whatever the result, so the command ends with an echo.
         test = " && ".join(
             (*(sh("stonith_admin --query={}", name) for name in device_names), "echo works")
         )

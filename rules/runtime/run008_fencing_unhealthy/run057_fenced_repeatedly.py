@@ -60,7 +60,9 @@ WINDOW_SECONDS = 3600
 def fenced_repeatedly(
     history: FenceHistory, cluster: ClusterState | Unknown, log: Log | Unknown
 ) -> Findings:
-    nodes = {} if isinstance(cluster, Unknown) else {node.name: node for node in cluster.nodes}
+    nodes = (
+        {} if isinstance(cluster, Unknown) else {member.name: member for member in cluster.nodes}
+    )
     for target, events in events_by_target(history).items():
         fencings = [event for event in events if event.took_down]
         times = sorted(filter(None, (event.time for event in fencings)))

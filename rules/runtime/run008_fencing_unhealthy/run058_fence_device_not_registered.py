@@ -65,6 +65,7 @@ def fence_device_not_registered(
     if not cluster.fencing or not pacemaker.whole:
         return
     # The fencer leaves out devices that a constraint bans from this node, or that are stopped on purpose.
+    # So devices that any location constraint may name are skipped.
     located = {member.name for location in pacemaker.locations for member in location.members()}
     if any(location.pattern for location in pacemaker.locations):
         return

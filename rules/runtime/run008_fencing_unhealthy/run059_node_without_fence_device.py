@@ -76,7 +76,7 @@ def node_without_fence_device(
     usable = {device.id for device in fence_devices(pacemaker) if not device.disabled}
     if not usable or not usable.issubset(devices.registered):
         return
-    members = {node.name for node in cluster.nodes if node.type == "member"}
+    members = {member.name for member in cluster.nodes if member.type == "member"}
     for coverage in devices.coverage:
         if coverage.node in members and coverage.node != own_name and not coverage.devices:
             yield Finding(

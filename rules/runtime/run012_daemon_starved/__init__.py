@@ -10,6 +10,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
 
 RECENT_SECONDS = 600.0
+"""A log message counts as recent for this many seconds."""
 
 
 def was_paused(log: Log | Unknown) -> bool:

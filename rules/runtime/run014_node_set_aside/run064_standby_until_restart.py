@@ -64,7 +64,8 @@ def standby_until_restart(
     if cluster.changed:
         return  # The standby may just have been removed from the configuration.
     usable, usable_text = count_usable_nodes(cluster, pacemaker)
-    # Only the configuration shows whether it is permanent.
+    # The status does not show whether the state is permanent or ends with a restart. Only the configuration
+    # does.
     has_config = isinstance(pacemaker, Pacemaker) and (pacemaker.whole or not cluster.unshown)
     until = " until its Pacemaker restarts" if has_config else ""
     for node in cluster.nodes:

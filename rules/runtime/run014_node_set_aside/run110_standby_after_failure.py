@@ -37,8 +37,7 @@ Until the cause on that node is corrected.
 from hadoctor import thing
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, plain
-from hadoctor.facts.node.cluster import said as told
+from hadoctor.facts.node.cluster import ClusterState, plain, said
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
@@ -60,7 +59,7 @@ def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown)
                 f"node '{node.name}' is in standby after a failure (on-fail=standby): {usable_text}",
                 at=crm_mon_evidence(f'name="{node.name}" standby_onfail="true"'),
                 notes=tuple(
-                    Note(crm_mon_evidence(f'id="{failure.resource}"'), told(failure))
+                    Note(crm_mon_evidence(f'id="{failure.resource}"'), said(failure))
                     for failure in failures
                 ),
                 why="the cluster runs no resources there until the failure is cleaned up",

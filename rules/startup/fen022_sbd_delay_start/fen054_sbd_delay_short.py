@@ -48,6 +48,7 @@ def sbd_delay_short(file: SbdFile, corosync: Corosync) -> Findings:
     text, timers = delay.value.strip(), corosync.timers
     seconds = int(text) if text.isascii() and text.isdigit() and len(text) < 7 else 0
     detection = (timers.token + timers.consensus) / 1000
+    # The value 1 means "yes", not one second.
     if 1 < seconds < detection:
         yield Finding(
             f"SBD_DELAY_START is {seconds} s, but a lost node is noticed only after {detection:g} s"

@@ -62,10 +62,10 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
         yield Unchecked(f"whether the clock is right: {clock.why}", evidence("clock", clock.why))
         return
     at, name = evidence(state.command, state.line), clock.running[0].label
-    silent = bool(state.sources) and state.reachable == 0
-    if state.follows and not silent and state.sources != 0:
+    no_source_answers = bool(state.sources) and state.reachable == 0
+    if state.follows and not no_source_answers and state.sources != 0:
         return
-    grace_period = ANSWER_SECONDS if silent else SETTLE_SECONDS
+    grace_period = ANSWER_SECONDS if no_source_answers else SETTLE_SECONDS
     if (
         not state.follows
         and state.sources != 0
@@ -78,7 +78,7 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
         return
     if state.sources == 0:
         message = f"{name} has no time source"
-    elif silent:
+    elif no_source_answers:
         servers = f": {listed(state.servers, 4)}" if state.servers else ""
         message = f"no time source of {name} answers{servers}"
     else:
@@ -98,8 +98,8 @@ def _interfaces_to(servers: tuple[str, ...], interfaces: Interfaces) -> tuple[Th
     literals = [address for address in map(parse, servers) if isinstance(address, Literal)]
     near = [local.interface for literal in literals for local in interfaces.near(literal)]
     working = (
-        interface.name
-        for interface in interfaces.interfaces
-        if interface.up and interface.addresses and not interface.flags & {"LOOPBACK", "NO-CARRIER"}
+        nic.name
+        for nic in interfaces.interfaces
+        if nic.up and nic.addresses and not nic.flags & {"LOOPBACK", "NO-CARRIER"}
     )
     return tuple(map(interface, dict.fromkeys(near or working)))

@@ -73,7 +73,7 @@ def excluded_ip_version(corosync: Corosync) -> Findings:
         setting is None or setting.option is None or setting.text in setting.option.words
     )
     if not unusable or not valid_setting:
-        return  # COR018
+        return  # COR018 reports an invalid ip_version.
     unusable.sort(key=lambda use: use.blocks is None)
     first = unusable[0]
     blocks = first.blocks or _blocks_without_votes(corosync, unusable)
